@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use raft_play::machine::KeyValue;
 use raft_play::playground::{Command, HostKind, Load, ProgramSource, Settings, World, WorldOptions};
-use raft_play::programs::{NamedProgram, Programs, TimeTravel};
+use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 
 const SERVERS: u64 = 5;
 /// Simulated time before and after the moment to which the benchmark returns.

@@ -51,31 +51,32 @@ use std::process::ExitCode;
 
 use clap::{Args, ValueEnum};
 
+pub use self::bench::{BenchArgs, ClientKind, Mode, StorageKind, WireKind};
+pub use self::check_history::{CheckHistoryArgs, HistoryFormat};
+pub use self::command_line::CommandLine;
+#[cfg(feature = "tui")]
+pub use self::config::ConfigArgs;
+pub use self::experiment::ExperimentArgs;
+pub use self::fuzz::FuzzArgs;
+pub use self::grade::GradeArgs;
+pub use self::lab::LabArgs;
+#[cfg(feature = "tui")]
+pub use self::notes::NotesArgs;
+pub use self::replay::ReplayArgs;
+pub use self::run::RunArgs;
+pub use self::screen_args::{Motion, ScreenArgs, Theme};
+pub use self::values::{Expectation, Seeds};
+#[cfg(feature = "web")]
+pub use self::web::WebArgs;
+
 pub use crate::error::CliError;
 #[expect(deprecated, reason = "released names stay")]
 pub use crate::released::cli::{Cli, Task, perform};
-pub use bench::{BenchArgs, ClientKind, Mode, StorageKind, WireKind};
-pub use check_history::{CheckHistoryArgs, HistoryFormat};
-pub use command_line::CommandLine;
-#[cfg(feature = "tui")]
-pub use config::ConfigArgs;
-pub use experiment::ExperimentArgs;
-pub use fuzz::FuzzArgs;
-pub use grade::GradeArgs;
-pub use lab::LabArgs;
-#[cfg(feature = "tui")]
-pub use notes::NotesArgs;
-pub use replay::ReplayArgs;
-pub use run::RunArgs;
-pub use screen_args::{Motion, ScreenArgs, Theme};
-pub use values::{Expectation, Seeds};
-#[cfg(feature = "web")]
-pub use web::WebArgs;
+
+use raft_simulator::playground::HostKind;
 
 #[cfg(feature = "tui")]
 use self::screen::{screen, shelf_for, show};
-
-use crate::playground::HostKind;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -151,17 +152,25 @@ fn warn(sentence: &str) {
 
 #[cfg(not(feature = "tui"))]
 #[expect(clippy::extra_unused_type_parameters, reason = "the real one needs it")]
-fn screen<M>(_: crate::save::Shelf, _: &ScreenArgs, _: start::Start, _: bool) -> Result<ExitCode, CliError> {
+fn screen<M>(
+    _: raft_play_files::save::Shelf,
+    _: &ScreenArgs,
+    _: start::Start,
+    _: bool,
+) -> Result<ExitCode, CliError> {
     Err(CliError::NoScreen)
 }
 
 #[cfg(not(feature = "tui"))]
-fn shelf_for(_: &raft_simulator::__private::Played, _: &ScreenArgs) -> Result<crate::save::Shelf, CliError> {
+fn shelf_for(
+    _: &raft_simulator::__private::Played,
+    _: &ScreenArgs,
+) -> Result<raft_play_files::save::Shelf, CliError> {
     Err(CliError::NoScreen)
 }
 
 #[cfg(not(feature = "tui"))]
-fn show(_: impl Into<crate::save::SavedRun>) -> Result<ExitCode, CliError> {
+fn show(_: impl Into<raft_play_files::save::SavedRun>) -> Result<ExitCode, CliError> {
     Err(CliError::NoScreen)
 }
 
@@ -187,7 +196,7 @@ mod tests {
 
     #[test]
     fn the_help_lists_all_tasks() {
-        for name in crate::homework::shipped_names() {
+        for name in raft_play_files::homework::shipped_names() {
             assert!(grade::EXAMPLES.contains(name), "{name}");
         }
     }

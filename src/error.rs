@@ -3,21 +3,25 @@
 use std::io;
 use std::path::PathBuf;
 
+use linearizability::ReadError;
+use raft_consensus::types::VirtualTime;
+use raft_play_bench::bench::BenchError;
+use raft_play_files::recording::RecordingError;
+use raft_play_files::save::script::ScriptError;
+use raft_play_files::save::{DocumentError, SaveError};
+use raft_play_grading::__private::grade::GradeError;
+use raft_play_labs::__private::golab::GoLabError;
 use raft_play_labs::__private::programs::FailedStart;
-
-use crate::bench::BenchError;
-use crate::experiment::RunError;
-use crate::golab::GoLabError;
-use crate::grade::GradeError;
-use crate::linear::ReadError;
-use crate::playground::{CommandError, DataDirError, ImageError, WorldError};
-use crate::recording::RecordingError;
-use crate::replay::ReplayError;
-use crate::save::script::ScriptError;
-use crate::save::{DocumentError, SaveError};
+use raft_play_labs::replay::ReplayError;
 #[cfg(feature = "serve")]
-use crate::serve::{self, ServeError, SetupError};
-use crate::types::VirtualTime;
+use raft_play_service::__private::serve;
+#[cfg(feature = "serve")]
+use raft_play_service::__private::serve::ServeError;
+#[cfg(feature = "serve")]
+use raft_play_service::__private::serve::SetupError;
+use raft_simulator::playground::{CommandError, DataDirError, ImageError, WorldError};
+
+use crate::experiment::RunError;
 
 /// Why a command failed.
 #[derive(Debug, thiserror::Error)]

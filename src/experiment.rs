@@ -36,22 +36,23 @@ mod shipped;
 pub(crate) mod svg;
 mod trial;
 
-pub use results::{CaseResult, Options, Results, RunError};
-pub use shipped::{named, shipped};
-pub use trial::{Sample, TrialError};
+pub use self::results::{CaseResult, Options, Results, RunError};
+pub use self::shipped::{named, shipped};
+pub use self::trial::{Sample, TrialError};
 
 use std::time::Duration;
 
+use raft_consensus::__private::{AnyRule, with_plain_figure_2};
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::StartLabels;
 use raft_play_files::__private::language::{Order, Rehearsal, TimedOrder};
-use raft_play_files::__private::{AnyRule, StartLabels, with_plain_figure_2};
+use raft_play_files::digest::number_below;
+use raft_play_files::lesson::Condition;
+use raft_play_files::save::{Save, SaveError, Template};
+use raft_simulator::playground::TimedCommand;
 use serde::Deserialize;
 
 use self::file::{Moment, PlannedCommand};
-use crate::digest::number_below;
-use crate::lesson::Condition;
-use crate::playground::TimedCommand;
-use crate::save::{Save, SaveError, Template};
-use crate::types::VirtualTime;
 
 /// A question about clusters, which many trials answer.
 #[derive(Clone, Debug)]

@@ -69,30 +69,16 @@ pub use raft_consensus::types;
 #[doc(hidden)]
 pub use raft_play_bench::bench;
 #[cfg(feature = "cli")]
-use raft_play_files::digest;
-#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub use raft_play_files::recording;
 #[doc(hidden)]
 pub use raft_play_files::{homework, lecture, lesson, save};
 #[cfg(feature = "cli")]
-use raft_play_grading::__private::grade;
-#[cfg(feature = "cli")]
-use raft_play_labs::__private::{golab, lab, output};
-#[cfg(feature = "cli")]
 #[doc(hidden)]
 pub use raft_play_labs::{programs, replay};
-#[cfg(feature = "web")]
-use raft_play_service::__private::http_server;
-#[cfg(any(feature = "web", all(feature = "serve", feature = "tui")))]
-use raft_play_service::__private::network;
-#[cfg(feature = "serve")]
-use raft_play_service::__private::{http_client, serve};
 #[cfg(feature = "serve")]
 #[doc(hidden)]
 pub use raft_play_service::service;
-#[cfg(feature = "cli")]
-use raft_play_system as system;
 #[doc(no_inline)]
 pub use raft_server as server;
 #[doc(no_inline)]

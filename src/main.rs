@@ -8,10 +8,10 @@ use std::process::ExitCode;
 use clap::builder::PossibleValue;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Command, CommandFactory as _, FromArgMatches as _};
+use linearizability::nearest::nearest;
 use raft_play::__private::{corrected, matches_of};
 use raft_play::cli::{CliError, CommandLine};
-use raft_play::nearest::nearest;
-use raft_play::save::SaveError;
+use raft_play_files::save::SaveError;
 
 #[cfg(feature = "mimalloc")]
 #[global_allocator]

@@ -14,8 +14,8 @@ mod requests;
 
 use std::collections::BTreeSet;
 
-use crate::recording::{Observation, Observed};
-use crate::types::{NodeId, Payload};
+use raft_consensus::types::{NodeId, Payload};
+use raft_play_files::recording::{Observation, Observed};
 
 /// Returns true if all members of the cluster have answered, or can't be reached.
 pub(crate) fn covers_cluster(observations: &[Observation]) -> bool {

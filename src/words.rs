@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use crate::system::shell::SHELL;
+use raft_play_system::shell::SHELL;
 
 /// Returns a number with a noun: `2 wrong steps`.
 pub(crate) fn counted(count: impl std::fmt::Display, noun: &str) -> String {

@@ -6,9 +6,10 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::{Args, ValueEnum};
+use raft_play_bench::bench;
+use raft_play_bench::bench::{Client, SnapshotWork, Storage, Wire, Workload};
 
 use super::values;
-use crate::bench::{self, Client, SnapshotWork, Storage, Wire, Workload};
 use crate::error::CliError;
 
 pub(crate) const EXAMPLES: &str = "\

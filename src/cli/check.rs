@@ -9,22 +9,24 @@ use std::process::ExitCode;
 use clap::Args;
 use raft_play_files::__private::labels_in;
 use raft_play_files::__private::language::ambiguities_in;
-use raft_play_files::__private::lessons::{Finding, check_scene, check_script, has_marks, line_of_note};
-use raft_play_files::__private::lessons::{First, Loss, write_lesson};
+use raft_play_files::__private::lessons::{
+    Finding, First, Loss, check_scene, check_script, has_marks, line_of_note, write_lesson,
+};
 use raft_play_files::__private::lookup::check_scene_files;
+use raft_play_files::lecture::Lecture;
+use raft_play_files::lesson::Step;
+use raft_play_files::save;
+use raft_play_files::save::scalar::neutralised;
+use raft_play_files::save::text::read_text;
+use raft_play_files::save::{BYTES_MAX, SavedRun, Shelf};
 use raft_play_screen::__private::lesson;
+use raft_server::machine::KeyValue;
 use raft_simulator::__private::Played;
 
 use super::start::{self, Cluster, Commands, Form, OpenArgs, Options, RuleArgs, Source, Start, Subject};
 use super::{grade, values};
 use crate::error::CliError;
 use crate::experiment;
-use crate::lecture::Lecture;
-use crate::lesson::Step;
-use crate::machine::KeyValue;
-use crate::save::scalar::neutralised;
-use crate::save::text::read_text;
-use crate::save::{self, BYTES_MAX, SavedRun, Shelf};
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

@@ -4,15 +4,17 @@ use std::io::{self, Write};
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use linearizability::{
+    Action, Answer, Failure, Form, History, Limits, Outcome, Report, Stretch, Verdict, judge, shorten,
+};
+use raft_play_files::save;
+use raft_play_files::save::scalar::neutralised;
+use raft_play_files::save::{Overwrite, TextError};
+use raft_play_labs::__private::output;
+use raft_play_system::shell::SHELL;
+
 use super::progress::timed;
 use crate::error::CliError;
-use crate::linear::{
-    self, Action, Answer, Failure, Form, History, Limits, Outcome, Report, Stretch, Verdict, judge, shorten,
-};
-use crate::output;
-use crate::save::scalar::neutralised;
-use crate::save::{self, Overwrite, TextError};
-use crate::system::shell::SHELL;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -48,7 +50,7 @@ pub struct CheckHistoryArgs {
     #[arg(long, value_name = "OUT.svg")]
     pub picture: Option<PathBuf>,
     /// Largest file size, in bytes
-    #[arg(long, value_name = "N", default_value_t = crate::save::BYTES_MAX)]
+    #[arg(long, value_name = "N", default_value_t = raft_play_files::save::BYTES_MAX)]
     pub max_bytes: u64,
     /// Memory limit for each key, in MiB
     #[arg(long, value_name = "MIB", default_value_t = 1024)]
@@ -105,7 +107,7 @@ pub(super) fn check_history(
         },
     })?;
     let mut skipped = Vec::new();
-    let mut history = linear::read_listing_skipped(&text, args.format.map(Into::into), &mut skipped)
+    let mut history = linearizability::read_listing_skipped(&text, args.format.map(Into::into), &mut skipped)
         .map_err(|source| CliError::History {
             path: args.file.clone(),
             source,
@@ -154,7 +156,7 @@ pub(super) fn check_history(
         )?;
     }
     if let (Some(path), Some(stretch)) = (&args.picture, &stretch) {
-        let path = save::write_text(path, &linear::svg(&history, stretch), Overwrite::Replace)?;
+        let path = save::write_text(path, &linearizability::svg(&history, stretch), Overwrite::Replace)?;
         writeln!(out, "picture: {}", path.display())?;
     }
     Ok(match report.verdict() {
@@ -211,7 +213,7 @@ fn tell(
         counted(keys, "key")
     )?;
     for failure in failures.iter().take(TOLD) {
-        write!(out, "\n{}", linear::tell(history, failure))?;
+        write!(out, "\n{}", linearizability::tell(history, failure))?;
     }
     tell_rest(failures, out)?;
     for reason in undecided {
@@ -222,7 +224,7 @@ fn tell(
         writeln!(
             out,
             "\n{kept} of the {all} operations are enough to show it:\n{}",
-            linear::tell_stretch(history, stretch)
+            linearizability::tell_stretch(history, stretch)
         )?;
     }
     Ok(())

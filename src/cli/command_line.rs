@@ -8,6 +8,10 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::Parser;
+use raft_play_files::save::place::UNSYNCED;
+use raft_play_files::save::text::STDIN;
+use raft_play_system::shell::with_python;
+use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::__private::Played;
 
 #[cfg(not(all(feature = "serve", feature = "web")))]
@@ -27,10 +31,6 @@ use super::{
 };
 #[cfg(feature = "tui")]
 use super::{check, config, learn, notes};
-use crate::machine::{Inspect, KeyValue};
-use crate::save::place::UNSYNCED;
-use crate::save::text::STDIN;
-use crate::system::shell::with_python;
 
 /// The arguments of `raft-play`.
 #[derive(Clone, Debug, Parser)]

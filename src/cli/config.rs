@@ -15,17 +15,17 @@ use std::path::{Path, PathBuf};
 
 use clap::ValueEnum;
 use etcetera::BaseStrategy;
+use linearizability::syntax::Problem;
+use raft_play_files::save;
+use raft_play_files::save::scalar::brief;
+use raft_play_files::save::text::read_text;
+use raft_play_screen::cluster::speed::parse_speed;
+use raft_play_screen::input::keymap::{self, Key, UserKeys, UserLine};
 use serde::de::{Error as _, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 
 use super::{Motion, Theme, values};
 use crate::error::CliError;
-use crate::save;
-use crate::save::scalar::brief;
-use crate::save::text::read_text;
-use crate::syntax::Problem;
-use raft_play_screen::cluster::speed::parse_speed;
-use raft_play_screen::input::keymap::{self, Key, UserKeys, UserLine};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:

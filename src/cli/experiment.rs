@@ -10,19 +10,18 @@ use std::thread;
 
 use clap::Args;
 use raft_play_files::__private::labelled;
+use raft_play_files::save;
+use raft_play_files::save::{Overwrite, SavedRun};
+use raft_play_labs::programs::interrupt_on_signals;
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
 
-use super::Format;
 use super::progress::ProgressLine;
 use super::start::RuleArgs;
-use super::values;
+use super::{Format, values};
 use crate::error::CliError;
 use crate::experiment::scale::short;
-use crate::experiment::{self, Case, CaseResult, Experiment, Options, Results, RunError};
-use crate::experiment::{plot, svg};
-use crate::programs::interrupt_on_signals;
-use crate::save::{self, Overwrite, SavedRun};
+use crate::experiment::{self, Case, CaseResult, Experiment, Options, Results, RunError, plot, svg};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:

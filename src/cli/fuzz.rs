@@ -14,19 +14,20 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use raft_consensus::__private::AnyRule;
+use raft_consensus::{Rule, RuleSet};
 use raft_play_labs::__private::programs::{check_starts, clusters_at_once, is_for_labrpc};
+use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
+use raft_play_system::signals;
+use raft_play_system::signals::Signal;
 use raft_simulator::__private::{Examined, Played, examined_in};
+use raft_simulator::fuzz::{Campaign, Counter, Coverage, Options, Run, Workload};
+use raft_simulator::playground::ProgramSource;
 
 pub(crate) use self::broken::BrokenRules;
 use super::progress::ProgressLine;
 use super::values::{self, Seeds};
-use crate::consensus::__private::AnyRule;
-use crate::consensus::{Rule, RuleSet};
 use crate::error::CliError;
-use crate::fuzz::{Campaign, Counter, Coverage, Options, Run, Workload};
-use crate::playground::ProgramSource;
-use crate::programs::{NamedProgram, Programs, TimeTravel};
-use crate::system::signals::{self, Signal};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -171,7 +172,9 @@ pub(super) fn fuzz<M: Workload>(
         };
         let commands =
             failure::write_down::<M>(played, args, &campaign.options, run, patience, &abandoned, out)?;
-        if let Some(remark) = crate::golab::network::remark(&commands).filter(|_| is_for_labrpc(&programs)) {
+        if let Some(remark) =
+            raft_play_labs::__private::golab::network::remark(&commands).filter(|_| is_for_labrpc(&programs))
+        {
             writeln!(out, "  {remark}")?;
         }
         if abandoned.load(Ordering::Relaxed) {

@@ -11,12 +11,12 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::{Args, Subcommand};
+use raft_play_labs::__private::golab::Lab;
+use raft_play_labs::programs::interrupt_on_signals;
+use raft_play_system::shell::SHELL;
 
 use super::progress::timed;
 use crate::error::CliError;
-use crate::golab::Lab;
-use crate::programs::interrupt_on_signals;
-use crate::system::shell::SHELL;
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

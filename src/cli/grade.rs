@@ -11,22 +11,22 @@ use std::process::ExitCode;
 use std::sync::PoisonError;
 use std::time::Duration;
 
-use raft_play_files::__private::Scale;
-use raft_play_files::__private::labels_of_task;
 use raft_play_files::__private::language::ambiguities_in;
+use raft_play_files::__private::{Scale, labels_of_task};
+use raft_play_files::homework;
+use raft_play_files::homework::{Grade, Task, TaskText, plain_name};
+use raft_play_files::save::scalar::neutralised;
+use raft_play_grading::__private::grade::answers::Answers;
+use raft_play_grading::__private::grade::gradebook::Gradebook;
+use raft_play_grading::__private::grade::graded::{Graded, Row, grade_one};
+use raft_play_grading::__private::grade::roster::Roster;
+use raft_play_grading::__private::grade::submissions::Submission;
+use raft_play_grading::__private::grade::{copies, line_of, marks, students, submissions};
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 
 use super::progress::ProgressLine;
 use super::{GradeFormat, values};
 use crate::error::CliError;
-use crate::grade::answers::Answers;
-use crate::grade::gradebook::Gradebook;
-use crate::grade::graded::{Graded, Row, grade_one};
-use crate::grade::roster::Roster;
-use crate::grade::submissions::Submission;
-use crate::grade::{copies, line_of, marks, students, submissions};
-use crate::homework::{self, Grade, Task, TaskText, plain_name};
-use crate::save::scalar::neutralised;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:

@@ -7,18 +7,18 @@ use std::ffi::OsString;
 use std::path::Path;
 
 use clap::{Arg, Command};
+use linearizability::nearest::nearest;
+use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::{Cluster, Disks, Naming, verb_in};
 use raft_play_files::__private::lessons::lecture_names;
+use raft_play_files::save::Shelf;
+use raft_play_files::save::scalar::neutralised;
+use raft_server::machine::KeyValue;
 use raft_simulator::__private::{Names, Played};
+use raft_simulator::playground::{HostKind, NODES_MAX, Settings, World, WorldOptions};
 
 use super::start::NODES;
 use super::synonyms::{HEADLESS, our_word};
-use crate::machine::KeyValue;
-use crate::nearest::nearest;
-use crate::playground::{HostKind, NODES_MAX, Settings, World, WorldOptions};
-use crate::save::Shelf;
-use crate::save::scalar::neutralised;
-use crate::types::VirtualTime;
 use crate::words::shell_word;
 
 /// Our arguments, and the words that other programs have for them, as options or as subcommands.

@@ -10,7 +10,21 @@ use std::process::ExitCode;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use raft_consensus::types::NodeId;
 use raft_play_files::__private::Score;
+use raft_play_files::save;
+use raft_play_files::save::scalar::neutralised;
+use raft_play_files::save::script::SCRIPT_BYTES_MAX;
+use raft_play_files::save::{Overwrite, SaveError};
+use raft_play_grading::__private::grade::marks;
+use raft_play_grading::__private::grade::marks::{Mark, Outcome, Points, Sheet};
+use raft_play_labs::__private::lab::situation::{Mistake, StartError};
+use raft_play_labs::__private::lab::stages::{REVISION, STAGES, Situation, Stage, stage_of};
+use raft_play_labs::__private::lab::{SEEDS, random};
+use raft_play_labs::__private::programs::{check_starts, last_words};
+use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
+use raft_play_system::shell::{SHELL, with_python};
+use raft_simulator::playground::{ProgramSource, StepRule};
 use serde_json::json;
 
 pub use self::starters::Language;
@@ -18,18 +32,6 @@ use self::told::{News, Told};
 use super::fuzz::failure::{EXPLAINED_MAX, explanation};
 use super::{Format, GradeFormat};
 use crate::error::CliError;
-use crate::grade::marks::{self, Mark, Outcome, Points, Sheet};
-use crate::lab::situation::{Mistake, StartError};
-use crate::lab::stages::{REVISION, STAGES, Situation, Stage, stage_of};
-use crate::lab::{SEEDS, random};
-use crate::playground::{ProgramSource, StepRule};
-use crate::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
-use crate::save::scalar::neutralised;
-use crate::save::script::SCRIPT_BYTES_MAX;
-use crate::save::{self, Overwrite, SaveError};
-use crate::system::shell::{SHELL, with_python};
-use crate::types::NodeId;
-use raft_play_labs::__private::programs::{check_starts, last_words};
 
 /// Options for testing a program of the user.
 #[derive(Clone, Debug, clap::Args)]

@@ -10,17 +10,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use crossterm::event::{self, Event, KeyCode, KeyEventKind, KeyModifiers};
-use ratatui::layout::Rect;
-use ratatui::style::Style;
-
-use super::screen::theme;
-use crate::error::CliError;
-use crate::system::signals::{self, Signal};
 use raft_play_screen::draw::text::{Pen, width, wrap};
 use raft_play_screen::draw::theme::Theme;
 use raft_play_screen::hosts::event_loop::ScreenError;
 use raft_play_screen::hosts::speaker::{Found, Shared, find, now_ms};
 use raft_play_screen::hosts::terminal::{self, Mouse, Screen};
+use raft_play_system::signals;
+use raft_play_system::signals::Signal;
+use ratatui::layout::Rect;
+use ratatui::style::Style;
+
+use super::screen::theme;
+use crate::error::CliError;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -194,8 +195,9 @@ fn draw(found: &Found, hint: &str, theme: &Theme, area: Rect, buffer: &mut ratat
 
 #[cfg(test)]
 mod tests {
+    use raft_play_files::lecture::SpeakerNotes;
+
     use super::*;
-    use crate::lecture::SpeakerNotes;
 
     fn shared(elapsed_ms: Option<u64>) -> Shared {
         Shared {

@@ -2,14 +2,13 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::Export;
-use raft_play_files::__private::playing;
+use raft_play_files::__private::{Export, playing};
+use raft_play_files::save::Shelf;
+use raft_play_files::save::document::path_named;
 use raft_simulator::__private::Played;
 
 use super::command_line::{CommandLine, Subcommand};
 use crate::error::CliError;
-use crate::save::Shelf;
-use crate::save::document::path_named;
 
 pub(super) fn check(played: &'static Played, line: &CommandLine) -> Result<(), CliError> {
     check_formats(line)?;

@@ -9,12 +9,12 @@ use std::process::ExitCode;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args as _, Command, FromArgMatches as _};
 use raft_simulator::__private::{Played, caught, note_if_caught};
+use raft_simulator::fuzz::{Random, Workload};
 
 use super::command_line::{CommandLine, Subcommand};
 use super::run::AddedRunArgs;
 use super::screen_args::{AddedScreenArgs, FileArg};
 use super::{CliError, FuzzArgs, RunArgs, ScreenArgs, fuzz, outputs, run};
-use crate::fuzz::{Random, Workload};
 use crate::words::shell_word;
 
 /// The options that need the key-value store, our scenes, or other programs.
@@ -38,9 +38,9 @@ const EXAMPLES_CHECKED: u64 = 256;
 ///
 /// The program then opens the screen, with the options `--nodes`, `--seed`, `--load` and `--data-dir`. Its
 /// subcommand `run` plays a cluster without a screen, and `fuzz` searches for mistakes of the state machine.
-/// `examples/seats.rs` shows the usual case, in which `M` is a [`Typed`](crate::machine::Typed).
+/// `examples/seats.rs` shows the usual case, in which `M` is a [`Typed`](raft_server::machine::Typed).
 ///
-/// The state machine needs a [name](crate::machine::Inspect::machine_name).
+/// The state machine needs a [name](raft_server::machine::Inspect::machine_name).
 pub fn play<M: Workload>() -> ExitCode {
     play_with::<M>(&std::env::args_os().collect::<Vec<_>>())
 }

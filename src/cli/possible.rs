@@ -12,13 +12,13 @@ use raft_play_files::__private::typed::{
 };
 use raft_play_files::__private::{Labels, labelled, labels_in};
 use raft_play_files::possible::{Answer, Question, State, Verdict, ask, ask_of_logs};
+use raft_play_files::save::{BYTES_MAX, Overwrite, SavedRun, Shelf};
 use raft_simulator::__private::Played;
 
 use self::opening::{Cluster, open_cluster, refuse_task};
 use super::progress::ProgressLine;
 use super::{Format, start};
 use crate::error::CliError;
-use crate::save::{BYTES_MAX, Overwrite, SavedRun, Shelf};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:

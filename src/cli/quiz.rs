@@ -9,9 +9,10 @@ use std::process::ExitCode;
 use clap::Args;
 use raft_play_files::__private::{latest_plan, usual_count};
 use raft_play_files::quiz::Plan;
+use raft_play_files::save;
+use raft_play_files::save::{Overwrite, SaveError};
 
 use crate::error::CliError;
-use crate::save::{self, Overwrite, SaveError};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:

@@ -6,8 +6,16 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 use std::sync::{Arc, LazyLock};
 
+use raft_consensus::types::VirtualTime;
+use raft_play_labs::__private::output;
 use raft_play_labs::__private::replay::{Dispute, Logs, Run, Suspicion, read_all};
+use raft_play_labs::replay::Mapping;
+use raft_server::machine::KeyValue;
 use raft_simulator::__private::Played;
+use raft_simulator::check::Property;
+use raft_simulator::playground::{
+    Cause, HostKind, ProgramSource, RecordedPrint, RecordedServers, RecordedStep, Recording, Unknown, Weight,
+};
 use regex::{Captures, Regex};
 use serde::Serialize;
 
@@ -15,17 +23,8 @@ use super::Format;
 use super::report::Report;
 use super::run::{print_line, terminal_columns};
 use super::start::{self, Begun, Source};
-use crate::check::Property;
 use crate::error::CliError;
-use crate::machine::KeyValue;
-use crate::output;
-use crate::playground::{
-    Cause, HostKind, ProgramSource, RecordedPrint, RecordedServers, RecordedStep, Recording, Unknown, Weight,
-};
-use crate::replay::Mapping;
-use crate::types::VirtualTime;
-use crate::words::counted;
-use crate::words::shell_word;
+use crate::words::{counted, shell_word};
 
 /// Options for showing a log.
 #[derive(Clone, Debug, clap::Args)]

@@ -1,12 +1,11 @@
 //! The JSON output of a run.
 
+use raft_consensus::types::{NodeId, Payload, VirtualTime};
+use raft_server::machine::{Inspect, readable};
 use raft_simulator::__private::Names;
+use raft_simulator::check::Violation;
+use raft_simulator::playground::{Condition, NodeView, Requests, RoleView, Snapshot, World, WrongStep};
 use serde::Serialize;
-
-use crate::check::Violation;
-use crate::machine::{Inspect, readable};
-use crate::playground::{Condition, NodeView, Requests, RoleView, Snapshot, World, WrongStep};
-use crate::types::{NodeId, Payload, VirtualTime};
 
 /// The result of a run.
 #[derive(Debug, Serialize)]

@@ -14,6 +14,18 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
+use linearizability::{History, json_text, ron_text};
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::played_by;
+use raft_play_files::__private::player::Player;
+use raft_play_files::save::{Overwrite, Shelf};
+use raft_play_files::{possible, save};
+use raft_play_labs::programs::NamedProgram;
+use raft_server::machine::Inspect;
+use raft_simulator::__private::{Names, Played, diagram_of, error_with_names, history_in};
+use raft_simulator::check::Property;
+use raft_simulator::playground::{Spacetime, TimedCommand, World};
+
 pub(super) use self::line::{print_line, terminal_columns};
 use self::plan::{Plan, options, without_files};
 use self::playing::Run;
@@ -23,19 +35,8 @@ use super::report::{hash_text, json_of};
 use super::start::{self, Begun, OpenArgs, RuleArgs, Scene, Source, Start, Written};
 use super::values::{self, Expectation};
 use super::{Format, Host};
-use crate::check::Property;
 use crate::error::CliError;
-use crate::linear::{History, json_text, ron_text};
-use crate::machine::Inspect;
-use crate::playground::{Spacetime, TimedCommand, World};
-use crate::programs::NamedProgram;
-use crate::save::{self, Overwrite, Shelf};
-use crate::types::VirtualTime;
 use crate::words::shell_word;
-use raft_play_files::__private::played_by;
-use raft_play_files::__private::player::Player;
-use raft_play_files::possible;
-use raft_simulator::__private::{Names, Played, diagram_of, error_with_names, history_in};
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -91,7 +92,7 @@ pub struct RunArgs {
     #[arg(long)]
     pub all: bool,
     /// Maximum size of a save file, in MiB
-    #[arg(long, value_name = "MIB", default_value_t = crate::save::BYTES_MAX >> 20, value_parser = values::save_limit)]
+    #[arg(long, value_name = "MIB", default_value_t = raft_play_files::save::BYTES_MAX >> 20, value_parser = values::save_limit)]
     pub save_limit: u64,
     /// Folder for the servers' files. The next run resumes from these files
     #[arg(long, value_name = "DIR")]

@@ -7,22 +7,11 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use clap::Args;
-
-use self::first::First;
-use super::config::{self, Config};
-use super::replay::Replayed;
-use super::report::json_of;
-use super::start::{self, Subject};
-use super::{Motion, ScreenArgs, Theme};
-use crate::error::CliError;
-use crate::lecture::Lecture;
-use crate::machine::{Inspect, KeyValue};
-use crate::playground::{HostKind, ProgramSource as _};
-use crate::programs::{NamedProgram, Programs, TimeTravel};
-use crate::recording;
-use crate::save::{BYTES_MAX, SavedRun, Shelf};
-use crate::words::shell_word;
 use raft_play_files::__private::{played_by, playing};
+use raft_play_files::lecture::Lecture;
+use raft_play_files::recording;
+use raft_play_files::save::{BYTES_MAX, SavedRun, Shelf};
+use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_screen::__private::{
     PromptOptions, arrange_view, blank_desk, converse, give_first, labels_on, lesson, mirror_to_temporary,
     observing, show_as_typed, showing,
@@ -31,8 +20,7 @@ use raft_play_screen::app::{App, Repeat, Start};
 use raft_play_screen::cluster::observed::ObservedWorld;
 use raft_play_screen::cluster::session::Playable;
 use raft_play_screen::cluster::simulated::NarratedWorld;
-use raft_play_screen::cluster::speed::Speed;
-use raft_play_screen::cluster::speed::parse_speed;
+use raft_play_screen::cluster::speed::{Speed, parse_speed};
 use raft_play_screen::hosts::event_loop::{ScreenError, ScreenOptions, play};
 use raft_play_screen::hosts::terminal::{self, Missing, Mouse};
 use raft_play_screen::input::keymap;
@@ -43,7 +31,18 @@ use raft_play_screen::store::history::Slots;
 use raft_play_screen::store::observed::ObservedDesk;
 use raft_play_screen::store::open::OpenError;
 use raft_play_screen::store::simulated::Desk;
+use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::__private::Played;
+use raft_simulator::playground::{HostKind, ProgramSource as _};
+
+use self::first::First;
+use super::config::{self, Config};
+use super::replay::Replayed;
+use super::report::json_of;
+use super::start::{self, Subject};
+use super::{Motion, ScreenArgs, Theme};
+use crate::error::CliError;
+use crate::words::shell_word;
 
 /// How the screen looks, for commands with few options.
 #[derive(Clone, Debug, Args)]

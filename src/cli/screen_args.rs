@@ -6,11 +6,11 @@ use std::sync::Arc;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, Id, ValueEnum};
 use raft_play_files::__private::lessons::Place;
+use raft_play_labs::programs::NamedProgram;
+use raft_simulator::playground::Recording;
 
 use super::start::{OpenArgs, Options, RuleArgs};
 use super::values;
-use crate::playground::Recording;
-use crate::programs::NamedProgram;
 
 // The headings of the options in the help.
 const NEW: &str = "Options for a new cluster";

@@ -9,17 +9,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
 use clap::Args;
-
-use crate::error::CliError;
-use crate::http_client::server_address;
-use crate::serve::join::Cluster;
-use crate::serve::stored::{ELECTION_TIMEOUTS_MS, Stored};
-use crate::serve::{
+use raft_consensus::types::NodeId;
+use raft_play_service::__private::http_client::server_address;
+use raft_play_service::__private::serve::join::Cluster;
+use raft_play_service::__private::serve::stored::{ELECTION_TIMEOUTS_MS, Stored};
+use raft_play_service::__private::serve::{
     HTTP_PORT, LISTEN_PORT, RunError, check, checked_address, demo, join, output, read_token, recovery,
     running, with_free_port,
 };
-use crate::system::signals::{self, Signal};
-use crate::types::NodeId;
+use raft_play_system::signals;
+use raft_play_system::signals::Signal;
+
+use crate::error::CliError;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:

@@ -21,6 +21,9 @@ use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::lessons::{Head, Loss, Origin, Place, PlainScript};
 use raft_play_files::__private::played_by;
+use raft_play_files::homework::{Solution, TaskText};
+use raft_play_files::save::Shelf;
+use raft_play_files::save::scalar::neutralised;
 
 pub(super) use self::args::Options;
 pub(crate) use self::args::{OpenArgs, RuleArgs, Written};
@@ -31,9 +34,6 @@ use self::subject::{Named, named, warning_about, warning_about_lecture};
 pub(super) use self::subject::{Reader, Subject};
 pub(super) use self::world::{Begun, Scene, Source, begin, save, shelf};
 use crate::error::CliError;
-use crate::homework::{Solution, TaskText};
-use crate::save::Shelf;
-use crate::save::scalar::neutralised;
 
 /// Default number of servers.
 pub(super) const NODES: u64 = 5;

@@ -5,18 +5,18 @@ use std::time::Duration;
 
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
 use clap::{Arg, Command};
-
-use raft_play_files::__private::{AnyRule, any_rule_named};
+use raft_consensus::__private::AnyRule;
+use raft_consensus::Rule;
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::language::any_rule_named;
+use raft_play_files::save::script::check_student;
+use raft_play_files::save::seconds;
 use raft_play_files::without::rule_named;
+use raft_play_files::{homework, save};
+use raft_simulator::check::Property;
+use raft_simulator::playground::NODES_MAX;
 
-use crate::check::Property;
-use crate::consensus::Rule;
 use crate::experiment;
-use crate::homework;
-use crate::playground::NODES_MAX;
-use crate::save::script::check_student;
-use crate::save::{self, seconds};
-use crate::types::VirtualTime;
 
 /// An option for which shells suggest names. Other values, such as paths, are accepted too if
 /// `parser` accepts them.

@@ -8,17 +8,17 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-
-use super::screen::{Look, show_observed};
-use crate::error::CliError;
-use crate::http_client::{agent_with, server_address, url_of};
-use crate::recording::Recorder;
-use crate::watch::collector::{self, Collector};
-use crate::watch::covers_cluster;
-use crate::words::shell_word;
+use raft_play_files::recording::Recorder;
 use raft_play_screen::cluster::observed::{LiveCluster as _, ObservedWorld};
 use raft_play_screen::hosts::event_loop::ScreenError;
 use raft_play_screen::hosts::terminal;
+use raft_play_service::__private::http_client::{agent_with, server_address, url_of};
+
+use super::screen::{Look, show_observed};
+use crate::error::CliError;
+use crate::watch::collector::{self, Collector};
+use crate::watch::covers_cluster;
+use crate::words::shell_word;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:
@@ -59,7 +59,7 @@ pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
     let secret = args
         .token_file
         .as_deref()
-        .map(crate::serve::read_token)
+        .map(raft_play_service::__private::serve::read_token)
         .transpose()?;
     let agent = agent_with(PATIENCE, secret.as_deref());
     let (mut first, mut silent, mut failure) = (Vec::new(), Vec::new(), None);

@@ -10,12 +10,12 @@ use std::sync::Arc;
 use clap::Args;
 use qrcode::QrCode;
 use qrcode::render::unicode::Dense1x2;
+use raft_play_service::__private::http_server;
+use raft_play_service::__private::network::own_address;
 use tokio::sync::{mpsc, watch};
 
 use self::site::Site;
 use crate::error::CliError;
-use crate::http_server;
-use crate::network::own_address;
 
 pub(crate) const EXAMPLES: &str = "\
 Examples:

@@ -5,13 +5,15 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
-use raft_play_files::__private::{AnyRule, all_stories, any_rule_named, rule_of, story_of};
+use raft_consensus::__private::AnyRule;
+use raft_play_files::__private::language::any_rule_named;
+use raft_play_files::__private::{all_stories, rule_of, story_of};
+use raft_play_files::save::{BYTES_MAX, Overwrite};
 use raft_simulator::__private::Played;
 use serde_json::json;
 
 use super::{Format, start};
 use crate::error::CliError;
-use crate::save::{BYTES_MAX, Overwrite};
 
 pub(super) const EXAMPLES: &str = "\
 Examples:

@@ -3,20 +3,21 @@
 use std::path::Path;
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::{Order, Orders, locate_orders};
 use raft_play_files::__private::{StartCondition, start_after};
+use raft_play_files::lesson::{CommandKind, ConditionError};
+use raft_play_files::save;
+use raft_play_files::save::scalar::{List, Seconds, neutralised};
+use raft_play_files::save::text::read_text;
+use raft_play_files::save::{DocumentError, SaveError, SyntaxError, Template, seconds};
+use raft_simulator::playground::NODES_MAX;
 use ron::value::RawValue;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 
 use super::shipped::KIND;
 use super::{Case, Experiment, Measure};
-use crate::lesson::{CommandKind, ConditionError};
-use crate::playground::NODES_MAX;
-use crate::save::scalar::{List, Seconds, neutralised};
-use crate::save::text::read_text;
-use crate::save::{self, DocumentError, SaveError, SyntaxError, Template, seconds};
-use crate::types::VirtualTime;
 
 /// The shortest valid experiment.
 const EXAMPLE: &str = "(title: \"…\", start: (nodes: 3), measure: Time(until: \"a leader\"))";

@@ -3,11 +3,11 @@
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
+use raft_play_files::save::SaveError;
 use rayon::ThreadPoolBuilder;
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 
 use super::{Case, Experiment, Sample, TrialError};
-use crate::save::SaveError;
 
 /// How to run an experiment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

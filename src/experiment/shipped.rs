@@ -2,9 +2,10 @@
 
 use std::path::Path;
 
+use raft_play_files::save::DocumentError;
+use raft_play_files::save::document::{DocumentKind, path_named};
+
 use super::Experiment;
-use crate::save::DocumentError;
-use crate::save::document::{DocumentKind, path_named};
 
 pub(super) const KIND: DocumentKind = DocumentKind {
     name: "experiment",

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{Term, VirtualTime};
 use raft_play_files::__private::language::{Rehearsal, Wait};
 use raft_play_files::__private::player::{Player, Simulation as _, Stop};
+use raft_play_files::lesson::Condition;
+use raft_play_files::save::Save;
+use raft_simulator::playground::{CommandError, HostKind, ImageError, RequestOutcome, TimedCommand, World};
 
 use super::{Experiment, Measure};
-use crate::lesson::Condition;
-use crate::playground::{CommandError, HostKind, ImageError, RequestOutcome, TimedCommand, World};
-use crate::save::Save;
-use crate::types::{Term, VirtualTime};
 
 /// Maximum number of events of a trial. A trial that needs more is stopped with an error.
 const EVENTS_MAX: u64 = 50_000_000;

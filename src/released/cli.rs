@@ -6,6 +6,8 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Parser;
+use raft_consensus::__private::AnyRule;
+use raft_play_system::shell::with_python;
 
 #[cfg(not(all(feature = "serve", feature = "web")))]
 use crate::cli::IgnoredArgs;
@@ -23,8 +25,6 @@ use crate::cli::{
 };
 #[cfg(feature = "tui")]
 use crate::cli::{config, learn, notes};
-use crate::consensus::__private::AnyRule;
-use crate::system::shell::with_python;
 
 /// The subcommands and options of release 0.1.2. [`CommandLine`] has all.
 #[derive(Clone, Debug, Parser)]

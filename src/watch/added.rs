@@ -6,7 +6,8 @@ use std::process::{Child, Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use crate::serve::LEAVE_TIMEOUT;
+use raft_play_service::__private::serve::LEAVE_TIMEOUT;
+
 use crate::words::shell_word;
 
 /// Maximum time until a server has left the cluster and stopped.
@@ -48,7 +49,7 @@ impl Added {
             .stdout(Stdio::null())
             .stderr(File::create(folder.path().join(LOG))?);
         // Signals from the terminal must not end it before it has left the cluster.
-        crate::system::process::detach(&mut command);
+        raft_play_system::process::detach(&mut command);
         let process = command.spawn()?;
         let folder = folder.keep();
         Ok(Self { process, folder })

@@ -11,17 +11,17 @@ use std::thread;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, unbounded};
+use raft_consensus::types::{Incarnation, NodeId, Payload, VirtualTime};
+use raft_play_files::recording::{ClientCall, Observation, Observed, Recorder, Report};
+use raft_play_screen::cluster::observed::LiveCluster;
+use raft_play_service::__private::http_client::{agent_with, reason_of, refusal_in};
+use raft_play_service::__private::network::own_address_for;
+use raft_play_service::__private::serve::read_token;
+use raft_server::{JournalPage, unix_time};
+use raft_simulator::playground::Command;
 
 use super::requests::Requests;
 use crate::error::CliError;
-use crate::http_client::{agent_with, reason_of, refusal_in};
-use crate::network::own_address_for;
-use crate::playground::Command;
-use crate::recording::{ClientCall, Observation, Observed, Recorder, Report};
-use crate::serve::read_token;
-use crate::server::{JournalPage, unix_time};
-use crate::types::{Incarnation, NodeId, Payload, VirtualTime};
-use raft_play_screen::cluster::observed::LiveCluster;
 
 /// Time between two questions to a server.
 const INTERVAL: Duration = Duration::from_millis(80);

@@ -6,18 +6,20 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, unbounded};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use raft_consensus::types::NodeId;
+use raft_play_files::recording::Observed;
+use raft_play_screen::state::servers::Servers;
+use raft_play_service::__private::http_client::{
+    agent, agent_with, is_effect_unknown, reason_of, refusal_in,
+};
+use raft_play_service::__private::serve::read_token;
+use raft_server::unix_time;
+use raft_simulator::playground::Command;
 use ureq::http::StatusCode;
 
 use super::added::Added;
 use super::collector::{News, is_on_this_computer};
 use crate::error::CliError;
-use crate::http_client::{agent, agent_with, is_effect_unknown, reason_of, refusal_in};
-use crate::playground::Command;
-use crate::recording::Observed;
-use crate::serve::read_token;
-use crate::server::unix_time;
-use crate::types::NodeId;
-use raft_play_screen::state::servers::Servers;
 
 /// Maximum time for a request. Without a majority, a write waits.
 const PATIENCE: Duration = Duration::from_secs(5);

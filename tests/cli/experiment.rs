@@ -3,7 +3,7 @@
 use std::num::NonZeroUsize;
 
 use raft_play::experiment::{Experiment, Options, Results, named, shipped};
-use raft_play::save;
+use raft_play_files::save;
 
 use crate::common::program::folder_with;
 

@@ -2,9 +2,9 @@
 
 use std::fs;
 
-use raft_play::homework::{Task, TaskText};
-use raft_play::save::script::Script;
 use raft_play::types::VirtualTime;
+use raft_play_files::homework::{Task, TaskText};
+use raft_play_files::save::script::Script;
 
 use crate::common::program::{Ran, folder_with, run, utf16};
 

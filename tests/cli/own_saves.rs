@@ -4,9 +4,9 @@ use std::fs::{self, File};
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
-use raft_play::save::{BYTES_MAX, SavedRun, shipped_text};
-use raft_play::ui::action::{Action, Question};
-use raft_play::ui::view::Overlay;
+use raft_play_files::save::{BYTES_MAX, SavedRun, shipped_text};
+use raft_play_screen::state::action::{Action, Question};
+use raft_play_screen::state::view::Overlay;
 
 use crate::common::screen::Screen;
 

@@ -3,8 +3,8 @@
 use std::fs;
 use std::process::Command;
 
-use raft_play::ui::action::{Action, Question, Verb};
-use raft_play::ui::view::Overlay;
+use raft_play_screen::state::action::{Action, Question, Verb};
+use raft_play_screen::state::view::Overlay;
 use tempfile::TempDir;
 
 use crate::common::program::program;

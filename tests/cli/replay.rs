@@ -4,12 +4,12 @@ use std::path::Path;
 use std::process::Command as Process;
 use std::sync::Arc;
 
-use crate::common::tools::{lacks_python, python};
 use raft_play::playground::{Command, HostKind, ProgramSource, ReportedState, Settings, World, WorldOptions};
-use raft_play::programs::{NamedProgram, Programs, TimeTravel};
-use raft_play::replay::{Mapping, parse};
+use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
+use raft_play_labs::replay::{Mapping, parse};
 
 use crate::common::lab::{Lab, act, id, propose, run};
+use crate::common::tools::{lacks_python, python};
 
 /// Replays a file in `tests/replay`. Returns the exit code and the output.
 fn replay(arguments: &[&str]) -> (Option<i32>, String, String) {

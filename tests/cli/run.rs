@@ -6,7 +6,7 @@ use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
 
-use raft_play::homework;
+use raft_play_files::homework;
 
 use crate::common::program::program;
 

@@ -6,9 +6,9 @@ use std::process::Command;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use raft_play::save::{BYTES_MAX, SavedRun};
-use raft_play::ui::action::Action;
-use raft_play::ui::clock::Clock;
+use raft_play_files::save::{BYTES_MAX, SavedRun};
+use raft_play_screen::cluster::clock::Clock;
+use raft_play_screen::state::action::Action;
 
 use crate::common::program::program;
 use crate::common::random::Random;

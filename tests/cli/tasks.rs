@@ -4,11 +4,11 @@ use std::fs;
 
 use raft_play::experiment::Experiment;
 use raft_play::playground::Command;
-use raft_play::save::SavedRun;
 use raft_play::types::NodeId;
-use raft_play::ui::action::{Action, Question};
-use raft_play::ui::view::Overlay;
 use raft_play_files::__private::labels_in;
+use raft_play_files::save::SavedRun;
+use raft_play_screen::state::action::{Action, Question};
+use raft_play_screen::state::view::Overlay;
 
 use crate::common::program::{folder_with, piped, run};
 use crate::common::screen::Screen;
@@ -94,7 +94,7 @@ fn the_screen_and_the_saves_of_a_task_keep_its_labels() {
         .does("crash Ann")
         .does(&format!("script {}", solved.display()));
     let solved = fs::read_to_string(solved).unwrap();
-    let script = raft_play::save::script::Script::parse(&solved).unwrap();
+    let script = raft_play_files::save::script::Script::parse(&solved).unwrap();
     let commands: Vec<Command> = script.commands.into_iter().map(|timed| timed.command).collect();
     assert_eq!(commands, [3, 1].map(|id| Command::Crash(NodeId::new(id))));
 }

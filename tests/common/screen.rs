@@ -6,15 +6,15 @@ use std::time::Duration;
 
 use raft_play::machine::KeyValue;
 use raft_play::playground::HostKind;
-use raft_play::save::Shelf;
-use raft_play::ui::action::Action;
-use raft_play::ui::app::{App, Start};
-use raft_play::ui::clock::Clock;
-use raft_play::ui::desk::Desk;
-use raft_play::ui::narrated::NarratedWorld;
-use raft_play::ui::view::Speed;
+use raft_play_files::save::Shelf;
 use raft_play_screen::__private::blank_desk;
+use raft_play_screen::app::{App, Start};
+use raft_play_screen::cluster::clock::Clock;
+use raft_play_screen::cluster::simulated::NarratedWorld;
+use raft_play_screen::cluster::speed::Speed;
+use raft_play_screen::state::action::Action;
 use raft_play_screen::state::opening::Opening;
+use raft_play_screen::store::simulated::Desk;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 

@@ -4,11 +4,12 @@
 use std::path::Path;
 use std::process::Command as Process;
 
+use raft_play::playground::Command;
+use raft_play_files::save::script::Script;
+
 use super::wrong_programs::{MISTAKES, NO_FIRST_ENTRY, changed};
 use crate::common::program::{folder_with, run};
 use crate::common::tools::{lacks_python, python};
-use raft_play::playground::Command;
-use raft_play::save::script::Script;
 
 /// Maximum number of commands that show a mistake, without those that change settings.
 const STEPS: usize = 24;

@@ -1,22 +1,22 @@
 //! Programs of the user as servers. `tests/lab/raft.py` is a complete solution in Python.
 
-use crate::common::{lab, random};
-
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command as Process;
 use std::sync::Arc;
 
-use crate::common::tools::{lacks_python, python};
 use lab::{Lab, act, id, isolate, propose, run};
-use raft_play::check::Property;
 use raft_play::playground::{
     Command, DiskSettings, HostKind, LinkSettings, ProgramSource, Settings, Span, Switch, TraceEvent, World,
     WorldOptions,
 };
-use raft_play::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play::types::NodeId;
+use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
+use raft_simulator::check::Property;
 use random::Random;
+
+use crate::common::tools::{lacks_python, python};
+use crate::common::{lab, random};
 
 const NODES: u64 = 3;
 

@@ -1,19 +1,19 @@
 //! The tutor: steps of programs that break a rule of Figure 2, and freedoms that the paper leaves.
 
-use crate::common::{lab, random};
-
 use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::Arc;
 
-use crate::common::tools::{lacks_python, python};
 use lab::{Lab, act, id, isolate, propose, run};
 use raft_play::playground::{
     Command, HostKind, LinkSettings, ProgramSource, Settings, Span, StepRule, World, WorldOptions,
 };
-use raft_play::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play::types::NodeId;
+use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use random::Random;
+
+use crate::common::tools::{lacks_python, python};
+use crate::common::{lab, random};
 
 const NODES: u64 = 3;
 

@@ -1,6 +1,6 @@
-//! Which module of a crate may use which, and which modules must not use clocks, threads or files.
+//! Which module may use which, and which modules must not use clocks, threads or files.
 //!
-//! Crates can only use their dependencies, so this test covers what is inside a crate. Test modules
+//! Cargo only limits whole crates to their dependencies, so this test covers single modules. Test modules
 //! are skipped. `clippy.toml` forbids more, but it can't distinguish modules.
 
 mod released;
@@ -11,7 +11,7 @@ use std::path::Path;
 use std::sync::LazyLock;
 
 use released::RELEASED;
-use source::{Source, sources_under};
+use source::{Source, is_workspace_crate, sources_under};
 
 /// A crate, and the rules for its modules.
 struct Crate {
@@ -24,8 +24,8 @@ struct Crate {
     top: Option<&'static [&'static str]>,
 }
 
-/// A module, and the modules of its crate that it may use, including those that the crate imports
-/// from other crates. A path names a part: `consensus::durable`.
+/// A module, and the paths that it may use: modules of its own crate, such as `storage`, and other
+/// crates or their modules, such as `raft_consensus::durable`.
 struct Layer {
     module: &'static str,
     may_use: &'static [&'static str],
@@ -93,22 +93,26 @@ const CRATES: &[Crate] = &[
         layers: &[
             Layer {
                 module: "storage",
-                may_use: &["types", "consensus::durable", "consensus::memory"],
+                may_use: &[
+                    "raft_consensus::durable",
+                    "raft_consensus::memory",
+                    "raft_consensus::types",
+                ],
                 never: CLOCKS,
             },
             Layer {
                 module: "machine",
-                may_use: &["types", "consensus::durable", "stderr_log"],
+                may_use: &["stderr_log", "raft_consensus::durable", "raft_consensus::types"],
                 never: CLOCKS,
             },
             Layer {
                 module: "wire",
-                may_use: &["types", "consensus::durable"],
+                may_use: &["raft_consensus::durable", "raft_consensus::types"],
                 never: PURE,
             },
             Layer {
                 module: "node",
-                may_use: &["types", "consensus", "storage", "machine", "wire"],
+                may_use: &["machine", "storage", "wire", "raft_consensus"],
                 never: PURE,
             },
         ],
@@ -120,27 +124,32 @@ const CRATES: &[Crate] = &[
         layers: &[
             Layer {
                 module: "check",
-                may_use: &["types"],
+                may_use: &["raft_consensus::types"],
                 never: PURE,
             },
             Layer {
                 module: "playground",
                 may_use: &[
-                    "types",
-                    "consensus",
-                    "storage",
-                    "machine",
-                    "node",
                     "check",
-                    "linear",
                     "explain",
+                    "linearizability",
+                    "raft_consensus",
                     "raft_server::__private",
+                    "raft_server::machine",
+                    "raft_server::node",
+                    "raft_server::storage",
                 ],
                 never: REPEATABLE,
             },
             Layer {
                 module: "explain",
-                may_use: &["types", "consensus", "machine", "node", "check", "playground"],
+                may_use: &[
+                    "check",
+                    "playground",
+                    "raft_consensus",
+                    "raft_server::machine",
+                    "raft_server::node",
+                ],
                 never: PURE,
             },
         ],
@@ -159,48 +168,48 @@ const CRATES: &[Crate] = &[
             Layer {
                 module: "save",
                 may_use: &[
-                    "types",
-                    "consensus",
-                    "storage",
-                    "machine",
-                    "node",
-                    "check",
-                    "playground",
-                    "lesson",
+                    "digest",
+                    "included",
                     "language",
+                    "lesson",
                     "notation",
                     "rehearsal",
-                    "syntax",
-                    "digest",
-                    "nearest",
-                    "included",
+                    "raft_consensus",
+                    "raft_play_syntax",
+                    "raft_server::machine",
+                    "raft_server::node",
+                    "raft_server::storage",
                     "raft_simulator::__private",
+                    "raft_simulator::check",
+                    "raft_simulator::playground",
                 ],
                 never: SCREENS,
             },
             Layer {
                 module: "recording",
-                may_use: &["types", "playground", "server"],
+                may_use: &[
+                    "raft_consensus::types",
+                    "raft_server",
+                    "raft_simulator::playground",
+                ],
                 never: SCREENS,
             },
             Layer {
                 module: "teaching::homework",
                 may_use: &[
-                    "types",
-                    "consensus",
-                    "machine",
-                    "playground",
-                    "lesson",
+                    "digest",
+                    "included",
                     "language",
+                    "lesson",
                     "notation",
                     "player",
                     "rehearsal",
                     "save",
-                    "syntax",
-                    "digest",
-                    "nearest",
-                    "included",
+                    "raft_consensus",
+                    "raft_play_syntax",
+                    "raft_server::machine",
                     "raft_simulator::__private",
+                    "raft_simulator::playground",
                 ],
                 never: &[
                     "Instant",
@@ -223,52 +232,51 @@ const CRATES: &[Crate] = &[
                     "lesson",
                     "player",
                     "save",
-                    "playground",
-                    "machine",
-                    "consensus",
-                    "types",
+                    "raft_consensus",
+                    "raft_server::machine",
+                    "raft_simulator::playground",
+                    "raft_simulator::__private::Names",
                 ],
                 never: SCREENS,
             },
             Layer {
                 module: "teaching::quiz",
                 may_use: &[
-                    "course",
-                    "teaching::drill",
-                    "possible",
-                    "without",
                     "save",
-                    "playground",
-                    "consensus",
+                    "teaching::course",
+                    "teaching::drill",
+                    "teaching::possible",
+                    "teaching::without",
+                    "raft_consensus",
                     "raft_simulator::fuzz::Random",
+                    "raft_simulator::playground",
                 ],
                 never: SCREENS,
             },
             Layer {
                 module: "teaching::without",
                 may_use: &[
-                    "course",
+                    "included",
                     "language",
                     "lesson",
                     "player",
                     "rehearsal",
                     "save",
-                    "playground",
-                    "consensus",
-                    "types",
-                    "included",
+                    "teaching::course",
+                    "raft_consensus",
+                    "raft_simulator::playground",
                 ],
                 never: SCREENS,
             },
             Layer {
                 module: "teaching::course",
                 may_use: &[
-                    "teaching::drill",
+                    "included",
                     "lesson",
                     "save",
-                    "playground",
-                    "types",
-                    "included",
+                    "teaching::drill",
+                    "raft_consensus::types",
+                    "raft_simulator::playground",
                 ],
                 never: SCREENS,
             },
@@ -277,60 +285,67 @@ const CRATES: &[Crate] = &[
                 may_use: &[
                     "language",
                     "save",
-                    "playground",
-                    "consensus",
-                    "types",
+                    "raft_consensus",
                     "raft_simulator::fuzz::Random",
+                    "raft_simulator::playground",
+                    "raft_simulator::__private::Names",
+                    "raft_simulator::__private::is_name",
                 ],
                 never: SCREENS,
             },
             Layer {
                 module: "teaching::lecture",
-                may_use: &["lesson", "save", "included"],
+                may_use: &["included", "lesson", "save"],
                 never: SCREENS,
             },
             Layer {
                 module: "lesson",
-                may_use: &["types", "playground", "language"],
+                may_use: &["language", "raft_consensus::types", "raft_simulator::playground"],
                 never: SCREENS,
             },
             Layer {
                 module: "language",
                 may_use: &[
-                    "check",
-                    "machine",
-                    "types",
-                    "consensus",
-                    "playground",
                     "notation",
-                    "syntax",
-                    "nearest",
-                    "spelling",
+                    "raft_consensus",
+                    "raft_play_syntax",
+                    "raft_server::machine",
                     "raft_simulator::__private",
+                    "raft_simulator::check",
+                    "raft_simulator::playground",
                 ],
                 never: PURE,
             },
             Layer {
                 module: "notation",
-                may_use: &["types", "machine", "playground"],
+                may_use: &[
+                    "raft_consensus::types",
+                    "raft_server::machine",
+                    "raft_simulator::playground",
+                ],
                 never: PURE,
             },
             Layer {
                 module: "player",
-                may_use: &["types", "machine", "playground", "language"],
+                may_use: &[
+                    "language",
+                    "raft_consensus::types",
+                    "raft_server::machine",
+                    "raft_simulator::playground",
+                ],
                 never: PURE,
             },
             Layer {
                 module: "rehearsal",
                 may_use: &[
-                    "types",
-                    "consensus",
-                    "machine",
-                    "playground",
                     "language",
-                    "player",
                     "lesson",
+                    "player",
+                    "raft_consensus",
+                    "raft_server::machine",
                     "raft_simulator::__private",
+                    "raft_simulator::playground",
+                    "raft_server::node::ClientAnswer",
                 ],
                 never: PURE,
             },
@@ -349,47 +364,52 @@ const CRATES: &[Crate] = &[
         layers: &[
             Layer {
                 module: "output",
-                may_use: &["save"],
+                may_use: &["raft_play_files::save"],
                 never: SCREENS,
             },
             Layer {
                 module: "programs",
-                may_use: &["types", "consensus", "playground", "system"],
+                may_use: &["raft_consensus", "raft_play_system", "raft_simulator::playground"],
                 never: SCREENS,
             },
             Layer {
                 module: "golab",
-                may_use: &["types", "check", "playground", "save", "system", "included"],
+                may_use: &[
+                    "included",
+                    "raft_consensus::types",
+                    "raft_play_files::save",
+                    "raft_play_system",
+                    "raft_simulator::check",
+                    "raft_simulator::playground",
+                ],
                 never: SCREENS,
             },
             Layer {
                 module: "lab",
                 may_use: &[
-                    "player",
-                    "types",
-                    "consensus",
-                    "machine",
-                    "check",
-                    "playground",
-                    "fuzz",
-                    "lesson",
                     "programs",
-                    "save",
+                    "raft_consensus",
+                    "raft_play_files::__private::player",
+                    "raft_play_files::lesson",
+                    "raft_play_files::save",
+                    "raft_server::machine",
+                    "raft_simulator::check",
+                    "raft_simulator::fuzz",
+                    "raft_simulator::playground",
                 ],
                 never: SCREENS,
             },
             Layer {
                 module: "replay",
                 may_use: &[
-                    "types",
-                    "consensus",
-                    "playground",
-                    "programs",
-                    "save",
-                    "syntax",
                     "output",
-                    "digest",
-                    "check",
+                    "programs",
+                    "raft_consensus",
+                    "raft_play_files::digest",
+                    "raft_play_files::save",
+                    "raft_play_syntax",
+                    "raft_simulator::check",
+                    "raft_simulator::playground",
                 ],
                 never: SCREENS,
             },
@@ -402,11 +422,11 @@ const CRATES: &[Crate] = &[
         layers: &[Layer {
             module: "grade",
             may_use: &[
-                "digest",
-                "homework",
-                "save",
-                "playground",
                 "raft_play_files::__private",
+                "raft_play_files::digest",
+                "raft_play_files::homework",
+                "raft_play_files::save",
+                "raft_simulator::playground",
             ],
             never: SCREENS,
         }],
@@ -417,15 +437,7 @@ const CRATES: &[Crate] = &[
         never: SCREENS,
         layers: &[Layer {
             module: "bench",
-            may_use: &[
-                "types",
-                "consensus",
-                "storage",
-                "machine",
-                "node",
-                "server",
-                "playground",
-            ],
+            may_use: &["raft_consensus", "raft_server", "raft_simulator::playground"],
             never: SCREENS,
         }],
         top: Some(&["lib"]),
@@ -441,23 +453,21 @@ const CRATES: &[Crate] = &[
             },
             Layer {
                 module: "http_server",
-                may_use: &["system"],
+                may_use: &["raft_play_system"],
                 never: SCREENS,
             },
             Layer {
                 module: "http_client",
-                may_use: &["recording"],
+                may_use: &["raft_play_files::recording"],
                 never: SCREENS,
             },
             Layer {
                 module: "service",
                 may_use: &[
                     "http_server",
-                    "types",
-                    "consensus",
-                    "machine",
-                    "server",
-                    "recording",
+                    "raft_consensus",
+                    "raft_play_files::recording",
+                    "raft_server",
                 ],
                 never: SCREENS,
             },
@@ -467,12 +477,12 @@ const CRATES: &[Crate] = &[
                     "http_client",
                     "http_server",
                     "network",
-                    "save",
-                    "server",
                     "service",
-                    "storage",
-                    "types",
-                    "system",
+                    "raft_consensus::memory",
+                    "raft_consensus::types",
+                    "raft_play_files::save",
+                    "raft_play_system",
+                    "raft_server",
                 ],
                 never: SCREENS,
             },
@@ -486,15 +496,13 @@ const CRATES: &[Crate] = &[
             Layer {
                 module: "experiment",
                 may_use: &[
-                    "types",
-                    "consensus",
-                    "machine",
-                    "playground",
-                    "lesson",
-                    "save",
-                    "digest",
+                    "raft_consensus",
                     "raft_play_files::__private",
-                    "raft_consensus::types",
+                    "raft_play_files::digest",
+                    "raft_play_files::lesson",
+                    "raft_play_files::save",
+                    "raft_server::machine",
+                    "raft_simulator::playground",
                 ],
                 never: &[
                     "Instant",
@@ -507,24 +515,24 @@ const CRATES: &[Crate] = &[
             },
             Layer {
                 module: "words",
-                may_use: &["system"],
+                may_use: &["raft_play_system"],
                 never: SCREENS,
             },
             Layer {
                 module: "watch",
                 may_use: &[
                     "error",
-                    "http_client",
-                    "network",
-                    "playground",
-                    "recording",
-                    "serve",
-                    "server",
-                    "system",
-                    "types",
                     "words",
+                    "raft_consensus::types",
+                    "raft_play_files::recording",
                     "raft_play_screen::cluster::observed",
                     "raft_play_screen::state::servers",
+                    "raft_play_service::__private::http_client",
+                    "raft_play_service::__private::network",
+                    "raft_play_service::__private::serve",
+                    "raft_play_system",
+                    "raft_server",
+                    "raft_simulator::playground",
                 ],
                 never: SCREENS,
             },
@@ -617,9 +625,7 @@ fn modules_use_only_what_stands_below_them() {
                 .into_iter()
                 .filter(|used| !RELEASED.contains(&used[0].as_str()))
             {
-                // The root of a crate exports the modules of a folder under their own names.
-                let is_own =
-                    is_within(&used, layer.module) || layer.module.rsplit("::").next() == Some(&used[0]);
+                let is_own = is_within(&used, layer.module);
                 if !is_own && !layer.may_use.iter().any(|allowed| is_within(&used, allowed)) {
                     findings.push(format!("{} uses {}", row.name(source), used.join("::")));
                 }
@@ -627,6 +633,40 @@ fn modules_use_only_what_stands_below_them() {
         }
     }
     assert_none(&findings);
+}
+
+/// `crate::types::Term` would hide that `Term` comes from another crate.
+#[test]
+fn other_crates_are_imported_by_their_names() {
+    let mut findings = Vec::new();
+    for row in CRATES {
+        let root = row
+            .sources()
+            .iter()
+            .find(|source| source.path == Path::new("lib.rs"));
+        let foreign_names = root.expect("a crate has a root").names_from_other_crates();
+
+        for source in row.sources() {
+            for used in source.used_modules() {
+                if !is_workspace_crate(&used[0]) && foreign_names.contains(&used[0].as_str()) {
+                    findings.push(format!("{} uses crate::{}", row.name(source), used.join("::")));
+                }
+            }
+        }
+    }
+    assert_none(&findings);
+}
+
+#[test]
+fn the_scanner_sees_names_from_other_crates() {
+    let text = "
+        mod engine;
+        pub use engine::Engine;
+        pub use raft_consensus as consensus;
+        use raft_server::{machine, storage::wal as log};
+    ";
+    let source = Source::of("lib.rs", text);
+    assert_eq!(source.names_from_other_crates(), ["consensus", "machine", "log"]);
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! Runs the examples and checks their output.
 
+use raft_consensus::types::{Configuration, LogIndex, NodeId};
 use raft_server::machine::StateMachine;
-use raft_server::types::{Configuration, LogIndex, NodeId};
 
 #[expect(dead_code, reason = "an example's `main` prints what its test reads")]
 #[path = "../../examples/bank.rs"]

@@ -5,16 +5,16 @@
 #[path = "../fuzz_targets/bodies.rs"]
 mod bodies;
 
-use crate::common::random;
-
-use bodies::IDENTITY;
-use raft_play::consensus::durable::{Metadata, Store, Write};
-use raft_play::storage::simulated::SimulatedDisk;
-use raft_play::storage::wal::{Wal, WalOptions};
+use raft_consensus::durable::{Metadata, Store, Write};
 use raft_play::types::{
     Configuration, Entries, Entry, LogIndex, LogPosition, NodeId, Snapshot, Term, WriteSequence,
 };
+use raft_server::storage::simulated::SimulatedDisk;
+use raft_server::storage::wal::{Wal, WalOptions};
 use random::Random;
+
+use self::bodies::IDENTITY;
+use crate::common::random;
 
 const SAVES: &[&str] = &[
     include_str!("../../saves/figure-7.ron"),

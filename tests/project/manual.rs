@@ -10,7 +10,7 @@ mod reader;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use raft_play::ui::palette;
+use raft_play_screen::input::palette;
 
 use crate::common::program::{ROOT, run};
 

@@ -3,9 +3,9 @@
 //! The Rust examples in `docs/LIBRARY.md` are doctests of the library.
 
 use raft_play::playground::Settings;
-use raft_play::save;
-use raft_play::ui::draw::KeyHint;
-use raft_play::ui::keymap;
+use raft_play_files::save;
+use raft_play_screen::input::keymap;
+use raft_play_screen::input::keymap::KeyHint;
 
 const GUIDE: &str = include_str!("../../docs/GUIDE.md");
 const FILES: &str = include_str!("../../docs/reference/files.md");

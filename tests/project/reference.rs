@@ -6,15 +6,16 @@ mod declarations;
 
 use std::process::Command;
 
-use raft_play::check::Property;
-use raft_play::homework::{COMBINED, COMMANDS, CONDITIONS};
-use raft_play::lesson::CommandKind;
-use raft_play::save::script::Script;
-use raft_play::ui::keymap::{self, KeyGroup, Mode, Row};
-use raft_play::ui::palette;
+use raft_consensus::__private::AnyRule;
 use raft_play_files::__private::language::verbs;
-use raft_play_files::__private::{AnyRule, search, story_of};
+use raft_play_files::__private::{search, story_of};
+use raft_play_files::homework::{COMBINED, COMMANDS, CONDITIONS};
+use raft_play_files::lesson::CommandKind;
+use raft_play_files::save::script::Script;
 use raft_play_screen::__private::syntax_of;
+use raft_play_screen::input::keymap::{KeyGroup, Mode, Row};
+use raft_play_screen::input::{keymap, palette};
+use raft_simulator::check::Property;
 
 use self::declarations::{fields_in, limits_in, source};
 

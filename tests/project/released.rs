@@ -482,8 +482,8 @@ fn todays_formats_are_stored() {
         store(&Path::new(RELEASED).join(name));
     }
     for (kind, version) in [
-        ("saves", raft_play::save::SAVE_VERSION),
-        ("solutions", raft_play::save::script::SCRIPT_VERSION.into()),
+        ("saves", raft_play_files::save::SAVE_VERSION),
+        ("solutions", raft_play_files::save::script::SCRIPT_VERSION.into()),
     ] {
         let has_it = |(file, _)| {
             fs::read_to_string(file)

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use raft_play::types::{ClusterId, NodeId};
-use raft_play::wire::{Decoder, Limits};
+use raft_server::wire::{Decoder, Limits};
 
 use super::signal;
 use crate::common::program::program;

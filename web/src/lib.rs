@@ -54,8 +54,13 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
+use paint::Painter;
+use raft_consensus::__private::AnyRule;
 use raft_consensus::types::{NodeId, VirtualTime};
+use raft_play_files::__private::lessons::{self, is_lesson, unpack_lesson};
+use raft_play_files::__private::usual_count;
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::quiz;
 use raft_play_files::save::script::check_student;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{BYTES_MAX, SavedRun};
@@ -66,8 +71,7 @@ use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::cluster::story::Step;
 use raft_play_screen::export::picture::Ink;
 use raft_play_screen::input::key::{KeyCode, Modifiers};
-use raft_play_screen::input::keymap::KeyHint;
-use raft_play_screen::input::keymap::{self, Mode, UserKeys, UserLine};
+use raft_play_screen::input::keymap::{self, KeyHint, Mode, UserKeys, UserLine};
 use raft_play_screen::state::action::{Action, Place, Size};
 use raft_play_screen::state::opening::Opening;
 use raft_play_screen::state::view::{Host, ThemeName};
@@ -78,13 +82,8 @@ use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
 use ratatui::backend::{Backend as _, TestBackend};
 use serde::{Deserialize, Serialize};
-use wasm_bindgen::prelude::*;
-
-use paint::Painter;
-use raft_play_files::__private::lessons::{self, is_lesson, unpack_lesson};
-use raft_play_files::__private::{AnyRule, usual_count};
-use raft_play_files::quiz;
 use store::{BrowserSlots, BrowserStore, Requests, Uploads};
+use wasm_bindgen::prelude::*;
 
 /// How the page starts the lab.
 #[derive(Debug, Deserialize)]

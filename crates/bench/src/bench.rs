@@ -5,7 +5,7 @@
 //! not counted. Every state machine keeps a digest of all commands in their order. If two digests
 //! differ at the end, the measurement fails.
 //!
-//! - **threads**: [servers](crate::server), each on its own thread, with logs in memory or in files.
+//! - **threads**: [servers](raft_server), each on its own thread, with logs in memory or in files.
 //! - **latency**: the same servers with one request at a time, at the leader and at a follower.
 //! - **inline**: only the consensus algorithm. One thread runs all nodes. The client sends the next
 //!   commands when all earlier ones are done.
@@ -24,11 +24,11 @@ use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
 
-pub use report::{IdleReport, LatencyReport, Report, SimulatedReport, SnapshotReport};
-pub use work::Digest;
+pub use self::report::{IdleReport, LatencyReport, Report, SimulatedReport, SnapshotReport};
+pub use self::work::Digest;
 
-use crate::playground::WorldError;
-use crate::server::{AskError, ClusterError};
+use raft_server::{AskError, ClusterError};
+use raft_simulator::playground::WorldError;
 
 /// Settings of a measurement.
 #[derive(Clone, Debug, PartialEq, Eq)]

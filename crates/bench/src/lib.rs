@@ -6,9 +6,3 @@
 //! `raft_play`.
 
 pub mod bench;
-
-use raft_consensus as consensus;
-use raft_consensus::types;
-use raft_server as server;
-use raft_server::{machine, node, storage};
-use raft_simulator::playground;

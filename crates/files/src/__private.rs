@@ -1,19 +1,7 @@
 //! Items for the other crates of raft-play. This module is no API: it can change in any release.
 
-pub use crate::consensus::__private::{AnyRule, with_plain_figure_2};
-pub use crate::course::lesson::{CourseLesson, Focus, marks_decision};
-pub use crate::course::level::{Level, Pause, Promise};
-pub use crate::homework::answer::is_exact;
-pub use crate::homework::goal::goal_with_names;
-pub use crate::homework::permit::Attempt;
-pub use crate::homework::question::{asks_for_number, find_choice_by_hidden_letter, offers_letters};
-pub use crate::homework::referee::Referee;
-pub use crate::homework::score::{Scale, Score, ScoreError};
-pub use crate::homework::solution::fit::{TaskFit, compare_with_task};
-pub use crate::homework::task::labels_of_task;
-pub use crate::language::any_rule_named;
-pub use crate::language::board::{Labels, Names};
-pub use crate::quiz::plan::{drill_plan, latest_plan, usual_count};
+pub use crate::language::board::Labels;
+pub use crate::renamed::AnyRule;
 pub use crate::save::edit::{EditedServer, edited};
 pub use crate::save::export::{Export, OtherFormat};
 pub use crate::save::joined::{Joined, joined_in, with_joined};
@@ -22,8 +10,21 @@ pub use crate::save::run::{labelled, labels_in, machine_of, parse_run, played_by
 pub use crate::save::shelf::named::{check_known, parse_piped, read_piped};
 pub use crate::save::start::start_after;
 pub use crate::save::start_labels::{StartCondition, StartLabels};
-pub use crate::without::any::{all_stories, rule_of, story_in, story_of};
-pub use crate::without::steps::story_as_course;
+pub use crate::teaching::course::lesson::{CourseLesson, Focus, marks_decision};
+pub use crate::teaching::course::level::{Level, Pause, Promise};
+pub use crate::teaching::homework::answer::is_exact;
+pub use crate::teaching::homework::goal::goal_with_names;
+pub use crate::teaching::homework::permit::Attempt;
+pub use crate::teaching::homework::question::{
+    asks_for_number, find_choice_by_hidden_letter, offers_letters,
+};
+pub use crate::teaching::homework::referee::Referee;
+pub use crate::teaching::homework::score::{Scale, Score, ScoreError};
+pub use crate::teaching::homework::solution::fit::{TaskFit, compare_with_task};
+pub use crate::teaching::homework::task::labels_of_task;
+pub use crate::teaching::quiz::plan::{drill_plan, latest_plan, usual_count};
+pub use crate::teaching::without::any::{all_stories, rule_of, story_in, story_of};
+pub use crate::teaching::without::steps::story_as_course;
 
 /// The commands that a user types, and the same commands in files.
 pub mod language {
@@ -56,8 +57,8 @@ pub mod lookup {
 /// Typed logs: their labels, their setting, and questions about them.
 pub mod typed {
     pub use crate::language::board::{has_clashing_names, has_numbered_rows};
-    pub use crate::possible::question::Asked;
-    pub use crate::possible::typed::{
+    pub use crate::teaching::possible::question::Asked;
+    pub use crate::teaching::possible::typed::{
         asked_of, for_screen, is_logs, is_part_of_a_cluster, labels_of, remarks_on, scene_of, screen_legend,
         with_figure_2, with_labels, with_names, without_names,
     };
@@ -65,7 +66,6 @@ pub mod typed {
 
 /// One server and one message: the questions of the drill, and Figure 2 for a case.
 pub mod drill {
-    pub use crate::quiz::item::{of_item, of_step};
     pub use crate::teaching::drill::card::{Card, Field, Shown};
     pub use crate::teaching::drill::case::{Case, Outcome};
     pub use crate::teaching::drill::exercise::{Exercise, Offer};
@@ -74,6 +74,7 @@ pub mod drill {
     pub use crate::teaching::drill::kind::Kind;
     pub use crate::teaching::drill::request::Request;
     pub use crate::teaching::drill::words::CaseError;
+    pub use crate::teaching::quiz::item::{of_item, of_step};
 }
 
 /// The search in all texts that teach.

@@ -24,6 +24,8 @@ mod vocabulary;
 mod wait;
 mod wording;
 
+use raft_simulator::playground::Command;
+
 pub(crate) use self::arguments::number_of_node;
 pub use self::arguments::{Cluster, LEADER, bare, count, optional, required, server_number};
 pub use self::cluster::switch;
@@ -41,8 +43,6 @@ pub use self::synonyms::{Synonym, means, unclear};
 pub use self::verbs::{Parsed, Verb, verb_called, verb_in, verbs};
 pub use self::vocabulary::{Headword, Line, LookupError, Vocabulary};
 pub use self::wait::{WAIT_MAX, Wait, seed};
-use crate::playground::Command;
-pub use crate::spelling::{is_same_name, name_begins_with, plain};
 
 /// Splits a line into its first word and the rest. `x=5` alone is a proposal. [`Vocabulary::read`] also knows
 /// synonyms.

@@ -22,16 +22,6 @@ mod teaching;
 pub use teaching::{course, possible, quiz, without};
 pub use teaching::{homework, lecture};
 
-use raft_consensus as consensus;
-use raft_consensus::types;
-use raft_play_syntax as syntax;
-use raft_play_syntax::__private as spelling;
-use raft_play_syntax::nearest;
-#[cfg(feature = "system")]
-use raft_server as server;
-use raft_server::{machine, node, storage};
-use raft_simulator::{check, playground};
-
 /// Includes a text file from `saves` or `assets`. The build script finds these folders.
 macro_rules! included {
     ($($part:expr),+) => {

@@ -13,13 +13,14 @@ mod tests;
 use std::collections::VecDeque;
 use std::time::Duration;
 
+use raft_consensus::types::{NodeId, Term, VirtualTime};
+use raft_simulator::playground::{CommandError, TimedCommand};
+
 pub use self::agenda::Agenda;
 use self::goal::Goal;
 pub use self::simulation::Simulation;
 use crate::language::condition::{Condition, Watch};
 use crate::language::{WAIT_MAX, Wait};
-use crate::playground::{CommandError, TimedCommand};
-use crate::types::{NodeId, Term, VirtualTime};
 
 /// Commands that are still to be given, and the goal after them. It can be interrupted after each step.
 #[derive(Clone, Debug)]

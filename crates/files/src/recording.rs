@@ -8,11 +8,10 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Write};
 use std::path::Path;
 
+use raft_consensus::types::{Incarnation, NodeId, VirtualTime};
+use raft_server::{JournalPage, NodeState, Step};
+use raft_simulator::playground::Command;
 use serde::{Deserialize, Serialize};
-
-use crate::playground::Command;
-use crate::server::{JournalPage, NodeState, Step};
-use crate::types::{Incarnation, NodeId, VirtualTime};
 
 /// Version of the format.
 const VERSION: u32 = 1;

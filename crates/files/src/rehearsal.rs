@@ -9,20 +9,20 @@ mod news;
 
 use std::time::Duration;
 
-use raft_simulator::__private::Played;
+use raft_consensus::types::{NodeId, Term, VirtualTime};
+use raft_server::machine::{Inspect, KeyValue};
+use raft_simulator::__private::{Names, Played};
+use raft_simulator::playground::{Checkpoint, Command, CommandError, Record, Snapshot, TimedCommand, World};
 
 pub(crate) use self::effect::takes_time;
 pub use self::effect::{Need, awaits_elections, comes_first, end_of_effect, misses_leader, usual_effect};
 pub use self::facts::why_unmet;
-use crate::language::board::Names;
 use crate::language::condition::{Condition, News, Watch, latest_leader};
-use crate::language::{Cluster, Naming, Order, OrderError, TimedOrder, WAIT_MAX, Wait};
-use crate::language::{commands_of, spelling_of};
+use crate::language::{
+    Cluster, Naming, Order, OrderError, TimedOrder, WAIT_MAX, Wait, commands_of, spelling_of,
+};
 use crate::lesson::{CommandKind, LectureNote};
-use crate::machine::{Inspect, KeyValue};
 use crate::player::{Agenda, Player, Simulation, Step, Stop};
-use crate::playground::{Checkpoint, Command, CommandError, Record, Snapshot, TimedCommand, World};
-use crate::types::{NodeId, Term, VirtualTime};
 
 /// Maximum number of events that are played in advance. Five idle servers have 11,000 in a minute.
 pub(crate) const EVENTS_MAX: u64 = 500_000;

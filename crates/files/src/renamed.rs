@@ -1,5 +1,8 @@
 //! Names of the first release. Each is exported from the module that had it.
 
+// The tests and the page of earlier releases import it from this crate.
+pub use raft_consensus::__private::AnyRule;
+
 /// Earlier name of [`crate::save::DocumentError`].
 #[deprecated = "use `save::DocumentError`"]
 pub type TaskError = crate::save::DocumentError;

@@ -40,7 +40,7 @@
 //!
 //! A save is written to a temporary file and then renamed, so there is always a complete file. A
 //! save can come from anyone. So the reader limits its size, lists, numbers and texts, and creates
-//! a [`World`](crate::playground::World) from it to check that it is possible.
+//! a [`World`](raft_simulator::playground::World) from it to check that it is possible.
 //!
 //! Writers check the limits of the readers, so the program never writes a file that it can't read.
 //!
@@ -84,7 +84,9 @@ mod typed;
 
 use std::sync::Arc;
 
+use raft_play_syntax::{past, position};
 use raft_simulator::__private::Played;
+use raft_simulator::playground::{COUNT_MAX, Command, CommandError, NODES_MAX, TimedCommand, WorldImage};
 use ron::error::SpannedError;
 use ron::value::RawValue;
 use serde::de::DeserializeOwned;
@@ -111,8 +113,6 @@ use crate::lesson::Step;
 use crate::notation::{only_part, part_of};
 #[doc(hidden)]
 pub use crate::notation::{ron_options, scalar, seconds};
-use crate::playground::{COUNT_MAX, Command, CommandError, NODES_MAX, TimedCommand, WorldImage};
-use crate::syntax::{past, position};
 
 /// The latest version of the format. This build also reads all earlier ones.
 ///

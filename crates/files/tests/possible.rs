@@ -3,10 +3,10 @@
 mod model;
 mod runs;
 
+use raft_consensus::types::NodeId;
 use raft_play_files::possible::{self, Answer, Entry, Question, State, Verdict, ask_of_logs};
 use raft_play_files::save;
 use raft_server::machine::KeyValue;
-use raft_server::types::NodeId;
 use raft_simulator::playground::{HostKind, World};
 
 fn ask(logs: &str, question: &str) -> Answer {

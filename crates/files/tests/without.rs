@@ -1,12 +1,14 @@
 //! Each story ends in its harm, and not with the rule. The clients' answers and the logs decide that.
 
-use raft_play_files::__private::{AnyRule, story_of};
+use raft_consensus::__private::AnyRule;
+use raft_consensus::Rule;
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::story_of;
 use raft_play_files::save::{Save, SavedRun};
 use raft_play_files::without::{Harm, Story};
-use raft_server::consensus::Rule;
 use raft_server::machine::KeyValue;
-use raft_server::types::VirtualTime;
-use raft_simulator::playground::{ClientAnswer, Command, HostKind, NodeView, Snapshot, TraceEvent, World};
+use raft_server::node::ClientAnswer;
+use raft_simulator::playground::{Command, HostKind, NodeView, Snapshot, TraceEvent, World};
 
 struct End {
     seen: Snapshot,

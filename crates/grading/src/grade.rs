@@ -12,8 +12,9 @@ mod spreadsheet;
 pub mod students;
 pub mod submissions;
 
+use raft_play_files::save::scalar::neutralised;
+
 pub use self::error::GradeError;
-use crate::save::scalar::neutralised;
 
 /// Returns a text of a student in one line, so that it can't look like a line of the output.
 pub fn line_of(text: &str) -> String {

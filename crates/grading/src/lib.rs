@@ -6,6 +6,3 @@
 pub mod __private;
 #[expect(missing_docs, reason = "only the command line uses it")]
 mod grade;
-
-use raft_play_files::{digest, homework, save};
-use raft_simulator::playground;

@@ -16,15 +16,6 @@ pub mod replay;
 #[path = "../../../tests/common/tools.rs"]
 mod tools;
 
-use raft_consensus as consensus;
-use raft_consensus::types;
-use raft_play_files::__private::player;
-use raft_play_files::{digest, lesson, save};
-use raft_play_syntax as syntax;
-use raft_play_system as system;
-use raft_server::machine;
-use raft_simulator::{check, fuzz, playground};
-
 /// Includes a text file from `assets/golab`. The build script finds this folder.
 macro_rules! included {
     ($($part:expr),+) => {

@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-use crate::save::TextError;
-use crate::save::text::{read_output, tidy};
+use raft_play_files::save::TextError;
+use raft_play_files::save::text::{read_output, tidy};
 
 /// Number of lines that are named as examples.
 const EXAMPLES: usize = 10;

@@ -18,15 +18,16 @@ use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use crate::playground::{Program, ProgramSource};
-use crate::system::shell::{SHELL, with_python};
-use crate::system::signals::{self, Signal};
-use crate::types::NodeId;
-pub(crate) use fields::Checked;
-pub(crate) use message::{read_log, read_message};
+use raft_consensus::types::NodeId;
+use raft_play_system::shell::{SHELL, with_python};
+use raft_play_system::signals;
+use raft_play_system::signals::Signal;
+use raft_simulator::playground::{Program, ProgramSource};
 
-use history::{ForwardProgram, RewindableProgram};
-use process::Launcher;
+pub(crate) use self::fields::Checked;
+use self::history::{ForwardProgram, RewindableProgram};
+pub(crate) use self::message::{read_log, read_message};
+use self::process::Launcher;
 
 /// A program that the user named: `python3 raft.py` for all servers, or `3=./mine` for one.
 #[derive(Clone, Debug, PartialEq, Eq)]

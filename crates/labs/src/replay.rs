@@ -18,12 +18,13 @@ pub(crate) mod suspicion;
 mod time;
 mod words;
 
-pub use mapping::Mapping;
+pub use self::mapping::Mapping;
 
 use std::path::Path;
 
+use raft_simulator::playground::Recording;
+
 use self::logs::{parse_all, read_all};
-use crate::playground::Recording;
 
 /// Maximum length of a line that an error quotes, in characters.
 const QUOTED_LENGTH: usize = 200;

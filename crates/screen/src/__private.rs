@@ -7,6 +7,9 @@ pub mod lesson {
     };
 }
 
+#[cfg(feature = "terminal")]
+use raft_play_files::recording::Observation;
+
 pub use crate::app::dialogue::{Dialogue, Reply, Report};
 pub use crate::app::exports::take_export;
 pub use crate::app::handout::{handout, lecture_on};
@@ -20,14 +23,14 @@ pub use crate::app::start::{
 };
 pub use crate::app::travel::visit;
 pub use crate::cluster::details::{drain_told, label};
+#[cfg(feature = "terminal")]
+use crate::cluster::observed::ObservedWorld;
 pub use crate::draw::plain::Printout;
 pub use crate::draw::plain::status::status_of;
 pub use crate::export::handout::Handout;
 #[cfg(feature = "terminal")]
 pub use crate::hosts::repl::{PromptOptions, converse};
 pub use crate::store::begin::{DataFolder, blank_desk, cluster_at};
-#[cfg(feature = "terminal")]
-use crate::{cluster::observed::ObservedWorld, recording::Observation};
 
 /// Like [`ObservedWorld::recorded`], with the notation that `run` prints.
 #[cfg(feature = "terminal")]

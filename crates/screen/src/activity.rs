@@ -19,6 +19,8 @@ pub(crate) mod task;
 
 use std::time::Duration;
 
+use raft_play_files::lesson::Guide;
+
 use self::context::Context;
 use self::course::Learning;
 use self::free::Free;
@@ -27,7 +29,6 @@ use self::playback::NextTurn;
 use self::task::Solving;
 use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
-use crate::lesson::Guide;
 use crate::state::opening::Opening;
 use crate::state::view::View;
 
@@ -189,7 +190,7 @@ impl Activity {
     }
 
     /// Must be called whenever the cluster has changed.
-    pub(crate) fn look(&mut self, snapshot: &crate::playground::Snapshot) {
+    pub(crate) fn look(&mut self, snapshot: &raft_simulator::playground::Snapshot) {
         if let Some(guide) = self.guide() {
             guide.look(snapshot);
         }

@@ -37,13 +37,14 @@ pub(crate) mod travel;
 mod update;
 mod why;
 
-use raft_play_files::__private::Names;
+use raft_play_files::lesson::Step as Note;
+use raft_simulator::__private::{Names, Played};
+use raft_simulator::playground::{BranchId, Moment};
 use ratatui::layout::Rect;
 
-pub(crate) use doing::Doing;
-pub use opening::Navigation;
-use pointer::Press;
-
+pub(crate) use self::doing::Doing;
+pub use self::opening::Navigation;
+use self::pointer::Press;
 use crate::activity::Activity;
 use crate::activity::context::{self, Messages};
 use crate::activity::free::Free;
@@ -57,12 +58,9 @@ use crate::cluster::speed::Speed;
 use crate::describe::request;
 use crate::describe::why::Explanation;
 use crate::draw::draw_frame;
-use crate::explain::Played;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
 use crate::input::palette::Scope;
-use crate::lesson::Step as Note;
-use crate::playground::{BranchId, Moment};
 use crate::state::action::{Exit, Size};
 use crate::state::explanation::Arrival;
 use crate::state::first_steps::FirstSteps;
@@ -107,7 +105,7 @@ pub struct App<W: Playable> {
     /// A recorded run that must be repeated before the user can act.
     to_repeat: Option<Repeat>,
     /// The script of that run, which knows what the run must reach.
-    repeated: Option<Box<crate::save::script::Script>>,
+    repeated: Option<Box<raft_play_files::save::script::Script>>,
     /// Time stands still until the past of an opened save is recovered.
     recovery: Option<Box<Recovery<W>>>,
     keys: keys::Keys,

@@ -54,6 +54,7 @@ mod tests;
 
 use std::ops::{Range, RangeInclusive};
 
+use raft_consensus::types::{LogIndex, NodeId, VirtualTime};
 use ratatui::Frame as Canvas;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -68,7 +69,6 @@ pub use crate::released::pictures::{draw, hit, indices_in_view, key_at, lines_in
 use crate::state::frame::Frame;
 use crate::state::sliders::Slider;
 use crate::state::view::{LinkChoice, Pane, Scene};
-use crate::types::{LogIndex, NodeId, VirtualTime};
 
 impl KeyHint {
     /// Returns the hint with arrow keys in words if only ASCII can be drawn.

@@ -33,23 +33,3 @@ pub mod state;
 pub mod store;
 #[cfg(test)]
 mod testing;
-
-#[cfg(feature = "terminal")]
-use linearizability as linear;
-use raft_consensus as consensus;
-use raft_consensus::types;
-use raft_play_files::__private::{language, lessons, player, search};
-#[cfg(feature = "terminal")]
-use raft_play_files::recording;
-use raft_play_files::{course, digest, homework, lecture, lesson, possible, quiz, save, without};
-use raft_play_syntax::nearest;
-#[cfg(feature = "terminal")]
-use raft_play_system as system;
-#[cfg(feature = "terminal")]
-use raft_server as server;
-#[cfg(any(test, feature = "terminal"))]
-use raft_server::node;
-use raft_server::{machine, storage};
-use raft_simulator::__private::{explain, story};
-use raft_simulator::check;
-use raft_simulator::playground;

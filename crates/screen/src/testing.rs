@@ -6,12 +6,13 @@ mod store;
 use std::sync::Arc;
 use std::time::Duration;
 
+use raft_server::machine::KeyValue;
+use raft_simulator::playground::{HostKind, Settings, World, WorldOptions};
+
 pub(crate) use self::store::MemoryStore;
 use crate::app::{App, Start};
 use crate::cluster::simulated::NarratedWorld;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
-use crate::machine::KeyValue;
-use crate::playground::{HostKind, Settings, World, WorldOptions};
 use crate::state::opening::Opening;
 use crate::state::view::Overlay;
 use crate::store::begin::blank_desk;

@@ -1,10 +1,10 @@
 //! The stories of `without`, and a rule that the user breaks by hand.
 
+use raft_consensus::Rule;
 use raft_play_files::__private::{all_stories, rule_of};
 use raft_play_files::without::{Harm, Story};
 use raft_play_screen::state::course::ParagraphKind;
 use raft_play_screen::state::opening::Opening;
-use raft_server::consensus::Rule;
 use raft_simulator::playground::{BarEnd, NodeView};
 
 use crate::learner::Learner;

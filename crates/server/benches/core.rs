@@ -11,6 +11,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use divan::Bencher;
 use raft_consensus::durable::{Driver, Inbound, Metadata, Store, Write};
+use raft_consensus::memory::MemoryStore;
 use raft_consensus::types::disk::Disk;
 use raft_consensus::types::{
     AppendEntries, ClusterId, Configuration, Entries, Entry, Envelope, Incarnation, LocalTime, LogIndex,
@@ -19,7 +20,6 @@ use raft_consensus::types::{
 use raft_consensus::{
     Input, Limits, Log, NoopObserver, Output, Protections, Raft, RuleSet, Settings, State, quorum,
 };
-use raft_server::storage::memory::MemoryStore;
 use raft_server::storage::real::RealDisk;
 use raft_server::storage::simulated::SimulatedDisk;
 use raft_server::storage::wal::{Identity, Wal, WalOptions};

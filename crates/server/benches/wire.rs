@@ -10,6 +10,7 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use divan::Bencher;
 use raft_consensus::durable::{Driver, Inbound, Outbound};
+use raft_consensus::memory::MemoryStore;
 use raft_consensus::types::{
     AppendEntriesResponse, ClientRequest, ClusterId, Configuration, Entries, Envelope, Incarnation,
     LocalTime, LogIndex, Message, NodeId, ProposalId, RequestVoteResponse,
@@ -17,7 +18,6 @@ use raft_consensus::types::{
 use raft_consensus::{
     Input, Limits as CoreLimits, Log, NoopObserver, Output, Protections, Raft, RuleSet, Settings, State,
 };
-use raft_server::storage::memory::MemoryStore;
 use raft_server::wire::{Decoder, Encoder, Hello, Limits, PROTOCOL_VERSION, Versions};
 
 const LEADER: NodeId = NodeId::new(1);

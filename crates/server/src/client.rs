@@ -18,6 +18,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::ReadWay;
+use raft_consensus::types::{
+    ClientRequest, JoinToken, LogIndex, MembershipChange, NodeId, SessionCommand, SessionId,
+};
 
 use self::error::AskError;
 use self::handle::MachineType;
@@ -27,13 +31,11 @@ use self::streams::Stream;
 use self::ticket::{Changed, Done, ReadDone, Ticket};
 use self::waiting::block_on;
 use self::watch::Watch;
-use crate::consensus::ReadWay;
 use crate::engine::mailbox::{Reply, Request, ServerMessage};
 use crate::node::{ClientAnswer, Closure, Query};
 use crate::reporting::journal::JournalPage;
 use crate::reporting::status::{Health, Status};
 use crate::server::Ended;
-use crate::types::{ClientRequest, JoinToken, LogIndex, MembershipChange, NodeId, SessionCommand, SessionId};
 
 /// Sends requests to a server of this process.
 ///

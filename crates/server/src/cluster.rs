@@ -3,7 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
-use crate::consensus::RoleName;
+use raft_consensus::RoleName;
+use raft_consensus::types::{Address, Configuration, NodeId};
+
 use crate::identity::begin::{Begin, Origin};
 use crate::identity::{side_file, starts};
 use crate::machine::StateMachine;
@@ -13,7 +15,6 @@ use crate::options::ServerOptions;
 use crate::reporting::status::Status;
 use crate::server::{Server, ServerError, ServerFailure};
 use crate::storage::real::RealDisk;
-use crate::types::{Address, Configuration, NodeId};
 
 /// File that marks a cluster directory, and records the founders.
 const CLUSTER: &str = "cluster";

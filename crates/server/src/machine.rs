@@ -10,15 +10,15 @@ mod sessions;
 mod snapshot;
 pub(crate) mod typed;
 
-pub(crate) use answer_file::AnswerFile;
-pub use key_value::{KeyValue, KeyValueCommand, KeyValueError};
-pub(crate) use sessions::ApplyFailure;
-pub use sessions::SessionRefusal;
+pub(crate) use self::answer_file::AnswerFile;
+pub use self::key_value::{KeyValue, KeyValueCommand, KeyValueError};
+pub(crate) use self::sessions::ApplyFailure;
+pub use self::sessions::SessionRefusal;
 #[doc(hidden)]
-pub use sessions::{Execution, SerialCheck, Session, SessionTable, Sessions, WINDOW};
-pub use snapshot::{MachineSnapshot, RestoreError, SnapshotError, SnapshotTask, Snapshots, read_all};
-pub use typed::{Context, EncodingError, Machine, Typed};
-pub(crate) use typed::{WHOLE_STATE, answered};
+pub use self::sessions::{Execution, SerialCheck, Session, SessionTable, Sessions, WINDOW};
+pub use self::snapshot::{MachineSnapshot, RestoreError, SnapshotError, SnapshotTask, Snapshots, read_all};
+pub use self::typed::{Context, EncodingError, Machine, Typed};
+pub(crate) use self::typed::{WHOLE_STATE, answered};
 
 use std::any::Any;
 use std::error::Error;
@@ -26,8 +26,7 @@ use std::io::{self, Read};
 use std::path::Path;
 
 use bytes::Bytes;
-
-use crate::types::{ClusterTime, LogIndex};
+use raft_consensus::types::{ClusterTime, LogIndex};
 
 #[doc(hidden)]
 pub use crate::released::Exhibit;

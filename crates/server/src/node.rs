@@ -25,16 +25,25 @@ mod volume;
 mod work;
 
 #[cfg(feature = "simulation")]
-pub use image::NodeImage;
-pub use io::{Applied, ClientAnswer, Effects, NodeError, NodeInput, Sent, StartError};
-pub(crate) use query::{Closure, Query};
-pub use routes::{KnownRoute, ROUTES_MOST, RouteEvent, RouteRefusal, Routes};
-pub use start::{PrepareError, Started, first_nodes, inspect, list, prepare, recovered_log, recovered_state};
-pub use work::{Applying, Work, Worked};
+pub use self::image::NodeImage;
+pub use self::io::{Applied, ClientAnswer, Effects, NodeError, NodeInput, Sent, StartError};
+pub(crate) use self::query::{Closure, Query};
+pub use self::routes::{KnownRoute, ROUTES_MOST, RouteEvent, RouteRefusal, Routes};
+pub use self::start::{
+    PrepareError, Started, first_nodes, inspect, list, prepare, recovered_log, recovered_state,
+};
+pub use self::work::{Applying, Work, Worked};
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use raft_consensus::__private::take_contradicting_leader;
+use raft_consensus::durable::{Driver, PendingSend, Store};
+use raft_consensus::types::{
+    ClientRequest, ClusterId, Configuration, Entry, Envelope, LocalTime, LogIndex, LogPosition, Message,
+    NodeId, ProposalId, Snapshot, Term,
+};
+use raft_consensus::{Input, Observer, Output, Raft, Settings, State};
 
 use self::backoff::Backoff;
 use self::budget::Budget;
@@ -44,15 +53,8 @@ use self::proposals::Proposals;
 use self::snapshot::{Backlog, SnapshotInProgress};
 use self::volume::VolumeState;
 use self::work::MachinePlace;
-use crate::consensus::__private::take_contradicting_leader;
-use crate::consensus::durable::{Driver, PendingSend, Store};
-use crate::consensus::{Input, Observer, Output, Raft, Settings, State};
 use crate::machine::{Execution, SerialCheck, SessionTable, StateMachine};
 use crate::storage::wal::{Identity, WalOptions};
-use crate::types::{
-    ClientRequest, ClusterId, Configuration, Entry, Envelope, LocalTime, LogIndex, LogPosition, Message,
-    NodeId, ProposalId, Snapshot, Term,
-};
 
 #[expect(deprecated, reason = "released names stay")]
 pub use crate::released::ProposalEnd;

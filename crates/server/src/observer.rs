@@ -1,11 +1,12 @@
 //! Logging of a server with the crate `tracing`. Without a subscriber, only lasting trouble goes to
 //! [standard error](crate::stderr_log).
 
-use crate::consensus::{Event, Observer};
+use raft_consensus::types::{LogIndex, NodeId, Term};
+use raft_consensus::{Event, Observer};
+
 use crate::network::links::LinkError;
 use crate::node::shortage::Shortage;
 use crate::reporting::report::Alert;
-use crate::types::{LogIndex, NodeId, Term};
 
 /// Logs the events of one server.
 #[derive(Clone, Copy, Debug)]

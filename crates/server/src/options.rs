@@ -2,14 +2,15 @@
 
 use std::time::Duration;
 
-use crate::consensus::{Compaction, Limits, Protections, RuleSet, Settings};
+use raft_consensus::types::{
+    Address, ClusterId, Configuration, Incarnation, LocalTime, NodeId, Route, RouteNews, RouteVersion,
+};
+use raft_consensus::{Compaction, Limits, Protections, RuleSet, Settings};
+
 use crate::engine::clock::{self, Clock};
 use crate::node::budget::Budget;
 use crate::node::{Applying, NodeSettings, ROUTES_MOST, Routes};
 use crate::storage::wal::{Identity, WalOptions};
-use crate::types::{
-    Address, ClusterId, Configuration, Incarnation, LocalTime, NodeId, Route, RouteNews, RouteVersion,
-};
 use crate::wire::{self, Versions};
 
 /// Bounds of the timers. With shorter ones, a server would do nothing else.
@@ -77,7 +78,7 @@ pub struct ServerOptions {
     /// takes snapshots as needed. `None` means 512 MiB, or more for larger `limits`.
     ///
     /// Older entries are only on the disk. A server without a disk, or with a store without a
-    /// [`log_reader`](crate::consensus::durable::Store::log_reader), has its whole log in memory. There,
+    /// [`log_reader`](raft_consensus::durable::Store::log_reader), has its whole log in memory. There,
     /// `None` also grows with a snapshot of more than 192 MiB. And it keeps all applied entries if
     /// `compaction` has no `weight`, or if the state machine
     /// [refuses](crate::machine::SnapshotError::Refused) all snapshots.

@@ -10,14 +10,17 @@ use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 
 use crossbeam_channel::unbounded;
+use raft_consensus::durable::{GroupSync, Metadata};
+use raft_consensus::memory::MemoryStore;
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{Incarnation, LogIndex, LogPosition, NodeId};
+use raft_consensus::{Log, Persistent};
 
 use crate::client::Client;
 use crate::client::handle::MachineType;
 use crate::client::queue::Queue;
 use crate::client::streams::Streams;
 use crate::client::watch::{EndOfThread, Watch};
-use crate::consensus::durable::{GroupSync, Metadata};
-use crate::consensus::{Log, Persistent};
 use crate::engine::admission::Admission;
 use crate::engine::apply::Applier;
 use crate::engine::deferring::DeferringWal;
@@ -46,12 +49,9 @@ use crate::options::ServerOptions;
 use crate::reporting::journal::Journal;
 use crate::reporting::report::{Reporter, SyncTime, report_end};
 use crate::reporting::status::{Health, Status};
-use crate::storage::memory::MemoryStore;
 use crate::storage::real::{DirectoryError, RealDisk};
 use crate::storage::space::Volume;
 use crate::storage::wal::TornTail;
-use crate::types::disk::Disk;
-use crate::types::{Incarnation, LogIndex, LogPosition, NodeId};
 
 /// Reason why a server did not start.
 #[derive(Debug, thiserror::Error)]
@@ -504,10 +504,11 @@ mod tests {
     use std::convert::Infallible;
     use std::time::Duration;
 
+    use raft_consensus::durable::{Store, Write};
+    use raft_consensus::types::{Address, Configuration};
+
     use super::*;
-    use crate::consensus::durable::{Store, Write};
     use crate::machine::KeyValue;
-    use crate::types::{Address, Configuration};
 
     /// A store whose syncs panic.
     struct PanickingStore;
@@ -533,7 +534,7 @@ mod tests {
     struct NoTransport;
 
     impl Transport for NoTransport {
-        fn send(&mut self, _: crate::types::ClusterId, _: crate::node::Sent) {}
+        fn send(&mut self, _: raft_consensus::types::ClusterId, _: crate::node::Sent) {}
     }
 
     #[test]

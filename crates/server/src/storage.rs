@@ -19,6 +19,7 @@ pub(crate) mod space;
 mod syncing;
 pub mod wal;
 
-pub use crate::consensus::memory;
-pub use contents::{DiskOp, contents, difference, mirror};
-pub use syncing::Syncing;
+pub use raft_consensus::memory;
+
+pub use self::contents::{DiskOp, contents, difference, mirror};
+pub use self::syncing::Syncing;

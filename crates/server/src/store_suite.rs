@@ -7,13 +7,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use fastrand::Rng;
-
-use crate::consensus::durable::{GroupSync, LogReader, Metadata, Write};
-use crate::consensus::{Log, Persistent};
-use crate::types::{
+use raft_consensus::durable::{GroupSync, LogReader, Metadata, Write};
+use raft_consensus::types::{
     ClusterTime, Configuration, Entries, Entry, JoinToken, LogIndex, LogPosition, NodeId, Payload,
     SerialNumber, SessionCommand, SessionId, Snapshot, Term, WriteSequence,
 };
+use raft_consensus::{Log, Persistent};
 
 /// Number of stores that are created.
 const SEEDS: u64 = 16;
@@ -30,7 +29,7 @@ const SHOWN: usize = 600;
 /// data. It syncs them alone and in groups, and opens the store again.
 ///
 /// Synced writes must then be there. Later ones may be missing, but only whole and from the end. If the store
-/// has a [`log_reader`](crate::consensus::durable::Store::log_reader), that must return all synced entries.
+/// has a [`log_reader`](raft_consensus::durable::Store::log_reader), that must return all synced entries.
 ///
 /// It can't cut the power, so it does not notice a store that forgets to sync.
 ///
@@ -371,15 +370,17 @@ mod tests {
     use std::convert::Infallible;
     use std::rc::Rc;
 
+    use raft_consensus::durable::Store;
+    use raft_consensus::types::{Address, Incarnation};
+
     use super::*;
     use crate::ServerOptions;
-    use crate::consensus::durable::Store;
     use crate::engine::deferring::DeferringWal;
     use crate::node::recovered_state;
+    use crate::storage::Syncing;
     use crate::storage::real::RealDisk;
     use crate::storage::space::Volume;
-    use crate::storage::{Syncing, wal::Wal};
-    use crate::types::{Address, Incarnation};
+    use crate::storage::wal::Wal;
 
     #[test]
     fn the_log_on_files_passes() {

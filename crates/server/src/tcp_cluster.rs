@@ -5,6 +5,8 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use raft_consensus::types::{Address, ClusterId, Configuration, JoinToken, NodeId};
+
 use crate::client::Client;
 use crate::client::error::AskError;
 use crate::identity::begin::{Begin, BeginError};
@@ -17,7 +19,6 @@ use crate::options::{ServerOptions, USUAL_WAL};
 use crate::server::{Server, ServerError};
 use crate::storage::real::RealDisk;
 use crate::storage::wal::Identity;
-use crate::types::{Address, ClusterId, Configuration, JoinToken, NodeId};
 
 const SYSTEM_FILES: [&str; 4] = [
     "lost+found",

@@ -7,8 +7,8 @@
 //! # Guarantees
 //!
 //! - **Durability first.** [`Encoder`] takes only an
-//!   [`Outbound`](crate::consensus::durable::Outbound) message, which proves that the data it
-//!   depends on is durable. [`Decoder`] returns an [`Inbound`](crate::consensus::durable::Inbound)
+//!   [`Outbound`](raft_consensus::durable::Outbound) message, which proves that the data it
+//!   depends on is durable. [`Decoder`] returns an [`Inbound`](raft_consensus::durable::Inbound)
 //!   message.
 //! - **One frame for all receivers.** Frames name neither sender nor receiver. So a leader encodes
 //!   equal requests for several followers only once, and each link gets the same shared
@@ -68,9 +68,9 @@ mod recent;
 mod tests;
 mod writer;
 
-pub use decoder::Decoder;
-pub use encoder::Encoder;
-pub use error::{EncodeError, Fault, HelloFault, WireError};
-pub(crate) use hello::{DRAWN_CLUSTERS, may_be_one_cluster};
-pub use hello::{Hello, PROTOCOL_VERSION, Versions};
-pub use limits::Limits;
+pub use self::decoder::Decoder;
+pub use self::encoder::Encoder;
+pub use self::error::{EncodeError, Fault, HelloFault, WireError};
+pub(crate) use self::hello::{DRAWN_CLUSTERS, may_be_one_cluster};
+pub use self::hello::{Hello, PROTOCOL_VERSION, Versions};
+pub use self::limits::Limits;

@@ -9,10 +9,10 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use crossbeam_channel::{Receiver, Sender, unbounded};
-use raft_server::consensus::{Compaction, ReadWay, RoleName};
+use raft_consensus::types::{Address, Configuration, LogIndex, NodeId};
+use raft_consensus::{Compaction, ReadWay, RoleName};
 use raft_server::machine::{KeyValue, MachineSnapshot, RestoreError, SnapshotTask, Snapshots, StateMachine};
 use raft_server::node::Applying;
-use raft_server::types::{Address, Configuration, LogIndex, NodeId};
 use raft_server::{AskError, Begin, Cluster, LocalNetwork, Mailbox, Server, ServerFailure, ServerOptions};
 
 /// A key-value store that can be slow. At the command `wait` it stops until the test opens its

@@ -18,7 +18,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use linearizability::{Action, Answer, History, Limits, Operation, Verdict, judge};
-use raft_server::consensus::{Compaction, ReadWay};
+use raft_consensus::{Compaction, ReadWay};
 use raft_server::node::Applying;
 use raft_server::{Begin, Client};
 

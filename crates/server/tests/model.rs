@@ -19,9 +19,10 @@ mod servers;
 mod snapshots;
 mod world;
 
-use cluster::{Bounds, Cluster, Start, start};
-use raft_server::consensus::Rule;
+use raft_consensus::Rule;
 use stateright::{Checker, CheckerBuilder, HasDiscoveries, Model};
+
+use self::cluster::{Bounds, Cluster, Start, start};
 
 /// Checks a model, the shortest histories first. Returns the name of the first violated property,
 /// and prints the number of states.

@@ -1,21 +1,21 @@
 //! Every proposal gets a final result.
 
-use bytes::Bytes;
 use std::time::Duration;
 
-use raft_server::consensus::durable::Inbound;
-use raft_server::consensus::{
+use bytes::Bytes;
+use raft_consensus::durable::Inbound;
+use raft_consensus::types::{
+    AppendEntries, AppendEntriesResponse, ChangeRefusal, ClientRequest, ClusterId, Configuration, Entries,
+    Entry, Envelope, ForwardResponse, Incarnation, LocalTime, LogIndex, LogPosition, Message, NodeId,
+    ProposalId, RequestVoteResponse, Round, Term,
+};
+use raft_consensus::{
     Limits, NoopObserver, ProposalOutcome, Protections, ReadWay, RuleSet, Settings, TransferRefusal,
 };
 use raft_server::machine::KeyValue;
 use raft_server::node::{ClientAnswer, Effects, Node, NodeInput, NodeSettings, Routes};
 use raft_server::storage::simulated::SimulatedDisk;
 use raft_server::storage::wal::{Wal, WalOptions};
-use raft_server::types::{
-    AppendEntries, AppendEntriesResponse, ChangeRefusal, ClientRequest, ClusterId, Configuration, Entries,
-    Entry, Envelope, ForwardResponse, Incarnation, LocalTime, LogIndex, LogPosition, Message, NodeId,
-    ProposalId, RequestVoteResponse, Round, Term,
-};
 
 /// S1 in a cluster of three. Its writes are synced immediately.
 struct Server {

@@ -12,12 +12,12 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use raft_server::consensus::{ChangeRefusal, ReadWay, RoleName};
-use raft_server::machine::{KeyValue, MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
-use raft_server::node::{Applying, ClientAnswer};
-use raft_server::types::{
+use raft_consensus::types::{
     Address, Configuration, JoinToken, LogIndex, MembershipChange, NodeId, SerialNumber, SessionCommand,
 };
+use raft_consensus::{ChangeRefusal, ReadWay, RoleName};
+use raft_server::machine::{KeyValue, MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
+use raft_server::node::{Applying, ClientAnswer};
 use raft_server::{AskError, Begin, Changed, Cluster, LocalNetwork, Server, ServerOptions, SessionClient};
 
 /// Timeout for operations that should succeed.

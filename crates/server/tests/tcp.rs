@@ -5,9 +5,9 @@ use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use raft_server::consensus::RoleName;
+use raft_consensus::RoleName;
+use raft_consensus::types::{Address, ClusterId, Configuration, NodeId};
 use raft_server::machine::KeyValue;
-use raft_server::types::{Address, ClusterId, Configuration, NodeId};
 use raft_server::{Begin, Server, ServerOptions, Status, TcpLinks};
 
 /// Timeout for operations that should succeed.

@@ -13,8 +13,8 @@ mod warnings;
 use std::path::Path;
 use std::time::Duration;
 
+use raft_consensus::types::LogIndex;
 use raft_server::machine::{EncodingError, KeyValue, Machine, StateMachine, Typed};
-use raft_server::types::LogIndex;
 use raft_server::{Cluster, Handle, Server, SessionClient};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

@@ -3,10 +3,9 @@
 use std::io::ErrorKind;
 use std::time::Duration;
 
+use raft_play_files::recording::CONNECTION_REFUSED;
 use ureq::http::Request;
 use ureq::http::header::AUTHORIZATION;
-
-use crate::recording::CONNECTION_REFUSED;
 
 /// Returns a client whose requests take at most this long. A response with an error status is no
 /// error of the request, because its body says what is wrong.

@@ -14,6 +14,7 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::{TokioIo, TokioTimer};
+use raft_play_system::process::allow_open_files;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 use tokio::sync::mpsc::UnboundedReceiver;
@@ -21,7 +22,6 @@ use tokio::sync::{Semaphore, watch};
 use tokio_io_timeout::TimeoutWriter;
 
 pub(crate) use self::socket::Socket;
-use crate::system::process::allow_open_files;
 
 /// The most connections at once.
 const CONNECTIONS_MAX: u16 = 4096;

@@ -16,12 +16,3 @@ mod network;
 mod serve;
 #[cfg(feature = "serve")]
 pub mod service;
-
-#[cfg(feature = "serve")]
-use raft_consensus::{self as consensus, types};
-#[cfg(feature = "serve")]
-use raft_play_files::{recording, save};
-#[cfg(feature = "http-server")]
-use raft_play_system as system;
-#[cfg(feature = "serve")]
-use raft_server::{self as server, machine, storage};

@@ -9,18 +9,18 @@ pub mod recovery;
 pub mod running;
 pub mod stored;
 
-use std::io;
 use std::net::{SocketAddr, TcpListener, ToSocketAddrs};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{io, thread};
+
+use raft_consensus::types::Address;
+use raft_server::__private::is_wildcard;
+use raft_server::MutualTls;
 
 pub use self::error::{AddressError, RunError, ServeError, SetupError};
 use self::stored::Stored;
-use crate::server::__private::is_wildcard;
-use crate::server::MutualTls;
-use crate::types::Address;
 
 /// Base port for links between servers. The port of S1 is one higher.
 pub const LISTEN_PORT: u16 = 7100;

@@ -1,7 +1,7 @@
 //! A replicated key-value service over HTTP: the server of this library as a program.
 //!
-//! Each process runs one [`Server`](crate::server::Server) with a [`Store`], connected to the
-//! others by [`TcpLinks`](crate::server::TcpLinks). Every process accepts every request, and
+//! Each process runs one [`Server`](raft_server::Server) with a [`Store`], connected to the
+//! others by [`TcpLinks`](raft_server::TcpLinks). Every process accepts every request, and
 //! forwards it to the leader if necessary.
 
 mod access;
@@ -20,8 +20,8 @@ mod store;
 mod tags;
 mod waiters;
 
-pub(crate) use backup::read_backup;
-pub(crate) use http::Policy;
-pub use http::{Service, ServiceOptions};
-pub use metrics::Metrics;
-pub use store::{Change, Condition, Outcome, Store, Value};
+pub(crate) use self::backup::read_backup;
+pub(crate) use self::http::Policy;
+pub use self::http::{Service, ServiceOptions};
+pub use self::metrics::Metrics;
+pub use self::store::{Change, Condition, Outcome, Store, Value};

@@ -6,7 +6,7 @@ pub use crate::fuzz::plan::unusual_start;
 pub use crate::playground::caught::{Panic, caught, note_if_caught};
 pub use crate::playground::data_dir::{has_figure_2, stored_nodes_of};
 pub use crate::playground::history::history_in;
-pub use crate::playground::names::frozen::{detail_with_names, error_with_names};
+pub use crate::playground::names::frozen::{configuration_with_names, detail_with_names, error_with_names};
 pub use crate::playground::names::{Name, Names, is_name};
 pub use crate::playground::played::{NoCommand, OtherMachine, Played};
 pub use crate::playground::recording::{Fault, with_network};
@@ -43,11 +43,6 @@ pub mod explain {
     pub use crate::explain::words::content::{change_of_members, content_of};
     pub use crate::explain::words::list_of;
     pub use crate::explain::words::naming::by_position;
-    pub use crate::playground::names::frozen::{
-        configuration_with_names, detail_with_names, error_with_names,
-    };
-    pub use crate::playground::names::{Name, Names};
-    pub use crate::playground::played::Played;
 }
 
 /// The rows of the Story, and their words.

@@ -3,7 +3,7 @@
 //! The caller runs the servers and passes each [`Fact`] to a [`Checker`], which reports at once if
 //! a [`Property`] is violated. The properties are the five of the paper's Figure 3, and further
 //! ones for disks that can be slow and memory that can be lost. The checker shares only
-//! [`types`](crate::types) with the code that it verifies, so a mistake in the algorithm can't hide
+//! [`types`](raft_consensus::types) with the code that it verifies, so a mistake in the algorithm can't hide
 //! in its check.
 //!
 //! The checker keeps its own copy of each server's memory and disk, and updates it with each fact.
@@ -29,18 +29,20 @@ mod violation;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use archive::{Archive, Committed};
-use beginning::Beginning;
-use requests::RequestLedger;
-use server::Server;
-use sessions::SessionLedger;
+use self::archive::{Archive, Committed};
+use self::beginning::Beginning;
+use self::requests::RequestLedger;
+use self::server::Server;
+use self::sessions::SessionLedger;
 
-pub(crate) use beginning::Loaded;
-pub use fact::{Ballot, Base, Effect, Fact, Found, Kept, WrongAnswer};
-pub use outline::Outline;
-pub use violation::{Property, Violation};
+pub(crate) use self::beginning::Loaded;
+pub use self::fact::{Ballot, Base, Effect, Fact, Found, Kept, WrongAnswer};
+pub use self::outline::Outline;
+pub use self::violation::{Property, Violation};
 
-use crate::types::{Configuration, LogIndex, LogPosition, NodeId, NodeMap, Payload, ProposalId, Term};
+use raft_consensus::types::{
+    Configuration, LogIndex, LogPosition, NodeId, NodeMap, Payload, ProposalId, Term,
+};
 
 /// A leader's change of the configuration.
 #[derive(Clone, Copy, Debug)]

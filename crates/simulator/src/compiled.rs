@@ -5,8 +5,9 @@
 
 use std::hint::black_box;
 
+use raft_server::machine::KeyValue;
+
 use crate::fuzz;
-use crate::machine::KeyValue;
 use crate::playground::World;
 
 /// Names the functions to compile. It is public so that the compiler keeps it, and is never called.

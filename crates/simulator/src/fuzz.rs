@@ -25,19 +25,20 @@ mod shrink;
 mod twin;
 mod watchdog;
 
-pub use brink::{LastGoodState, brink};
-pub use campaign::{Campaign, differs};
-pub use coverage::{Counter, Coverage};
-pub use mutants::{budget, is_of_its_kind, notice};
-pub use plan::{Moment, Plan};
-pub use random::Random;
-pub use recovery::Demand;
-pub use run::{Broken, Failure, Options, Run, run};
-pub use shrink::{Small, shrink};
-pub use twin::{RepeatMethod, twin};
+pub use self::brink::{LastGoodState, brink};
+pub use self::campaign::{Campaign, differs};
+pub use self::coverage::{Counter, Coverage};
+pub use self::mutants::{budget, is_of_its_kind, notice};
+pub use self::plan::{Moment, Plan};
+pub use self::random::Random;
+pub use self::recovery::Demand;
+pub use self::run::{Broken, Failure, Options, Run, run};
+pub use self::shrink::{Small, shrink};
+pub use self::twin::{RepeatMethod, twin};
 
-use crate::linear::{Limits, judge, tell};
-use crate::machine::{Inspect, KeyValue, Machine, Typed};
+use linearizability::{Limits, judge, tell};
+use raft_server::machine::{Inspect, KeyValue, Machine, Typed};
+
 use crate::playground::World;
 
 #[expect(deprecated, reason = "released names stay")]

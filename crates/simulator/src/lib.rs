@@ -14,8 +14,3 @@ mod explain;
 pub mod fuzz;
 pub mod playground;
 mod released;
-
-use linearizability as linear;
-use raft_consensus as consensus;
-use raft_consensus::types;
-use raft_server::{machine, node, storage};

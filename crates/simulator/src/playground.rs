@@ -44,40 +44,41 @@ mod trace;
 pub(crate) mod world;
 mod written;
 
-pub use choice::Choice;
-pub use clients::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
-pub use clock::Clock;
-pub use command::{Command, CommandError, TimedCommand};
-pub use data_dir::{DataDirError, stored_nodes};
-pub use host::HostKind;
-pub use load::Load;
-pub use network::CLUSTER;
-pub use program::{
+pub use self::choice::Choice;
+pub use self::clients::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
+pub use self::clock::Clock;
+pub use self::command::{Command, CommandError, TimedCommand};
+pub use self::data_dir::{DataDirError, stored_nodes};
+pub use self::host::HostKind;
+pub use self::load::Load;
+pub use self::network::CLUSTER;
+pub use self::program::{
     Difference, EventId, MessageBody, Program, ProgramAnswer, ProgramClock, ProgramEvent, ProgramFailure,
     ProgramMessage, ProgramSource, ReportedState, Rpc, StepRule, TimedAnswer, WrongStep,
 };
-pub use record::{Handling, Loss, Record, Stop, TRACE_VERSION, Timer, TraceEvent};
-pub use recording::{
+pub use self::record::{Handling, Loss, Record, Stop, TRACE_VERSION, Timer, TraceEvent};
+pub use self::recording::{
     Cause, RecordedMessage, RecordedPrint, RecordedServers, RecordedStep, Recording, Unknown,
 };
-pub use settings::{DiskFault, DiskSettings, LinkSettings, Settings, Span, Switch};
-pub use snapshot::{
+pub use self::settings::{DiskFault, DiskSettings, LinkSettings, Settings, Span, Switch};
+pub use self::snapshot::{
     Condition, DiskView, MessageId, MessageView, NodeView, PeerView, Place, RoleView, Snapshot, SnapshotView,
     TimerView, Whereabouts,
 };
-pub use spacetime::Spacetime;
-pub use timeline::{Branch, BranchId, Moment, PORTION, ReturnPoint, Rewind, Timeline};
-pub use world::{
+pub use self::spacetime::Spacetime;
+pub use self::timeline::{Branch, BranchId, Moment, PORTION, ReturnPoint, Rewind, Timeline};
+pub use self::world::{
     Asked, AskingImage, BacklogImage, COUNT_MAX, Call, Calls, Checkpoint, ClientSession, Clients, ImageError,
     LastProposal, LinkImage, MessageImage, NODES_MAX, NodeImage, ProcessImage, RequestOutcome, Requests,
     TimerImage, World, WorldError, WorldImage, WorldOptions, WriteImage,
 };
-pub use written::{DiskRecords, Fate, WrittenBatch};
+pub use self::written::{DiskRecords, Fate, WrittenBatch};
+
+pub use raft_server::node::ClientAnswer;
 
 pub use crate::explain::narrator::Narrator;
 pub use crate::explain::story::{Made, Mark, StoryLine, Weight, Why};
 pub use crate::explain::words::node_names;
-pub use crate::node::ClientAnswer;
 
 #[expect(deprecated, reason = "released names stay")]
 pub use crate::released::{Happening, Told};

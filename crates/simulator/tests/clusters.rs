@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use raft_simulator::playground::{ClientAnswer, Command, DiskSettings, RoleView, Settings, Span, TraceEvent};
+use raft_server::node::ClientAnswer;
+use raft_simulator::playground::{Command, DiskSettings, RoleView, Settings, Span, TraceEvent};
 
 use crate::common::lab::{Lab, act, cast, id, lab, propose, run, settled};
 

@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use raft_consensus::types::NodeId;
 use raft_server::machine::KeyValue;
+use raft_server::node::ClientAnswer;
 use raft_simulator::playground::{
-    ClientAnswer, Command, Condition, DiskSettings, HostKind, Settings, Span, TraceEvent, World, WorldOptions,
+    Command, Condition, DiskSettings, HostKind, Settings, Span, TraceEvent, World, WorldOptions,
 };
 
 type Lab = World<KeyValue>;

@@ -1,17 +1,17 @@
 //! Simulated clients: request rate, choice of keys, and linearizable histories.
 
-use crate::common::lab;
-
 use std::collections::BTreeMap;
 
 use lab::{Lab, act, id, isolate, lab, loaded, run, settled};
 use linearizability::{Limits, Verdict, judge};
 use raft_consensus::ProposalRefusal;
 use raft_consensus::types::NodeId;
+use raft_server::node::ClientAnswer;
 use raft_simulator::playground::{
-    ClientAnswer, Command, CommandError, HostKind, Load, RequestOutcome, Settings, TraceEvent, World,
-    WorldOptions,
+    Command, CommandError, HostKind, Load, RequestOutcome, Settings, TraceEvent, World, WorldOptions,
 };
+
+use crate::common::lab;
 
 /// Returns the requests of simulated clients since the last call.
 fn asked(world: &mut Lab) -> Vec<Command> {

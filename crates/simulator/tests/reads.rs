@@ -2,14 +2,15 @@
 //! the read started. If a rule for reads is broken, some read does. The simulator's
 //! own tests cover the rules for leases, which need another leader at the right moment.
 
-use crate::common::{choices, lab};
-
 use choices::Choices;
 use lab::{Lab, act, cast, isolate, lab, lab_with, linked, loaded, lossy, propose, read, run, settled, told};
 use raft_consensus::types::MessageKind;
 use raft_consensus::{ReadWay, Rule};
+use raft_server::node::ClientAnswer;
 use raft_simulator::check::{Property, Violation};
-use raft_simulator::playground::{ClientAnswer, Command, Switch, TraceEvent};
+use raft_simulator::playground::{Command, Switch, TraceEvent};
+
+use crate::common::{choices, lab};
 
 const WAYS: [ReadWay; 3] = [ReadWay::Log, ReadWay::Index, ReadWay::Lease];
 

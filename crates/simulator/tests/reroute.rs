@@ -1,7 +1,5 @@
 //! Request forwarding: any server accepts client requests, and all answers are correct.
 
-use crate::common::{choices, lab};
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -9,9 +7,10 @@ use choices::Choices;
 use lab::{Lab, act, cast, lab_with, linked, loaded, propose, read, run, settled_with, told};
 use raft_consensus::types::{NodeId, ProposalId};
 use raft_consensus::{ProposalRefusal, ReadWay};
-use raft_simulator::playground::{
-    ClientAnswer, Command, LinkSettings, Place, Settings, Span, Switch, TraceEvent,
-};
+use raft_server::node::ClientAnswer;
+use raft_simulator::playground::{Command, LinkSettings, Place, Settings, Span, Switch, TraceEvent};
+
+use crate::common::{choices, lab};
 
 /// Returns settings with request forwarding and these links.
 fn rerouting(link: LinkSettings) -> Settings {
@@ -337,9 +336,8 @@ mod waits {
 
     use raft_consensus::types::{NodeId, ProposalId, SessionId, VirtualTime};
     use raft_consensus::{Event, ProposalRefusal, ReadWay};
-    use raft_simulator::playground::{
-        ClientAnswer, Command, LinkSettings, Record, Requests, Switch, TraceEvent,
-    };
+    use raft_server::node::ClientAnswer;
+    use raft_simulator::playground::{Command, LinkSettings, Record, Requests, Switch, TraceEvent};
 
     use super::choices::Choices;
     use super::lab::{Lab, act, cast, id, isolate, lab_with, propose, read, run, told};

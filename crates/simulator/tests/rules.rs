@@ -9,15 +9,16 @@
 
 mod late;
 
-use crate::common::{cluster, lab, server};
-
 use cluster::Cluster;
 use lab::{Lab, act, cast, lab_with, linked, lossy, propose, read, run, told};
 use raft_consensus::types::{NodeId, SerialNumber};
 use raft_consensus::{ReadWay, Rule, RuleLabel, RuleSet};
+use raft_server::node::ClientAnswer;
 use raft_simulator::check::Property;
-use raft_simulator::playground::{ClientAnswer, Command, Switch};
+use raft_simulator::playground::{Command, Switch};
 use server::{granted, messages, of, vote_request};
+
+use crate::common::{cluster, lab, server};
 
 /// How a rule is tested.
 enum Proof {

@@ -1,8 +1,6 @@
 //! Client sessions under faults. Clients retry commands, leaders change and servers restart, but
 //! each command takes effect only once.
 
-use crate::common::{choices, lab};
-
 use std::collections::BTreeMap;
 
 use choices::Choices;
@@ -10,8 +8,11 @@ use lab::{Lab, act, cast, compact, lab_with, linked, loaded, lossy, run, settled
 use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, SerialNumber, SessionId};
 use raft_server::machine::SessionRefusal;
+use raft_server::node::ClientAnswer;
 use raft_simulator::check::{Property, Violation};
-use raft_simulator::playground::{ClientAnswer, Command, LinkSettings, Settings, Snapshot};
+use raft_simulator::playground::{Command, LinkSettings, Settings, Snapshot};
+
+use crate::common::{choices, lab};
 
 /// Returns settings with request forwarding and these links.
 fn rerouting(link: LinkSettings) -> Settings {

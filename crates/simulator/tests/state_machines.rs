@@ -8,10 +8,10 @@ use std::marker::PhantomData;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use bytes::Bytes;
+use raft_consensus::types::LogIndex;
 use raft_server::machine::{
     Inspect, MachineSnapshot, RestoreError, SnapshotTask, Snapshots, StateMachine, read_all,
 };
-use raft_server::types::LogIndex;
 use raft_simulator::check::Property;
 use raft_simulator::fuzz::{Broken, Demand, Options, Random, Run, Workload, run, shrink};
 use raft_simulator::playground::Command;

@@ -4,15 +4,15 @@ use std::io::Write;
 use std::path::Path;
 
 use raft_play_files::__private::lessons::{Backdrop, LESSON_BYTES_MAX, Lesson, Place};
+use raft_play_files::save::text::read_text;
+use raft_play_files::save::{Overwrite, SaveError, Shelf, write_text};
 use raft_play_screen::__private::{blank_desk, handout};
 use raft_play_screen::draw::text::{fit, width};
 use raft_play_screen::state::opening::Opening;
+use raft_simulator::playground::HostKind;
 
 use crate::cli::start::{Start, Subject};
 use crate::error::CliError;
-use crate::playground::HostKind;
-use crate::save::text::read_text;
-use crate::save::{Overwrite, SaveError, Shelf, write_text};
 
 /// Columns of a slide's text in the list.
 const EXCERPT: u16 = 44;

@@ -1,7 +1,8 @@
 //! The values of `fuzz --break`.
 
 use clap::{ArgMatches, Args, Command, FromArgMatches};
-use raft_play_files::__private::{AnyRule, any_rule_named};
+use raft_consensus::__private::AnyRule;
+use raft_play_files::__private::language::any_rule_named;
 
 /// The rules to break. `FuzzArgs::rules` declares the option, but its type can't name a part of a rule. So
 /// this reads the same words again.

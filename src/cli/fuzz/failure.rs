@@ -7,24 +7,26 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
+use raft_consensus::RuleSet;
+use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::Joined;
 use raft_play_files::__private::player::{Player, Step, Stop};
+use raft_play_files::save;
+use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script};
+use raft_play_files::save::share::Begun;
+use raft_play_files::save::{Overwrite, Past, Save, SaveError};
+use raft_server::machine::plain;
 use raft_simulator::__private::{Played, brink_under, unusual_start};
+use raft_simulator::fuzz;
+use raft_simulator::fuzz::{
+    Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, Workload, shrink,
+};
+use raft_simulator::playground::{HostKind, TimedCommand, World, WrongStep};
 
 use super::super::FuzzArgs;
 use super::super::start::{self, Scene, Source};
 use super::command_line;
-use crate::consensus::RuleSet;
 use crate::error::CliError;
-use crate::fuzz::{
-    self, Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, Workload, shrink,
-};
-use crate::machine::plain;
-use crate::playground::{HostKind, TimedCommand, World, WrongStep};
-use crate::save::script::{SCRIPT_BYTES_MAX, Script};
-use crate::save::share::Begun;
-use crate::save::{self, Overwrite, Past, Save, SaveError};
-use crate::types::VirtualTime;
 use crate::words::shell_word;
 
 const IRREGULAR: &str = "The same seed gave another result the second time. So the state machine uses a clock, \

@@ -5,10 +5,11 @@ use std::ops::ControlFlow;
 use std::process::ExitCode;
 use std::time::Instant;
 
-use crate::consensus::{Rule, RuleLabel, RuleSet};
+use raft_consensus::{Rule, RuleLabel, RuleSet};
+use raft_server::machine::KeyValue;
+use raft_simulator::fuzz::{Broken, Campaign, Options, budget, is_of_its_kind};
+
 use crate::error::CliError;
-use crate::fuzz::{Broken, Campaign, Options, budget, is_of_its_kind};
-use crate::machine::KeyValue;
 
 /// Number of attempts per rule. Each one starts from a different seed.
 const BASES: u64 = 5;

@@ -5,13 +5,12 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
+use raft_play_labs::__private::golab::run::{End, Ran};
+use raft_play_labs::__private::golab::{failure, finding, folders};
 use serde_json::json;
 
-use super::Hints;
-use super::show_command;
-use crate::golab::run::{End, Ran};
-use crate::golab::{failure, finding, folders};
-use crate::types::VirtualTime;
+use super::{Hints, show_command};
 use crate::words::counted;
 
 /// After this many runs that were stopped at a limit, a test gets no more seeds. Each takes long.

@@ -6,22 +6,21 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
+use raft_consensus::types::NodeId;
+use raft_play_labs::__private::golab::finding::Explanation;
+use raft_play_labs::__private::golab::output::Note;
+use raft_play_labs::__private::golab::run::{End, Ran};
+use raft_play_labs::__private::golab::{Lab, failure, finding};
+use raft_play_labs::__private::replay::{Logs, parse_all};
+use raft_play_labs::replay::ReplayError;
 use raft_simulator::__private::{Fault, with_network};
+use raft_simulator::playground::{RecordedPrint, node_names};
 
 use super::super::Format;
 use super::super::progress::timed;
 use super::super::replay::{ReplayArgs, present};
-use super::Hints;
-use super::{show_command, tests};
+use super::{Hints, show_command, tests};
 use crate::error::CliError;
-use crate::golab::finding::{self, Explanation};
-use crate::golab::output::Note;
-use crate::golab::run::{End, Ran};
-use crate::golab::{Lab, failure};
-use crate::playground::{RecordedPrint, node_names};
-use crate::replay::ReplayError;
-use crate::types::NodeId;
-use raft_play_labs::__private::replay::{Logs, parse_all};
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct ShowArgs {

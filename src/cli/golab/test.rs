@@ -14,15 +14,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
+use raft_play_labs::__private::golab::run::End;
+use raft_play_labs::__private::golab::{GoLabError, Lab};
+
 use super::super::Format;
 use super::super::progress::ProgressLine;
 use super::super::values::{self, Seeds};
-use super::Hints;
 use super::report::{Report, STOPPED_MAX, Tally};
-use super::tests;
+use super::{Hints, tests};
 use crate::error::CliError;
-use crate::golab::run::End;
-use crate::golab::{GoLabError, Lab};
 use crate::words::counted;
 
 #[derive(Clone, Debug, clap::Args)]

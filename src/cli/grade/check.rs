@@ -5,16 +5,17 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use fastrand::Rng;
+use raft_consensus::types::NodeId;
 use raft_play_files::__private::{Scale, Score};
+use raft_play_files::homework;
+use raft_play_files::homework::{Grade, Task};
+use raft_play_files::lesson::Fact;
+use raft_play_files::save::script::Script;
+use raft_play_grading::__private::grade::graded::is_idle;
+use raft_simulator::playground::{Command, TimedCommand};
 use rayon::iter::{IntoParallelIterator, ParallelIterator};
 
 use crate::error::CliError;
-use crate::grade::graded::is_idle;
-use crate::homework::{self, Grade, Task};
-use crate::lesson::Fact;
-use crate::playground::{Command, TimedCommand};
-use crate::save::script::Script;
-use crate::types::NodeId;
 
 const TRIES: u64 = 400;
 const COMMANDS_MAX: u64 = 5;

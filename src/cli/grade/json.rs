@@ -3,13 +3,13 @@
 use std::io::{self, Write};
 
 use raft_play_files::__private::Score;
+use raft_play_files::homework::Grade;
+use raft_play_grading::__private::grade::graded::{Graded, Row};
+use raft_play_grading::__private::grade::marks::Points;
 use serde::Serialize;
 use serde_json::json;
 
-use super::{Graded, Row};
 use crate::cli::report::hash_text;
-use crate::grade::marks::Points;
-use crate::homework::Grade;
 
 pub(super) fn print(rows: &[Row], out: &mut impl Write) -> io::Result<()> {
     for Row { file, result, .. } in rows {
@@ -64,7 +64,7 @@ struct QuestionReport<'a> {
     clippy::cast_precision_loss,
     reason = "JSON has no better number, and 2^53 ns are 104 days"
 )]
-fn seconds(at: crate::types::VirtualTime) -> f64 {
+fn seconds(at: raft_consensus::types::VirtualTime) -> f64 {
     at.nanos() as f64 / 1e9
 }
 

@@ -1,8 +1,10 @@
 //! Grades as a table, with a row for each submission.
 
-use super::{Graded, Row, unanswered};
-use crate::grade::marks::{Mark, Points};
-use crate::homework::Task;
+use raft_play_files::homework::Task;
+use raft_play_grading::__private::grade::graded::{Graded, Row};
+use raft_play_grading::__private::grade::marks::{Mark, Points};
+
+use super::unanswered;
 
 /// Names of the columns, before those for the answers.
 const COLUMNS: [&str; 11] = [

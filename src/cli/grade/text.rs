@@ -4,10 +4,12 @@ use std::io::{self, Write};
 
 use raft_play_files::__private::labels_of_task;
 use raft_play_files::__private::language::condition_with_names;
+use raft_play_files::homework::Grade;
+use raft_play_grading::__private::grade::graded::{Graded, Row};
+use raft_play_grading::__private::grade::line_of;
 
-use super::{Graded, Row, line_of, unanswered};
+use super::unanswered;
 use crate::cli::report::hash_text;
-use crate::homework::Grade;
 
 pub(super) fn print(rows: &[Row], out: &mut impl Write) -> io::Result<()> {
     for (place, row) in rows.iter().enumerate() {

@@ -5,9 +5,9 @@ use std::io::{self, Write};
 use std::path::Path;
 
 use clap::ValueEnum;
+use raft_play_system::shell::with_python;
 
 use crate::error::CliError;
-use crate::system::shell::with_python;
 
 /// A language with a starter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

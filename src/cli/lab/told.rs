@@ -2,7 +2,7 @@
 
 use std::slice;
 
-use crate::playground::{StepRule, WrongStep};
+use raft_simulator::playground::{StepRule, WrongStep};
 
 /// The feature that all failures of one mistake share.
 #[derive(PartialEq)]
@@ -66,8 +66,9 @@ impl Told {
 
 #[cfg(test)]
 mod tests {
+    use raft_consensus::types::{NodeId, VirtualTime};
+
     use super::*;
-    use crate::types::{NodeId, VirtualTime};
 
     #[test]
     fn each_broken_rule_is_told_once() {

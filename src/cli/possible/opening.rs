@@ -3,13 +3,13 @@
 use raft_play_files::__private::lessons::lecture_names;
 use raft_play_files::__private::lookup::{means_included, warning_about_save};
 use raft_play_files::possible::State;
+use raft_play_files::save::scalar::neutralised;
+use raft_play_files::save::share::Code;
+use raft_play_files::save::{SavedRun, Shelf, shipped};
 
 use crate::cli::start::{Options, Start, Subject};
 use crate::cli::warn;
 use crate::error::CliError;
-use crate::save::scalar::neutralised;
-use crate::save::share::Code;
-use crate::save::{SavedRun, Shelf, shipped};
 use crate::words::shell_word;
 
 /// The cluster that a question is about.

@@ -1,11 +1,10 @@
 //! Exercises and their answers as pages for printing.
 
 use html_escape::{encode_double_quoted_attribute, encode_text};
+use raft_consensus::Rule;
 use raft_play_files::__private::drill::{self, Card, Exercise, Field};
 use raft_play_files::possible::{Server, State};
 use raft_play_files::quiz::{Item, Plan};
-
-use crate::consensus::Rule;
 
 const STYLE: &str =
     "body { font: 11pt/1.4 system-ui, sans-serif; max-width: 44em; margin: 2em auto; padding: 0 1em }

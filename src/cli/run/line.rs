@@ -2,8 +2,8 @@
 
 use std::io::{self, Write};
 
-use crate::playground::StoryLine;
-use crate::types::VirtualTime;
+use raft_consensus::types::VirtualTime;
+use raft_simulator::playground::StoryLine;
 
 /// Width of the time and the gap after it.
 const INDENT: u16 = 11;

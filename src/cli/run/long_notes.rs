@@ -2,9 +2,10 @@
 
 use std::io::{self, Write};
 
+use raft_play_files::lesson::Step;
+use raft_play_files::save::shipped_names;
+
 use super::line::wrapped;
-use crate::lesson::Step;
-use crate::save::shipped_names;
 
 /// Lines of a note on the screen.
 const LINES: usize = 4;

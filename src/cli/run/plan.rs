@@ -5,17 +5,17 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
+use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::lessons::Status;
+use raft_play_files::save::Shelf;
+use raft_play_labs::programs::{Programs, TimeTravel, interrupt_on_signals};
+use raft_server::machine::Inspect;
+use raft_simulator::playground::TimedCommand;
 
 use super::{AddedRunArgs, RunArgs};
 use crate::cli::Format;
 use crate::cli::start::{Cluster, Commands, Form, Options, Written};
 use crate::error::CliError;
-use crate::machine::Inspect;
-use crate::playground::TimedCommand;
-use crate::programs::{Programs, TimeTravel, interrupt_on_signals};
-use crate::save::Shelf;
-use crate::types::VirtualTime;
 
 /// The run of one cluster.
 pub(super) struct Plan {

@@ -6,18 +6,18 @@ use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::lessons::Status;
 use raft_play_files::__private::player::{Player, Step, Stop};
 use raft_play_labs::__private::programs::check_starts;
+use raft_play_labs::programs::Programs;
+use raft_server::machine::Inspect;
+use raft_simulator::playground::{Rewind, TimedCommand, World};
 
 use super::teller::Teller;
 use crate::cli::progress::ProgressLine;
 use crate::cli::start::Scene;
 use crate::error::CliError;
-use crate::machine::Inspect;
-use crate::playground::{Rewind, TimedCommand, World};
-use crate::programs::Programs;
-use crate::types::VirtualTime;
 
 /// Number of events between two outputs. Limits the memory that long runs need.
 const EVENTS_AT_ONCE: u32 = 1024;

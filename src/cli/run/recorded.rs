@@ -4,16 +4,16 @@ use std::io::Write;
 use std::path::Path;
 use std::process::ExitCode;
 
-use super::AddedRunArgs;
+use raft_play_files::recording;
+use raft_play_screen::cluster::session::Playable as _;
+use raft_simulator::playground::{Rewind as _, Weight};
+
 use super::story::StoryPrinter;
-use super::{print_line, terminal_columns};
+use super::{AddedRunArgs, print_line, terminal_columns};
 use crate::cli::values::Expectation;
 use crate::cli::{Format, RunArgs};
 use crate::error::CliError;
-use crate::playground::{Rewind as _, Weight};
-use crate::recording;
 use crate::words::shell_word;
-use raft_play_screen::cluster::session::Playable as _;
 
 pub(super) fn run(
     path: &Path,

@@ -3,9 +3,11 @@
 use std::io::{self, Write};
 
 use raft_play_files::__private::lessons::StatusForm;
+use raft_server::machine::Inspect;
 use raft_simulator::__private::explain::{credit_to_script, tell_with_meanings};
 use raft_simulator::__private::request_ids;
 use raft_simulator::__private::story::note_in_diagram;
+use raft_simulator::playground::{Narrator, Record, Spacetime, TraceEvent, Weight, World};
 
 use super::AddedRunArgs;
 use super::line::{print_line, terminal_columns};
@@ -13,9 +15,6 @@ use super::story::StoryPrinter;
 use crate::cli::report::json_of;
 use crate::cli::start::Scene;
 use crate::cli::{Format, RunArgs};
-use crate::machine::Inspect;
-use crate::playground::World;
-use crate::playground::{Narrator, Record, Spacetime, TraceEvent, Weight};
 
 pub(super) struct Teller<'a, O> {
     out: &'a mut O,

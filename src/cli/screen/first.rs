@@ -5,18 +5,18 @@ use std::path::Path;
 use raft_play_files::__private::lessons::{Place, included_text};
 use raft_play_files::__private::{Referee, labelled, played_by, with_machine};
 use raft_play_files::possible::State;
+use raft_play_files::save::script::Script;
+use raft_play_files::save::{SavedRun, Shelf};
 use raft_play_screen::__private::DataFolder;
 use raft_play_screen::hosts::disk::drawn_seed;
 use raft_play_screen::state::opening::Opening;
+use raft_server::machine::Inspect;
+use raft_simulator::playground::TimedCommand;
 
 use super::programs_of;
 use crate::cli::ScreenArgs;
 use crate::cli::start::{Cluster, Source, Start, Subject, labels};
 use crate::error::CliError;
-use crate::machine::Inspect;
-use crate::playground::TimedCommand;
-use crate::save::script::Script;
-use crate::save::{SavedRun, Shelf};
 
 /// The first cluster or activity of a screen.
 pub(super) struct First {

@@ -4,11 +4,11 @@ use std::path::Path;
 
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
+use raft_consensus::__private::{AnyRule, with_plain_figure_2};
+use raft_consensus::RuleSet;
 use raft_play_files::__private::lessons::Place;
-use raft_play_files::__private::{AnyRule, with_plain_figure_2};
 
 use crate::cli::values;
-use crate::consensus::RuleSet;
 
 // The rules of a cluster. A doc comment here would replace the description of the command.
 #[derive(Clone, Debug, Default, Args)]

@@ -2,25 +2,27 @@
 
 use std::path::PathBuf;
 
+use raft_consensus::__private::with_plain_figure_2;
+use raft_consensus::RuleSet;
+use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::{OrderError, Rehearsal};
 use raft_play_files::__private::lessons::{Loss, Origin, Recipe, unpack_lesson};
 use raft_play_files::__private::typed::remarks_on;
 use raft_play_files::__private::{
-    Joined, Referee, joined_in, labelled, labels_in, labels_of_task, played_by, with_plain_figure_2,
+    Joined, Referee, joined_in, labelled, labels_in, labels_of_task, played_by,
 };
+use raft_play_files::homework::TaskText;
+use raft_play_files::save;
+use raft_play_files::save::script::Script;
+use raft_play_files::save::share::{Code, ShareError, Shared};
+use raft_play_files::save::{Past, SCENES, Save, SavedRun, Shelf, share};
+use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::__private::{Played, has_figure_2, restore_world, stored_nodes_of};
+use raft_simulator::playground::{HostKind, ProgramSource, Settings, TimedCommand};
 
 use super::script::{Commands, Form, Schedule};
 use super::{Begun, NODES, SEED, Source, Start, Subject, begin, slides};
-use crate::consensus::RuleSet;
 use crate::error::CliError;
-use crate::homework::TaskText;
-use crate::machine::{Inspect, KeyValue};
-use crate::playground::{HostKind, ProgramSource, Settings, TimedCommand};
-use crate::save::script::Script;
-use crate::save::share::{self, Code, ShareError, Shared};
-use crate::save::{self, Past, SCENES, Save, SavedRun, Shelf};
-use crate::types::VirtualTime;
 
 /// A cluster that is ready to begin.
 pub(crate) struct Cluster {

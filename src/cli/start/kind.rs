@@ -1,12 +1,11 @@
 //! Tells our files apart by their content.
 
+use linearizability::syntax::skip_blank;
 use raft_play_files::__private::lessons::{PlainScript, is_lesson};
 use raft_play_files::__private::typed::{has_clashing_names, has_numbered_rows, is_logs};
+use raft_play_files::save::{Shelf, place_of};
 
 use super::slides::around;
-use crate::linear;
-use crate::save::{Shelf, place_of};
-use crate::syntax::skip_blank;
 
 /// The kind of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,7 +74,7 @@ impl Kind {
         // `crash 2` is also the log of a server called `crash`, so commands come before logs.
         if has_bare_code || (is_code(text) && !is_script()) {
             Self::Code
-        } else if linear::read(text, None).is_ok() {
+        } else if linearizability::read(text, None).is_ok() {
             Self::History
         } else if text.trim_start().starts_with('{') {
             Self::Trace

@@ -5,10 +5,11 @@
 use std::path::Path;
 
 use raft_play_files::__private::Labels;
+use raft_play_files::save;
+use raft_play_files::save::Overwrite;
+use raft_play_files::save::text::read_text;
 
 use crate::error::CliError;
-use crate::save::text::read_text;
-use crate::save::{self, Overwrite};
 
 const FILE: &str = "labels.ron";
 /// Maximum size of the file, in bytes.

@@ -2,19 +2,19 @@
 
 use std::path::{Path, PathBuf};
 
+use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::{Rehearsal, Run, WrittenScript};
 use raft_play_files::__private::lessons::{Finding, Performance, PlainScript, Status, has_block};
+use raft_play_files::save::Shelf;
+use raft_play_files::save::scalar::neutralised;
+use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script, ScriptError};
+use raft_play_files::save::text::read_text;
+use raft_server::machine::Inspect;
+use raft_simulator::playground::TimedCommand;
 
 use super::kind::is_ron;
 use super::slides::around;
 use crate::error::CliError;
-use crate::machine::Inspect;
-use crate::playground::TimedCommand;
-use crate::save::Shelf;
-use crate::save::scalar::neutralised;
-use crate::save::script::{SCRIPT_BYTES_MAX, Script, ScriptError};
-use crate::save::text::read_text;
-use crate::types::VirtualTime;
 
 /// The file of a script.
 pub(super) struct ScriptText {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use raft_play_files::__private::labelled;
 use raft_play_files::__private::lessons::{Beginning, Lesson};
+use raft_play_files::save::SavedRun;
 
 #[cfg(feature = "tui")]
 pub(super) use self::with_screen::{around, lesson_in_code, lessons_named};
@@ -14,7 +15,6 @@ use super::Source;
 use super::cluster::Cluster;
 use super::script::{Commands, Form, remarks_in, script_of};
 use crate::error::CliError;
-use crate::save::SavedRun;
 
 /// Returns each cluster that a lesson begins, with all that its slides play on it.
 pub(super) fn clusters_of(lesson: Lesson, name: &str) -> Result<Vec<Cluster>, CliError> {
@@ -72,11 +72,11 @@ mod with_screen {
         First, Lesson, Surroundings, Written, has_marks, write_lesson,
     };
     use raft_play_files::__private::lookup::check_scene_files;
+    use raft_play_files::lecture::Lecture;
+    use raft_play_files::save::Shelf;
     use raft_play_screen::__private::lesson;
 
     use crate::error::CliError;
-    use crate::lecture::Lecture;
-    use crate::save::Shelf;
 
     /// Lends the surroundings of a script.
     #[expect(clippy::unnecessary_wraps, reason = "a build without a screen fails")]
@@ -138,9 +138,9 @@ mod with_screen {
 #[cfg(not(feature = "tui"))]
 mod without_screen {
     use raft_play_files::__private::lessons::{Lesson, Surroundings};
+    use raft_play_files::save::Shelf;
 
     use crate::error::CliError;
-    use crate::save::Shelf;
 
     fn missing() -> CliError {
         CliError::Usage("lectures and plain scripts need a build with the feature `tui`".to_owned())

@@ -5,19 +5,20 @@ use std::path::{Path, PathBuf};
 use raft_play_files::__private::lessons::{is_lesson_name, lecture_names, pack_lesson};
 use raft_play_files::__private::lookup::{find_included_task, means_included, warning_about_name};
 use raft_play_files::__private::{check_known, parse_piped, played_by, read_piped};
+use raft_play_files::homework::TaskText;
+use raft_play_files::lecture::Lecture;
 use raft_play_files::possible::State;
+use raft_play_files::save::scalar::neutralised;
+use raft_play_files::save::script::SCRIPT_BYTES_MAX;
+use raft_play_files::save::text::{STDIN, read_text};
+use raft_play_files::save::{SaveError, SavedRun, Shelf};
+use raft_play_files::{homework, recording};
 
 use super::kind::{Kind, is_code};
 use super::script::ScriptText;
 use crate::error::CliError;
-use crate::homework::{self, TaskText};
-use crate::lecture::Lecture;
-use crate::save::scalar::neutralised;
-use crate::save::script::SCRIPT_BYTES_MAX;
-use crate::save::text::{STDIN, read_text};
-use crate::save::{SaveError, SavedRun, Shelf};
+use crate::experiment;
 use crate::words::shell_word;
-use crate::{experiment, recording};
 
 /// The thing with which a run begins.
 #[derive(Clone, Debug)]

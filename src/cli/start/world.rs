@@ -2,21 +2,21 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::{
-    Joined, Labels, Names, labelled, labels_in, playing, with_joined, with_machine,
-};
+use raft_consensus::RuleSet;
+use raft_play_files::__private::{Joined, Labels, labelled, labels_in, playing, with_joined, with_machine};
+use raft_play_files::lesson::Step;
+use raft_play_files::save::{Overwrite, Past, Save, SavedRun, Shelf};
+use raft_server::machine::Inspect;
 use raft_simulator::__private::explain::with_names;
 use raft_simulator::__private::{
-    Played, begin_world, narrator_for, played_in, restore_world, stored_nodes_of,
+    Names, Played, begin_world, narrator_for, played_in, restore_world, stored_nodes_of,
+};
+use raft_simulator::playground::{
+    HostKind, Narrator, ProgramSource, Settings, TimedCommand, World, WorldOptions,
 };
 
 use super::{NODES, labels};
-use crate::consensus::RuleSet;
 use crate::error::CliError;
-use crate::lesson::Step;
-use crate::machine::Inspect;
-use crate::playground::{HostKind, Narrator, ProgramSource, Settings, TimedCommand, World, WorldOptions};
-use crate::save::{Overwrite, Past, Save, SavedRun, Shelf};
 
 /// The origin of a cluster.
 #[derive(Clone, Debug)]

@@ -113,6 +113,26 @@ impl Source {
         used
     }
 
+    /// Returns the names that the file imports from our other crates: `b` and `d` for
+    /// `use raft_server::{a::b, c as d};`.
+    pub fn names_from_other_crates(&self) -> Vec<&str> {
+        let mut names = Vec::new();
+        for statement in self.words.split_inclusive(|word| word == ";") {
+            let is_import = |pair: &[String]| pair[0] == "use" && is_workspace_crate(&pair[1]);
+            let Some(start) = statement.windows(2).position(is_import) else {
+                continue;
+            };
+
+            for pair in statement[start..].windows(2) {
+                let is_name = pair[0].starts_with(char::is_alphabetic);
+                if is_name && [",", "}", ";"].contains(&pair[1].as_str()) {
+                    names.push(pair[0].as_str());
+                }
+            }
+        }
+        names
+    }
+
     fn parent(&self) -> Vec<String> {
         let mut parent = self.module_path();
         parent.pop();

@@ -3,13 +3,13 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_play::experiment::Experiment;
-use raft_play::homework::{COMBINED, CONDITIONS, Task, grade};
-use raft_play::save::Shelf;
-use raft_play::save::script::Script;
 use raft_play::types::VirtualTime;
-use raft_play::ui::action::Action;
 use raft_play_files::__private::language::{Rehearsal, WrittenScript};
+use raft_play_files::homework::{COMBINED, CONDITIONS, Task, grade};
+use raft_play_files::save::Shelf;
+use raft_play_files::save::script::Script;
 use raft_play_screen::__private::lesson::read_file;
+use raft_play_screen::state::action::Action;
 
 use crate::common::screen::Screen;
 

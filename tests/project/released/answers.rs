@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use bytes::Bytes;
+use raft_consensus::types::{LogIndex, SerialNumber, SessionCommand, SessionId};
 use raft_server::Cluster;
 use raft_server::machine::{MachineSnapshot, RestoreError, SnapshotError, SnapshotTask, StateMachine};
-use raft_server::types::{LogIndex, SerialNumber, SessionCommand, SessionId};
 
 use crate::common::stored::{stored, unpacked};
 

@@ -52,7 +52,7 @@ fn options_words_and_fields_stay() {
             "palette" => {
                 let unknown: Vec<&str> = text
                     .lines()
-                    .filter(|line| !raft_play::ui::keymap::knows(line))
+                    .filter(|line| !raft_play_screen::input::keymap::knows(line))
                     .collect();
                 assert_eq!(unknown, [""; 0]);
                 continue;

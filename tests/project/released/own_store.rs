@@ -1,7 +1,7 @@
 //! The folder of a server that has a custom store. Only such a server writes the file `owner`.
 
+use raft_consensus::types::{Address, Configuration, NodeId};
 use raft_server::machine::KeyValue;
-use raft_server::types::{Address, Configuration, NodeId};
 use raft_server::{LocalNetwork, Server, ServerOptions};
 
 use crate::common::stored::{stored, unpacked};

@@ -4,18 +4,19 @@
 
 use std::time::{Duration, Instant};
 
-use super::report::{IdleReport, Report};
-use super::work::{Digest, Meter, command};
-use super::{BenchError, Workload};
-use crate::consensus::durable::{Driver, Inbound, Metadata};
-use crate::consensus::{
+use raft_consensus::durable::{Driver, Inbound, Metadata};
+use raft_consensus::memory::MemoryStore;
+use raft_consensus::types::{
+    Configuration, Envelope, Incarnation, LocalTime, LogIndex, LogPosition, NodeId, ProposalId,
+};
+use raft_consensus::{
     Compaction, Input, Limits, Log, NoopObserver, Output, Protections, Raft, RuleSet, Settings, State,
     TimerChange,
 };
-use crate::storage::memory::MemoryStore;
-use crate::types::{
-    Configuration, Envelope, Incarnation, LocalTime, LogIndex, LogPosition, NodeId, ProposalId,
-};
+
+use super::report::{IdleReport, Report};
+use super::work::{Digest, Meter, command};
+use super::{BenchError, Workload};
 
 /// Number of entries after which the log is compacted again.
 const COMPACTION_INTERVAL: u64 = 1 << 12;
@@ -317,8 +318,9 @@ impl Member {
 
 #[cfg(test)]
 mod tests {
+    use raft_consensus::types::Term;
+
     use super::*;
-    use crate::types::Term;
 
     #[test]
     fn an_idle_cluster_sends_only_heartbeats() {

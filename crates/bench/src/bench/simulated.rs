@@ -2,10 +2,11 @@
 
 use std::time::{Duration, Instant};
 
+use raft_server::machine::KeyValue;
+use raft_simulator::playground::{Command, HostKind, Settings, World, WorldOptions};
+
 use super::BenchError;
 use super::report::SimulatedReport;
-use crate::machine::KeyValue;
-use crate::playground::{Command, HostKind, Settings, World, WorldOptions};
 
 /// Simulated time between two commands.
 const COMMAND_INTERVAL: Duration = Duration::from_millis(1);

@@ -12,14 +12,14 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use raft_consensus::types::{Address, Configuration, LogIndex, NodeId};
+use raft_consensus::{Compaction, RoleName};
+use raft_server::machine::{MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
+use raft_server::{Begin, ClusterError, LocalNetwork, Server, ServerOptions};
 
 use super::report::SnapshotReport;
 use super::work::command;
 use super::{BenchError, SnapshotWork};
-use crate::consensus::{Compaction, RoleName};
-use crate::machine::{MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
-use crate::server::{Begin, ClusterError, LocalNetwork, Server, ServerOptions};
-use crate::types::{Address, Configuration, LogIndex, NodeId};
 
 /// Bytes in one block of the state. A command replaces one block.
 const BLOCK: usize = 4096;

@@ -4,14 +4,14 @@ use std::collections::VecDeque;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use raft_consensus::types::ClusterId;
+use raft_server::node::{ClientAnswer, Sent};
+use raft_server::{ByteLinks, Cluster, LocalNetwork, Mailbox, Server, Stream, Transport};
 use tempfile::TempDir;
 
 use super::report::{LatencyReport, Report};
 use super::work::{Digest, Meter, command};
 use super::{BenchError, Client, Storage, Wire, Workload};
-use crate::node::{ClientAnswer, Sent};
-use crate::server::{ByteLinks, Cluster, LocalNetwork, Mailbox, Server, Stream, Transport};
-use crate::types::ClusterId;
 
 /// The measurement fails if no answer arrives for this time.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);

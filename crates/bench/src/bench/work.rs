@@ -4,10 +4,10 @@ use std::io::Read;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use raft_consensus::types::LogIndex;
+use raft_server::machine::{MachineSnapshot, RestoreError, SnapshotTask, Snapshots, StateMachine, read_all};
 
 use super::Workload;
-use crate::machine::{MachineSnapshot, RestoreError, SnapshotTask, Snapshots, StateMachine, read_all};
-use crate::types::LogIndex;
 
 /// Maximum duration of the warm-up, which is not counted.
 const WARM_UP: Duration = Duration::from_millis(400);

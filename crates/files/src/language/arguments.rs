@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use raft_consensus::types::NodeId;
 use raft_simulator::__private::Played;
+use raft_simulator::playground::{CommandError, LinkSettings, Snapshot, Span};
 
 use super::faults::Disks;
 use super::names::Naming;
-use crate::playground::{CommandError, LinkSettings, Snapshot, Span};
-use crate::types::NodeId;
 
 /// The name of the leader with the highest term.
 pub const LEADER: &str = "leader";

@@ -19,12 +19,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::str::FromStr;
 
+use raft_simulator::__private::Names;
+use raft_simulator::playground::NODES_MAX;
 use serde::{Deserialize, Serialize};
 
-pub use self::names::Names;
-pub(crate) use self::names::{is_name, number_in, shown_names};
+pub(crate) use self::names::{number_in, shown_names};
 pub(crate) use self::row::{Row, RowEntry, RowError};
-use crate::playground::NODES_MAX;
 
 /// Maximum number of entries in a typed log.
 pub const ENTRIES_MAX: u64 = 200;

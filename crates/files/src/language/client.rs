@@ -1,11 +1,12 @@
 //! Client commands: proposals, sessions and reads. They go to the leader, unless another server is
 //! named.
 
+use raft_consensus::ReadWay;
+use raft_consensus::types::{NodeId, SerialNumber, SessionId};
+use raft_server::machine::KeyValueCommand;
+use raft_simulator::playground::{Command, Load};
+
 use super::arguments::{Cluster, optional, required, time_in_millis};
-use crate::consensus::ReadWay;
-use crate::machine::KeyValueCommand;
-use crate::playground::{Command, Load};
-use crate::types::{NodeId, SerialNumber, SessionId};
 
 /// Parses `x=7` (proposed to the leader) or `2 x=7` (proposed to S2).
 pub(super) fn propose(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {

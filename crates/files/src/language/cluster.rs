@@ -1,10 +1,10 @@
 //! Cluster commands: membership, snapshots, options and rules.
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{Command, Switch};
+
 use super::arguments::{Cluster, count, required};
 use super::rule::{any_rule_named, rule_named};
-use crate::playground::Command;
-use crate::playground::Switch;
-use crate::types::NodeId;
 
 /// Parses a command that is sent to the leader, or to the server after `via`.
 pub(super) fn asked(

@@ -3,9 +3,10 @@
 use std::fmt;
 use std::str::FromStr;
 
+use raft_play_syntax::nearest::nearest;
+use raft_simulator::playground::Command;
+
 use crate::language::{Verb, verb_called, verbs};
-use crate::nearest::nearest;
-use crate::playground::Command;
 
 macro_rules! deeds {
     ($($(#[$doc:meta])* $name:ident = $word:literal,)*) => {

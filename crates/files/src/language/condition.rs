@@ -15,6 +15,8 @@ use std::fmt;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_simulator::playground::Snapshot;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 pub use self::fact::{Claim, EntryPlace, Fact};
@@ -25,8 +27,6 @@ pub use self::servers::condition_with_names;
 use self::sign::Sign;
 pub use self::watch::Watch;
 pub(crate) use self::watch::{has_entry, latest_leader};
-use crate::playground::Snapshot;
-use crate::types::{NodeId, VirtualTime};
 
 /// Facts joined by `and`, `or` and `not`.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::NodeId;
 use raft_simulator::__private::explain::is_delayed;
-
-use crate::playground::{Command, Condition, DiskFault, DiskSettings, LinkSettings, Snapshot};
-use crate::types::NodeId;
+use raft_simulator::playground::{Command, Condition, DiskFault, DiskSettings, LinkSettings, Snapshot};
 
 /// The settings of the disks that differ from those of the cluster. A [`Snapshot`] lacks them.
 pub type Disks = BTreeMap<NodeId, DiskSettings>;

@@ -1,9 +1,10 @@
 //! Commands for messages in flight. A message is named by its number or by its link.
 
+use raft_consensus::types::{Message, MessageKind, NodeId};
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{Command, MessageId, MessageView, Whereabouts};
+
 use super::arguments::{Cluster, Ends, Ways, required};
-use crate::language::board::Names;
-use crate::playground::{Command, MessageId, MessageView, Whereabouts};
-use crate::types::{Message, MessageKind, NodeId};
 
 /// Names a message by its kind and its link: `append S1→S3`.
 pub fn message_label(message: &MessageView, names: &Names) -> String {

@@ -6,9 +6,11 @@
 #[cfg(test)]
 mod tests;
 
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::Names;
+
 use super::arguments::{LEADER, number_of_node};
-use crate::language::board::{Names, shown_names};
-use crate::types::NodeId;
+use crate::language::board::shown_names;
 
 /// Words of the language. Only a name with the same capitals means a server, so `To` does not capture `to`.
 const KEYWORDS: [&str; 8] = [LEADER, "all", "at", "by", "force", "of", "to", "via"];

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{Command, LinkSettings};
+
 use super::arguments::{Cluster, Ends, Ways, required};
 use super::faults::remedies;
-use crate::playground::{Command, LinkSettings};
-use crate::types::NodeId;
 
 pub(super) fn cut(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
     let Ends { from, to, ways } = required(text).and_then(|text| cluster.link(text))?;

@@ -1,8 +1,9 @@
 //! Server commands: process, clock and disk.
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{Command, Condition, DiskFault, DiskSettings, NodeView};
+
 use super::arguments::{Cluster, count, required, share, span};
-use crate::playground::{Command, Condition, DiskFault, DiskSettings, NodeView};
-use crate::types::NodeId;
 
 /// Parses `3`, `2,3`, `1-3` or `all`. `all` leaves out the servers that the command does not change.
 pub(super) fn on_nodes(

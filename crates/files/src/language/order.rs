@@ -1,6 +1,9 @@
 //! A command in a RON file: a typed line in quotation marks, or a released spelling such as `Crash(3)`.
 
+use raft_consensus::types::VirtualTime;
+use raft_play_syntax::position;
 use raft_simulator::__private::Played;
+use raft_simulator::playground::{Command, TimedCommand};
 use ron::error::{Position, Span, SpannedError};
 use ron::value::RawValue;
 use serde::de::Error as _;
@@ -10,9 +13,6 @@ use super::verb_in;
 use crate::language::command_kind::CommandKind;
 use crate::notation::scalar::{brief, is_unsafe};
 use crate::notation::{only_part, ron_options};
-use crate::playground::{Command, TimedCommand};
-use crate::syntax::position;
-use crate::types::VirtualTime;
 
 /// A command as a file has it. After reading, [`locate_orders`] must check it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,9 +1,10 @@
 //! The names of the rules that can be broken.
 
-use super::is_same_name;
-use crate::consensus::__private::AnyRule;
-use crate::consensus::Rule;
-use crate::nearest::nearest;
+use raft_consensus::__private::AnyRule;
+use raft_consensus::Rule;
+use raft_play_syntax::__private::is_same_name;
+use raft_play_syntax::nearest::nearest;
+
 use crate::notation::scalar::brief;
 
 /// The names that the paper and courses have for a rule, or for the mistake of breaking it.

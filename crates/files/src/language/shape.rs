@@ -3,9 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{Command, LinkSettings, Span};
+
 use super::arguments::{Cluster, required};
-use crate::playground::{Command, LinkSettings, Span};
-use crate::types::NodeId;
 
 /// Loss rate of a flaky network, in parts per million.
 const FLAKY_LOSS_PPM: u32 = 200_000;

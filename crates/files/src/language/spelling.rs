@@ -4,15 +4,15 @@ pub(super) mod recap;
 
 use std::time::Duration;
 
+use raft_consensus::ReadWay;
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{Command, DiskFault, LinkSettings, Load, MessageId, Span, Switch};
 use ron::Options;
 use ron::extensions::Extensions;
 
 use super::shape::form_of;
 use super::{Cluster, commands_of};
-use crate::consensus::ReadWay;
-use crate::language::board::Names;
-use crate::playground::{Command, DiskFault, LinkSettings, Load, MessageId, Span, Switch};
-use crate::types::NodeId;
 
 /// Returns a line that means exactly this command in a cluster. A command for which the palette has no
 /// words gets its released spelling.

@@ -6,14 +6,14 @@ mod message;
 mod network;
 mod node;
 
+use raft_play_syntax::__private::is_same_name;
 use raft_simulator::__private::Played;
+use raft_simulator::playground::Command;
 
 use super::arguments::Cluster;
 use super::vocabulary::{Headword, LookupError, Vocabulary};
 use super::wording::{Form, reworded};
 use crate::language::command_kind::CommandKind;
-use crate::playground::Command;
-use crate::spelling::is_same_name;
 
 type Parse<T> = fn(&str, &Cluster<'_>) -> Result<T, String>;
 

@@ -4,14 +4,14 @@
 
 use std::fmt;
 
+use raft_play_syntax::__private::{is_same_name, name_begins_with, plain};
+use raft_play_syntax::nearest::nearest;
 use raft_simulator::__private::Played;
 
 use super::command_in;
 use super::synonyms::{Reading, SYNONYMS, Synonym};
 use super::verbs::verbs;
-use crate::nearest::nearest;
 use crate::notation::scalar::brief;
-use crate::spelling::{is_same_name, name_begins_with, plain};
 
 /// People type these before a command.
 const PREAMBLES: [&str; 6] = [":", "cfg.", "etcdctl ", "redis-cli ", "nemesis ", "please "];

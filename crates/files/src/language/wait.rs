@@ -3,11 +3,12 @@
 use std::fmt;
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
+
 use super::condition::Condition;
 use super::{Cluster, condition_with_names};
 use crate::notation::scalar::brief;
 use crate::notation::seconds;
-use crate::types::VirtualTime;
 
 /// Maximum virtual time for which `until` waits.
 pub const WAIT_MAX: Duration = Duration::from_secs(60);

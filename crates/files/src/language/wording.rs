@@ -6,10 +6,11 @@
 mod network;
 mod words;
 
+use raft_consensus::types::NodeId;
+
 use self::words::{Word, words_of};
 use super::arguments::Cluster;
 use super::verbs::Verb;
-use crate::types::NodeId;
 
 /// The shape of a verb's arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

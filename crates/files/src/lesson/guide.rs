@@ -1,9 +1,10 @@
 //! Decides when a waiting note is over.
 
+use raft_consensus::types::{NodeId, Term};
+use raft_simulator::playground::{Snapshot, TimedCommand};
+
 use super::Step;
 use crate::language::condition::{Condition, Watch, latest_leader};
-use crate::playground::{Snapshot, TimedCommand};
-use crate::types::{NodeId, Term};
 
 /// Follows the user through the steps, and decides when a waiting step is done.
 #[derive(Clone, Debug, Default)]

@@ -1,11 +1,11 @@
 //! How a lecture shows a note of a scene. The lecturer only presses `PgDn`.
 
+use raft_simulator::playground::Command;
 use serde::{Deserialize, Serialize};
 
 use super::step::Step;
 use crate::language::condition::{Condition, Fact, WrittenCondition};
 use crate::language::{Naming, Order, Orders};
-use crate::playground::Command;
 
 /// Presentation of a note in a lecture: the text for the audience, points for the lecturer, and the
 /// commands that `PgDn` executes. In a save:

@@ -8,15 +8,15 @@ use std::ops::Deref;
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::types::VirtualTime;
+use raft_server::machine::is_hidden;
+use raft_simulator::playground::COUNT_MAX;
 use ron::value::RawValue;
 use serde::de::{Error as _, MapAccess, SeqAccess, Visitor};
 use serde::ser::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::seconds;
-use crate::machine::is_hidden;
-use crate::playground::COUNT_MAX;
-use crate::types::VirtualTime;
 
 /// True if the field can be left out.
 pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {

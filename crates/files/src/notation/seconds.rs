@@ -1,11 +1,10 @@
 //! Converts times to seconds with decimals, exact to the nanosecond: `12.402000001`. Floating-point
 //! numbers would not be exact.
 
+use raft_consensus::types::VirtualTime;
 use serde::de::Error as _;
 use serde::ser::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-use crate::types::VirtualTime;
 
 const NANOS_PER_SECOND: u64 = 1_000_000_000;
 const DECIMALS: usize = 9;

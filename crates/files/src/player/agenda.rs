@@ -2,10 +2,11 @@
 
 use std::collections::VecDeque;
 
+use raft_consensus::types::VirtualTime;
+use raft_server::machine::Inspect;
+use raft_simulator::playground::{TimedCommand, World};
+
 use super::Simulation;
-use crate::machine::Inspect;
-use crate::playground::{TimedCommand, World};
-use crate::types::VirtualTime;
 
 /// The scheduled commands of a world.
 #[derive(Clone, Debug, Default)]

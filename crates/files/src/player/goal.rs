@@ -1,9 +1,10 @@
 //! The point at which a player is done.
 
+use raft_consensus::types::VirtualTime;
+
 use super::Simulation;
 use crate::language::condition::{Condition, News, Watch};
 use crate::language::time_of;
-use crate::types::VirtualTime;
 
 #[derive(Clone, Debug)]
 pub(super) enum Goal {

@@ -1,9 +1,10 @@
 //! The operations of a cluster that the player needs.
 
+use raft_consensus::types::VirtualTime;
+use raft_server::machine::Inspect;
+use raft_simulator::playground::{Command, CommandError, Snapshot, TimedCommand, World};
+
 use crate::language::News;
-use crate::machine::Inspect;
-use crate::playground::{Command, CommandError, Snapshot, TimedCommand, World};
-use crate::types::VirtualTime;
 
 /// A cluster that can be played: a bare world, a rehearsal, or the session of the screen.
 pub trait Simulation {

@@ -1,8 +1,9 @@
+use raft_consensus::Rule;
+use raft_server::machine::KeyValue;
+use raft_simulator::playground::{Command, HostKind, Settings, Switch, World, WorldOptions};
+
 use super::*;
-use crate::consensus::Rule;
-use crate::machine::KeyValue;
-use crate::playground::{Command, HostKind, Settings, Switch, World, WorldOptions};
-use crate::without::Story;
+use crate::teaching::without::Story;
 
 fn world() -> World<KeyValue> {
     let options = WorldOptions {

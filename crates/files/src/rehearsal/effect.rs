@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term, VirtualTime};
+use raft_server::machine::Inspect;
+use raft_simulator::playground::{Command, Condition, NodeView, Requests, RoleView, Snapshot};
+
 use super::{Mishap, Rehearsal};
 use crate::language::{Cluster, Verb, Wait, empty_link};
 use crate::lesson::{self, CommandKind};
-use crate::machine::Inspect;
 use crate::player::{Player, Simulation};
-use crate::playground::{Command, Condition, NodeView, Requests, RoleView, Snapshot};
-use crate::types::{LogIndex, LogPosition, NodeId, Term, VirtualTime};
 
 /// Nothing more follows if nothing has changed for this number of election timeouts. A split vote needs two.
 const QUIET_TIMEOUTS: u32 = 4;

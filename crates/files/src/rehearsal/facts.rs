@@ -1,11 +1,14 @@
 //! Tells an author the state of a cluster in a few words.
 
+use raft_consensus::types::ProposalRefusal;
+use raft_server::node::ClientAnswer;
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{
+    Condition as NodeCondition, NodeView, Record, RoleView, Snapshot, TraceEvent,
+};
+
 use super::Mishap;
-use crate::language::board::Names;
 use crate::language::condition::{Condition, Fact, has_entry};
-use crate::playground::{ClientAnswer, Condition as NodeCondition, NodeView, Record, Snapshot};
-use crate::playground::{RoleView, TraceEvent};
-use crate::types::ProposalRefusal;
 
 /// Names the leaders, the candidates, the faults, and what is wrong with the logs.
 pub(super) fn summary(snapshot: &Snapshot, names: &Names) -> String {

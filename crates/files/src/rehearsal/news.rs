@@ -1,8 +1,9 @@
 //! Tells the events that can change a fact from the far more frequent ones that can't.
 
-use crate::consensus::{Event, RoleName};
+use raft_consensus::{Event, RoleName};
+use raft_simulator::playground::{Record, TraceEvent};
+
 use crate::language::News;
-use crate::playground::{Record, TraceEvent};
 
 /// Returns how much a record can have changed.
 pub(super) fn of(record: &Record) -> News {

@@ -1,13 +1,13 @@
 //! Changes the log, the term and the commit index of one server in a save.
 
+use raft_consensus::RoleName;
+use raft_consensus::types::{LogIndex, NodeId, Payload, Term};
 use raft_simulator::__private::Played;
+use raft_simulator::playground::{BacklogImage, Condition};
 
 use super::format::{EntryFile, NodeCountersFile, NodeFile, NodesFile, PayloadFile};
 use super::scalar::{Hash, List};
 use super::{Save, SaveError, save_of, to_file};
-use crate::consensus::RoleName;
-use crate::playground::{BacklogImage, Condition};
-use crate::types::{LogIndex, NodeId, Payload, Term};
 
 /// The new state of a server without a snapshot.
 #[derive(Clone, Debug)]

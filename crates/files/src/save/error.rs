@@ -4,12 +4,12 @@ use std::io;
 use std::path::PathBuf;
 use std::sync::OnceLock;
 
+use raft_play_syntax::Problem;
+use raft_simulator::playground::{ImageError, TRACE_VERSION};
 use ron::error::{Error, SpannedError};
 
 use super::format::NodeFile;
 use super::text::TextError;
-use crate::playground::{ImageError, TRACE_VERSION};
-use crate::syntax::Problem;
 
 /// A mistake in a RON text, with its position.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -2,10 +2,10 @@
 
 use std::fmt::Write as _;
 
+use raft_simulator::playground::{Condition, RoleView, Snapshot};
 use serde::{Deserialize, Serialize};
 
 use crate::digest::number_below;
-use crate::playground::{Condition, RoleView, Snapshot};
 
 /// A hash of 32 bits. It is stored in files, so its input must be the same in every version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -39,7 +39,7 @@ impl Fingerprint {
                 RoleView::Leader { .. } => "leader",
             };
             let (term, commit) = (node.term.number(), node.commit.number());
-            let vote = node.vote.map_or(0, crate::types::NodeId::number);
+            let vote = node.vote.map_or(0, raft_consensus::types::NodeId::number);
             // Writing to a string can't fail.
             let _ = write!(text, "\n{condition} {role} {term} {vote} {commit}");
             for voter in &node.log.configuration().voters {

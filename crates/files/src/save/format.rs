@@ -15,6 +15,8 @@ mod past;
 mod settings;
 mod snapshot;
 
+use raft_consensus::types::{JoinToken, NodeId, ProposalId};
+use raft_simulator::check::Violation;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
@@ -29,11 +31,9 @@ pub(super) use self::settings::{DiskSettingsFile, LimitsFile, LinkSettingsFile, 
 pub(super) use self::snapshot::{IncomingFile, SnapshotFile};
 use super::scalar::{Hash, List, Seconds};
 use super::script::{LineFile, Script};
-use crate::check::Violation;
 use crate::language::Order;
 use crate::language::board::Labels;
 use crate::lesson::StepFile;
-use crate::types::{JoinToken, NodeId, ProposalId};
 
 pub(super) const NODES_MOST: usize = 25;
 pub(super) const LINKS_MOST: usize = NODES_MOST * (NODES_MOST - 1);

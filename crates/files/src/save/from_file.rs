@@ -13,6 +13,15 @@ mod snapshot;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use raft_consensus::__private::with_plain_figure_2;
+use raft_consensus::types::{NodeId, ProposalId, VirtualTime};
+use raft_consensus::{Compaction, InFlightLimit, Limits, Protections, RuleSet};
+use raft_simulator::check::Violation;
+use raft_simulator::playground::{
+    AskingImage, DiskSettings, LinkImage, LinkSettings, MessageId, NodeImage, Settings, Span, Switch,
+    WorldImage,
+};
+
 pub(super) use self::entry::{configuration_of, entries_of, highest_id};
 use super::format::{
     CountersFile, DiskSettingsFile, LimitsFile, LinkFile, LinkSettingsFile, NodeFile, NodesFile, SaveFile,
@@ -20,14 +29,6 @@ use super::format::{
 };
 use super::locate::Place;
 use super::scalar::{List, Millis, neutralised};
-use crate::check::Violation;
-use crate::consensus::__private::with_plain_figure_2;
-use crate::consensus::{Compaction, InFlightLimit, Limits, Protections, RuleSet};
-use crate::playground::{
-    AskingImage, DiskSettings, LinkImage, LinkSettings, MessageId, NodeImage, Settings, Span, Switch,
-    WorldImage,
-};
-use crate::types::{NodeId, ProposalId, VirtualTime};
 
 /// Description of a mistake, in a sentence.
 #[derive(Debug)]
@@ -336,15 +337,15 @@ fn numbered(nodes: NodesFile) -> Result<BTreeMap<NodeId, NodeFile>, Problem> {
 fn blank(id: NodeId, file: &NodeFile) -> NodeImage {
     NodeImage {
         moves: file.moves,
-        routes: crate::node::Routes::default(),
+        routes: raft_server::node::Routes::default(),
         gossip: None,
         gossips: 0,
         id,
-        incarnation: crate::types::Incarnation::default(),
-        started: crate::types::LocalTime::default(),
-        clock: crate::playground::Clock::default(),
+        incarnation: raft_consensus::types::Incarnation::default(),
+        started: raft_consensus::types::LocalTime::default(),
+        clock: raft_simulator::playground::Clock::default(),
         attempt: 0,
-        disk: crate::storage::simulated::DiskImage::default(),
+        disk: raft_server::storage::simulated::DiskImage::default(),
         disk_settings: None,
         syncs_begun: 0,
         last_sync_due: VirtualTime::default(),

@@ -6,8 +6,8 @@
 
 use std::ops::Range;
 
-use crate::syntax::{past, position, skip_blank};
-use crate::types::NodeId;
+use raft_consensus::types::NodeId;
+use raft_play_syntax::{past, position, skip_blank};
 
 /// A part of a save.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -3,11 +3,12 @@
 //! Its state is what a person would write into a scene: no messages, timers or disks. Repeating the
 //! past restores these. If that fails, the cluster continues from the outline.
 
+use raft_play_syntax::past;
+use raft_server::machine::KeyValue;
+use raft_simulator::playground::{HostKind, World};
+
 use super::format::{LinkFile, NodeFile, NodesFile, SaveFile};
 use super::{Fingerprint, SaveError, SavedRun, render};
-use crate::machine::KeyValue;
-use crate::playground::{HostKind, World};
-use crate::syntax::past;
 
 impl SavedRun {
     /// Returns the shortest text with the same past and the same visible state.
@@ -52,7 +53,7 @@ fn outline(file: SaveFile) -> SaveFile {
         ..NodeFile::default()
     };
     let link = |link: LinkFile| LinkFile {
-        last_due: crate::types::VirtualTime::default(),
+        last_due: raft_consensus::types::VirtualTime::default(),
         sent: std::collections::BTreeMap::new(),
         ..link
     };

@@ -3,19 +3,19 @@
 //! A typed line means something only in a cluster, and its spelling can change. So the data keep the exact
 //! commands, and the description is a comment, which no program reads.
 
-use raft_simulator::__private::Played;
+use raft_consensus::__private::AnyRule;
+use raft_consensus::RoleName;
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::{Names, Played};
+use raft_simulator::playground::{Command, Condition, LinkSettings, TimedCommand};
 
 use super::format::{NodeFile, NodesFile, SaveFile};
 use super::joined::Joined;
 use super::past::{Begun, Past, Position};
 use super::scalar::neutralised;
 use super::{Save, SaveError, file_of, shipped, take_past};
-use crate::consensus::__private::AnyRule;
-use crate::consensus::RoleName;
 use crate::language::Recap;
-use crate::language::board::{Labels, Names};
-use crate::playground::{Command, Condition, LinkSettings, TimedCommand};
-use crate::types::NodeId;
+use crate::language::board::Labels;
 
 /// Maximum number of lines in a list of commands. The latest ones are shown.
 const LINES_MAX: usize = 200;

@@ -4,12 +4,12 @@
 //! simulator can lead to another run. So a past is always stored with the state that it led to.
 
 use raft_simulator::__private::Played;
+use raft_simulator::playground::{Moment, TimedCommand};
 
 use super::joined::Joined;
 use super::script::Script;
 use super::{Fingerprint, Save, shipped};
 use crate::language::board::Labels;
-use crate::playground::{Moment, TimedCommand};
 
 /// The content of saves, share codes and unfinished homework: a state, and the way to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -219,7 +219,12 @@ impl Past {
     /// Continues from the shown moment with these commands, up to `after` events at the time `at`. Events
     /// count from the shown moment, as in a world that was restored there.
     #[doc(hidden)]
-    pub fn extend(&mut self, commands: Vec<TimedCommand>, at: crate::types::VirtualTime, after: u32) {
+    pub fn extend(
+        &mut self,
+        commands: Vec<TimedCommand>,
+        at: raft_consensus::types::VirtualTime,
+        after: u32,
+    ) {
         let here = self.shown.moment;
         let counted = |at, after: u32| after.saturating_add(if at == here.at { here.after } else { 0 });
         let end = Moment {

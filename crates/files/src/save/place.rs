@@ -11,10 +11,10 @@ use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
+use raft_server::storage::Syncing;
 use tempfile::NamedTempFile;
 
 use super::Overwrite;
-use crate::storage::Syncing;
 
 /// The first folder whose file system can't sync. The command line warns of it once, when it ends.
 #[doc(hidden)]

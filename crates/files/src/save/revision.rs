@@ -113,8 +113,8 @@ fn name_in(line: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::{DIGESTS, is_protected, name_in};
-    use crate::homework::TASKS;
     use crate::save::SCENES;
+    use crate::teaching::homework::TASKS;
 
     #[track_caller]
     fn assert_stored(mut lines: Vec<String>) {

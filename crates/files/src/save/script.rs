@@ -20,7 +20,7 @@
 //! [`Script::parse`] takes only the spelling of [`Command`], which the program writes: `Crash(3)`.
 //!
 //! A recorded script contains the version of the trace, because another version can lead to another
-//! run. A solution of [`homework`](crate::homework) also contains its starting state, its end, the
+//! run. A solution of [`homework`](crate::teaching::homework) also contains its starting state, its end, the
 //! state that it reached, and the student's answers.
 
 pub(crate) mod written;
@@ -28,6 +28,8 @@ pub(crate) mod written;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use raft_consensus::types::VirtualTime;
+use raft_simulator::playground::{Command, TRACE_VERSION, TimedCommand};
 use ron::Options;
 use ron::extensions::Extensions;
 use serde::{Deserialize, Serialize};
@@ -37,8 +39,6 @@ use super::scalar::{Hash, Seconds, is_unsafe, is_variation};
 use super::text::{TextError, read_text, size};
 use super::{Fingerprint, revision, seconds};
 use crate::language::{Order, TimedOrder};
-use crate::playground::{Command, TRACE_VERSION, TimedCommand};
-use crate::types::VirtualTime;
 
 /// The latest version of the format. A script without `revision`, `variant` and `result` has version 1,
 /// and one without `basis` has at most version 2.
@@ -487,10 +487,10 @@ impl TryFrom<ScriptFile> for Script {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use raft_consensus::types::NodeId;
+    use raft_simulator::playground::any::any_command;
 
     use super::*;
-    use crate::playground::any::any_command;
-    use crate::types::NodeId;
 
     fn at(millis: u64, command: Command) -> TimedCommand {
         TimedCommand {
@@ -617,8 +617,8 @@ mod tests {
             (answer("a".repeat(SCRIPT_ANSWER_MAX)), true),
             (answer("a".repeat(SCRIPT_ANSWER_MAX + 1)), false),
             (answer("right to left: \u{202e}".to_owned()), false),
-            (until(crate::playground::COUNT_MAX), true),
-            (until(crate::playground::COUNT_MAX + 1), false),
+            (until(raft_simulator::playground::COUNT_MAX), true),
+            (until(raft_simulator::playground::COUNT_MAX + 1), false),
         ] {
             let written = script.text_up_to("", SCRIPT_BYTES_MAX);
             assert_eq!(written.is_ok(), is_allowed, "{:?}", written.err());

@@ -12,11 +12,11 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 use raft_simulator::__private::Played;
+use raft_simulator::playground::NODES_MAX;
 
 pub use super::past::Begun;
 use super::script::{FormatError, SCRIPT_BYTES_MAX, Script};
 use super::{SCENES, SaveError, SavedRun, bare_text, parse, revision, shipped_text};
-use crate::playground::NODES_MAX;
 
 /// Beginning of every code. It contains the version of the format.
 pub const SHARE_PREFIX: &str = "rp1.";
@@ -231,12 +231,12 @@ fn begun<'a>(head: &str, rest: &'a str) -> Result<(Begun, &'a str), ShareError> 
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use raft_consensus::types::VirtualTime;
+    use raft_simulator::playground::any::any_command;
+    use raft_simulator::playground::{TRACE_VERSION, TimedCommand};
 
     use super::*;
-    use crate::playground::any::any_command;
-    use crate::playground::{TRACE_VERSION, TimedCommand};
     use crate::save::shipped;
-    use crate::types::VirtualTime;
 
     fn script(commands: Vec<TimedCommand>) -> Script {
         Script {
@@ -334,7 +334,7 @@ mod tests {
         let propose = |number: u64| TimedCommand {
             at: VirtualTime::from_nanos(number >> 30),
             after: 0,
-            command: crate::playground::Command::Propose {
+            command: raft_simulator::playground::Command::Propose {
                 to: None,
                 command: number.to_string(),
             },

@@ -8,6 +8,7 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use raft_play_syntax::nearest::nearest;
 use raft_simulator::__private::Played;
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
@@ -18,7 +19,6 @@ use super::revision::{Included, earlier};
 use super::run::{parse_run, with_machine};
 use super::text::{STDIN, TextError, read_text};
 use super::{BYTES_MAX, Save, SaveError, SavedRun, head_of, neutralised, parse, scenes, text_for, text_of};
-use crate::nearest::nearest;
 
 /// The saves that are part of the program, with their earlier revisions.
 #[doc(hidden)]

@@ -1,10 +1,11 @@
 //! The names of the servers and the first index in the start of a task or an experiment.
 
+use raft_simulator::__private::Names;
 use serde::Deserialize;
 
 use super::Template;
 use crate::language::Naming;
-use crate::language::board::{Labels, Names};
+use crate::language::board::Labels;
 use crate::language::condition::{Condition, ConditionError, WrittenCondition};
 
 /// The labels of a start, as its author wrote them.

@@ -6,9 +6,8 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
 
+use raft_play_syntax::past;
 use yore::code_pages::CP1252;
-
-use crate::syntax::past;
 
 /// Path that means standard input.
 pub const STDIN: &str = "-";

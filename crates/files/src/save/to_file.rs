@@ -1,7 +1,16 @@
 //! Converts a world to the structs of a save. Writes all fields whose defaults can change in a
 //! later version.
 
+use raft_consensus::__private::{AnyRule, is_plain_figure_2};
+use raft_consensus::types::{Configuration, LogPosition, NodeId, SessionCommand, Term};
+use raft_consensus::{Incoming, Leader, Limits, Persistent, Probe, Progress, ReplicationState, Role, State};
+use raft_server::node;
+use raft_server::storage::simulated::SimulatedDisk;
 use raft_simulator::__private::Played;
+use raft_simulator::playground::{
+    AskingImage, CLUSTER, Clients, Condition, DiskSettings, LinkImage, LinkSettings, MessageImage, NodeImage,
+    ProcessImage, Settings, Span, TRACE_VERSION, WorldImage,
+};
 
 use super::Save;
 use super::format::{
@@ -12,18 +21,7 @@ use super::format::{
 use super::from_file::highest_id;
 use super::scalar::{Hash, Millis, Seconds, Text};
 use super::script::LineFile;
-use crate::consensus::__private::{AnyRule, is_plain_figure_2};
-use crate::consensus::{
-    Incoming, Leader, Limits, Persistent, Probe, Progress, ReplicationState, Role, State,
-};
 use crate::lesson;
-use crate::node;
-use crate::playground::{
-    AskingImage, CLUSTER, Clients, Condition, DiskSettings, LinkImage, LinkSettings, MessageImage, NodeImage,
-    ProcessImage, Settings, Span, TRACE_VERSION, WorldImage,
-};
-use crate::storage::simulated::SimulatedDisk;
-use crate::types::{Configuration, LogPosition, NodeId, SessionCommand, Term};
 
 /// Converts a save.
 pub(super) fn file_of(save: &Save, played: &Played) -> SaveFile {

@@ -1,15 +1,15 @@
 //! Typed commands and typed logs in a save.
 
+use raft_server::machine::KeyValue;
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{HostKind, ImageError, TimedCommand, World, WorldImage};
 use ron::error::SpannedError;
 
 use super::format::SaveFile;
 use super::scalar::neutralised;
 use super::{Save, SaveError, from_ron};
-use crate::language::board::Names;
 use crate::language::{Naming, OrderError, TimedOrder, command_in, locate_orders};
 use crate::lesson::{ConditionError, Step, StepFile};
-use crate::machine::KeyValue;
-use crate::playground::{HostKind, ImageError, TimedCommand, World, WorldImage};
 use crate::rehearsal::Rehearsal;
 
 impl Rehearsal {

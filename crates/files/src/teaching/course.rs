@@ -17,6 +17,7 @@ mod progress;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
+use raft_simulator::playground::Command;
 use ron::value::RawValue;
 use serde::{Deserialize, Deserializer};
 
@@ -25,7 +26,6 @@ use self::level::Level;
 pub use self::progress::Progress;
 use crate::included;
 use crate::lesson::{Condition, LectureNote};
-use crate::playground::Command;
 use crate::save::{self, Save, SaveError};
 
 macro_rules! chapters {
@@ -63,7 +63,7 @@ pub struct Course {
     pub chapters: Vec<Chapter>,
     /// The glossary, in the order of introduction.
     pub words: Vec<Word>,
-    /// The seed, if the chapters are the questions of a [quiz](crate::quiz).
+    /// The seed, if the chapters are the questions of a [quiz](crate::teaching::quiz).
     pub quiz: Option<u64>,
     /// The lessons. A quiz and a story have none.
     pub(crate) lessons: Vec<CourseLesson>,

@@ -30,7 +30,7 @@
 //! - A goal must be met at some moment (`reach`), at every moment (`keep`) or at the end (`end`). A
 //!   goal that is only a text has the aim `reach`.
 //! - `permit` lists the allowed [kinds of commands](crate::lesson::CommandKind). Without it, all are
-//!   allowed. `rules` lists the [rules](crate::consensus::Rule) of Raft that may be broken.
+//!   allowed. `rules` lists the [rules](raft_consensus::Rule) of Raft that may be broken.
 //! - `most` limits the number of commands, and `time` the virtual seconds.
 //! - `variants` contains values for placeholders: with `variants: {"n": ["1", "2"]}`, the text `S{n}`
 //!   becomes `S1` for some students, and `S2` for the others. Each student also has another seed.
@@ -55,16 +55,16 @@ pub(crate) mod task;
 mod variant;
 mod words;
 
-pub use goal::{Aim, Goal};
-pub use grade::{EVENTS_MOST, GoalGrade, Grade, QuestionGrade, grade, grade_while};
-pub use question::Question;
+pub use self::goal::{Aim, Goal};
+pub use self::grade::{EVENTS_MOST, GoalGrade, Grade, QuestionGrade, grade, grade_while};
+pub use self::question::Question;
 #[cfg(test)]
-pub(crate) use shipped::TASKS;
-pub use shipped::{TaskText, named, shipped_names};
-pub use solution::{Solution, parse_solution, read_solution};
-pub use task::{Task, file_name, is_task};
-pub use variant::{Variant, plain_name};
-pub use words::{COMBINED, COMMANDS, CONDITIONS, words};
+pub(crate) use self::shipped::TASKS;
+pub use self::shipped::{TaskText, named, shipped_names};
+pub use self::solution::{Solution, parse_solution, read_solution};
+pub use self::task::{Task, file_name, is_task};
+pub use self::variant::{Variant, plain_name};
+pub use self::words::{COMBINED, COMMANDS, CONDITIONS, words};
 
 #[expect(deprecated, reason = "released names stay")]
 pub use crate::renamed::TaskError;

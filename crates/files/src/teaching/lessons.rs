@@ -30,6 +30,9 @@ mod write;
 
 use std::path::Path;
 
+use raft_play_syntax::skip_blank;
+use raft_simulator::playground::Snapshot;
+
 pub use self::check::{check_scene, check_script, line_of_note};
 pub use self::compile::{Head, Performance, PlainScript, Status, StatusForm};
 pub use self::content::{
@@ -43,10 +46,9 @@ pub use self::recipe::{Origin, Recipe, reseeded};
 pub use self::slide::{Backdrop, Beginning, Heading, Part, Slide, Start};
 pub(crate) use self::transcript::transcript;
 pub use self::write::{First, WriteError, Written, has_marks, write_lesson};
-use crate::lecture::{self, Lecture};
-use crate::playground::Snapshot;
 use crate::save::SavedRun;
-use crate::syntax::skip_blank;
+use crate::teaching::lecture;
+use crate::teaching::lecture::Lecture;
 
 /// Maximum size of a lecture, in bytes.
 pub const LESSON_BYTES_MAX: u64 = 1 << 20;

@@ -33,6 +33,8 @@ pub(crate) mod typed;
 mod unknown;
 mod words;
 
+use raft_server::machine::KeyValue;
+use raft_simulator::playground::{Command, HostKind, Snapshot, World};
 use serde::Serialize;
 
 use self::happens::Moment;
@@ -49,8 +51,6 @@ pub use self::state::{Server, State, TITLE};
 pub(crate) use self::survey::Fate;
 use self::survey::Survey;
 pub use crate::language::board::{ENTRIES_MAX, TERM_MAX};
-use crate::machine::KeyValue;
-use crate::playground::{Command, HostKind, Snapshot, World};
 use crate::save::Save;
 
 /// Goes with a violation in a run whose start has an [`obstacle()`].

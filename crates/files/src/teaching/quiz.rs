@@ -11,8 +11,9 @@ use raft_simulator::fuzz::Random;
 pub use self::forms::Form;
 pub use self::item::Item;
 pub use self::plan::Plan;
-use crate::course::Course;
-use crate::possible::{self, Answer, Log, Question, State, Verdict, supporters};
+use crate::teaching::course::Course;
+use crate::teaching::possible;
+use crate::teaching::possible::{Answer, Log, Question, State, Verdict, supporters};
 
 /// Default number of exercises.
 pub const EXERCISES: usize = 10;

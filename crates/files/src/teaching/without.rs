@@ -11,21 +11,21 @@ pub(crate) mod steps;
 use std::sync::LazyLock;
 use std::time::Duration;
 
+use raft_consensus::__private::{AnyRule, Pitfall};
+use raft_consensus::Rule;
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_simulator::playground::{Command, MessageId, Moment, TimedCommand};
 use serde::{Deserialize, Serialize};
 
 use self::any::rule_of;
-use crate::consensus::__private::{AnyRule, Pitfall};
-use crate::consensus::Rule;
 use crate::included;
 use crate::language::Wait;
 pub use crate::language::rule_named;
 use crate::lesson::{Condition, Step};
 use crate::player::Simulation as _;
-use crate::playground::{Command, MessageId, Moment, TimedCommand};
 use crate::rehearsal::Rehearsal;
 use crate::save::past::{Begun, PastBranch, Position};
 use crate::save::{self, Past, Save, SavedRun};
-use crate::types::{NodeId, VirtualTime};
 
 /// Time after an action, in milliseconds. It is enough for an election and a commit.
 const USUAL_MS: u64 = 30;

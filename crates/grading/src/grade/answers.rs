@@ -8,15 +8,16 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::{Score, ScoreError, is_exact};
+use raft_play_files::digest::digest;
+use raft_play_files::homework::plain_name;
+use raft_play_files::save;
+use raft_play_files::save::Overwrite;
 
 use super::graded::{Graded, Marked, Row};
 use super::line_of;
 use super::spreadsheet::{Spreadsheet, SpreadsheetError};
-use crate::digest::digest;
 use crate::grade::GradeError;
 use crate::grade::marks::cell;
-use crate::homework::plain_name;
-use crate::save::{self, Overwrite};
 
 const COLUMNS: [&str; 6] = ["question", "answer", "out_of", "points", "comment", "key"];
 /// Length of a key. It begins with a letter, so that no spreadsheet takes it for a number.

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raft_play_files::homework::plain_name;
+
 use super::graded::{Graded, Row};
 use super::roster::Roster;
-use crate::homework::plain_name;
 
 /// Number of other files that a row names as possible copies.
 const NAMED_COPIES: usize = 3;

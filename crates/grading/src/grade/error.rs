@@ -3,10 +3,11 @@
 use std::io;
 use std::path::PathBuf;
 
+use raft_play_files::save::{DocumentError, SaveError};
+use raft_simulator::playground::ImageError;
+
 use super::answers::AnswersError;
 use super::gradebook::GradebookError;
-use crate::playground::ImageError;
-use crate::save::{DocumentError, SaveError};
 
 /// Why a solution or a class can't be graded.
 #[derive(Debug, thiserror::Error)]

@@ -4,15 +4,16 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use raft_play_files::__private::{Scale, Score};
+use raft_play_files::digest::digest;
+use raft_play_files::homework;
+use raft_play_files::homework::{Grade, Solution, Task, TaskText, plain_name};
+use raft_play_files::save::script::Script;
 
 use super::line_of;
 use super::roster::Signature;
 use super::students::Owner;
-use crate::digest::digest;
 use crate::grade::GradeError;
 use crate::grade::marks::{Mark, Outcome, Points, Sheet};
-use crate::homework::{self, Grade, Solution, Task, TaskText, plain_name};
-use crate::save::script::Script;
 
 /// A submission with its grade, or with the reason why it has none.
 pub struct Row {

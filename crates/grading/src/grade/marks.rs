@@ -5,10 +5,9 @@ use std::io::{self, Write};
 
 use html_escape::encode_double_quoted_attribute;
 use raft_play_files::__private::Score;
+use raft_play_files::save::scalar::neutralised;
 use serde::Serialize;
 use serde_json::json;
-
-use crate::save::scalar::neutralised;
 
 /// Maximum length of a cell in Excel, in characters.
 const CELL_MAX: usize = 32_000;

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::TaskFit;
+use raft_play_files::homework::plain_name;
 
 use super::submissions::Submission;
-use crate::homework::plain_name;
 
 /// True if the file is a solution that may belong to this task.
 pub(super) fn may_fit(file: &Submission) -> bool {

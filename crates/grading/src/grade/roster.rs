@@ -5,11 +5,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raft_play_files::homework::plain_name;
 use unicode_normalization::UnicodeNormalization as _;
 
 use super::line_of;
 use super::students::{Owner, Platform};
-use crate::homework::plain_name;
 
 /// The words of a name, without case, accents and punctuation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -6,10 +6,10 @@ use std::path::Path;
 
 use chardetng::{EncodingDetector, Iso2022JpDetection, Utf8Detection};
 use encoding_rs::Encoding;
+use raft_play_files::save::TextError;
+use raft_play_files::save::text::{read_bytes, text_of};
 
 use super::line_of;
-use crate::save::TextError;
-use crate::save::text::{read_bytes, text_of};
 
 /// Maximum size of a file, in bytes.
 const BYTES_MAX: u64 = 16 << 20;

@@ -6,13 +6,13 @@ use std::io::{Cursor, Read, Seek};
 use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::{TaskFit, compare_with_task};
+use raft_play_files::homework::{SUBMISSION_BYTES_MAX, Solution, TaskText, is_task};
+use raft_play_files::save::text::{bytes_of, read_bytes, text_of};
 use zip::ZipArchive;
 
 use super::other_tasks;
 use super::roster::{Roster, Signature};
 use super::students::{self, Owner};
-use crate::homework::{SUBMISSION_BYTES_MAX, Solution, TaskText, is_task};
-use crate::save::text::{bytes_of, read_bytes, text_of};
 
 /// Maximum number of zip archives inside each other.
 const NESTING_MAX: usize = 3;

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
+use raft_simulator::check::Property;
+use raft_simulator::playground::StepRule;
 use serde::Deserialize;
 
 use super::output::Output;
 use super::run::{End, Ran};
-use crate::check::Property;
-use crate::playground::StepRule;
-use crate::types::VirtualTime;
 
 /// A tester that notices a harm fails within this time.
 const RECENT: Duration = Duration::from_secs(2);

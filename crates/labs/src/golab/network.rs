@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::playground::{Command, TimedCommand};
+use raft_simulator::playground::{Command, TimedCommand};
 
 /// The longest delay of a request in `labrpc`. Responses can be much later.
 const DELAY_MAX: Duration = Duration::from_millis(27);
@@ -37,8 +37,9 @@ fn is_of_labrpc(command: &Command) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use raft_play_files::save::script::Script;
+
     use super::*;
-    use crate::save::script::Script;
 
     #[test]
     fn only_faults_that_labrpc_has_get_the_remark() {

@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Read};
 use std::sync::LazyLock;
 
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_simulator::playground::RecordedPrint;
 use regex::Regex;
 use serde::Deserialize;
 
 use super::finding::Broken;
-use crate::playground::RecordedPrint;
-use crate::types::{NodeId, VirtualTime};
 
 /// Sources of frames, as in `watch.go`. The others are servers, and 0 for the test.
 const NOTE: u8 = 252;

@@ -13,12 +13,11 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{RecvTimeoutError, bounded};
+use raft_play_system::process::memory_of;
 
-use super::GoLabError;
-use super::Lab;
 use super::folders::Copy;
 use super::output::Output;
-use crate::system::process::memory_of;
+use super::{GoLabError, Lab};
 
 /// Real time for which the virtual clock may stand still.
 pub(super) const STANDSTILL_MAX: Duration = Duration::from_secs(10);

@@ -7,13 +7,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use raft_play_files::save::script::Script;
+use raft_server::machine::KeyValue;
+use raft_simulator::check::Property;
+use raft_simulator::fuzz::{Broken, Campaign, Options, Run, shrink};
+
 use super::situation::{Mistake, rule_of};
-use crate::check::Property;
-use crate::fuzz::{Broken, Campaign, Options, Run, shrink};
-use crate::machine::KeyValue;
 use crate::programs::Programs;
 use crate::programs::open_files::clusters_at_once;
-use crate::save::script::Script;
 
 /// The rule behind a failure that is not a violated guarantee.
 pub const RULE: &str = "§5.2, §5.3: while a majority of the servers is up and connected, they elect a \

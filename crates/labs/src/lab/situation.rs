@@ -1,18 +1,18 @@
 //! Runs a program in a situation, and finds its first mistake.
 
-use super::stages::{Situation, stage_of};
-use crate::check::Property;
-use crate::lesson::{Condition, Watch};
-use crate::machine::KeyValue;
-use crate::player::{Player, Stop};
-use crate::playground::WorldError;
-use crate::playground::{
-    Command, HostKind, ProgramSource, Settings, TimedCommand, World, WorldOptions, WrongStep,
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::player::{Player, Stop};
+use raft_play_files::lesson::{Condition, Watch};
+use raft_play_files::save::script::Script;
+use raft_server::machine::KeyValue;
+use raft_simulator::check::Property;
+use raft_simulator::playground::{
+    Command, HostKind, ProgramSource, Settings, TimedCommand, World, WorldError, WorldOptions, WrongStep,
 };
+
+use super::stages::{Situation, stage_of};
 use crate::programs::Programs;
 use crate::programs::observed::has_clock;
-use crate::save::script::Script;
-use crate::types::VirtualTime;
 
 /// Why a cluster of the user's programs can't start.
 #[derive(Debug, thiserror::Error)]

@@ -4,7 +4,7 @@ mod elections;
 mod logs;
 mod safety;
 
-use crate::playground::StepRule;
+use raft_simulator::playground::StepRule;
 
 /// The latest revision. A new situation needs a new one, so that a class can keep its scale.
 pub const REVISION: u8 = 4;
@@ -31,7 +31,7 @@ pub struct Situation {
     pub nodes: u64,
     /// The server that runs the program, among ours. `None` means that all servers run it.
     pub server: Option<u64>,
-    /// The commands of a [`Script`](crate::save::script::Script).
+    /// The commands of a [`Script`](raft_play_files::save::script::Script).
     pub commands: &'static str,
     /// Facts that must be true at a time in milliseconds, in order of time. The last one ends the
     /// run.

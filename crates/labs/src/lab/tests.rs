@@ -6,12 +6,13 @@ mod wrong_programs;
 use std::fs;
 use std::sync::Arc;
 
+use raft_consensus::types::NodeId;
+
 use self::wrong_programs::{MISTAKES, changed};
 use super::stages::STAGES;
 use super::{SEEDS, random};
 use crate::programs::{NamedProgram, Programs, TimeTravel};
 use crate::tools::{lacks_python, python};
-use crate::types::NodeId;
 
 /// A correct program, and a change that is still correct.
 type Style = (&'static str, &'static str, &'static str);
@@ -59,7 +60,7 @@ fn finds(program: &str, stage: usize, (test, seed): (usize, u64)) -> Option<Stri
         return situation.finds(&programs, (stage, seed));
     }
     let options = random::options(&programs, random::NODES[test - situations.len()]);
-    let failure = crate::fuzz::run::<crate::machine::KeyValue>(seed, &options).failure;
+    let failure = raft_simulator::fuzz::run::<raft_server::machine::KeyValue>(seed, &options).failure;
     failure.map(|failure| failure.detail)
 }
 

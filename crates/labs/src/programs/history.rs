@@ -10,11 +10,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use super::lines::{self, ReportedLog};
-use super::process::{Launcher, Process, shortened};
-use crate::playground::{
+use raft_simulator::playground::{
     EventId, Program, ProgramAnswer, ProgramClock, ProgramEvent, ProgramFailure, ProgramMessage, TimedAnswer,
 };
+
+use super::lines::{self, ReportedLog};
+use super::process::{Launcher, Process, shortened};
 
 /// Number of events between two dumps of a program, at the beginning.
 const EVENTS_PER_DUMP: u32 = 200;

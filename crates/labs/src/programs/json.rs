@@ -1,10 +1,10 @@
 //! Numbers, texts and mistakes in JSON.
 
+use raft_consensus::types::{LogIndex, NodeId, Term};
 use serde::{Deserialize, Deserializer};
 use serde_json::error::Category;
 
 use super::process::shortened;
-use crate::types::{LogIndex, NodeId, Term};
 
 /// A number that JSON libraries of all languages represent exactly.
 #[derive(Clone, Copy, Debug, Deserialize)]

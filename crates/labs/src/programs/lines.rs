@@ -5,17 +5,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use raft_consensus::types::{Entry, LogIndex, LogPosition, NodeId, Term};
+use raft_consensus::{RoleName, TimerChange, types};
+use raft_simulator::playground::{
+    MessageBody, ProgramAnswer, ProgramClock, ProgramEvent, ProgramMessage, ReportedState,
+};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::fields::Checked;
 use super::json::{Mistake, Number, null_or, quoted, read};
 use super::message::{LogEntry, list_or_null, message_of, text_of_rpc};
-use crate::consensus::{RoleName, TimerChange};
-use crate::playground::{
-    MessageBody, ProgramAnswer, ProgramClock, ProgramEvent, ProgramMessage, ReportedState,
-};
-use crate::types::{self, Entry, LogIndex, LogPosition, NodeId, Term};
 
 /// The log that a program has reported.
 #[derive(Clone, Debug, Default)]

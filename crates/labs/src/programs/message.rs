@@ -3,13 +3,14 @@
 use std::fmt::Write as _;
 
 use bytes::Bytes;
+use raft_consensus::types;
+use raft_consensus::types::{Entry, LogIndex, LogPosition, Payload};
+use raft_simulator::playground::Rpc;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};
 
 use super::fields::Checked;
 use super::json::{Mistake, Number, null_or, quoted, read};
-use crate::playground::Rpc;
-use crate::types::{self, Entry, LogIndex, LogPosition, Payload};
 
 pub(super) fn text_of_rpc(rpc: &Rpc) -> String {
     let name = rpc.name();

@@ -2,7 +2,7 @@
 
 use std::num::NonZeroUsize;
 
-use crate::system::process::allow_open_files;
+use raft_play_system::process::allow_open_files;
 
 /// Returns how many clusters of programs can run at once within the limit of open files, up to
 /// `wanted`.

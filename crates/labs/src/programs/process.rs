@@ -10,11 +10,11 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, bounded};
+use raft_consensus::types::NodeId;
+use raft_play_system::process::ProcessGroup;
+use raft_play_system::shell::{PYTHONS, SHELL, python};
 
 use super::Programs;
-use crate::system::process::ProcessGroup;
-use crate::system::shell::{PYTHONS, SHELL, python};
-use crate::types::NodeId;
 
 /// Real time that a program has for its first answer. Some languages start slowly.
 const FIRST_ANSWER: Duration = Duration::from_secs(30);

@@ -4,14 +4,17 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use raft_consensus::RoleName;
+use raft_consensus::types::{
+    Configuration, Entries, Entry, LogIndex, LogPosition, NodeId, Term, VirtualTime,
+};
+use raft_simulator::playground::{
+    Cause, RecordedMessage, RecordedPrint, RecordedStep, Recording, ReportedState, Rpc, Unknown,
+};
+
 use super::logs::Run;
 use super::names::Names;
 use super::suspicion::Source;
-use crate::consensus::RoleName;
-use crate::playground::{
-    Cause, RecordedMessage, RecordedPrint, RecordedStep, Recording, ReportedState, Rpc, Unknown,
-};
-use crate::types::{Configuration, Entries, Entry, LogIndex, LogPosition, NodeId, Term, VirtualTime};
 
 /// Later times are counted from 1970.
 const FIRST_MAX: f64 = 1e6;

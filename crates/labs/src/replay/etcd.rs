@@ -6,13 +6,13 @@
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::{Entry, LogIndex, LogPosition, NodeId, Payload, Term};
+use raft_consensus::{RoleName, types};
+use raft_play_files::digest::digest;
+use raft_simulator::playground::Rpc;
 use serde::Deserialize;
 
 use super::builder::{Event, KnownState, LogEnd, Sent, What};
-use crate::consensus::RoleName;
-use crate::digest::digest;
-use crate::playground::Rpc;
-use crate::types::{self, Entry, LogIndex, LogPosition, NodeId, Payload, Term};
 
 /// Lines of one server belong to the same step if they follow each other within this time, in
 /// seconds.

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use raft_consensus::RoleName;
+use raft_play_files::digest::digest;
 use regex::{Captures, Regex};
 use serde_json::Value;
 
@@ -11,8 +13,6 @@ use super::names::Names;
 use super::order::STEP_BACK_MAX;
 use super::suspicion::Source;
 use super::{beginning, time};
-use crate::consensus::RoleName;
-use crate::digest::digest;
 
 /// Patterns, and what their lines say besides a state. `$name` is a group, and `@` the server `other`.
 /// Of the state, a pattern can have `role`, `term`, `vote`, `start` or `crash`.

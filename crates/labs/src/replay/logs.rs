@@ -4,6 +4,8 @@ use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 
+use raft_simulator::playground::{RecordedPrint, Recording};
+
 use super::builder::Placed;
 use super::file::LogFile;
 use super::names::Names;
@@ -12,7 +14,6 @@ use super::pairing::pair_runs;
 use super::suspicion::{Dispute, Source};
 use super::{Mapping, ReplayError, beginning, builder};
 use crate::output;
-use crate::playground::{RecordedPrint, Recording};
 
 /// Maximum size of a file, in bytes.
 const BYTES_MAX: u64 = 512 << 20;
@@ -52,7 +53,7 @@ pub struct Run {
     /// True if its source has compared the steps with Figure 2. The wrong ones are among the prints.
     pub is_compared: bool,
     /// If it is the run of a test that has failed: the time of the harm, or else its end.
-    pub fails_at: Option<crate::types::VirtualTime>,
+    pub fails_at: Option<raft_consensus::types::VirtualTime>,
 }
 
 /// Reads the logs of one cluster, and orders their events by time.

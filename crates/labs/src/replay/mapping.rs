@@ -3,12 +3,12 @@
 use std::borrow::Cow;
 use std::path::Path;
 
+use raft_play_files::save::text::read_text;
+use raft_play_syntax::Problem;
 use regex::Regex;
 use serde::Deserialize;
 
 use super::ReplayError;
-use crate::save::text::read_text;
-use crate::syntax::Problem;
 
 /// The shortest valid mapping.
 const EXAMPLE: &str = r#"(lines: [(find: "", line: "")])"#;

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::playground::NODES_MAX;
-use crate::save::scalar::neutralised;
-use crate::types::NodeId;
+use raft_consensus::types::NodeId;
+use raft_play_files::save::scalar::neutralised;
+use raft_simulator::playground::NODES_MAX;
 
 /// The number of the first name that is no small number itself. JSON can still represent it.
 const FIRST: u64 = 1 << 52;

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
+use raft_consensus::RoleName;
+
 use super::builder::{Event, Placed};
 use super::time;
-use crate::consensus::RoleName;
 
 /// Times in different threads and on different computers differ a little. A larger step back in time,
 /// in seconds, begins another run, or the log of other servers.

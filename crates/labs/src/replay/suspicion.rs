@@ -14,13 +14,13 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::RoleName;
+use raft_consensus::types::{NodeId, Term, VirtualTime};
+use raft_simulator::check::{Property, Violation};
+use raft_simulator::playground::{Cause, RecordedStep};
 use serde::Serialize;
 
 use super::logs::Run;
-use crate::check::{Property, Violation};
-use crate::consensus::RoleName;
-use crate::playground::{Cause, RecordedStep};
-use crate::types::{NodeId, Term, VirtualTime};
 
 /// What a line of a library says besides its event.
 #[derive(Default)]

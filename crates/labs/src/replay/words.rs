@@ -2,6 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raft_consensus::RoleName;
+use raft_consensus::types::{LogIndex, Term};
+use raft_play_files::digest::digest;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
@@ -10,10 +13,7 @@ use serde_json::value::RawValue;
 use super::builder::{Event, KnownState, LogEnd, Sent, What};
 use super::names::Names;
 use super::time;
-use crate::consensus::RoleName;
-use crate::digest::digest;
 use crate::programs::{Checked, read_log, read_message};
-use crate::types::{LogIndex, Term};
 
 /// A number, or a text that contains one.
 #[derive(Clone, Copy, Debug)]

@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::LogIndex;
+use raft_simulator::playground::Snapshot;
+
 use super::keeping::Keeping;
 use super::notes::with_steps;
 use crate::cluster::session::{Playable, Recovery, Session};
 use crate::input::keymap::key_for;
-use crate::playground::Snapshot;
 use crate::state::view::{Pace, Selection, Toast, View};
 use crate::store::files::{Files, Opened};
 use crate::store::history::Version;
-use crate::types::LogIndex;
 
 /// How long a toast is visible.
 pub(crate) const TOAST: Duration = Duration::from_secs(4);

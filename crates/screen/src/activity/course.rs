@@ -20,7 +20,12 @@ mod wording;
 
 use std::collections::BTreeMap;
 
-use raft_play_files::__private::{AnyRule, Level, story_of};
+use raft_consensus::__private::AnyRule;
+use raft_consensus::types::NodeId;
+use raft_play_files::__private::lessons::Part;
+use raft_play_files::__private::{Level, story_of};
+use raft_play_files::course::{Chapter, Course, CourseStep, Progress};
+use raft_play_files::quiz::Plan;
 
 use self::attack::{Attack, State};
 use self::game::Move;
@@ -31,14 +36,10 @@ use super::lecture::Lecturing;
 use super::playback::{Playback, Position};
 use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
-use crate::course::{Chapter, Course, CourseStep, Progress};
-use crate::lessons::Part;
-use crate::quiz::Plan;
 use crate::state::course::{Learn, Panel, Tool};
 use crate::state::opening::Opening;
 use crate::state::prompt;
 use crate::state::view::{Pace, Selection};
-use crate::types::NodeId;
 
 /// The learner in the course, a quiz or a story.
 #[derive(Clone, Debug)]

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use raft_play_files::lesson::{Guide, Step as Note};
+use raft_simulator::playground::BranchId;
+
 use super::context::Context;
 use super::lecture::Lecturing;
 use super::notes;
 use crate::cluster::session::Playable;
-use crate::lesson::{Guide, Step as Note};
-use crate::playground::BranchId;
 use crate::state::first_steps::FirstSteps;
 use crate::state::overlay::Mode;
 use crate::state::view::{Notes, View};

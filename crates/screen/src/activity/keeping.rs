@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use raft_play_files::__private::{joined_in, with_joined};
+use raft_play_files::save::past::Pose;
+use raft_play_files::save::{Past, SavedRun};
+use raft_simulator::playground::{NodeView, Snapshot};
 
 use super::context::Context;
 use crate::cluster::session::Playable;
-use crate::playground::{NodeView, Snapshot};
-use crate::save::past::Pose;
-use crate::save::{Past, SavedRun};
 use crate::state::view::{Host, Pace};
 use crate::store::files::OwnSave;
 use crate::store::history::{Piece, Version};

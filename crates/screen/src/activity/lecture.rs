@@ -5,14 +5,15 @@ mod showing;
 
 use std::time::Duration;
 
+use raft_play_files::__private::lessons::{Finding, Loss, Place};
+use raft_play_files::lecture::{Lecture, SpeakerNotes};
+
 use self::editing::Editing;
 pub(crate) use self::showing::each_slide;
 use super::context::Context;
 use super::playback::Playback;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
-use crate::lecture::{Lecture, SpeakerNotes};
-use crate::lessons::{Finding, Loss, Place};
 use crate::state::opening::{Address, Opening};
 use crate::state::slide::{Chosen, Position, ShownSlide};
 use crate::state::view::Host;

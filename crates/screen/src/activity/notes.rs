@@ -1,13 +1,14 @@
 //! The notes of a scene or a task: which one is shown, and when the next one appears.
 
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::language::time_of;
+use raft_play_files::__private::player::watches;
+use raft_play_files::lesson::{Guide, Step as Note};
+
 use super::context::Context;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
-use crate::language::time_of;
-use crate::lesson::{Guide, Step as Note};
-use crate::player::watches;
 use crate::state::view::{Notes, Pace};
-use crate::types::VirtualTime;
 
 /// Shows the next note if the condition of the current one is met. `has_run` is true if time has passed
 /// since the last call.

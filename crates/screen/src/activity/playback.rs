@@ -7,20 +7,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::language::WAIT_MAX;
+use raft_play_files::__private::lessons::{Backdrop, Part, Slide};
+use raft_play_files::lesson::LectureNote;
 use serde::Serialize;
 
 use super::context::Context;
 use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
-use crate::language::WAIT_MAX;
-use crate::lesson::LectureNote;
-use crate::lessons::{Backdrop, Part, Slide};
 pub(super) use crate::state::slide::Position;
 use crate::state::view::{Notes, Pace, View};
 use crate::store::lesson::change_view;
 use crate::store::open::Starts;
 use crate::store::open::lecture::open_part;
-use crate::types::VirtualTime;
 
 /// Scenes with their notes, and a position in them.
 #[derive(Clone, Debug)]

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
+use raft_play_files::lesson::Guide;
+
 use super::context::Context;
 use super::notes;
 use crate::cluster::session::Playable;
-use crate::lesson::Guide;
 use crate::state::view::{Overlay, Pace};
-use crate::types::VirtualTime;
 
 /// Wall time between two gradings while time runs. Each repeats the whole run.
 const INTERVAL: Duration = Duration::from_secs(1);

@@ -2,16 +2,16 @@
 
 use std::slice;
 
+use raft_consensus::types::NodeId;
 use raft_play_files::__private::Attempt;
+use raft_play_files::__private::language::verb_of;
+use raft_simulator::__private::error_with_names;
+use raft_simulator::playground::{Command, CommandError, Condition, Load, NodeView};
 
 use super::App;
 use crate::cluster::session::Playable;
-use crate::explain::error_with_names;
 use crate::input::palette;
-use crate::language::verb_of;
-use crate::playground::{Command, CommandError, Condition, Load, NodeView};
 use crate::state::action::{Action, Verb};
-use crate::types::NodeId;
 
 impl<W: Playable> App<W> {
     /// Executes a command. If it fails, shows the reason.

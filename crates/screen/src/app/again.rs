@@ -1,15 +1,15 @@
 //! Changes the seed, or switches between plain Figure 2 and the whole algorithm. A run can do neither, so it
 //! begins again.
 
+use raft_consensus::__private::{is_plain_figure_2, with_plain_figure_2};
+use raft_play_files::__private::lessons::reseeded;
 use raft_play_files::__private::typed::with_labels;
+use raft_play_files::possible;
+use raft_play_files::save::share::Begun;
+use raft_play_files::save::{Save, SavedRun};
 
 use super::App;
 use crate::cluster::session::Playable;
-use crate::consensus::__private::{is_plain_figure_2, with_plain_figure_2};
-use crate::lessons::reseeded;
-use crate::possible;
-use crate::save::share::Begun;
-use crate::save::{Save, SavedRun};
 use crate::state::opening::Opening;
 use crate::store::files::{Files, Source};
 use crate::store::open::Found;

@@ -8,6 +8,9 @@ mod topic;
 
 use std::time::Duration;
 
+use raft_simulator::__private::Names;
+use raft_simulator::playground::Command;
+
 use self::printed::Printed;
 use self::topic::{Sheet, Topic};
 use super::App;
@@ -15,9 +18,7 @@ use super::pacing::{Mistake, Pacing, Typed};
 use crate::cluster::session::{Playable, Session};
 use crate::cluster::story::Step;
 use crate::draw::plain::{Printout, help, panes, status, story};
-use crate::explain::Names;
 use crate::input::palette;
-use crate::playground::Command;
 use crate::state::action::Action;
 use crate::state::intent::Intent;
 use crate::state::view::{Overlay, Pace, SaveDialog, Tab};

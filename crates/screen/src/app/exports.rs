@@ -2,19 +2,19 @@
 
 use std::path::{Path, PathBuf};
 
+use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::Export;
+use raft_play_files::__private::lessons::Place;
+use raft_play_files::save::Fingerprint;
 
 use super::{App, AppRequest};
 use crate::cluster::session::Playable;
 use crate::export::animation::Shot;
 use crate::export::screenshot;
-use crate::lessons::Place;
-use crate::save::Fingerprint;
 use crate::state::frame::Frame;
 use crate::state::view::{Host, View};
 use crate::store::error::FileError;
 use crate::store::files::{Rerun, Screenshot};
-use crate::types::VirtualTime;
 
 /// Length of a space-time diagram if the user gives no times. Enough for an election and its
 /// consequences.

@@ -1,13 +1,14 @@
 //! Actions in the message list, and manual mode.
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{Choice, Command, Switch};
+
 use super::App;
 use crate::cluster::session::Playable;
-use crate::playground::{Choice, Command, Switch};
 use crate::state::action::MessageVerb;
 use crate::state::explanation::{self, AskedIn};
 use crate::state::message_list::MessageList;
 use crate::state::view::Overlay;
-use crate::types::NodeId;
 
 impl<W: Playable> App<W> {
     /// Opens the message list.

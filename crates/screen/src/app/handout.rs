@@ -1,5 +1,10 @@
 //! A lecture or a lesson as pictures and a printable page, for a teacher's own slides.
 
+use raft_play_files::__private::lessons::{included_text, pack_lesson};
+use raft_play_files::lecture::Lecture;
+use raft_play_files::save::shipped_text;
+use raft_server::machine::KeyValue;
+
 use super::start::showing;
 use super::{App, Start};
 use crate::activity::lecture::each_slide;
@@ -7,10 +12,6 @@ use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::describe::request;
 use crate::export::handout::{Handout, Links};
-use crate::lecture::Lecture;
-use crate::lessons::{included_text, pack_lesson};
-use crate::machine::KeyValue;
-use crate::save::shipped_text;
 use crate::state::frame::Frame;
 use crate::state::opening::Opening;
 use crate::state::view::ThemeName;

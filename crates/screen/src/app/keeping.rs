@@ -3,13 +3,14 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use raft_play_files::save::SavedRun;
+use raft_play_files::save::shelf::{LAST, SPARE};
+
 use super::{App, AppRequest, Navigation};
 use crate::activity::Activity;
 use crate::activity::keeping::Leaving;
 use crate::cluster::clock::Clock;
 use crate::cluster::session::Playable;
-use crate::save::SavedRun;
-use crate::save::shelf::{LAST, SPARE};
 use crate::state::action::Exit;
 use crate::state::opening::Opening;
 use crate::state::view::OpenRow;

@@ -3,6 +3,8 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::NodeId;
+
 use super::App;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
@@ -12,7 +14,6 @@ use crate::input::keymap::{self, KeyGroup, KeyHint};
 use crate::input::palette;
 use crate::state::action::Action;
 use crate::state::view::{Overlay, PartitionDraft};
-use crate::types::NodeId;
 
 /// The longest time between the two digits of a server.
 const SECOND_DIGIT: Duration = Duration::from_secs(1);

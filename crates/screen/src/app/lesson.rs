@@ -2,13 +2,14 @@
 
 use std::path::PathBuf;
 
+use raft_play_files::__private::lessons::{First, Place, Written, pack_lesson, write_lesson};
+use raft_play_files::save::scalar::brief;
+use raft_play_files::save::share::ShareError;
+
 use super::App;
 use crate::activity::Activity;
 use crate::activity::lecture::Lecturing;
 use crate::cluster::session::Playable;
-use crate::lessons::{First, Place, Written, pack_lesson, write_lesson};
-use crate::save::scalar::brief;
-use crate::save::share::ShareError;
 use crate::state::view::{Host, Notes};
 use crate::store::error::{FileError, TaskError, Unsupported};
 use crate::store::host::Overwrite;

@@ -3,15 +3,16 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{Command, LinkSettings, Span};
+
 use super::App;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
-use crate::playground::{Command, LinkSettings, Span};
 use crate::state::action::{Direction, LinkVerb};
 use crate::state::prompt;
 use crate::state::sliders::Slider;
 use crate::state::view::{LinkChoice, Overlay};
-use crate::types::NodeId;
 
 /// A loss rate of 10 %, in parts per million.
 const TENTH_PPM: u32 = 100_000;

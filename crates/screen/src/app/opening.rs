@@ -7,6 +7,9 @@
 mod look_up;
 
 use raft_play_files::__private::latest_plan;
+use raft_play_files::quiz::Plan;
+use raft_play_files::save::past::Pose;
+use raft_play_files::save::{BYTES_MAX, SavedRun};
 
 use self::look_up::{Look, WayBack};
 use super::App;
@@ -16,9 +19,6 @@ use crate::activity::course::{Learning, Subject, make_ordinary};
 use crate::activity::free::Free;
 use crate::activity::lecture::Lecturing;
 use crate::cluster::session::{Mirrored, Playable};
-use crate::quiz::Plan;
-use crate::save::past::Pose;
-use crate::save::{BYTES_MAX, SavedRun};
 use crate::state::action::Action;
 use crate::state::opening::{Address, Opening};
 use crate::state::overlay::Mode;

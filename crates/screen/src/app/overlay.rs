@@ -1,5 +1,8 @@
 //! Reactions of the overlays to input.
 
+use raft_consensus::types::NodeId;
+use raft_play_files::lesson::CommandKind;
+use raft_simulator::playground::Command;
 use tui_input::{Input, InputRequest};
 
 use super::App;
@@ -7,8 +10,6 @@ use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::input::palette::{self, Entered};
-use crate::lesson::CommandKind;
-use crate::playground::Command;
 use crate::state::action::{Action, Question};
 use crate::state::explanation::AskedIn;
 use crate::state::opening::Opening;
@@ -17,7 +18,6 @@ use crate::state::prompt;
 use crate::state::search::Search;
 use crate::state::sliders::Slider;
 use crate::state::view::{Host, OpenDialog, OpenRow, Overlay, SaveDialog};
-use crate::types::NodeId;
 
 /// Input for an overlay.
 pub(super) enum Touch<'a> {

@@ -4,20 +4,21 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::NodeId;
+use raft_play_files::__private::language::{Line, Wait, time_of, verb_called};
+use raft_play_files::__private::lessons::command_of;
+use raft_play_files::__private::player::{Need, awaits_elections, comes_first, misses_leader};
+use raft_play_files::save::scalar::{brief, neutralised};
+use raft_simulator::playground::{BranchId, Command, Moment};
+
 use super::App;
 use crate::cluster::session::{Playable, Session, Waited};
 use crate::input::keymap::command_for;
 use crate::input::palette::{self, Scope};
-use crate::language::{Line, Wait, time_of, verb_called};
-use crate::lessons::command_of;
-use crate::player::{Need, awaits_elections, comes_first, misses_leader};
-use crate::playground::{BranchId, Command, Moment};
-use crate::save::scalar::{brief, neutralised};
 use crate::state::action::Action;
 use crate::state::intent::Intent;
 use crate::state::opening::Opening;
 use crate::state::view::Toast;
-use crate::types::NodeId;
 
 const HOW_TO_ASK: &str = "`help QUESTION` searches for an answer";
 

@@ -1,12 +1,13 @@
 //! The selected server and the panes of the screen.
 
+use raft_consensus::types::NodeId;
+
 use super::App;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::Layout;
 use crate::state::prompt::missing_server;
 use crate::state::view::{Pane, Selection, Tab};
-use crate::types::NodeId;
 
 impl<W: Playable> App<W> {
     pub(super) fn pick(&mut self, id: NodeId) {

@@ -1,15 +1,16 @@
 //! The cursor in the logs. The arrow keys select an entry or a server, which can then be explained.
 
+use raft_consensus::Log;
+use raft_consensus::types::LogIndex;
+
 use super::App;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
-use crate::consensus::Log;
 use crate::draw;
 use crate::draw::layout::Layout;
 use crate::state::action::{Direction, Reach};
 use crate::state::explanation::{AskedIn, Explainable};
 use crate::state::view::{Overlay, Pane};
-use crate::types::LogIndex;
 
 impl<W: Playable> App<W> {
     /// Creates the cursor at the last entry of the selected server, or at the server itself if its

@@ -2,6 +2,7 @@
 //! presses the key. A drag from server to server cuts or restores the link, and a drag along the
 //! time line moves through time. The wheel scrolls.
 
+use raft_consensus::types::NodeId;
 use ratatui::layout::Position;
 
 use super::App;
@@ -16,7 +17,6 @@ use crate::state::explanation::Explainable;
 use crate::state::prompt;
 use crate::state::sliders::Slider;
 use crate::state::view::{Overlay, Pane, Selection, Tab};
-use crate::types::NodeId;
 
 /// What was under the mouse when the button was pressed.
 pub(super) enum Press {

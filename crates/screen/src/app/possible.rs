@@ -2,8 +2,11 @@
 
 use std::time::Duration;
 
-use raft_play_files::__private::labelled;
-use raft_play_files::__private::{EditedServer, edited, typed};
+use raft_consensus::types::{LogIndex, NodeId, Term};
+use raft_play_files::__private::{EditedServer, edited, labelled, typed};
+use raft_play_files::possible;
+use raft_play_files::possible::{Answer, Question, State, Verdict};
+use raft_play_files::save::SavedRun;
 
 use super::App;
 use super::opening::Relation;
@@ -11,15 +14,12 @@ use crate::activity::free::Free;
 use crate::activity::{Activity, context};
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
-use crate::possible::{self, Answer, Question, State, Verdict};
-use crate::save::SavedRun;
 use crate::state::action::{LogEdit, Outcome};
 use crate::state::explanation::{Because, Cause};
 use crate::state::opening::Opening;
 use crate::state::view::{Host, Overlay, Pace, Selection};
 use crate::store::files::Source;
 use crate::store::open::Found;
-use crate::types::{LogIndex, NodeId, Term};
 
 /// Wall time for a search on a page, which hears no `Esc` meanwhile.
 const PAGE_LIMIT: Duration = Duration::from_secs(3);
@@ -266,7 +266,7 @@ impl<W: Playable> App<W> {
         let has_time = (self.view.host == Host::Page).then(|| self.session.time_limit(PAGE_LIMIT));
         let mut work = self.session.begin_work("searching");
         let mut goes_on = || {
-            work.goes_on(crate::types::VirtualTime::default())
+            work.goes_on(raft_consensus::types::VirtualTime::default())
                 && has_time.as_ref().is_none_or(|has_time| has_time())
         };
         let answer = possible::ask(&save, question, &mut goes_on)?;

@@ -2,16 +2,17 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
+use raft_play_files::save::past::Pose;
+use raft_play_files::save::script::Script;
+use raft_play_files::save::{Fingerprint, Past};
+
 use super::{App, Repeat};
 use crate::activity::Activity;
 use crate::cluster::details::label;
 use crate::cluster::session::{Playable, Recovery};
-use crate::save::past::Pose;
-use crate::save::script::Script;
-use crate::save::{Fingerprint, Past};
 use crate::state::action::Action;
 use crate::state::view::{Pace, Toast};
-use crate::types::VirtualTime;
 
 /// Wall time for the recovery between two frames.
 const PER_FRAME: Duration = Duration::from_millis(80);

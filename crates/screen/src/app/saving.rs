@@ -4,9 +4,10 @@ use std::path::PathBuf;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
+use raft_play_files::__private::lessons::is_lesson_name;
+
 use super::App;
 use crate::cluster::session::Playable;
-use crate::lessons::is_lesson_name;
 use crate::state::view::{Overlay, SaveDialog};
 use crate::store::error::FileError;
 use crate::store::files::OwnSave;

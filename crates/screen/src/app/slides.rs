@@ -1,5 +1,7 @@
 //! The slide on the screen: turning it, answering its question, and going to the one that a link names.
 
+use raft_play_files::__private::lessons::Place;
+
 use super::App;
 use crate::activity::Activity;
 use crate::cluster::session::Playable;
@@ -7,7 +9,6 @@ use crate::cluster::story::Step;
 use crate::draw::layout::plan_of;
 use crate::export::html::{self, Pictures};
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
-use crate::lessons::Place;
 use crate::state::slide::ShownSlide;
 
 /// Shows the slide that a link names.

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raft_play_files::__private::{Labels, latest_plan};
+use raft_play_files::possible::State;
+use raft_server::machine::{Inspect, KeyValue};
 
 use super::opening::version_of;
 use super::{App, Start};
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
-use crate::machine::{Inspect, KeyValue};
-use crate::possible::State;
 use crate::state::opening::Opening;
 use crate::store::begin::DataFolder;
 use crate::store::files::{Opened, Owner};

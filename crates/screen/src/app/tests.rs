@@ -34,17 +34,18 @@ mod time;
 mod travel;
 mod why;
 
-use super::time::FRAME;
 use std::time::Duration;
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{Command, Condition};
+
+use super::time::FRAME;
 use super::*;
 use crate::activity::context::TOAST;
 use crate::cluster::story::Step;
-use crate::playground::{Command, Condition};
 use crate::state::action::Action;
 use crate::state::view::{Overlay, Tab};
 use crate::testing::{Keyboard, key};
-use crate::types::NodeId;
 
 fn leader(keyboard: &Keyboard) -> NodeId {
     keyboard.app.scene().snapshot.leaders()[0].id

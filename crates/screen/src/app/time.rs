@@ -2,18 +2,19 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::NodeId;
+use raft_play_files::__private::language::Wait;
+use raft_simulator::playground::NodeView;
+
 use super::App;
 use crate::cluster::clock::Clock;
 use crate::cluster::session::{Playable, Session, Ticked, Waited};
 use crate::cluster::speed;
 use crate::cluster::speed::Speed;
 use crate::cluster::story::Step;
-use crate::language::Wait;
-use crate::playground::NodeView;
 use crate::state::servers::Servers;
 use crate::state::view::{Motion, Pace};
 use crate::store::keeper::POLL;
-use crate::types::NodeId;
 
 /// The message at the end of a recording.
 const END_OF_RECORDING: &str = "This is the end of the recording. Home goes to the beginning";

@@ -1,5 +1,7 @@
 //! Moving through time: lines, marks, bookmarks, branches, undo and redo.
 
+use raft_consensus::types::VirtualTime;
+
 use super::App;
 use crate::cluster::session::{Playable, Undone};
 use crate::cluster::story::Step;
@@ -8,7 +10,6 @@ use crate::state::action::Action;
 use crate::state::overlay::Mode;
 use crate::state::servers::Servers;
 use crate::state::view::{Overlay, Pace, Scene};
-use crate::types::VirtualTime;
 
 /// The message for a moment that is no longer stored.
 const LOST: &str = "This moment is too long ago. It is no longer stored";

@@ -1,5 +1,6 @@
 //! Leads each action and each typed line to the function that carries it out.
 
+use raft_play_files::__private::language::remedies;
 use raft_play_files::__private::{drill_plan, latest_plan};
 
 use super::overlay::{Touch, Typed};
@@ -11,7 +12,6 @@ use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::speed;
 use crate::describe::faults::left_by_healing;
-use crate::language::remedies;
 use crate::state::action::Action;
 use crate::state::course::Learn;
 use crate::state::intent::Intent;
@@ -256,8 +256,8 @@ impl<W: Playable> App<W> {
                 Ok(Some(Request::Open(Opening::Course(place))))
             }
             (Learn::Quiz(seed), _) => Ok(Some(Request::Open(Opening::Quiz(
-                seed.map(crate::quiz::Plan::first),
-                crate::quiz::EXERCISES,
+                seed.map(raft_play_files::quiz::Plan::first),
+                raft_play_files::quiz::EXERCISES,
             )))),
             (
                 action,

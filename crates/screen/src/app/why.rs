@@ -1,11 +1,12 @@
 //! Answers "Why?" for a row of the Story, a single event, or a thing in the picture.
 
+use raft_simulator::playground::Weight;
+
 use super::App;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::describe::request;
 use crate::describe::why::{Explanation, subject};
-use crate::playground::Weight;
 use crate::state::explanation::{self, Arrival, AskedIn, Because, Explainable};
 use crate::state::prompt;
 use crate::state::view::Overlay;

@@ -1,9 +1,10 @@
 //! Comparison of two branches at the same time.
 
+use raft_consensus::types::VirtualTime;
+use raft_simulator::__private::story::Row;
+use raft_simulator::playground::{BranchId, ClientBar, Snapshot, StoryLine};
+
 use super::story::Story;
-use crate::playground::{BranchId, ClientBar, Snapshot, StoryLine};
-use crate::story::Row;
-use crate::types::VirtualTime;
 
 /// Two branches at the same time.
 #[derive(Clone, Debug)]

@@ -1,13 +1,14 @@
 //! The facts that our own clusters know beyond [`Playable`], which is released and can't require them.
 
 use raft_play_files::__private::Labels;
+use raft_play_files::__private::language::Disks;
+use raft_simulator::__private::Played;
+use raft_simulator::__private::explain::{Account, Meaning};
+use raft_simulator::__private::story::Told;
+use raft_simulator::playground::{Requests, Snapshot};
 
 use super::machine::MachineFacts;
 use super::session::Playable;
-use crate::explain::{Account, Meaning, Played};
-use crate::language::Disks;
-use crate::playground::{Requests, Snapshot};
-use crate::story::Told;
 
 /// A cluster that explains itself. The defaults are those of real servers.
 pub trait Details {

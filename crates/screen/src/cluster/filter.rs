@@ -1,8 +1,8 @@
 //! The story filter. It can select lines by server, by kind and by text.
 
-use crate::explain::Names;
-use crate::playground::{Mark, StoryLine};
-use crate::types::NodeId;
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{Mark, StoryLine};
 
 /// A filter for lines of the story. A line must match all parts.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! If the user has switched a rule off, time stops only at the first violation that a client can notice.
 
-use crate::check::{Property, Violation};
-use crate::explain::harm_of;
+use raft_simulator::__private::explain::harm_of;
+use raft_simulator::check::{Property, Violation};
 
 /// Returns the harm of violating the property with this title, without a full stop.
 pub(crate) fn words(title: &str) -> Option<&'static str> {

@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use raft_consensus::types::NodeId;
+use raft_server::machine::Inspect;
 use raft_simulator::__private::{Change, Finding, Side, finding_in, last_change_in, played_in};
-
-use crate::machine::Inspect;
-use crate::playground::{NodeView, Snapshot, World};
-use crate::types::NodeId;
+use raft_simulator::playground::{NodeView, Snapshot, World};
 
 /// Empty for the key-value store, whose values fit on the cards.
 #[derive(Debug, Default)]

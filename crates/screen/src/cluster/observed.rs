@@ -6,24 +6,24 @@
 mod calls;
 mod view;
 
-pub use view::ObservedView;
+pub use self::view::ObservedView;
 
 use std::sync::Arc;
 
-use super::details::Details;
-use super::progress::Work;
-use super::session::Banner;
-use super::session::Playable;
-use crate::check::Property;
-use crate::consensus::RoleName;
-use crate::playground::{
+use raft_consensus::RoleName;
+use raft_consensus::types::{LogIndex, NodeId, VirtualTime};
+use raft_play_files::recording::{Observation, Observed};
+use raft_server::{NodeState, Summary};
+use raft_simulator::__private::story::Told;
+use raft_simulator::check::Property;
+use raft_simulator::playground::{
     ClientsView, Command, CommandError, DiskRecords, HostKind, NodeView, Rewind, RoleView, Snapshot,
     StoryLine,
 };
-use crate::recording::{Observation, Observed};
-use crate::server::{NodeState, Summary};
-use crate::story::Told;
-use crate::types::{LogIndex, NodeId, VirtualTime};
+
+use super::details::Details;
+use super::progress::Work;
+use super::session::{Banner, Playable};
 
 /// After this many observations of a running cluster, everything before now is forgotten.
 const RECORDED_MAX: usize = 400_000;

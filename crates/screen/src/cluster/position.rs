@@ -1,7 +1,7 @@
 //! The position in time: the current moment, the known future, and the branches of the run.
 
-use crate::playground::BranchId;
-use crate::types::VirtualTime;
+use raft_consensus::types::VirtualTime;
+use raft_simulator::playground::BranchId;
 
 /// The position of the view in the history of a run.
 #[derive(Clone, Debug, PartialEq, Eq)]

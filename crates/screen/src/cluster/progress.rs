@@ -8,8 +8,9 @@ use std::fmt;
 use std::rc::Rc;
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
+
 use super::clock::Clock;
-use crate::types::VirtualTime;
 
 /// The progress of long work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

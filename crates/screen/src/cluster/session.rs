@@ -14,17 +14,29 @@ mod settle;
 mod travel;
 mod wait;
 
-pub use commands::Recording;
-pub(crate) use mirror::Mirrored;
-pub(crate) use past::Recovery;
-pub use playable::{Banner, Playable};
-pub use run::Ticked;
-pub use travel::Undone;
-pub(crate) use wait::Waited;
+pub use self::commands::Recording;
+pub(crate) use self::mirror::Mirrored;
+pub(crate) use self::past::Recovery;
+pub use self::playable::{Banner, Playable};
+pub use self::run::Ticked;
+pub use self::travel::Undone;
+pub(crate) use self::wait::Waited;
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
+
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_play_files::__private::language::Disks;
+use raft_play_files::__private::player::Player;
+use raft_play_files::lesson::Guide;
+use raft_play_files::possible;
+use raft_play_files::save::Fingerprint;
+use raft_simulator::__private::explain::credit_to_script;
+use raft_simulator::__private::story::{Chronicle, LINES_MAX};
+use raft_simulator::playground::{
+    BranchId, ClientBar, ClientsView, DiskRecords, Moment, Snapshot, StoryLine, TimedCommand, Timeline,
+};
 
 use self::glimpse::Glimpse;
 use self::run::{Search, WorkLimit};
@@ -39,17 +51,6 @@ use super::progress::{Watcher, Work};
 use super::simulated::LostMessage;
 use super::start::Start;
 use super::story::Story;
-use crate::explain::credit_to_script;
-use crate::language::Disks;
-use crate::lesson::Guide;
-use crate::player::Player;
-use crate::playground::{
-    BranchId, ClientBar, ClientsView, DiskRecords, Moment, Snapshot, StoryLine, TimedCommand, Timeline,
-};
-use crate::possible;
-use crate::save::Fingerprint;
-use crate::story::{Chronicle, LINES_MAX};
-use crate::types::{NodeId, VirtualTime};
 
 /// A real cluster that runs while the session shows it.
 #[derive(Clone, Copy, Debug)]

@@ -3,32 +3,32 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use raft_play_files::__private::{Labels, Names};
+use raft_consensus::types::{Envelope, NodeId, VirtualTime};
+use raft_play_files::__private::Labels;
+use raft_play_files::__private::language::Disks;
+use raft_play_files::__private::player::Agenda;
+use raft_play_files::save::Past;
+use raft_server::machine::Inspect;
+use raft_simulator::__private::explain::{
+    Account, account_of, credit_to_script, tell_with_meanings, with_names,
+};
+use raft_simulator::__private::story::{Told, note_in_diagram};
 use raft_simulator::__private::{
-    begin_world, diagram_of, earlier_and_latest_violations, own_disks, played_in, request_ids, restore_world,
+    Names, Played, begin_world, diagram_of, earlier_and_latest_violations, error_with_names, own_disks,
+    played_in, request_ids, restore_world,
+};
+use raft_simulator::check::Property;
+use raft_simulator::playground::{
+    Calls, Checkpoint, ClientBar, ClientsView, Command, CommandError, DiskRecords, HostKind, ImageError,
+    Loss, MessageId, Narrator, Record, Requests, Rewind, Settings, Snapshot, Spacetime, StoryLine,
+    TimedCommand, TraceEvent, World, WorldOptions,
 };
 
 use super::details::Details;
 use super::harm;
 use super::machine::MachineFacts;
 use super::progress::Work;
-use super::session::Banner;
-use super::session::Playable;
-use crate::check::Property;
-use crate::explain::{
-    Account, Played, account_of, credit_to_script, error_with_names, tell_with_meanings, with_names,
-};
-use crate::language::Disks;
-use crate::machine::Inspect;
-use crate::player::Agenda;
-use crate::playground::{
-    Calls, Checkpoint, ClientBar, ClientsView, Command, CommandError, DiskRecords, HostKind, ImageError,
-    Loss, MessageId, Narrator, Record, Requests, Rewind, Settings, Snapshot, Spacetime, StoryLine,
-    TimedCommand, TraceEvent, World, WorldOptions,
-};
-use crate::save::Past;
-use crate::story::{Told, note_in_diagram};
-use crate::types::{Envelope, NodeId, VirtualTime};
+use super::session::{Banner, Playable};
 
 /// A message that was lost.
 #[derive(Clone, Debug)]
@@ -566,9 +566,10 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
 
 #[cfg(test)]
 mod tests {
+    use raft_consensus::types::NodeId;
+    use raft_server::machine::KeyValue;
+
     use super::*;
-    use crate::machine::KeyValue;
-    use crate::types::NodeId;
 
     fn world() -> World<KeyValue> {
         let options = WorldOptions {

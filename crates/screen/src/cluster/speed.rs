@@ -6,9 +6,9 @@
 
 use std::time::Duration;
 
-use crate::consensus::ReplicationState;
-use crate::playground::{MessageView, PeerView, RoleView, Snapshot};
-use crate::types::{AppendEntriesResponse, InstallSnapshotResponse, Message, NodeId};
+use raft_consensus::ReplicationState;
+use raft_consensus::types::{AppendEntriesResponse, InstallSnapshotResponse, Message, NodeId};
+use raft_simulator::playground::{MessageView, PeerView, RoleView, Snapshot};
 
 /// The speeds that `-` and `+` select. The fastest is followed by [`Speed::Max`].
 const LADDER: [Rate; 17] = [

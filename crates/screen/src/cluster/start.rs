@@ -1,9 +1,9 @@
 //! The facts about a cluster at the moment when it is opened. The layout depends on them, and not on the
 //! present, so that it stays the same while time runs.
 
-use crate::consensus::Log;
-use crate::playground::Snapshot;
-use crate::types::{Entry, Payload, VirtualTime};
+use raft_consensus::Log;
+use raft_consensus::types::{Entry, Payload, VirtualTime};
+use raft_simulator::playground::Snapshot;
 
 /// The number of entries of each log that are searched for signs of an author.
 const SEARCHED: usize = 64;

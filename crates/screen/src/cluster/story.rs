@@ -6,13 +6,14 @@
 use std::ops::{Deref, Range};
 use std::sync::LazyLock;
 
-use raft_play_files::__private::{Labels, Names};
+use raft_play_files::__private::Labels;
+use raft_simulator::__private::explain::{Account, Meaning, Outlook};
+use raft_simulator::__private::story::{Chronicle, Rows, Told};
+use raft_simulator::__private::{Names, Played};
+use raft_simulator::playground::{Snapshot, StoryLine};
 
 use super::filter::Filter;
 use super::start::Start;
-use crate::explain::{Account, Meaning, Outlook, Played};
-use crate::playground::{Snapshot, StoryLine};
-use crate::story::{Chronicle, Rows, Told};
 
 /// The lines of a story, oldest first. All lines are identified by their index, whether the filter
 /// shows them or not.

@@ -2,14 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::Rule;
+use raft_consensus::types::{AppendEntriesResponse, Envelope, Message, NodeId, Payload};
+use raft_simulator::__private::explain::list_of;
+use raft_simulator::__private::{Names, Played};
+use raft_simulator::playground::{Condition, MessageView, NodeView, Place, RoleView, Snapshot};
 use serde::Serialize;
 
 use super::{content, message, server};
 use crate::cluster::speed::is_routine;
-use crate::consensus::Rule;
-use crate::explain::{Names, Played, list_of};
-use crate::playground::{Condition, MessageView, NodeView, Place, RoleView, Snapshot};
-use crate::types::{AppendEntriesResponse, Envelope, Message, NodeId, Payload};
 
 /// The course always runs the key-value store.
 const PLAYED: &Played = Played::key_value();

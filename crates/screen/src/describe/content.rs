@@ -1,12 +1,14 @@
 //! Values and configurations, in a few characters.
 
+use raft_consensus::Log;
+use raft_consensus::types::{Entry, LogIndex, LogPosition, Payload};
+use raft_server::machine::{KeyValueCommand, plain};
+use raft_simulator::__private::explain::{by_position, change_of_members, content_of};
+use raft_simulator::__private::{Names, Played};
+use raft_simulator::playground::NodeView;
+
 use super::values::EMPTY_MAP;
 use crate::cluster::story::Story;
-use crate::consensus::Log;
-use crate::explain::{Names, Played, by_position, change_of_members, content_of};
-use crate::machine::{KeyValueCommand, plain};
-use crate::playground::NodeView;
-use crate::types::{Entry, LogIndex, LogPosition, Payload};
 
 /// Maximum number of values of a server in the picture.
 const VALUES: usize = 2;

@@ -4,14 +4,15 @@ use std::cmp::Ordering;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
+use raft_consensus::types::{LogIndex, LogPosition, NodeId, Payload, Term};
+use raft_simulator::__private::Name;
+use raft_simulator::__private::explain::{Check, Checked, Decision, by_position};
+use raft_simulator::playground::{NodeView, RoleView, Snapshot};
 use serde::Serialize;
 
 use super::content;
 use super::prediction::Count;
 use crate::cluster::story::Story;
-use crate::explain::{Check, Checked, Decision, Name, by_position};
-use crate::playground::{NodeView, RoleView, Snapshot};
-use crate::types::{LogIndex, LogPosition, NodeId, Payload, Term};
 
 /// The words and the marks for a decision.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]

@@ -3,12 +3,12 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use raft_consensus::types::{Message, NodeId};
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{MessageId, MessageView, NodeView, Place, RoleView, Snapshot, Whereabouts};
 use serde::Serialize;
 
 use super::prediction::Count;
-use crate::explain::Names;
-use crate::playground::{MessageId, MessageView, NodeView, Place, RoleView, Snapshot, Whereabouts};
-use crate::types::{Message, NodeId};
 
 /// The most requests for votes that a reader can follow at once: those of two candidates among five servers.
 const FEW_REQUESTS: usize = 8;

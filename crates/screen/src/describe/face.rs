@@ -1,9 +1,10 @@
 //! The texts on the card of a server. They say only what that server knows. In the course, they use only
 //! words that were introduced.
 
+use raft_simulator::playground::{NodeView, Snapshot};
+
 use super::beginner::{Vocabulary, refused_by};
 use super::server::{self, Standing};
-use crate::playground::{NodeView, Snapshot};
 
 pub(crate) struct Face {
     pub(crate) standing: Standing,

@@ -1,13 +1,15 @@
 //! The faults of links, disks and clocks that are on. Unlike a crash or a cut, they have no sign of
 //! their own.
 
+use raft_consensus::__private::AnyRule;
+use raft_consensus::types::NodeId;
+use raft_play_files::__private::language::Disks;
+use raft_simulator::__private::Names;
+use raft_simulator::__private::explain::is_delayed;
+use raft_simulator::playground::{
+    DiskSettings, LinkSettings, NodeView, Settings, Snapshot, Span, Whereabouts,
+};
 use serde::Serialize;
-
-use crate::consensus::__private::AnyRule;
-use crate::explain::{Names, is_delayed};
-pub(crate) use crate::language::Disks;
-use crate::playground::{DiskSettings, LinkSettings, NodeView, Settings, Snapshot, Span, Whereabouts};
-use crate::types::NodeId;
 
 /// The place at which a fault acts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{NodeView, Snapshot};
 use serde::Serialize;
 
 use super::prediction::Count;
-use crate::playground::{NodeView, Snapshot};
-use crate::types::NodeId;
 
 /// Servers that a partition leaves together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
-use crate::explain::Names;
-use crate::language;
-use crate::playground::{MessageId, MessageView, Snapshot, Whereabouts};
-#[expect(deprecated, reason = "released paths stay")]
-pub use crate::released::words::{label, state};
-use crate::types::{
+use raft_consensus::types::{
     AppendEntriesResponse, ClientRequest, Entry, Forward, ForwardResponse, Gossip, InstallSnapshotResponse,
     LogIndex, Message, ProposalOutcome, RequestPreVoteResponse, RequestVoteResponse, VirtualTime,
 };
+use raft_play_files::__private::language;
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{MessageId, MessageView, Snapshot, Whereabouts};
+
+#[expect(deprecated, reason = "released paths stay")]
+pub use crate::released::words::{label, state};
 
 /// Describes the kind, the sender and the receiver: `append S3→S1`.
 pub(crate) fn title(message: &MessageView, names: &Names) -> String {

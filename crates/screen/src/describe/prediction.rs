@@ -5,16 +5,18 @@ mod reads;
 
 use std::collections::BTreeSet;
 
-pub use count::Count;
-pub(crate) use count::Share;
-pub use reads::{ReadOutlook, Round, reads};
+pub use self::count::Count;
+pub(crate) use self::count::Share;
+pub use self::reads::{ReadOutlook, Round, reads};
+
+use raft_consensus::types::{Entry, LogIndex, NodeId, Payload};
+use raft_simulator::__private::explain;
+use raft_simulator::__private::explain::Outlook;
+use raft_simulator::playground::{NodeView, Snapshot};
 
 use crate::cluster::story::Story;
-use crate::explain::{self, Outlook};
-use crate::playground::{NodeView, Snapshot};
 #[expect(deprecated, reason = "released names stay")]
 pub use crate::released::prediction::{CommitOutlook, ElectionOutlook, Missing, commit, election};
-use crate::types::{Entry, LogIndex, NodeId, Payload};
 
 /// Returns the first entry of the log that the server doesn't know to be committed.
 pub fn first_uncommitted(node: &NodeView) -> Option<LogIndex> {

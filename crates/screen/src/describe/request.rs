@@ -1,9 +1,9 @@
 //! The requests of clients in the picture.
 
-use crate::explain::Ask;
-use crate::playground::{BarEnd, ClientBar};
-use crate::story::Request;
-use crate::types::NodeId;
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::explain::Ask;
+use raft_simulator::__private::story::Request;
+use raft_simulator::playground::{BarEnd, ClientBar};
 
 /// Number of requests in the picture. Two show a write with its retry, or with a later read.
 pub(crate) const SHOWN: usize = 2;

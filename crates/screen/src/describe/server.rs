@@ -2,16 +2,15 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{LogIndex, NodeId};
+use raft_simulator::__private::Names;
+use raft_simulator::__private::explain::without_log_file;
+use raft_simulator::playground::{Condition, NodeView, Place, RoleView, Snapshot};
 use serde::Serialize;
 
 use super::election::Tally;
 use super::prediction::{copies, counted, known};
-use crate::explain::without_log_file;
-
 use crate::cluster::story::Story;
-use crate::explain::Names;
-use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
-use crate::types::{LogIndex, NodeId};
 
 /// The current status of a server. Its condition hides its role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

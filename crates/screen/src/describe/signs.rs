@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::{NodeId, Term};
+use raft_simulator::__private::explain::Standing;
+use raft_simulator::__private::story::{Chronicle, EventKind, Outcome, Request, verb_and_server};
+use raft_simulator::playground::Command;
 use serde::Serialize;
-
-use crate::explain::Standing;
-use crate::playground::Command;
-use crate::story::{Chronicle, EventKind, Outcome, Request, verb_and_server};
-use crate::types::{NodeId, Term};
 
 /// The part that a server had in a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

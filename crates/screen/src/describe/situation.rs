@@ -1,14 +1,16 @@
 //! The situation of the cluster, in one sentence.
 
+use raft_consensus::ReplicationState;
+use raft_consensus::types::{LogPosition, NodeId};
+use raft_simulator::__private::Names;
+use raft_simulator::__private::explain::{Leaderless, Outlook, Reach, Situation, Way, list_of};
+use raft_simulator::__private::story::{Piece, Sentence, Status, Tone, piece, plain};
+use raft_simulator::playground::{NodeView, RoleView, Snapshot};
+
 use super::content;
 use super::prediction::{Count, Share};
 use super::server::Standing;
 use crate::cluster::story::Story;
-use crate::consensus::ReplicationState;
-use crate::explain::{Leaderless, Names, Outlook, Reach, Situation, Way, list_of};
-use crate::playground::{NodeView, RoleView, Snapshot};
-use crate::story::{Piece, Sentence, Status, Tone, piece, plain};
-use crate::types::{LogPosition, NodeId};
 
 /// Returns what the Story says about the write with this entry.
 type StatusOf<'a> = &'a dyn Fn(LogPosition) -> Option<Status>;

@@ -1,13 +1,13 @@
 //! Facts that only the user sees. A card says what its owner knows, so they stand outside the cards,
 //! always in parentheses.
 
+use raft_simulator::__private::Name;
+use raft_simulator::__private::story::Status;
+use raft_simulator::playground::{BarEnd, ClientBar, Condition, NodeView, Place, RoleView, Snapshot};
 use serde::Serialize;
 
 use super::request;
 use super::server::is_stale;
-use crate::explain::Name;
-use crate::playground::{BarEnd, ClientBar, Condition, NodeView, Place, RoleView, Snapshot};
-use crate::story::Status;
 
 /// A fact that its subject does not know, in three lengths: `(S1 is stale)`, `(S1: stale)`, `(stale)`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -10,13 +10,16 @@ pub(crate) mod subject;
 
 use std::time::Duration;
 
+use raft_consensus::Rule;
+use raft_simulator::__private::explain::{
+    Fact, Failure, FailureKind, FaultKind, Misstep, Outlook, Violation, Wait, WaitKind,
+};
+use raft_simulator::__private::story::{Election, EventKind, Outcome, Repair, Row, Status, text_of};
+use raft_simulator::check::Property;
+use raft_simulator::playground::Made;
+
 use self::chain::Chain;
-use crate::check::Property;
 use crate::cluster::story::Story;
-use crate::consensus::Rule;
-use crate::explain::{Fact, Failure, FailureKind, FaultKind, Misstep, Outlook, Violation, Wait, WaitKind};
-use crate::playground::Made;
-use crate::story::{Election, EventKind, Outcome, Repair, Row, Status, text_of};
 
 /// A healthy cluster commits within this time.
 const USUAL_TIME: Duration = Duration::from_millis(40);

@@ -8,6 +8,7 @@ mod route;
 mod seating;
 mod wires;
 
+use raft_simulator::playground::Snapshot;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Modifier;
@@ -20,7 +21,6 @@ use crate::describe::election;
 use crate::describe::faults::{Fault, Site};
 use crate::describe::groups::Group;
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::Snapshot;
 use crate::state::view::{Overlay, Pane, Scene};
 
 /// Height from which the pane keeps its frame around islands.

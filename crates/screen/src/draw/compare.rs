@@ -1,5 +1,7 @@
 //! The comparison of two branches: the picture of each one, and the outcomes in which they differ.
 
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{NodeView, Snapshot};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;
@@ -15,8 +17,6 @@ use crate::cluster::position::PRESENT;
 use crate::describe::server::Standing;
 use crate::describe::verdict::Verdict;
 use crate::draw::theme::{Theme, glyph};
-use crate::explain::Names;
-use crate::playground::{NodeView, Snapshot};
 use crate::state::view::{Pace, Scene, View};
 
 /// Width of the gap between the branches.

@@ -2,6 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::{LogIndex, Message, NodeId, Term};
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{Condition, MessageView, NodeView, PeerView, RoleView, Snapshot};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -9,10 +12,7 @@ use super::text::{Pen, width as text_width};
 use super::{label, pane};
 use crate::cluster::speed::is_routine;
 use crate::draw::theme::Theme;
-use crate::explain::Names;
-use crate::playground::{Condition, MessageView, NodeView, PeerView, RoleView, Snapshot};
 use crate::state::view::Scene;
-use crate::types::{LogIndex, Message, NodeId, Term};
 
 /// A heading, and fields with their values.
 pub(super) struct Group {

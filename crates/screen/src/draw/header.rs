@@ -1,5 +1,8 @@
 //! The header: time, speed, leaders, settings, and whether all safety properties hold.
 
+use raft_consensus::__private::{AnyRule, is_plain_figure_2};
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -7,14 +10,11 @@ use ratatui::style::Style;
 use super::label;
 use super::text::{Pen, fit, width};
 use crate::cluster::speed::Speed;
-use crate::consensus::__private::{AnyRule, is_plain_figure_2};
 use crate::describe::faults::Fault;
 use crate::describe::groups::Cut;
 use crate::describe::server::is_stale;
 use crate::draw::theme::{Theme, glyph};
-use crate::explain::Names;
 use crate::input::key::KeyCode;
-use crate::playground::{Condition, NodeView};
 use crate::state::frame::Frame;
 use crate::state::view::{Pace, Scene};
 

@@ -1,13 +1,13 @@
 //! The name, the symbol and the colour of a server.
 
+use raft_consensus::types::{NodeId, Term};
+use raft_simulator::__private::Names;
 use ratatui::style::{Modifier, Style};
 
 use crate::describe::server::Standing;
 use crate::draw::text::{digits, fit, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::explain::Names;
 use crate::state::view::Scene;
-use crate::types::{NodeId, Term};
 
 /// Width of a name for which every place makes room. A longer one can be cut.
 pub(super) const ORDINARY_NAME: u16 = 8;

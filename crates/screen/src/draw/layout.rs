@@ -9,13 +9,13 @@
 
 mod explained;
 
+use raft_play_files::__private::lessons::Backdrop;
 use raft_simulator::__private::Side;
 use ratatui::layout::{Rect, Size};
 
 use super::logs::table;
 use super::slide::Plan;
 use super::{cluster, notes, state, why};
-use crate::lessons::Backdrop;
 use crate::state::frame::Frame;
 use crate::state::overlay::Mode;
 use crate::state::slide::ShownSlide;

@@ -1,19 +1,18 @@
 //! The table of links. Rows are senders and columns are receivers. Each cell shows the latency, the
 //! loss rate and whether the link is cut.
 
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{LinkSettings, Snapshot};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Modifier;
 
-use super::Hit;
-use super::pane;
 use super::text::{Pen, fit, width, wrap};
+use super::{Hit, pane};
 use crate::draw::label::{NameColumn, ORDINARY_NAME};
 use crate::draw::theme::{Theme, glyph};
-use crate::explain::Names;
-use crate::playground::{LinkSettings, Snapshot};
 use crate::state::view::{LinkChoice, Scene};
-use crate::types::NodeId;
 
 /// Minimum width of the names before the first link.
 const NAMES: u16 = 5;

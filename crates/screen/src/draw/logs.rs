@@ -14,6 +14,7 @@ pub(super) mod table;
 
 use std::ops::RangeInclusive;
 
+use raft_consensus::types::LogIndex;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
@@ -30,7 +31,6 @@ use crate::describe::deciding::Deciding;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::servers::Servers;
 use crate::state::view::{Pane, Scene};
-use crate::types::LogIndex;
 
 /// Draws the pane with its frame.
 pub(super) fn draw_pane(scene: &Scene<'_>, theme: &Theme, mut area: Rect, buffer: &mut Buffer) {

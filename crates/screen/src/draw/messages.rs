@@ -1,6 +1,9 @@
 //! The list of messages in flight. In manual mode it contains all events that can happen next. It
 //! covers the lower part of the screen. The ring stays visible and highlights the selected message.
 
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{Choice, MessageView, NodeView, RoleView, Snapshot, Whereabouts};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
@@ -9,11 +12,8 @@ use super::{Hit, label, palette, pane};
 use crate::describe::message;
 use crate::draw::layout::Layout;
 use crate::draw::theme::Theme;
-use crate::explain::Names;
-use crate::playground::{Choice, MessageView, NodeView, RoleView, Snapshot, Whereabouts};
 use crate::state::message_list::{MessageList, message_of};
 use crate::state::view::Scene;
-use crate::types::NodeId;
 
 /// Minimum height, including the frame.
 const LEAST: u16 = 7;

@@ -1,15 +1,15 @@
 //! The notes: the current step, and how to continue.
 
+use raft_play_files::__private::language::{condition_with_names, time_of};
+use raft_play_files::__private::lessons::CHOICE_GAP as GAP;
+use raft_simulator::__private::Names;
+use raft_simulator::__private::story::text_of;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::text::{Pen, fill, fit, longest, width, wrap, wrap_rows};
 use crate::draw::theme::{Theme, glyph};
-use crate::explain::Names;
-use crate::language::{condition_with_names, time_of};
-use crate::lessons::CHOICE_GAP as GAP;
 use crate::state::view::{Notes, Scene};
-use crate::story::text_of;
 
 /// Maximum height of the notes on the usual screen.
 pub(crate) const ROWS_MAX: u16 = 4;

@@ -1,12 +1,12 @@
 //! The palette: the typed line and the matching commands.
 
+use raft_simulator::__private::Played;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane, prompt};
 use crate::draw::theme::Theme;
-use crate::explain::Played;
 use crate::input::palette::instructions;
 use crate::state::view::{Palette, PaletteRow};
 

@@ -6,10 +6,11 @@ pub(crate) mod panes;
 pub(crate) mod status;
 pub(crate) mod story;
 
+use raft_consensus::types::VirtualTime;
+use raft_play_files::save::scalar::neutralised;
+
 use super::text::width;
 use super::theme::ascii;
-use crate::save::scalar::neutralised;
-use crate::types::VirtualTime;
 
 /// The space before a table, and between its columns.
 const GAP: &str = "  ";

@@ -3,6 +3,10 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::NodeId;
+use raft_server::machine::plain;
+use raft_simulator::__private::explain::list_of;
+use raft_simulator::__private::{Name, Names, Played};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::widgets::{Clear, Widget};
@@ -11,11 +15,8 @@ use tui_input::Input;
 use super::label;
 use super::text::{Pen, fit, width};
 use crate::draw::theme::Theme;
-use crate::explain::{Name, Names, Played, list_of};
-use crate::machine::plain;
 use crate::state::servers::Servers;
 use crate::state::view::{PartitionDraft, SaveDialog, Scene};
-use crate::types::NodeId;
 
 /// Clears the area and fills it with the background of prompts.
 fn strip(theme: &Theme, area: Rect, buffer: &mut Buffer) {

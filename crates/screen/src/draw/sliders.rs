@@ -1,15 +1,14 @@
 //! The sliders for the network and the timers, above the timeline.
 
+use raft_simulator::playground::Settings;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Modifier;
 
-use super::Hit;
-use super::pane;
 use super::text::Pen;
+use super::{Hit, pane};
 use crate::draw::layout::Layout;
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::Settings;
 use crate::state::sliders::{Slider, instability};
 
 /// Width of the names before the tracks.

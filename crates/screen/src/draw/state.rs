@@ -5,6 +5,7 @@ mod rows;
 mod table;
 
 use raft_simulator::__private::{Change, Side};
+use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Rect, Size};
 
@@ -15,7 +16,6 @@ use super::text::{Pen, fit, width};
 use super::{inspector, pane};
 use crate::describe::values::pairs_of;
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::{Condition, NodeView};
 use crate::state::frame::Frame;
 
 /// The rows of the frame, and of the titles of two states.

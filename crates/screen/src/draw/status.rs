@@ -1,5 +1,6 @@
 //! The requests of clients in a line of text, for places without room for the client's card.
 
+use raft_simulator::playground::{BarEnd, ClientBar};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -8,7 +9,6 @@ use super::text::{Pen, fit, longest, width};
 use crate::describe::prediction::counted;
 use crate::describe::{request, server};
 use crate::draw::theme::Theme;
-use crate::playground::{BarEnd, ClientBar};
 use crate::state::view::Scene;
 
 /// Height with a row for each part.

@@ -7,6 +7,9 @@ mod window;
 
 use std::ops::Range;
 
+use raft_simulator::__private::explain::Lifeline;
+use raft_simulator::__private::story::{Outcome, Piece, Row, Sentence, Tone, of_event};
+use raft_simulator::playground::{Mark, Weight};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::{Modifier, Style};
@@ -19,12 +22,9 @@ use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane};
 use crate::describe::signs::Signs;
 use crate::draw::theme::{Theme, glyph};
-use crate::explain::Lifeline;
 use crate::input::keymap;
-use crate::playground::{Mark, Weight};
 use crate::state::first_steps::PURPOSE;
 use crate::state::view::{Pane, Scene};
-use crate::story::{Outcome, Piece, Row, Sentence, Tone, of_event};
 
 /// Width of the sentences from which they leave room for their times.
 const TIME_FROM: u16 = 46;

@@ -6,6 +6,8 @@ mod read_back;
 mod reader;
 
 use proptest::prelude::*;
+use raft_consensus::types::{Configuration, Entry, LogPosition, Message, TimeoutNow};
+use raft_simulator::playground::{RoleView, Snapshot};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
@@ -14,13 +16,11 @@ pub(super) use self::read_back::claim;
 use super::*;
 use crate::cluster::story::Story;
 use crate::export::picture;
-use crate::playground::{RoleView, Snapshot};
 use crate::state::overlay::{ProgressRow, TaskProgress};
 use crate::state::view::{
     OpenDialog, OpenRow, Overlay, Palette, PaletteRow, PartitionDraft, SaveDialog, ThemeName, Toast, View,
 };
 use crate::testing::fixture::{self, id, index, micros};
-use crate::types::{Configuration, Entry, LogPosition, Message, TimeoutNow};
 
 fn screen(snapshot: &Snapshot, story: &Story, view: &View, size: (u16, u16)) -> Buffer {
     let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).unwrap();
@@ -212,7 +212,7 @@ fn a_broken_promise_and_a_broken_rule_are_seen() {
     snapshot.settings.rules = snapshot
         .settings
         .rules
-        .without(crate::consensus::Rule::CommitOwnTermOnly);
+        .without(raft_consensus::Rule::CommitOwnTermOnly);
     insta::assert_snapshot!(text(&snapshot, &fixture::violated(), (120, 30)));
 }
 

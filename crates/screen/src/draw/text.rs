@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use raft_consensus::types::{NodeId, Term};
+use raft_simulator::__private::Names;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
@@ -10,8 +12,6 @@ use textwrap::wrap_algorithms::wrap_first_fit;
 use unicode_width::UnicodeWidthStr;
 
 use crate::draw::theme::{Theme, glyph};
-use crate::explain::Names;
-use crate::types::{NodeId, Term};
 
 /// Returns the width of a text in columns.
 pub fn width(text: &str) -> u16 {

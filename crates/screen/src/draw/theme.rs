@@ -13,13 +13,13 @@
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+use raft_consensus::types::{LogIndex, Term};
+use raft_simulator::__private::Names;
+use raft_simulator::playground::Snapshot;
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier, Style};
 
-use crate::explain::Names;
-use crate::playground::Snapshot;
 use crate::state::view::{Motion, ThemeName, View};
-use crate::types::{LogIndex, Term};
 
 /// The styles of the screen.
 #[derive(Clone, Debug, PartialEq, Eq)]

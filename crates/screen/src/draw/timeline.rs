@@ -1,5 +1,7 @@
 //! The timeline: the whole run in one row, with marks for important events.
 
+use raft_consensus::types::VirtualTime;
+use raft_simulator::playground::Mark;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
@@ -7,9 +9,7 @@ use ratatui::style::Style;
 use super::Hit;
 use super::text::Pen;
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::Mark;
 use crate::state::view::Scene;
-use crate::types::VirtualTime;
 
 /// Width of the area before the line.
 const START: u16 = 1;

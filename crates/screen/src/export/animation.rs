@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::{Buffer, Cell};
@@ -19,7 +20,6 @@ use crate::state::action::Size;
 use crate::state::frame::Frame;
 use crate::state::slide::ShownSlide;
 use crate::state::view::{Pace, Tab, ThemeName, View};
-use crate::types::VirtualTime;
 
 /// Description of a recording.
 #[derive(Clone, Debug)]
@@ -339,11 +339,12 @@ fn colour_code(colour: Color, kind: u8) -> Option<String> {
 
 #[cfg(all(test, feature = "terminal"))]
 mod tests {
+    use raft_consensus::types::NodeId;
+    use raft_server::machine::KeyValue;
+    use raft_simulator::playground::{Command, HostKind, Settings, TimedCommand, World, WorldOptions};
+
     use super::*;
     use crate::cluster::simulated::NarratedWorld;
-    use crate::machine::KeyValue;
-    use crate::playground::{Command, HostKind, Settings, TimedCommand, World, WorldOptions};
-    use crate::types::NodeId;
 
     fn at(millis: u64) -> VirtualTime {
         VirtualTime::from_nanos(millis * 1_000_000)

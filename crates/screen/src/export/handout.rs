@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use html_escape::{encode_double_quoted_attribute, encode_text};
+use raft_play_files::__private::lessons::{Backdrop, Place};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
@@ -13,7 +14,6 @@ use super::html::{self, Pictures};
 use super::picture;
 use crate::draw::draw_frame;
 use crate::draw::slide::Plan;
-use crate::lessons::{Backdrop, Place};
 use crate::state::frame::Frame;
 use crate::state::slide::ShownSlide;
 

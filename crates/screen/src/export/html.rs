@@ -6,8 +6,10 @@
 use std::fmt::Write as _;
 
 use html_escape::{encode_double_quoted_attribute, encode_text};
+use raft_play_files::__private::lessons::{
+    Alignment, Block, Choice, Item, Look, Picture, Span, Text, Verdict,
+};
 
-use crate::lessons::{Alignment, Block, Choice, Item, Look, Picture, Span, Text, Verdict};
 use crate::state::slide::ShownSlide;
 
 /// The form in which pictures are written.

@@ -7,23 +7,24 @@ use std::thread;
 use std::time::Duration;
 
 use crossbeam_channel::RecvTimeoutError;
-use raft_play_files::__private::played_by;
-
-use crate::cluster::progress::{Watcher, Work};
-use crate::digest::digest;
-use crate::explain::Played;
-use crate::homework::{self, SUBMISSION_BYTES_MAX, TaskText};
-use crate::lecture::{Lecture, SpeakerNotes};
-use crate::lessons::{
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::lessons::{
     LESSON_BYTES_MAX, PICTURE_BYTES_MAX, PictureError, is_lesson, is_lesson_name, within_folder,
 };
-use crate::save::script::Script;
-use crate::save::text::{STDIN, read_text};
-use crate::save::{self, DocumentError, Save, SaveError, SavedRun, Shelf};
+use raft_play_files::__private::played_by;
+use raft_play_files::digest::digest;
+use raft_play_files::homework::{SUBMISSION_BYTES_MAX, TaskText};
+use raft_play_files::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::save::script::Script;
+use raft_play_files::save::text::{STDIN, read_text};
+use raft_play_files::save::{DocumentError, Save, SaveError, SavedRun, Shelf};
+use raft_play_files::{homework, save};
+use raft_play_system::shell::SHELL;
+use raft_simulator::__private::Played;
+
+use crate::cluster::progress::{Watcher, Work};
 use crate::state::view::OpenRow;
 use crate::store::host::{Overwrite, Refusal, Store};
-use crate::system::shell::SHELL;
-use crate::types::VirtualTime;
 
 /// Maximum size of saves that have a preview, in bytes.
 const PREVIEWED_MAX: u64 = 1 << 20;

@@ -25,6 +25,8 @@ use crossbeam_channel::{Receiver, after, bounded, never, select};
 use crossterm::event::{
     Event, KeyCode as TerminalKey, KeyEvent, KeyModifiers, MouseButton, MouseEvent, MouseEventKind,
 };
+use raft_play_system::signals;
+use raft_play_system::signals::Signal;
 
 use self::stall::Stall;
 use super::terminal::{self, Missing, Mouse, Screen};
@@ -37,7 +39,6 @@ use crate::cluster::story::Step;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::input::keymap::{self, KeyHint, Mode};
 use crate::state::action::{Action, Exit, Place, Size};
-use crate::system::signals::{self, Signal};
 
 /// Options for the screen.
 #[derive(Clone, Debug)]

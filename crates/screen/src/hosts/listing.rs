@@ -6,10 +6,10 @@ use std::path::Path;
 use std::time::SystemTime;
 
 use raft_play_files::__private::{description_of, played_by};
+use raft_play_files::save::text::read_text;
+use raft_play_files::save::{Listed, Origin, Shelf, shipped_text};
 use time::{OffsetDateTime, UtcOffset};
 
-use crate::save::text::read_text;
-use crate::save::{Listed, Origin, Shelf, shipped_text};
 use crate::state::view::OpenRow;
 
 /// Maximum size of all saves that are read for their descriptions, in bytes.

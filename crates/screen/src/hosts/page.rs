@@ -18,6 +18,9 @@ mod verbs;
 
 use std::collections::BTreeSet;
 
+use raft_consensus::__private::{AnyRule, is_plain_figure_2};
+use raft_consensus::types::{LogIndex, NodeId, VirtualTime};
+use raft_simulator::playground::{MessageId, NodeView, Snapshot};
 use serde::{Serialize, Serializer};
 
 pub use self::branches::{Branch, Branches};
@@ -35,18 +38,15 @@ use crate::app::{App, Doing, NextTurn};
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed::Speed;
-use crate::consensus::__private::{AnyRule, is_plain_figure_2};
 use crate::describe::groups::Group;
 use crate::describe::prediction::Count;
 use crate::draw::inspector::node::answers;
 use crate::draw::links;
 use crate::input::keymap;
-use crate::playground::{MessageId, NodeView, Snapshot};
 use crate::state::assignment::Assignment;
 use crate::state::first_steps::PURPOSE;
 use crate::state::overlay::{Mode, Overlay};
 use crate::state::view::Scene;
-use crate::types::{LogIndex, NodeId, VirtualTime};
 
 /// Maximum number of log columns.
 const COLUMNS: u64 = 24;

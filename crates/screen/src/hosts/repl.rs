@@ -12,6 +12,9 @@ use std::sync::atomic::Ordering;
 use std::time::Instant;
 
 use crossbeam_channel::{Receiver, after, never, select_biased};
+use raft_play_files::save::scalar::neutralised;
+use raft_play_system::__private::Modes;
+use raft_play_system::signals::{Signal, is_hang_up_ignored};
 
 use self::input::{Input, PROMPT, Reader};
 use super::event_loop::{
@@ -23,10 +26,7 @@ use crate::app::pacing::Mistake;
 use crate::app::{App, AppRequest};
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Playable;
-use crate::save::scalar::neutralised;
 use crate::state::action::Exit;
-use crate::system::__private::Modes;
-use crate::system::signals::{Signal, is_hang_up_ignored};
 
 /// Options of the prompt.
 pub struct PromptOptions<'a, W> {

@@ -7,8 +7,10 @@ use std::path::PathBuf;
 use std::thread;
 use std::time::{Duration, SystemTime};
 
+use raft_play_files::save;
+use raft_play_files::save::{Overwrite, SaveError, Shelf};
+
 use super::listing::date_of;
-use crate::save::{self, Overwrite, SaveError, Shelf};
 use crate::store::history::Slots;
 use crate::store::simulated::Store;
 

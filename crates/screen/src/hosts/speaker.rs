@@ -4,12 +4,11 @@ use std::fs;
 use std::path::PathBuf;
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use raft_play_files::lecture::SpeakerNotes;
+use raft_play_files::save;
+use raft_play_files::save::text::read_text;
+use raft_play_system::process::memory_of;
 use serde::{Deserialize, Serialize};
-
-use crate::lecture::SpeakerNotes;
-use crate::save;
-use crate::save::text::read_text;
-use crate::system::process::memory_of;
 
 /// Version of the file. Both programs must have the same.
 const VERSION: u32 = 1;

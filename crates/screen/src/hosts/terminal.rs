@@ -5,9 +5,8 @@
 
 use std::io::{self, IsTerminal, Stdout, Write, stdin, stdout};
 use std::mem::ManuallyDrop;
-use std::panic;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread;
+use std::{panic, thread};
 
 use crossterm::clipboard::CopyToClipboard;
 use crossterm::event::{
@@ -19,6 +18,8 @@ use crossterm::terminal::{
     LeaveAlternateScreen, disable_raw_mode, enable_raw_mode,
 };
 use crossterm::{cursor, execute, style};
+use raft_play_system::signals::SUSPEND;
+use raft_simulator::__private::note_if_caught;
 use ratatui::backend::{Backend, CrosstermBackend};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -26,8 +27,6 @@ use ratatui::style::Modifier;
 use ratatui::{Frame, Terminal, TerminalOptions, Viewport};
 
 use crate::state::action::Size;
-use crate::system::signals::SUSPEND;
-use raft_simulator::__private::note_if_caught;
 
 /// True while the terminal is in raw mode and shows the program's screen.
 static IS_TAKEN: AtomicBool = AtomicBool::new(false);

@@ -9,16 +9,16 @@ use unicode_width::UnicodeWidthStr;
 mod table;
 mod user;
 
-use table::rows;
-pub use user::{UserKeys, UserLine, check_own, install, knows, parse_key, words_and_keys};
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::Played;
 
+use self::table::rows;
+pub use self::user::{UserKeys, UserLine, check_own, install, knows, parse_key, words_and_keys};
 use super::key::{self, KeyCode, KeyPress, Modifiers};
-use crate::explain::Played;
 use crate::state::action::Action;
 pub use crate::state::overlay::Mode;
 use crate::state::servers::{Servers, needs_key_value};
 use crate::state::view::Scene;
-use crate::types::NodeId;
 
 /// A key in the table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

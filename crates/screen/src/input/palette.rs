@@ -15,15 +15,19 @@ mod scope;
 mod search;
 mod words;
 
-pub(crate) use answer::{Answer, answer_to};
-pub(crate) use lookup::{line_in, our_line};
-pub(crate) use scope::Scope;
-pub(crate) use search::{all_commands, asks_for_commands, found};
+pub(crate) use self::answer::{Answer, answer_to};
+pub(crate) use self::lookup::{line_in, our_line};
+pub(crate) use self::scope::Scope;
+pub(crate) use self::search::{all_commands, asks_for_commands, found};
 
+use raft_play_files::__private::language::{Line, command_in};
+use raft_simulator::__private::Played;
+
+use self::lookup::{find, understand, vocabulary, word};
+use self::scope::words_for;
+use self::words::{NOTE, Word, words};
 use super::keymap;
 use crate::cluster::story::Step;
-use crate::explain::Played;
-use crate::language::{Line, command_in};
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::palette::{Context, complete, enter, open, parse, refresh};
 use crate::state::action::{Action, Question};
@@ -31,9 +35,6 @@ use crate::state::intent::Intent;
 use crate::state::prompt::{LINE_END, SEVERAL_LINES};
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette, PaletteRow};
-use lookup::{find, understand, vocabulary, word};
-use scope::words_for;
-use words::{NOTE, Word, words};
 
 /// Reads a command. Its name may be an alias or a unique prefix; its arguments are taken as they
 /// are.

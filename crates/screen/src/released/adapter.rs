@@ -2,25 +2,24 @@
 
 use std::path::PathBuf;
 
-use raft_play_files::__private::Attempt;
-use raft_play_files::__private::labels_in;
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::{Attempt, labels_in};
+use raft_play_files::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::lesson::{CommandKind, Step};
+use raft_play_files::save::past::Pose;
+use raft_play_files::save::{Fingerprint, Past, SavedRun};
 
 use super::library::Library;
 use crate::cluster::details::label;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::{Playable, Recording};
 use crate::export::animation::Shot;
-use crate::lecture::{Lecture, SpeakerNotes};
-use crate::lesson::{CommandKind, Step};
-use crate::save::past::Pose;
-use crate::save::{Fingerprint, Past, SavedRun};
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
 use crate::state::view::OpenRow;
 use crate::store::error::{FileError, Unsupported};
 use crate::store::files::{Exports, Opened, Repeat, Rerun, Saves, Screenshot, Source, Tasks};
 use crate::store::host::Overwrite;
-use crate::types::VirtualTime;
 
 pub(super) struct Adapter<W>(pub(super) Box<dyn Library<W>>);
 

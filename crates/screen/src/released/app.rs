@@ -1,5 +1,8 @@
 //! The released ways to create an application, and to open something in it.
 
+use raft_play_files::lecture::Lecture;
+use raft_play_files::possible::State;
+
 use super::adapter::Adapter;
 use super::library::Library;
 use super::owner::Owner;
@@ -7,8 +10,6 @@ use crate::app::exports::take_export;
 use crate::app::travel::visit;
 use crate::app::{App, Start};
 use crate::cluster::session::Playable;
-use crate::lecture::Lecture;
-use crate::possible::State;
 use crate::state::opening::Opening;
 
 impl<W: Playable> App<W> {
@@ -62,7 +63,10 @@ impl<W: Playable> App<W> {
     #[deprecated = "use `open`"]
     pub fn begin_quiz(&mut self, seed: Option<u64>, count: usize) -> Result<(), String> {
         let seed = seed.unwrap_or(self.scene().snapshot.seed);
-        self.open(Opening::Quiz(Some(crate::quiz::Plan::first(seed)), count))
+        self.open(Opening::Quiz(
+            Some(raft_play_files::quiz::Plan::first(seed)),
+            count,
+        ))
     }
 
     /// Opens a cluster with these logs, and says whether it is possible.

@@ -3,22 +3,23 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::Attempt;
+use raft_play_files::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::lesson::{CommandKind, Step};
+use raft_play_files::save::past::Pose;
+use raft_play_files::save::share::Begun;
+use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
+use raft_server::machine::KeyValue;
+use raft_simulator::__private::Played;
+use raft_simulator::playground::{Command, HostKind};
 
 use super::library::{Library, Opened};
 use super::pictures::export;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
-use crate::explain::Played;
 use crate::export::animation::Shot;
-use crate::lecture::{Lecture, SpeakerNotes};
-use crate::lesson::{CommandKind, Step};
-use crate::machine::KeyValue;
-use crate::playground::{Command, HostKind};
-use crate::save::past::Pose;
-use crate::save::share::Begun;
-use crate::save::{Fingerprint, Past, Save, SavedRun};
 use crate::state::action::Size;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
@@ -28,7 +29,6 @@ use crate::store::error::FileError;
 use crate::store::files::{self, Exports, Repeat, Rerun, Saves, Source, Tasks};
 use crate::store::host::{Overwrite, Refusal, Store};
 use crate::store::simulated::{Desk, Homework};
-use crate::types::VirtualTime;
 
 type Cluster = NarratedWorld<KeyValue>;
 

@@ -2,13 +2,15 @@
 
 use std::path::PathBuf;
 
+use raft_consensus::types::VirtualTime;
+use raft_play_files::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::lesson::CommandKind;
+use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
+use raft_simulator::playground::Command;
+
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::export::animation::Shot;
-use crate::lecture::{Lecture, SpeakerNotes};
-use crate::lesson::CommandKind;
-use crate::playground::Command;
-use crate::save::{Fingerprint, Past, Save, SavedRun};
 use crate::state::action::Size;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
@@ -16,7 +18,6 @@ use crate::state::view::{OpenRow, Scene};
 use crate::store::error::FileError;
 use crate::store::files::{self, Repeat};
 use crate::store::host::{Overwrite, Refusal};
-use crate::types::VirtualTime;
 
 /// A store of saves, which also writes other files.
 #[deprecated = "implement `Store`, and pass a `Desk` to `App::showing`"]
@@ -254,7 +255,7 @@ pub trait Library<W> {
     }
 
     /// Replaces the notes that the current cluster is saved with.
-    fn replace_notes(&mut self, _notes: &[crate::lesson::Step]) {}
+    fn replace_notes(&mut self, _notes: &[raft_play_files::lesson::Step]) {}
 
     /// Returns the stored progress in the course, or `None` if there is none.
     fn course_progress(&self) -> Option<Result<String, String>> {
@@ -310,7 +311,7 @@ pub struct Opened<W> {
     /// The title of the save.
     pub title: Option<String>,
     /// The notes of the save.
-    pub notes: Vec<crate::lesson::Step>,
+    pub notes: Vec<raft_play_files::lesson::Step>,
 }
 
 impl<W> From<files::Opened<W>> for Opened<W> {

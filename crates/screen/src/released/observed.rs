@@ -2,11 +2,12 @@
 
 use std::path::PathBuf;
 
+use raft_play_files::save::past::Pose;
+
 use super::library::{Library, Opened};
 use super::pictures::export;
 use crate::cluster::observed::ObservedWorld;
 use crate::cluster::session::Recording;
-use crate::save::past::Pose;
 use crate::state::action::Size;
 use crate::state::view::{OpenRow, Scene};
 use crate::store::files::{Exports, Saves, Source};

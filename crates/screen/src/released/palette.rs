@@ -1,15 +1,14 @@
 //! The palette for a [`Context`], which knows neither the names of servers nor the state machine.
 
-use raft_play_files::__private::Names;
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::{Names, Played};
+use raft_simulator::playground::Snapshot;
 
 use crate::cluster::position::Journey;
-use crate::explain::Played;
 use crate::input::palette::{self, Entered, Scope};
-use crate::playground::Snapshot;
 use crate::state::action::Action;
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette};
-use crate::types::NodeId;
 
 /// The context in which commands are parsed.
 #[derive(Clone, Copy, Debug)]

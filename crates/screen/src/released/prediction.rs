@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use raft_consensus::types::{LogIndex, NodeId, Term};
+use raft_simulator::__private::explain::{Commit, Outlook, Prospect, Stage};
+use raft_simulator::playground::{NodeView, RoleView, Snapshot};
+
 use crate::describe::prediction::{Count, known};
-use crate::explain::{Commit, Outlook, Prospect, Stage};
-use crate::playground::{NodeView, RoleView, Snapshot};
-use crate::types::{LogIndex, NodeId, Term};
 
 /// Why an entry is not committed, from the point of view of one server.
 #[deprecated = "the screen no longer uses it, and it knows nothing about timing or lost messages"]
@@ -180,9 +181,10 @@ pub fn election(candidate: &NodeView, snapshot: &Snapshot) -> ElectionOutlook {
 
 #[cfg(test)]
 mod tests {
+    use raft_consensus::Rule;
+    use raft_simulator::playground::Condition;
+
     use super::*;
-    use crate::consensus::Rule;
-    use crate::playground::Condition;
     use crate::testing::fixture::{id, ids, minority_leader, stable};
 
     #[test]

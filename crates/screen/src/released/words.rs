@@ -1,12 +1,13 @@
 //! Texts that call the servers `S1`, `S2` and so on, even if a lecturer has named them.
 
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{Command, MessageView, Snapshot, StoryLine};
+
 use crate::describe::message::{title, whereabouts};
-use crate::explain::Names;
-use crate::playground::{Command, MessageView, Snapshot, StoryLine};
 use crate::state::explanation::{Because, Explainable, explain};
 use crate::state::message_list::MessageList;
 use crate::state::prompt::{missing_server, toggle_link};
-use crate::types::{NodeId, VirtualTime};
 
 /// Describes the kind, the sender and the receiver: `append S3→S1`.
 #[deprecated = "it does not know the names of the servers; `App` does"]

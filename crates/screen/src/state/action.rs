@@ -1,5 +1,9 @@
 //! User actions. Keys, the palette, the mouse and tests all produce them.
 
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_play_files::possible;
+use raft_play_files::possible::State;
+use raft_simulator::playground::{Command, Condition, MessageId, NodeView};
 use tui_input::InputRequest;
 
 use super::course::Learn;
@@ -7,9 +11,6 @@ use super::explanation::Explainable;
 use super::view::{Motion, Pane, Tab, ThemeName};
 use crate::cluster::speed::Speed;
 use crate::cluster::story::Step;
-use crate::playground::{Command, Condition, MessageId, NodeView};
-use crate::possible::{self, State};
-use crate::types::{NodeId, VirtualTime};
 
 /// A user action. Only [`App::update`](crate::app::App::update) executes actions.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,9 +1,9 @@
 //! The task that the user is solving, for the panel of both hosts.
 
+use raft_play_files::homework::Question;
 use serde::Serialize;
 
 use super::overlay::{ProgressRow, TaskProgress};
-use crate::homework::Question;
 
 /// A task and how far it is solved. It does not say if an answer is right, because the user could guess
 /// the answer then.

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::NodeId;
 use raft_play_files::__private::drill::{self, Card, Meaning, Shown};
+use raft_simulator::playground::{Command, MessageId, NodeView, Place, Snapshot, Whereabouts};
 use serde::Serialize;
 
 use crate::cluster::story::Step;
 use crate::describe::beginner::Vocabulary;
 use crate::describe::deciding::Deciding;
-use crate::playground::{Command, MessageId, NodeView, Place, Snapshot, Whereabouts};
-use crate::types::NodeId;
 
 /// An action in the course.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -192,7 +192,7 @@ impl Tool {
             Self::Read => Command::Read {
                 at: Some(id),
                 query: "x".to_owned(),
-                way: crate::consensus::ReadWay::Index,
+                way: raft_consensus::ReadWay::Index,
             },
             Self::Crash => Command::Crash(id),
             Self::CutPower => Command::CutPower(id),

@@ -4,17 +4,17 @@
 //! Nothing extra is recorded for this, because each line of the story says what it caused. If no
 //! line caused the state, a sentence explains it.
 
+use raft_consensus::types::{AppendEntriesResponse, LogIndex, Message, NodeId, VirtualTime};
 use raft_play_files::__private::drill::{Case, Step};
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{
+    Choice, Condition, Made, MessageId, MessageView, NodeView, RoleView, Snapshot, StoryLine,
+};
 
 use super::message_list::MessageList;
 use crate::describe::message;
-use crate::explain::Names;
-use crate::playground::{
-    Choice, Condition, Made, MessageId, MessageView, NodeView, RoleView, Snapshot, StoryLine,
-};
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::words::find;
-use crate::types::{AppendEntriesResponse, LogIndex, Message, NodeId, VirtualTime};
 
 /// Later than every line.
 const END: VirtualTime = VirtualTime::from_nanos(u64::MAX);

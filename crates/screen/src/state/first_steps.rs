@@ -1,11 +1,12 @@
 //! Hints for new users: the five steps of the README's tour. Each hint asks for an action, and the next hint
 //! appears when the user has done it.
 
+use raft_consensus::types::NodeId;
+use raft_play_files::lesson::Step;
+use raft_simulator::playground::{Command, NodeView, Snapshot, TimedCommand};
+
 use super::view::Notes;
 use crate::describe::situation::servers;
-use crate::lesson::Step;
-use crate::playground::{Command, NodeView, Snapshot, TimedCommand};
-use crate::types::NodeId;
 
 /// The purpose of Raft, in a sentence.
 pub(crate) const PURPOSE: &str = "Raft keeps the same data on several servers, even if some fail.";

@@ -1,5 +1,6 @@
 //! Everything that a picture needs. The terminal, the page, `:export` and recordings all draw a [`Frame`].
 
+use raft_play_files::__private::language::Disks;
 use raft_simulator::__private::Side;
 
 use super::explanation::Arrival;
@@ -10,7 +11,7 @@ use crate::cluster::compare::Compared;
 use crate::cluster::machine::MachineFacts;
 use crate::cluster::session::{Playable, Session};
 use crate::cluster::simulated::LostMessage;
-use crate::describe::faults::{Disks, Fault, faults};
+use crate::describe::faults::{Fault, faults};
 use crate::describe::why::Explanation;
 
 /// The content of one picture. A new fact that a pane shows is a field here.

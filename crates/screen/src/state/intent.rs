@@ -3,11 +3,12 @@
 //! [`Action`] is released and exhaustive, so it can't grow. A new kind of action is a variant of
 //! [`Intent`] and a command of the palette. Keys and other programs reach it by [`Action::Words`].
 
+use raft_play_files::__private::language::Wait;
+use raft_simulator::playground::Command;
+
 use super::action::Action;
 use super::opening::Opening;
 use crate::cluster::story::Step;
-use crate::language::Wait;
-use crate::playground::Command;
 
 /// The meaning of a line of the palette.
 #[derive(Clone, Debug)]

@@ -1,11 +1,12 @@
 //! The list of messages in flight. In manual mode it lists all events that can happen next.
 
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{Choice, MessageId, MessageView, Snapshot, Whereabouts};
+
 use super::prompt;
 use crate::cluster::speed::is_routine;
 use crate::cluster::story::Step;
-use crate::explain::Names;
-use crate::playground::{Choice, MessageId, MessageView, Snapshot, Whereabouts};
-use crate::types::{NodeId, VirtualTime};
 
 /// The state of the message list: the selected row and the list's filter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

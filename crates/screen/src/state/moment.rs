@@ -1,11 +1,12 @@
 //! The event at which time stands, and what the picture says about it.
 
+use raft_simulator::__private::explain::Reason;
+use raft_simulator::__private::story::{Sentence, of_event, plain};
+
 use super::view::{Overlay, Pace, Scene};
 use crate::cluster::session::Banner;
 use crate::describe::deciding::Deciding;
 use crate::describe::why::subject;
-use crate::explain::Reason;
-use crate::story::{Sentence, of_event, plain};
 
 impl Scene<'_> {
     /// True if notes take the place of the headline.

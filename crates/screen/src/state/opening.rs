@@ -1,11 +1,11 @@
 //! A request to open something, from a command line, a link or the palette.
 
-use crate::consensus::__private::AnyRule;
-use crate::consensus::Rule;
-use crate::homework::TaskText;
-use crate::possible::{Question, State};
-use crate::quiz::Plan;
-use crate::save::SavedRun;
+use raft_consensus::__private::AnyRule;
+use raft_consensus::Rule;
+use raft_play_files::homework::TaskText;
+use raft_play_files::possible::{Question, State};
+use raft_play_files::quiz::Plan;
+use raft_play_files::save::SavedRun;
 
 /// Beginning of the name of an included task, in the list of saves.
 pub(crate) const TASK: &str = "task ";
@@ -54,7 +54,7 @@ impl Opening {
     pub(crate) fn rule(&self) -> Option<AnyRule> {
         match self {
             Self::Without(rule) => Some(AnyRule::Whole(*rule)),
-            Self::Story(name) => raft_play_files::__private::any_rule_named(name).ok(),
+            Self::Story(name) => raft_play_files::__private::language::any_rule_named(name).ok(),
             _ => None,
         }
     }

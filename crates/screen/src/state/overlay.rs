@@ -7,6 +7,7 @@
 //! - its drawing code and its mouse targets in `draw/over.rs`
 //! - its keys in the key table, under its mode
 
+use raft_consensus::types::{LogIndex, NodeId};
 use tui_input::Input;
 
 use super::explanation::Because;
@@ -14,7 +15,6 @@ use super::message_list::MessageList;
 use super::sliders::Slider;
 use super::view::{LinkChoice, OpenDialog, Palette, PartitionDraft, SaveDialog};
 use crate::cluster::compare::Comparison;
-use crate::types::{LogIndex, NodeId};
 
 /// An overlay. Time is paused while one is open, except for the sliders.
 #[derive(Clone, Debug)]

@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::Names;
+use raft_simulator::__private::explain::list_of;
+use raft_simulator::playground::{Command, Snapshot};
 use tui_input::Input;
 
 use super::view::{OpenDialog, OpenRow, PartitionDraft};
 use crate::cluster::story::Step;
-use crate::explain::{Names, list_of};
-use crate::playground::{Command, Snapshot};
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::words::{link, no_such_node};
-use crate::types::NodeId;
 
 /// Returns a partition draft that isolates `selected` from all other servers.
 pub fn partition_draft(snapshot: &Snapshot, selected: NodeId) -> PartitionDraft {

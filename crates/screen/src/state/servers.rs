@@ -1,8 +1,9 @@
 //! The kind of servers on the screen, which decides what the user can do.
 
+use raft_simulator::playground::Command;
+
 use super::action::{Action, Question};
 use super::view::Tab;
-use crate::playground::Command;
 
 /// The servers on the screen.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -3,28 +3,29 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::__private::is_plain_figure_2;
+use raft_consensus::types::{Entries, LogIndex, Message, NodeId, Payload, VirtualTime};
+use raft_simulator::__private::detail_with_names;
+use raft_simulator::__private::explain::{Fact, Misstep, Outlook, list_of};
+use raft_simulator::__private::story::{Outcome, Request, Sentence, Status};
+use raft_simulator::check::Property;
+use raft_simulator::playground::{
+    BarEnd, ClientBar, Condition, MessageId, MessageView, NodeView, RoleView, Whereabouts,
+};
+
 use super::overlay::Overlay;
 use super::servers::Servers;
 use super::view::{Pace, Scene, Selection};
-use crate::check::Property;
 use crate::cluster::harm;
 use crate::cluster::session::Banner;
 use crate::cluster::speed::is_routine;
-use crate::consensus::__private::is_plain_figure_2;
 use crate::describe::beginner::Vocabulary;
 use crate::describe::election::{self, Contest};
 use crate::describe::face::Face;
 use crate::describe::groups::{Cut, Group, cut_links, groups};
-use crate::describe::request;
 use crate::describe::verdict::Verdict;
 use crate::describe::why::subject;
-use crate::describe::{content, message, server, situation};
-use crate::explain::{Fact, Misstep, Outlook, detail_with_names, list_of};
-use crate::playground::{
-    BarEnd, ClientBar, Condition, MessageId, MessageView, NodeView, RoleView, Whereabouts,
-};
-use crate::story::{Outcome, Request, Sentence, Status};
-use crate::types::{Entries, LogIndex, Message, NodeId, Payload, VirtualTime};
+use crate::describe::{content, message, request, server, situation};
 
 impl<'a> Scene<'a> {
     /// Returns what is possible at the shown moment.

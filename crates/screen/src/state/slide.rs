@@ -1,7 +1,10 @@
 //! The slide that the audience sees.
 
+use raft_play_files::__private::lessons::{
+    Backdrop, Block, Choice, Heading, Look, Part, Slide, Span, Verdict, blocks_of_note,
+};
+
 use super::view::View;
-use crate::lessons::{Backdrop, Block, Choice, Heading, Look, Part, Slide, Span, Verdict, blocks_of_note};
 
 /// The most blocks of a text that can be a caption.
 const CAPTION_BLOCKS: usize = 4;

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use raft_simulator::playground::{Command, LinkSettings, Settings, Span};
+
 use crate::cluster::story::Step;
-use crate::playground::{Command, LinkSettings, Settings, Span};
 
 /// A setting that a slider changes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

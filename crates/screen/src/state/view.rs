@@ -2,6 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::{LogIndex, NodeId};
+use raft_play_files::__private::lessons::{INCLUDED, lecture_title};
+use raft_play_files::lesson::CommandKind;
+use raft_play_files::save::topic;
+use raft_play_files::save::topic::About;
+use raft_simulator::playground::{ClientBar, ClientsView, DiskRecords, Snapshot};
 use tui_input::Input;
 
 use super::action::Action;
@@ -14,14 +20,8 @@ use super::servers::Servers;
 use crate::cluster::position::Journey;
 use crate::cluster::session::Banner;
 use crate::cluster::speed::Speed;
-use crate::cluster::story::Step;
-use crate::cluster::story::Story;
+use crate::cluster::story::{Step, Story};
 use crate::describe::beginner::Vocabulary;
-use crate::lesson::CommandKind;
-use crate::lessons::{INCLUDED, lecture_title};
-use crate::playground::{ClientBar, ClientsView, DiskRecords, Snapshot};
-use crate::save::topic::{self, About};
-use crate::types::{LogIndex, NodeId};
 
 /// The cluster, its story and the view: the main part of a picture.
 #[derive(Clone, Copy, Debug)]
@@ -342,7 +342,7 @@ pub struct SaveDialog {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Notes {
     /// The steps.
-    pub steps: Vec<crate::lesson::Step>,
+    pub steps: Vec<raft_play_files::lesson::Step>,
     /// The current step, by index.
     pub current: usize,
     /// True if the answer to the current step's question is shown.
@@ -356,13 +356,13 @@ impl Notes {
     /// say then how many servers are a majority.
     pub fn ask(&self) -> bool {
         let step = self.steps.get(self.current);
-        step.is_some_and(crate::lesson::Step::is_question) && !self.is_answered && !self.hidden
+        step.is_some_and(raft_play_files::lesson::Step::is_question) && !self.is_answered && !self.hidden
     }
 
     /// True if a question is open, or a later step has one.
     pub(crate) fn has_question_left(&self) -> bool {
         let mut later = self.steps.iter().skip(self.current + 1);
-        self.ask() || (!self.hidden && later.any(crate::lesson::Step::is_question))
+        self.ask() || (!self.hidden && later.any(raft_play_files::lesson::Step::is_question))
     }
 
     /// True if the picture must not show what is committed, because that can be the hidden answer.
@@ -377,7 +377,7 @@ impl Notes {
         let asks = self
             .steps
             .get(self.current)
-            .is_some_and(crate::lesson::Step::asks);
+            .is_some_and(raft_play_files::lesson::Step::asks);
         match step {
             Step::Forward if asks && !self.is_answered => self.is_answered = true,
             Step::Back if self.is_answered => self.is_answered = false,

@@ -3,8 +3,15 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use raft_consensus::RuleSet;
+use raft_consensus::types::NodeId;
 use raft_play_files::__private::Labels;
-use raft_simulator::__private::{begin_world, restore_world};
+use raft_play_files::save;
+use raft_play_files::save::Save;
+use raft_play_files::save::share::Begun;
+use raft_server::machine::{Inspect, KeyValue};
+use raft_simulator::__private::{Played, begin_world, restore_world};
+use raft_simulator::playground::{HostKind, Program, Settings, WorldOptions};
 
 use super::error::FileError;
 use super::files::Opened;
@@ -12,13 +19,6 @@ use super::open::{NODES, OpenError};
 use super::simulated::Desk;
 use crate::cluster::progress::Watcher;
 use crate::cluster::simulated::NarratedWorld;
-use crate::consensus::RuleSet;
-use crate::explain::Played;
-use crate::machine::{Inspect, KeyValue};
-use crate::playground::{HostKind, Program, Settings, WorldOptions};
-use crate::save::share::Begun;
-use crate::save::{self, Save};
-use crate::types::NodeId;
 
 /// A data folder, with what the servers' files do not say about a cluster that begins in it.
 #[derive(Clone, Debug)]

@@ -3,13 +3,13 @@
 use std::path::PathBuf;
 
 use raft_play_files::__private::OtherFormat;
+use raft_play_files::__private::lessons::WriteError;
+use raft_play_files::save::script::FormatError;
+use raft_play_files::save::share::ShareError;
+use raft_play_files::save::{DocumentError, SaveError};
+use raft_simulator::playground::{ImageError, WorldError};
 
 use super::host::Refusal;
-use crate::lessons::WriteError;
-use crate::playground::{ImageError, WorldError};
-use crate::save::script::FormatError;
-use crate::save::share::ShareError;
-use crate::save::{DocumentError, SaveError};
 use crate::state::servers::ONLY_KEY_VALUE;
 
 /// A failure of [`Files`](super::files::Files). Its text is for the user.

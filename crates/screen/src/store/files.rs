@@ -8,31 +8,32 @@
 
 use std::path::PathBuf;
 
-use raft_play_files::__private::{AnyRule, Attempt, Labels, labelled};
+use raft_consensus::__private::AnyRule;
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::lessons::{Finding, Lesson, Written};
+use raft_play_files::__private::{Attempt, Labels, labelled};
+use raft_play_files::homework::TaskText;
+use raft_play_files::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::lesson::{CommandKind, Step};
+use raft_play_files::save::past::Pose;
+use raft_play_files::save::share::Begun;
+use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
+use raft_simulator::__private::Played;
+use raft_simulator::playground::TimedCommand;
 
 use super::error::{FileError, TaskError, Unsupported};
 use super::host::Overwrite;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
-use crate::explain::Played;
 use crate::export::animation::Shot;
-use crate::homework::TaskText;
-use crate::lecture::{Lecture, SpeakerNotes};
-use crate::lesson::{CommandKind, Step};
-use crate::lessons::{Finding, Lesson, Written};
-use crate::playground::TimedCommand;
 /// Owns the files of a screen, and lends them as `dyn Files`.
 pub(crate) use crate::released::owner::Owner;
-use crate::save::past::Pose;
-use crate::save::share::Begun;
-use crate::save::{Fingerprint, Past, Save, SavedRun};
 use crate::state::action::Size;
 use crate::state::assignment::Assignment;
 use crate::state::opening::Opening;
 use crate::state::overlay::TaskProgress;
 use crate::state::slide::ShownSlide;
 use crate::state::view::{OpenRow, Scene};
-use crate::types::VirtualTime;
 
 /// All files of a screen that shows clusters of the type `W`.
 pub(crate) trait Files<W>: Saves<W> + Tasks + Exports<W> {}

@@ -10,13 +10,13 @@
 use std::any::Any;
 
 use raft_play_files::__private::{machine_of, parse_run};
+use raft_play_files::digest::digest;
+use raft_play_files::save::scalar::neutralised;
+use raft_play_files::save::shelf::{LAST, PREVIOUS, SPARE};
+use raft_play_files::save::{SavedRun, ron_options};
 use serde::{Deserialize, Serialize};
 
 use super::host::Store;
-use crate::digest::digest;
-use crate::save::scalar::neutralised;
-use crate::save::shelf::{LAST, PREVIOUS, SPARE};
-use crate::save::{SavedRun, ron_options};
 use crate::state::view::OpenRow;
 
 /// Maximum number of automatic saves, besides `last`.

@@ -3,16 +3,17 @@
 use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::Export;
+use raft_play_files::__private::lessons::PictureError;
+use raft_play_files::homework::TaskText;
+use raft_play_files::lecture::{Lecture, SpeakerNotes};
+use raft_play_files::save;
+use raft_play_files::save::script::Script;
+use raft_play_files::save::shelf::{LAST, PREVIOUS};
+use raft_play_files::save::{DocumentError, Save, SavedRun, Shelf};
+use raft_simulator::__private::Played;
 
 use super::error::FileError;
 use crate::cluster::progress::Watcher;
-use crate::explain::Played;
-use crate::homework::TaskText;
-use crate::lecture::{Lecture, SpeakerNotes};
-use crate::lessons::PictureError;
-use crate::save::script::Script;
-use crate::save::shelf::{LAST, PREVIOUS};
-use crate::save::{self, DocumentError, Save, SavedRun, Shelf};
 use crate::state::view::OpenRow;
 
 /// File storage of a host. A terminal stores files on disk, a web page in the browser.

@@ -4,9 +4,10 @@ use std::sync::Arc;
 use std::sync::mpsc::{Receiver, RecvError, TryRecvError, channel};
 use std::time::Duration;
 
+use raft_simulator::playground::{BranchId, Moment};
+
 use super::history::{Kept, Piece, Slots, Version};
 use crate::cluster::clock::Clock;
-use crate::playground::{BranchId, Moment};
 
 /// Time between a piece of work and its automatic save.
 const AFTER_WORK: Duration = Duration::from_secs(1);

@@ -2,8 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::Names;
+use raft_play_files::__private::language::Line;
+use raft_play_files::__private::lessons::{
+    Finding, Lesson, Loss, PictureError, Surroundings, Written, included_text,
+};
 use raft_play_files::__private::lookup::warning_about_distant_save;
+use raft_play_files::save::SavedRun;
+use raft_play_files::save::scalar::neutralised;
+use raft_simulator::__private::{Names, Played};
+use raft_simulator::playground::Snapshot;
 use ratatui::layout::Rect;
 
 use super::error::FileError;
@@ -13,13 +20,7 @@ use crate::cluster::position::PRESENT;
 use crate::cluster::progress::Watcher;
 use crate::draw::notes;
 use crate::draw::slide::Plan;
-use crate::explain::Played;
 use crate::input::palette::{self, Scope};
-use crate::language::Line;
-use crate::lessons::{Finding, Lesson, Loss, PictureError, Surroundings, Written, included_text};
-use crate::playground::Snapshot;
-use crate::save::SavedRun;
-use crate::save::scalar::neutralised;
 use crate::state::action::Action;
 use crate::state::intent::Intent;
 use crate::state::servers::Servers;

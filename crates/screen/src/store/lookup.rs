@@ -1,12 +1,12 @@
 //! Finds out what `open NAME` means if the name is no save, as the command line does.
 
+use raft_play_files::__private::lessons::{PlainScript, included_text};
 use raft_play_files::__private::lookup;
 use raft_play_files::__private::typed::is_logs;
+use raft_play_files::save::text::read_text;
 
 use super::host::Store;
 use super::lesson::around_file;
-use crate::lessons::{PlainScript, included_text};
-use crate::save::text::read_text;
 use crate::state::opening::{Opening, TASK};
 
 /// Maximum size of a file with typed logs, in bytes.

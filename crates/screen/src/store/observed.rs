@@ -3,15 +3,15 @@
 use std::path::PathBuf;
 
 use raft_play_files::__private::Export;
+use raft_play_files::recording::Recorder;
+use raft_play_files::save::Fingerprint;
+use raft_play_files::save::past::Pose;
 
 use super::error::{FileError, Unsupported};
 use super::files::{Exports, Opened, Saves, Screenshot, Source, Tasks};
 use super::host::{Overwrite, Store, write_new};
 use crate::cluster::observed::ObservedWorld;
 use crate::cluster::session::Recording;
-use crate::recording::Recorder;
-use crate::save::Fingerprint;
-use crate::save::past::Pose;
 
 /// The files for real clusters. It saves recordings.
 #[derive(Debug)]

@@ -2,22 +2,23 @@
 
 pub(crate) mod lecture;
 
+use raft_play_files::__private::language::any_rule_named;
+use raft_play_files::__private::lessons::unpack_lesson;
 use raft_play_files::__private::typed::{for_screen, labels_of};
-use raft_play_files::__private::{any_rule_named, story_as_course, story_of};
+use raft_play_files::__private::{story_as_course, story_of};
+use raft_play_files::course::{Course, Progress};
+use raft_play_files::lecture::Lecture;
+use raft_play_files::save::script::Script;
+use raft_play_files::save::share::{Code, Shared};
+use raft_play_files::{possible, quiz};
+use raft_simulator::playground::{ImageError, WorldError};
 
 use self::lecture::Talk;
 use super::error::{FileError, Unsupported};
 use super::files::{Files, Opened, Source};
 use super::lesson::{LessonFile, Origin};
 use crate::cluster::session::Playable;
-use crate::course::{Course, Progress};
-use crate::lecture::Lecture;
-use crate::lessons::unpack_lesson;
-use crate::playground::{ImageError, WorldError};
-use crate::save::script::Script;
-use crate::save::share::{Code, Shared};
 use crate::state::opening::Opening;
-use crate::{possible, quiz};
 
 /// Default number of servers.
 pub(crate) const NODES: u64 = 5;

@@ -1,11 +1,10 @@
 //! The preview of the selected save.
 
+use raft_consensus::__private::AnyRule;
 use raft_play_files::__private::{Labels, labels_in};
-
-use crate::consensus::__private::AnyRule;
-use crate::machine::Inspect;
-use crate::playground::{HostKind, World};
-use crate::save::SavedRun;
+use raft_play_files::save::SavedRun;
+use raft_server::machine::Inspect;
+use raft_simulator::playground::{HostKind, World};
 
 /// Describes a save: one line of facts, then its first note.
 pub(super) fn preview_of<M: Inspect + Default>(run: SavedRun) -> Vec<String> {

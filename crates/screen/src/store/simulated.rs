@@ -12,6 +12,13 @@ mod tasks;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use raft_play_files::lesson::Step;
+use raft_play_files::save::script::Script;
+use raft_play_files::save::share::Begun;
+use raft_server::machine::Inspect;
+use raft_simulator::__private::Played;
+use raft_simulator::playground::{HostKind, ProgramSource, TRACE_VERSION};
+
 pub use self::homework::Homework;
 use super::begin::{arguments, begin_with};
 use super::error::FileError;
@@ -20,14 +27,8 @@ pub use super::host::Store;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
-use crate::explain::Played;
-use crate::lesson::Step;
-use crate::machine::Inspect;
-use crate::playground::{HostKind, ProgramSource, TRACE_VERSION};
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::desk::{begin, headless};
-use crate::save::script::Script;
-use crate::save::share::Begun;
 
 /// Opens, saves and exports simulated clusters, in any [`Store`]. It remembers where the current one came from.
 #[derive(Debug)]

@@ -4,23 +4,23 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use bytes::Bytes;
-
-use crate::check::Outline;
-use crate::cluster::session::Banner;
-use crate::cluster::story::Story;
-use crate::consensus::{Log, Probe, ReplicationState};
-use crate::input::keymap::{KeyGroup, KeyHint};
-use crate::machine::SessionTable;
-use crate::node::Routes;
-use crate::playground::{
-    Clock, Condition, DiskView, Mark, MessageId, MessageView, NodeView, PeerView, RoleView, Settings,
-    Snapshot, StoryLine, TimerView, Unknown, Weight, Whereabouts, Why,
-};
-use crate::state::view::{Notes, Pace, Scene, Selection, View};
-use crate::types::{
+use raft_consensus::types::{
     AppendEntries, AppendEntriesResponse, Configuration, Entries, Entry, Envelope, LogIndex, LogPosition,
     Message, NodeId, RequestVote, RequestVoteResponse, Round, Term, VirtualTime, WriteSequence,
 };
+use raft_consensus::{Log, Probe, ReplicationState};
+use raft_server::machine::SessionTable;
+use raft_server::node::Routes;
+use raft_simulator::check::Outline;
+use raft_simulator::playground::{
+    Clock, Condition, DiskView, Mark, MessageId, MessageView, NodeView, PeerView, RoleView, Settings,
+    Snapshot, StoryLine, TimerView, Unknown, Weight, Whereabouts, Why,
+};
+
+use crate::cluster::session::Banner;
+use crate::cluster::story::Story;
+use crate::input::keymap::{KeyGroup, KeyHint};
+use crate::state::view::{Notes, Pace, Scene, Selection, View};
 
 pub fn id(number: u64) -> NodeId {
     NodeId::new(number)
@@ -235,7 +235,7 @@ pub fn election(count: u64) -> Snapshot {
         refused: BTreeSet::new(),
     };
     let request = RequestVote {
-        origin: crate::types::ElectionOrigin::Timeout,
+        origin: raft_consensus::types::ElectionOrigin::Timeout,
         last: LogPosition::new(index(3), Term::new(1)),
     };
     send(&mut snapshot, 2, 1, 2, Message::RequestVote(request), 500);

@@ -9,9 +9,11 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use raft_play_files::__private::lessons::is_lesson_name;
+use raft_play_files::save;
+use raft_play_files::save::{BYTES_MAX, Save, SavedRun};
+
 use crate::cluster::progress::Watcher;
-use crate::lessons::is_lesson_name;
-use crate::save::{self, BYTES_MAX, Save, SavedRun};
 use crate::state::view::OpenRow;
 use crate::store::history::Slots;
 use crate::store::host::{Overwrite, Refusal, Store};
@@ -72,7 +74,7 @@ impl Store for MemoryStore {
     fn __private_stamp(&self, name: &str) -> Option<(String, u128)> {
         let is_automatic = name == "last" || name.starts_with("previous");
         let text = self.text(name).filter(|_| !is_automatic)?;
-        Some((name.to_owned(), crate::digest::digest(&text)))
+        Some((name.to_owned(), raft_play_files::digest::digest(&text)))
     }
 
     fn save(&mut self, name: &str, save: &Save, overwrite: Overwrite) -> Result<PathBuf, Refusal> {

@@ -1,11 +1,11 @@
 //! Errors of client requests.
 
+use raft_consensus::types::NodeId;
+use raft_consensus::{ChangeRefusal, ProposalRefusal, TransferRefusal};
 use serde::{Deserialize, Serialize};
 
-use crate::consensus::{ChangeRefusal, ProposalRefusal, TransferRefusal};
 use crate::machine::SessionRefusal;
 use crate::node::ClientAnswer;
-use crate::types::NodeId;
 
 /// Reason why a request failed. Each variant says if the request can have had an effect. Servers
 /// can send it to their clients, as text or with `serde`.

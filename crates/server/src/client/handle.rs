@@ -5,6 +5,8 @@ use std::marker::PhantomData;
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::RoleName;
+use raft_consensus::types::{NodeId, Term};
 
 use super::Client;
 use super::call::Call;
@@ -12,11 +14,9 @@ use super::error::AskError;
 use super::reader::Reader;
 use super::requester::{Requester, USUAL_TIMEOUT};
 use super::typed::TypedError;
-use crate::consensus::RoleName;
 use crate::machine::{Machine, Typed};
 use crate::node::Query;
 use crate::reporting::status::Status;
-use crate::types::{NodeId, Term};
 use crate::wire::{Fault, HelloFault};
 
 /// Changes and reads a [`Machine`] through a running server. Any server will do, because it forwards

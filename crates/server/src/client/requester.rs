@@ -6,6 +6,7 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use futures_timer::Delay;
+use raft_consensus::types::SessionCommand;
 
 use super::Client;
 use super::error::AskError;
@@ -14,7 +15,6 @@ use super::ticket::{Done, Ticket};
 use super::typed::TypedError;
 use super::waiting::{LONGEST_WAIT, within};
 use crate::machine::SessionRefusal;
-use crate::types::SessionCommand;
 
 /// The servers delete a session that was unused for this long.
 const SESSION_TIMEOUT: Duration = Duration::from_secs(3600);

@@ -12,9 +12,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
+use raft_consensus::types::{SerialNumber, SessionCommand, SessionId};
 
 use crate::machine::WINDOW;
-use crate::types::{SerialNumber, SessionCommand, SessionId};
 
 #[derive(Debug, Default)]
 pub(super) struct SessionPool(Mutex<Pool>);

@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use crossbeam_channel::{Receiver, Sender, unbounded};
+use raft_consensus::ReadWay;
+use raft_consensus::types::{ClientRequest, SessionCommand};
 
 use super::queue::{Queue, SharedCommands};
-use crate::consensus::ReadWay;
 use crate::engine::mailbox::{Reply, Request, ServerMessage, StreamAnswer, StreamId};
 use crate::engine::yielding;
-use crate::types::{ClientRequest, SessionCommand};
 
 /// Sends many commands and reads without waiting for each answer.
 ///

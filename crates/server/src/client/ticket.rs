@@ -6,11 +6,11 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::ChangeRefusal;
+use raft_consensus::types::{LogIndex, NodeId, SessionId};
 
 use crate::client::error::AskError;
-use crate::consensus::ChangeRefusal;
 use crate::node::ClientAnswer;
-use crate::types::{LogIndex, NodeId, SessionId};
 
 /// The future answer to a request. Await it, or block with [`wait`](Self::wait). Dropping it does
 /// not cancel the request.

@@ -1,9 +1,10 @@
 //! Errors of requests with the types of a [`Machine`](crate::Machine).
 
+use raft_consensus::types::NodeId;
+
 use super::error::AskError;
 use crate::machine::EncodingError;
 use crate::server::ServerFailure;
-use crate::types::NodeId;
 
 /// Why a caller has no typed answer.
 #[derive(Debug, thiserror::Error)]

@@ -7,13 +7,13 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::durable::Store;
+use raft_consensus::types::{ClientRequest, LocalTime, Message, ProposalId};
+use raft_consensus::{ProposalRefusal, ReadWay, Role};
 
-use crate::consensus::durable::Store;
-use crate::consensus::{ProposalRefusal, ReadWay, Role};
 use crate::machine::StateMachine;
 use crate::node::budget::{OVERHEAD, Share};
 use crate::node::{Node, NodeInput};
-use crate::types::{ClientRequest, LocalTime, Message, ProposalId};
 
 /// The number of election timeouts that a writer waits. A forwarding server gives up after four.
 const PATIENCE: u32 = 3;

@@ -29,12 +29,14 @@ pub(crate) fn system() -> Duration {
 #[cfg(test)]
 mod tests {
     use std::sync::Barrier;
-    use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
+    use std::sync::atomic::Ordering::SeqCst;
+    use std::sync::atomic::{AtomicBool, AtomicU64};
+
+    use raft_consensus::ReadWay;
+    use raft_consensus::types::Address;
 
     use super::*;
-    use crate::consensus::ReadWay;
     use crate::machine::KeyValue;
-    use crate::types::Address;
     use crate::{Cluster, LocalNetwork, Server};
 
     static WILL_SLEEP: AtomicBool = AtomicBool::new(false);
@@ -61,7 +63,7 @@ mod tests {
                 options.clock = sleepy;
             } else {
                 options.election_timeout *= 1000;
-                options.protections = crate::consensus::Protections::default();
+                options.protections = raft_consensus::Protections::default();
             }
             Server::start_in_memory(&options, begin, KeyValue::default(), |mailbox| {
                 network.connect(options.address.clone(), mailbox);

@@ -5,8 +5,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use raft_consensus::types::{LocalTime, LogIndex};
+
 use crate::node::{ClientAnswer, Closure};
-use crate::types::{LocalTime, LogIndex};
 
 /// The pause after a round, for each closure in it. So many waiting callers hardly slow the writers.
 const PAUSE_FOR_EACH: Duration = Duration::from_micros(5);

@@ -13,15 +13,15 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
 use crossbeam_channel::{Receiver, Sender, unbounded};
+use raft_consensus::Persistent;
+use raft_consensus::durable::{GroupSync, LogReader, SnapshotWriter, Store, Write};
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{Configuration, Entries, LogIndex, LogPosition, SnapshotData};
 
-use crate::consensus::Persistent;
-use crate::consensus::durable::{GroupSync, LogReader, SnapshotWriter, Store, Write};
 use crate::node::cache::last_to_evict;
 use crate::node::{NodeSettings, recovered_state};
 use crate::storage::space::Volume;
 use crate::storage::wal::{OpenError, StoredEntries, TornTail, Wal, WalError, WalSync};
-use crate::types::disk::Disk;
-use crate::types::{Configuration, Entries, LogIndex, LogPosition, SnapshotData};
 
 /// The heaviest write of the main thread, in bytes.
 const QUICK_BYTES: u64 = 1 << 20;
@@ -261,10 +261,11 @@ impl<D: Disk> SnapshotWriter for LateWriter<D> {
 
 #[cfg(test)]
 mod tests {
+    use raft_consensus::types::{ClusterId, Entry, NodeId, Term, WriteSequence};
+
     use super::*;
     use crate::storage::simulated::SimulatedDisk;
     use crate::storage::wal::{Identity, WalOptions};
-    use crate::types::{ClusterId, Entry, NodeId, Term, WriteSequence};
 
     #[test]
     fn only_syncs_begin_segments_and_synced_writes_survive() {

@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::LocalTime;
+
 use crate::storage::space::{Space, Volume};
-use crate::types::LocalTime;
 
 /// Other programs can fill the volume, too.
 const INTERVAL: Duration = Duration::from_millis(100);

@@ -4,10 +4,11 @@
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use crate::consensus::durable::Store;
-use crate::consensus::{Role, State};
+use raft_consensus::durable::Store;
+use raft_consensus::types::{LocalTime, Term};
+use raft_consensus::{Role, State};
+
 use crate::node::NodeInput;
-use crate::types::{LocalTime, Term};
 
 pub(crate) struct Handover<S: Store> {
     election_timeout: Duration,

@@ -5,10 +5,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::thread::{self, JoinHandle};
 
 use crossbeam_channel::{Sender, unbounded};
+use raft_consensus::durable::LogReader;
+use raft_consensus::types::LogIndex;
 
-use crate::consensus::durable::LogReader;
 use crate::engine::mailbox::ServerMessage;
-use crate::types::LogIndex;
 
 /// Handle of the read thread. When it is dropped, the thread ends.
 pub(crate) struct ReadThread(Sender<LogIndex>);

@@ -7,18 +7,18 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
 use bytes::Bytes;
 use crossbeam_channel::Sender;
+use raft_consensus::ReadWay;
+use raft_consensus::durable::{Outbound, Stamp};
+use raft_consensus::types::{
+    ClientRequest, ClusterId, Entries, Envelope, Incarnation, LogIndex, MembershipChange, NodeId,
+    SessionCommand,
+};
 
 use crate::client::queue::SharedCommands;
-use crate::consensus::ReadWay;
-use crate::consensus::durable::{Outbound, Stamp};
 use crate::network::links::{ClosedLinks, PeerVersions};
 use crate::node::snapshot::{SnapshotReceived, SnapshotWritten};
 use crate::node::{ClientAnswer, Closure, Query};
 use crate::reporting::journal::JournalPage;
-use crate::types::{
-    ClientRequest, ClusterId, Entries, Envelope, Incarnation, LogIndex, MembershipChange, NodeId,
-    SessionCommand,
-};
 use crate::wire::{Hello, WireError, may_be_one_cluster};
 
 /// A message to the main thread of a server.

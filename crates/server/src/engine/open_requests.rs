@@ -2,8 +2,9 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use raft_consensus::types::ProposalId;
+
 use crate::engine::mailbox::Reply;
-use crate::types::ProposalId;
 
 /// Maximum distance between the oldest and the newest request ID in the queue, if few requests
 /// wait.

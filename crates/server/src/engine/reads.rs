@@ -6,15 +6,15 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
+use raft_consensus::durable::Store;
+use raft_consensus::types::{LocalTime, LogIndex, ProposalRefusal};
 
-use crate::consensus::durable::Store;
 use crate::engine::apply::TURN;
 use crate::engine::conditions::Conditions;
 use crate::engine::mailbox::Reply;
 use crate::machine::StateMachine;
 use crate::node::budget::Share;
 use crate::node::{Applying, ClientAnswer, Node, Query, Work};
-use crate::types::{LocalTime, LogIndex, ProposalRefusal};
 
 /// The most queries in a task. A task can end early, so it must be cheap to make.
 const TASK_MAX: usize = 256;

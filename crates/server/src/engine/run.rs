@@ -11,12 +11,13 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, select};
+use raft_consensus::durable::{Finished, GroupSync, Inbound, Stamp, Write};
+use raft_consensus::types::{ClientRequest, Configuration, LocalTime, LogIndex, MembershipChange, NodeId};
+use raft_consensus::{ChangeRefusal, Role};
 
 use self::peers::Peers;
 use crate::client::streams::Streams;
 use crate::client::watch::Watch;
-use crate::consensus::durable::{Finished, GroupSync, Inbound, Stamp, Write};
-use crate::consensus::{ChangeRefusal, Role};
 use crate::engine::admission::Admission;
 use crate::engine::apply::Applier;
 use crate::engine::gauge::Gauge;
@@ -41,7 +42,6 @@ use crate::observer::TracingObserver;
 use crate::reporting::journal::{Journal, JournalPage};
 use crate::reporting::report::Reporter;
 use crate::reporting::status::{Health, Status};
-use crate::types::{ClientRequest, Configuration, LocalTime, LogIndex, MembershipChange, NodeId};
 
 /// Maximum number of inputs in a batch. This number of commands ends it, too.
 const MAX_BATCH_LEN: usize = 4096;

@@ -26,13 +26,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use fastrand::Rng;
+use raft_consensus::Role;
+use raft_consensus::types::{ClientRequest, Envelope, MembershipChange, NodeId, Term};
 
 use self::caller::{Caller, Timed};
 use self::clients::Clients;
 use self::host::{Fault, Host, Traits};
-use crate::consensus::Role;
 use crate::node::{ClientAnswer, NodeInput};
-use crate::types::{ClientRequest, Envelope, MembershipChange, NodeId, Term};
 
 /// The election timeout. All times are in ticks of a millisecond.
 const TIMEOUT: u64 = 50;

@@ -7,8 +7,8 @@ use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, Sender, unbounded};
+use raft_consensus::durable::{Finished, GroupSync, Pending};
 
-use crate::consensus::durable::{Finished, GroupSync, Pending};
 use crate::engine::yielding;
 use crate::reporting::report::SyncTime;
 

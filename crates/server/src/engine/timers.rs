@@ -2,10 +2,11 @@
 
 use std::time::{Duration, Instant};
 
-use crate::consensus::TimerChange;
+use raft_consensus::TimerChange;
+use raft_consensus::types::LocalTime;
+
 use crate::engine::clock::Clock;
 use crate::options::ServerOptions;
-use crate::types::LocalTime;
 
 /// Difference between the longest and the shortest election timeout, as a part of the shortest. It
 /// must be much longer than a round trip, so that one server usually times out first. But a larger

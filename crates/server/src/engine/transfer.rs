@@ -4,8 +4,8 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use crate::consensus::{Progress, Role, State};
-use crate::types::{LocalTime, LogIndex, NodeId};
+use raft_consensus::types::{LocalTime, LogIndex, NodeId};
+use raft_consensus::{Progress, Role, State};
 
 /// A voter that has not answered for this many heartbeat intervals counts as unreachable.
 const MISSED_HEARTBEATS: u32 = 3;

@@ -8,16 +8,16 @@ use std::io::{self, ErrorKind};
 use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
+use raft_consensus::durable::Store;
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{Address, LocalTime, NodeId, Route, RouteNews, RouteVersion};
 use serde::{Deserialize, Serialize};
 
-use crate::consensus::durable::Store;
 use crate::identity::side_file;
 use crate::machine::StateMachine;
 use crate::node::{Node, Routes};
 use crate::observer::TracingObserver;
 use crate::storage::real::RealDisk;
-use crate::types::disk::Disk;
-use crate::types::{Address, LocalTime, NodeId, Route, RouteNews, RouteVersion};
 
 const FILE: &str = "addresses";
 

@@ -6,10 +6,11 @@
 
 use std::io;
 
+use raft_consensus::types::disk::Disk;
+
 use crate::identity::begin::{Begin, BeginError, Origin};
 use crate::identity::starts;
 use crate::storage::wal::{Identity, Wal};
-use crate::types::disk::Disk;
 
 /// True for a directory of the first release. Later releases write `newest-segment` before a server
 /// runs, which tells it from a directory that has lost its `origin`.

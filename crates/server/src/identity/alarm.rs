@@ -11,11 +11,11 @@
 
 use std::io;
 
+use raft_consensus::types::NodeId;
+use raft_consensus::types::disk::Disk;
 use serde::{Deserialize, Serialize};
 
 use crate::identity::side_file;
-use crate::types::NodeId;
-use crate::types::disk::Disk;
 
 const FILE: &str = "alarm";
 

@@ -13,12 +13,12 @@
 
 use std::io;
 
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{Configuration, NodeId};
 use serde::{Deserialize, Serialize};
 
 use crate::identity::{adoption, side_file, starts};
 use crate::storage::wal::{Identity, LOST, OpenError, Wal, WalOptions};
-use crate::types::disk::Disk;
-use crate::types::{Configuration, NodeId};
 
 /// File that records how the server began.
 const ORIGIN: &str = "origin";

@@ -16,15 +16,15 @@
 use std::collections::BTreeMap;
 use std::io;
 
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{ClusterId, LogIndex, LogPosition, Message, Term};
+use raft_consensus::{Log, RoleName, State};
 use serde::{Deserialize, Serialize};
 
-use crate::consensus::{Log, RoleName, State};
 use crate::identity::newcomers::may_be_from_newcomer;
 use crate::identity::side_file;
 use crate::reporting::journal::unix_time;
 use crate::storage::real::RealDisk;
-use crate::types::disk::Disk;
-use crate::types::{ClusterId, LogIndex, LogPosition, Message, Term};
 use crate::wire::{DRAWN_CLUSTERS, may_be_one_cluster};
 
 const FILE: &str = "founding";
@@ -189,8 +189,9 @@ pub(crate) fn draw() -> ClusterId {
 
 #[cfg(test)]
 mod tests {
+    use raft_consensus::types::{AppendEntries, Entries, Entry, Payload, Round};
+
     use super::*;
-    use crate::types::{AppendEntries, Entries, Entry, Payload, Round};
 
     fn noop(term: u64) -> Entry {
         Entry {

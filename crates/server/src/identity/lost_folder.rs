@@ -13,12 +13,13 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::consensus::durable::Inbound;
-use crate::identity::alarm::Alarm;
-use crate::node::Routes;
-use crate::types::{
+use raft_consensus::durable::Inbound;
+use raft_consensus::types::{
     ClusterId, Configuration, Envelope, Gossip, LocalTime, LogIndex, Message, NodeId, Route, RouteNews, Term,
 };
+
+use crate::identity::alarm::Alarm;
+use crate::node::Routes;
 
 /// The longest wait for peers that do not answer. A link needs less to connect again.
 const PATIENCE_MAX: Duration = Duration::from_secs(1);

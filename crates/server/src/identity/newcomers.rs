@@ -7,11 +7,12 @@
 
 use std::time::Duration;
 
-use crate::consensus::{RoleName, State};
-use crate::node::Routes;
-use crate::types::{
+use raft_consensus::types::{
     AppendEntriesResponse, ClusterId, Envelope, Gossip, LocalTime, LogIndex, Message, NodeId, NodeMap,
 };
+use raft_consensus::{RoleName, State};
+
+use crate::node::Routes;
 
 /// False if no member can send this while it has another number.
 pub(super) fn may_be_from_newcomer(theirs: ClusterId, message: &Message) -> bool {

@@ -2,11 +2,12 @@
 
 use std::io;
 
-use crate::consensus::Log;
+use raft_consensus::Log;
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{ClusterId, LogIndex, NodeId};
+
 use crate::identity::{side_file, starts};
 use crate::storage::wal::{Identity, LOST};
-use crate::types::disk::Disk;
-use crate::types::{ClusterId, LogIndex, NodeId};
 
 /// File with the ID of the server. A directory of an earlier release gets it at its next start.
 const FILE: &str = "owner";

@@ -5,8 +5,14 @@ use std::panic::{RefUnwindSafe, UnwindSafe};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::consensus::Persistent;
-use crate::consensus::durable::{Metadata, Store, Write};
+use raft_consensus::Persistent;
+use raft_consensus::durable::{Metadata, Store, Write};
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{
+    ClusterId, Configuration, Entries, Entry, Incarnation, LogIndex, LogPosition, NodeId, Snapshot,
+    WriteSequence,
+};
+
 use crate::identity::begin::{Begin, BeginError};
 use crate::identity::{addresses, alarm, founding};
 use crate::machine::{SerialCheck, Sessions, StateMachine};
@@ -16,11 +22,6 @@ use crate::reporting::journal::unix_time;
 use crate::server::ServerError;
 use crate::storage::real::RealDisk;
 use crate::storage::wal::{Wal, WalError};
-use crate::types::disk::Disk;
-use crate::types::{
-    ClusterId, Configuration, Entries, Entry, Incarnation, LogIndex, LogPosition, NodeId, Snapshot,
-    WriteSequence,
-};
 
 /// Minimum distance between the logs of an old cluster and a new one.
 const INDEX_GAP: u64 = 1 << 32;

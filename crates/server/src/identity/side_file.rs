@@ -2,11 +2,11 @@
 
 use std::io;
 
+use raft_consensus::types::disk::Disk;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::storage::wal::LOST;
-use crate::types::disk::Disk;
 
 /// Returns `None` if the file does not exist, and [`io::ErrorKind::InvalidData`] if it is damaged.
 pub(crate) fn read<T: DeserializeOwned>(disk: &impl Disk, file: &str) -> io::Result<Option<T>> {

@@ -3,9 +3,10 @@
 
 use std::io;
 
+use raft_consensus::types::Incarnation;
+use raft_consensus::types::disk::Disk;
+
 use crate::identity::side_file;
-use crate::types::Incarnation;
-use crate::types::disk::Disk;
 
 /// File with the number of the last start.
 pub(crate) const FILE: &str = "starts";

@@ -13,9 +13,9 @@ use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use bytes::{Buf, BufMut, Bytes};
+use raft_consensus::types::{SerialNumber, SessionId};
 
 use super::SessionTable;
-use crate::types::{SerialNumber, SessionId};
 
 const FILE: &str = "answers";
 

@@ -3,11 +3,11 @@
 use std::io;
 
 use bytes::Bytes;
+use raft_consensus::types::{ClusterTime, LogIndex};
 
 use super::StateMachine;
 #[cfg(feature = "simulation")]
 use super::progress::{followed, is_followed};
-use crate::types::{ClusterTime, LogIndex};
 
 /// Applies the command of an entry. `time` is the latest cluster time before it.
 #[inline]

@@ -6,9 +6,9 @@ use std::io::{self, BufRead, BufReader, Read};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use raft_consensus::types::LogIndex;
 
 use super::{Inspect, MachineSnapshot, RestoreError, SnapshotTask, StateMachine, plain, readable};
-use crate::types::LogIndex;
 
 /// A key-value store of strings.
 ///

@@ -11,8 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
-
-use crate::types::LogIndex;
+use raft_consensus::types::LogIndex;
 
 /// The number of latest commands that are kept.
 const COMMANDS_KEPT: usize = 6;

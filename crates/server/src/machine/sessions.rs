@@ -16,11 +16,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::types::{
+    ClusterTime, Entries, LogIndex, Payload, SerialNumber, SessionCommand, SessionId,
+};
 use serde::{Deserialize, Serialize};
 
 use super::applying::{advance_time, apply_command};
 use super::{AnswerFile, RestoreError, StateMachine};
-use crate::types::{ClusterTime, Entries, LogIndex, Payload, SerialNumber, SessionCommand, SessionId};
 
 /// Maximum number of commands in a session whose answers the client has not acknowledged. Further
 /// commands are refused.

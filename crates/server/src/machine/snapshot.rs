@@ -9,8 +9,7 @@ use std::task::{Context, Poll, Wake, Waker};
 use std::thread::{self, Thread};
 
 use bytes::Bytes;
-
-use crate::types::LogIndex;
+use raft_consensus::types::LogIndex;
 
 /// A finished snapshot.
 pub struct MachineSnapshot {

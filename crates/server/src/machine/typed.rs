@@ -21,6 +21,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::types::{ClusterTime, LogIndex};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -29,9 +30,10 @@ pub use self::encoding::EncodingError;
 use self::encoding::{Mismatch, Unsent, decoded, decoded_whole, encoded, encoded_for_storage, text_of};
 use self::round_trip::Doubt;
 use self::verified::VerifiedState;
-use super::{Inspect, MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
-use super::{message_of_panic, plain, read_all, readable};
-use crate::types::{ClusterTime, LogIndex};
+use super::{
+    Inspect, MachineSnapshot, RestoreError, SnapshotTask, StateMachine, message_of_panic, plain, read_all,
+    readable,
+};
 
 /// The query for the whole state. It is no text, so it can't be the name of a field.
 pub(crate) const WHOLE_STATE: &[u8] = b"\xff";

@@ -6,9 +6,9 @@ use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::types::{ClusterId, LocalTime, NodeId};
 
 use crate::engine::mailbox::{LinkId, Mailbox};
-use crate::types::{ClusterId, LocalTime, NodeId};
 use crate::wire::{Decoder, Fault, Hello, HelloFault, Limits, Versions, WireError};
 
 /// A frame may pause for two election timeouts, and a second more for this many bytes of its length.

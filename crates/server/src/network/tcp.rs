@@ -18,6 +18,8 @@ use std::io;
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::sync::Arc;
 
+use raft_consensus::types::{ClusterId, NodeId};
+
 use self::incoming::{Acceptor, HttpHandler};
 use self::outgoing::Outgoing;
 pub use self::stream::{PlainTcp, StreamLayer};
@@ -26,7 +28,6 @@ pub use self::tls::{MutualTls, TlsStream};
 use crate::engine::mailbox::Mailbox;
 use crate::network::transport::Transport;
 use crate::node::Sent;
-use crate::types::{ClusterId, NodeId};
 use crate::wire::{Encoder, Limits};
 
 /// The address on which a server accepts links, before the server runs.

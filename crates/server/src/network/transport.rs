@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use raft_consensus::types::{Address, ClusterId, NodeId};
 
 use crate::engine::mailbox::{LinkId, Mailbox};
 use crate::node::Sent;
-use crate::types::{Address, ClusterId, NodeId};
 use crate::wire::{Encoder, Hello, Limits};
 
 /// Sends the messages of one server.
@@ -214,9 +214,9 @@ mod tests {
     use std::time::{Duration, Instant};
 
     use crossbeam_channel::{Receiver, unbounded};
+    use raft_consensus::RoleName;
 
     use super::*;
-    use crate::consensus::RoleName;
     use crate::machine::KeyValue;
     use crate::{Cluster, Server};
 

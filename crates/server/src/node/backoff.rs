@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::types::LocalTime;
+use raft_consensus::types::LocalTime;
 
 const PAUSE_MIN: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(60);

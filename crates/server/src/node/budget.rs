@@ -3,10 +3,11 @@
 //! [`log_room`](super::log_room) keeps the log within its share, and
 //! [`snapshot_timing`](super::snapshot_timing) decides when a snapshot frees it.
 
+use raft_consensus::Limits;
+use raft_consensus::durable::Store;
+
 use super::Node;
 use super::cache::Cache;
-use crate::consensus::Limits;
-use crate::consensus::durable::Store;
 use crate::machine::StateMachine;
 
 /// The least limit that a server chooses by itself, in bytes.
@@ -33,7 +34,7 @@ impl Share {
     pub(super) const LEADERS_LOG: Self = Self(12);
     /// It is larger than the leader's. So if all snapshots fail, writers get a refusal without effect.
     pub(super) const FOLLOWERS_LOG: Self = Self(14);
-    /// The same with the [reserve](crate::consensus::__private::Room::Reserve). It borrows from the waiting
+    /// The same with the [reserve](raft_consensus::__private::Room::Reserve). It borrows from the waiting
     /// writes.
     pub(super) const LOG_WITH_RESERVE: Self = Self(22);
     pub(super) const WAITING_WRITES: Self = Self(8);

@@ -10,12 +10,13 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::io;
 
+use raft_consensus::Log;
+use raft_consensus::durable::Store;
+use raft_consensus::types::{Entries, LogIndex, Term};
+
 use super::Node;
 use super::budget::{OVERHEAD, Share};
-use crate::consensus::Log;
-use crate::consensus::durable::Store;
 use crate::machine::StateMachine;
-use crate::types::{Entries, LogIndex, Term};
 
 /// The least limit for the entries that a leader keeps for its followers, in bytes.
 const KEPT_MIN: u64 = 1 << 30;

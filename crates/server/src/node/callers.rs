@@ -1,16 +1,16 @@
 //! Responses to client requests.
 
 use bytes::Bytes;
-
-use super::io::answer_of;
-use super::{ClientAnswer, Effects, Node, NodeInput};
-use crate::consensus::durable::Store;
-use crate::consensus::{Answer, Input, Observer, ProposalOutcome, ProposalRefusal};
-use crate::machine::{Execution, StateMachine};
-use crate::types::{
+use raft_consensus::durable::Store;
+use raft_consensus::types::{
     AppendEntriesResponse, Envelope, LocalTime, LogIndex, LogPosition, Message, NodeId, Payload, ProposalId,
     Term,
 };
+use raft_consensus::{Answer, Input, Observer, ProposalOutcome, ProposalRefusal};
+
+use super::io::answer_of;
+use super::{ClientAnswer, Effects, Node, NodeInput};
+use crate::machine::{Execution, StateMachine};
 
 impl<M: StateMachine, S: Store> Node<M, S> {
     /// Returns the requests whose result is not known yet. Reads come last.
@@ -247,7 +247,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.due_reads.get_or_insert_default().drain(..)
     }
 
-    /// See [`Raft::note_arriving`](crate::consensus::Raft::note_arriving). Requests wait for such a
+    /// See [`Raft::note_arriving`](raft_consensus::Raft::note_arriving). Requests wait for such a
     /// message of the leader.
     pub(crate) fn note_arriving(&mut self, now: LocalTime, from: NodeId) {
         self.raft.note_arriving(now, from);

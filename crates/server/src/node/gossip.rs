@@ -1,9 +1,10 @@
 //! Gossip of a node: sends and receives the addresses of servers.
 
+use raft_consensus::durable::Store;
+use raft_consensus::types::{ClusterId, Envelope, Gossip, LocalTime, Message, NodeId};
+
 use super::{Effects, Node, RouteEvent, RouteRefusal};
-use crate::consensus::durable::Store;
 use crate::machine::StateMachine;
-use crate::types::{ClusterId, Envelope, Gossip, LocalTime, Message, NodeId};
 
 impl<M: StateMachine, S: Store> Node<M, S> {
     /// Sends the known addresses to a peer. `draw` selects the peer.

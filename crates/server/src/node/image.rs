@@ -3,20 +3,20 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
+use raft_consensus::__private::{peek_held_value, restore_driver, restore_held_value, restore_pending_write};
+use raft_consensus::durable::{Pending, Store};
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{
+    Caller, Envelope, LocalTime, LogIndex, LogPosition, ProposalId, Term, WriteSequence,
+};
+use raft_consensus::{Output, Persistent, Raft, Role, State};
 
 use super::proposals::Proposals;
 use super::snapshot::{self, Backlog, SnapshotInProgress};
 use super::work::{Applying, MachinePlace};
 use super::{Node, NodeSettings, StartError};
-use crate::consensus::__private::{
-    peek_held_value, restore_driver, restore_held_value, restore_pending_write,
-};
-use crate::consensus::durable::{Pending, Store};
-use crate::consensus::{Output, Persistent, Raft, Role, State};
 use crate::machine::{SerialCheck, Sessions, StateMachine};
 use crate::storage::wal::{Recovered, Wal, WalImage};
-use crate::types::disk::Disk;
-use crate::types::{Caller, Envelope, LocalTime, LogIndex, LogPosition, ProposalId, Term, WriteSequence};
 
 /// Memory of a running node. A save also needs its disk. The state machine is rebuilt from the
 /// snapshot and the applied part of the log.

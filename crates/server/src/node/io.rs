@@ -3,17 +3,17 @@
 use std::hash::{Hash, Hasher};
 
 use bytes::Bytes;
-
-use super::RouteEvent;
-use super::snapshot::{PieceJob, SnapshotReceived, SnapshotWritten};
-use crate::consensus::durable::{DriverError, Finished, Inbound, Outbound, Pending, Store, Write};
-use crate::consensus::{ChangeRefusal, ProposalRefusal, ReadWay, StateError, TimerChange, TransferRefusal};
-use crate::machine::{Execution, RestoreError, SessionRefusal};
-use crate::storage::wal::{OpenError, WalError};
-use crate::types::{
+use raft_consensus::durable::{DriverError, Finished, Inbound, Outbound, Pending, Store, Write};
+use raft_consensus::types::{
     Address, ClientRequest, ClusterId, Envelope, LocalTime, LogIndex, LogPosition, NodeId, Payload,
     ProposalId, SessionId,
 };
+use raft_consensus::{ChangeRefusal, ProposalRefusal, ReadWay, StateError, TimerChange, TransferRefusal};
+
+use super::RouteEvent;
+use super::snapshot::{PieceJob, SnapshotReceived, SnapshotWritten};
+use crate::machine::{Execution, RestoreError, SessionRefusal};
+use crate::storage::wal::{OpenError, WalError};
 
 /// An input of a node.
 pub enum NodeInput<S: Store> {
@@ -160,7 +160,7 @@ pub(super) fn answer_of(execution: &Execution, payload: &Payload) -> Bytes {
     }
 }
 
-/// Answer to a client. It is final, unlike a [`ProposalOutcome`](crate::consensus::ProposalOutcome).
+/// Answer to a client. It is final, unlike a [`ProposalOutcome`](raft_consensus::ProposalOutcome).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientAnswer {
     /// The command was executed.

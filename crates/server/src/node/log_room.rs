@@ -4,14 +4,15 @@
 //! snapshot frees it, so slow or failing snapshots have the same effect. Then a leader lets writers wait, and
 //! a follower lets its leader wait. They do the same if their [volume](super::volume) is nearly full.
 
+use raft_consensus::__private::Room;
+use raft_consensus::Role;
+use raft_consensus::durable::Store;
+use raft_consensus::types::ProposalRefusal;
+
 use super::Node;
 use super::budget::{Budget, OVERHEAD, Share};
 use super::cache::bytes_in_memory;
-use crate::consensus::__private::Room;
-use crate::consensus::Role;
-use crate::consensus::durable::Store;
 use crate::machine::StateMachine;
-use crate::types::ProposalRefusal;
 
 impl<M: StateMachine, S: Store> Node<M, S> {
     /// Returns the limit for the writes that wait, in bytes.

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use crate::types::{LogIndex, LogPosition, ProposalId, Term};
+use raft_consensus::types::{LogIndex, LogPosition, ProposalId, Term};
 
 /// Requests that wait for an entry, sorted by its index and then by its term. After a change of
 /// leader, two entries can have the same index.

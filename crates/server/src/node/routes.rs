@@ -12,12 +12,11 @@
 
 use std::time::Duration;
 
-use serde::{Deserialize, Serialize};
-
-use crate::types::{
+use raft_consensus::types::{
     Address, ClusterId, Gossip, Incarnation, LocalTime, MessageKind, NodeId, NodeMap, Route, RouteNews,
     RouteVersion,
 };
+use serde::{Deserialize, Serialize};
 
 /// Greatest stored age. Older routes count as this old, so that ages stay small.
 const MAX_AGE: Duration = Duration::from_secs(24 * 3600);

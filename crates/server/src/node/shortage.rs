@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use raft_consensus::durable::Store;
+use raft_consensus::types::LocalTime;
+
 use super::Node;
-use crate::consensus::durable::Store;
 use crate::machine::StateMachine;
-use crate::types::LocalTime;
 
 /// Reason why a server can't take writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]

@@ -32,16 +32,18 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll};
 
 use bytes::{BufMut, Bytes, BytesMut};
+use raft_consensus::__private::take_failing_follower;
+use raft_consensus::durable::{SnapshotWriter, Store};
+use raft_consensus::types::{
+    InstallSnapshot, LocalTime, LogIndex, LogPosition, Message, Snapshot, SnapshotData,
+};
+use raft_consensus::{Input, Observer};
 
 use super::snapshot_timing::Timing;
 use super::{Backoff, ClientAnswer, Effects, Node, NodeError};
-use crate::consensus::__private::take_failing_follower;
-use crate::consensus::durable::{SnapshotWriter, Store};
-use crate::consensus::{Input, Observer};
 use crate::machine::{
     MachineSnapshot, RestoreError, SessionTable, Sessions, SnapshotError, SnapshotTask, StateMachine,
 };
-use crate::types::{InstallSnapshot, LocalTime, LogIndex, LogPosition, Message, Snapshot, SnapshotData};
 
 /// Section of the client sessions. Left out if there never was a session.
 const SESSIONS: &str = "sessions";
@@ -649,9 +651,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 mod tests {
     use std::time::Duration;
 
+    use raft_consensus::types::Payload;
+
     use super::*;
     use crate::machine::{KeyValue, SerialCheck};
-    use crate::types::Payload;
 
     fn sessions() -> SessionTable {
         let mut machine = Sessions::around(KeyValue::default());

@@ -1,11 +1,12 @@
 //! Decides whether a snapshot is possible, worth its cost, or overdue for the [memory limit](super::budget).
 
+use raft_consensus::State;
+use raft_consensus::durable::Store;
+use raft_consensus::types::LogIndex;
+
 use super::Node;
 use super::budget::{Budget, OVERHEAD, Share};
-use crate::consensus::State;
-use crate::consensus::durable::Store;
 use crate::machine::StateMachine;
-use crate::types::LogIndex;
 
 /// From this number of bytes on, a snapshot is replaced only after entries of a similar size.
 const LARGE_SNAPSHOT: u64 = 1 << 20;

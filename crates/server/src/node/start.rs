@@ -3,16 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use raft_consensus::durable::{Driver, DriverError, Store, Write};
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{LogIndex, NodeId, WriteSequence};
+use raft_consensus::{Log, Output, Persistent, Raft, State};
+
 use super::proposals::Proposals;
 use super::snapshot::Backlog;
 use super::work::{Applying, MachinePlace};
 use super::{Effects, Node, NodeSettings, StartError, snapshot};
-use crate::consensus::durable::{Driver, DriverError, Store, Write};
-use crate::consensus::{Log, Output, Persistent, Raft, State};
 use crate::machine::{AnswerFile, Sessions, StateMachine};
 use crate::storage::wal::{Listing, OpenError, Recovered, TornTail, Wal, WalError, WalImage};
-use crate::types::disk::Disk;
-use crate::types::{LogIndex, NodeId, WriteSequence};
 
 /// A started node, its first effects, and the torn tail that was cut off its log, if any.
 pub type Started<M, D> = (Node<M, Wal<D>>, Effects<Wal<D>>, Option<TornTail>);

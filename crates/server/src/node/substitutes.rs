@@ -4,11 +4,11 @@
 //! repeated command was executed before. So the refusal is an entry, too.
 
 use bytes::Bytes;
+use raft_consensus::durable::Store;
+use raft_consensus::types::{ClientRequest, Message, SessionCommand};
 
 use super::{Node, NodeInput};
-use crate::consensus::durable::Store;
 use crate::machine::StateMachine;
-use crate::types::{ClientRequest, Message, SessionCommand};
 
 impl<M: StateMachine, S: Store> Node<M, S> {
     /// Puts [substitutes](StateMachine::substitute_for) in the place of such commands of an input.

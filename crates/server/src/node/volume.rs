@@ -1,11 +1,12 @@
 //! Limits for the writes of a node to [its volume](crate::storage::space).
 
+use raft_consensus::__private::compact_through_snapshot;
+use raft_consensus::durable::Store;
+use raft_consensus::types::{LocalTime, LogIndex, Message, ProposalRefusal};
+
 use super::{Backoff, Node};
-use crate::consensus::__private::compact_through_snapshot;
-use crate::consensus::durable::Store;
 use crate::machine::StateMachine;
 use crate::storage::space::Space;
-use crate::types::{LocalTime, LogIndex, Message, ProposalRefusal};
 
 /// The last known state of the log's volume.
 #[derive(Debug)]

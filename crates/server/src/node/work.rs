@@ -9,13 +9,13 @@
 //! [`Work`], with either value of [`Applying`].
 
 use bytes::Bytes;
+use raft_consensus::durable::Store;
+use raft_consensus::types::{ClusterTime, Entries, LocalTime, LogIndex, Snapshot, Term};
+use raft_consensus::{Input, Observer};
 
 use super::snapshot::SnapshotInProgress;
 use super::{Effects, Node, NodeError, Query};
-use crate::consensus::durable::Store;
-use crate::consensus::{Input, Observer};
 use crate::machine::{Execution, RestoreError, SerialCheck, Sessions, StateMachine};
-use crate::types::{ClusterTime, Entries, LocalTime, LogIndex, Snapshot, Term};
 
 /// Maximum number of runs of entries in a task. A task can end early, so it must be cheap to make.
 const RUNS_MAX: usize = 1024;

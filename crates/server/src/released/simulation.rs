@@ -1,12 +1,13 @@
 //! The released methods that bypass the durability rule. Our simulator uses the functions in `__private`.
 
-use crate::consensus::durable::{Pending, Store};
+use raft_consensus::durable::{Pending, Store};
+use raft_consensus::types::WriteSequence;
+use raft_consensus::types::disk::Disk;
+
 use crate::machine::StateMachine;
 use crate::node::image::{export_node, restore_node, restore_sync};
 use crate::node::{Node, NodeImage, NodeSettings, StartError};
 use crate::storage::wal::Wal;
-use crate::types::WriteSequence;
-use crate::types::disk::Disk;
 
 impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
     /// Exports the memory of the node. Returns `None` if its disk has failed.

@@ -9,16 +9,16 @@ use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
-use serde::{Deserialize, Serialize};
-
-use crate::consensus::durable::{Store, Write};
-use crate::consensus::{Event, Observer, Role, RoleName, State};
-use crate::node::Node;
-use crate::observer::TracingObserver;
-use crate::types::{
+use raft_consensus::durable::{Store, Write};
+use raft_consensus::types::{
     Address, ClientRequest, Configuration, Entry, Incarnation, LogIndex, LogPosition, NodeId, Payload,
     SessionCommand, Term, WriteSequence,
 };
+use raft_consensus::{Event, Observer, Role, RoleName, State};
+use serde::{Deserialize, Serialize};
+
+use crate::node::Node;
+use crate::observer::TracingObserver;
 
 /// Maximum number of steps that wait for the next read.
 const MAX_STEPS: usize = 2048;

@@ -3,8 +3,9 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{LocalTime, LogIndex};
+
 use crate::reporting::status::{PeerStatus, ReplicationStatus};
-use crate::types::{LocalTime, LogIndex};
 
 /// The lag must grow over this time. A follower that was silent for as long is down, and not slow.
 const INTERVAL: Duration = Duration::from_secs(10);
@@ -46,8 +47,9 @@ impl Lag {
 
 #[cfg(test)]
 mod tests {
+    use raft_consensus::types::NodeId;
+
     use super::*;
-    use crate::types::NodeId;
 
     /// Each step is the flow, the leader's snapshot and the lag. The steps are ten seconds apart.
     fn verdicts(steps: [(ReplicationStatus, u64, u64); 4]) -> [bool; 4] {

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::time::Instant;
 
 use metrics::{Counter, Gauge, Histogram};
+use raft_consensus::RoleName;
+use raft_consensus::types::{LogIndex, NodeId};
 
-use crate::consensus::RoleName;
 use crate::node::shortage::Shortage;
 use crate::reporting::status::Status;
-use crate::types::{LogIndex, NodeId};
 
 /// Returns the value of a gauge.
 type Value = fn(&Status) -> u64;

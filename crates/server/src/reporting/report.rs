@@ -7,6 +7,8 @@ use std::error::Error;
 use std::io::ErrorKind;
 use std::time::{Duration, Instant};
 
+use raft_consensus::types::{LocalTime, LogIndex, NodeId, Term};
+
 use crate::network::links::LinkError;
 use crate::node::shortage::Shortage;
 use crate::observer::TracingObserver;
@@ -16,7 +18,6 @@ use crate::reporting::metrics::Metrics;
 use crate::reporting::status::Status;
 use crate::reporting::trouble::{Topic, TroubleLog};
 use crate::stderr_log;
-use crate::types::{LocalTime, LogIndex, NodeId, Term};
 
 /// While a link keeps failing, its error is logged once in this time.
 const LINK_ERROR_INTERVAL: Duration = Duration::from_secs(60);

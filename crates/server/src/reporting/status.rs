@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::consensus::durable::Store;
-use crate::consensus::{Progress, ReplicationState, Role, RoleName};
+use raft_consensus::durable::Store;
+use raft_consensus::types::{ClusterId, Configuration, LocalTime, LogIndex, NodeId, Term};
+use raft_consensus::{Progress, ReplicationState, Role, RoleName};
+
 use crate::machine::StateMachine;
 use crate::network::links::{LinkError, Links};
 use crate::node::Node;
 use crate::node::shortage::Shortage;
-use crate::types::{ClusterId, Configuration, LocalTime, LogIndex, NodeId, Term};
 
 /// Status of a server.
 #[derive(Clone, Debug, PartialEq, Eq)]

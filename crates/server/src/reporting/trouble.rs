@@ -7,9 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::time::Duration;
 
+use raft_consensus::types::{LocalTime, LogIndex, NodeId};
+
 use crate::reporting::report::Alert;
 use crate::stderr_log;
-use crate::types::{LocalTime, LogIndex, NodeId};
 
 /// Trouble that can end by itself is printed after this time.
 const LASTING: Duration = Duration::from_secs(30);

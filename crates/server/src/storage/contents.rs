@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 
 use bytes::Bytes;
-
-use crate::types::disk::Disk;
+use raft_consensus::types::disk::Disk;
 
 /// One change to a disk. Applying all changes of a disk in order to a copy keeps the copy equal.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

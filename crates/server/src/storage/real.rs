@@ -16,9 +16,10 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use raft_consensus::types::disk::{Disk, ReadAt};
+
 use super::Syncing;
 use super::name::{self, LOCK};
-use crate::types::disk::{Disk, ReadAt};
 
 /// A directory of the file system, locked for this process.
 #[derive(Debug)]

@@ -30,6 +30,7 @@ use std::hash::{Hash, Hasher};
 use std::io::{self, ErrorKind};
 
 use bytes::Bytes;
+use raft_consensus::types::disk::Disk;
 
 use self::file::SimulatedFile;
 pub use self::file::{FileOp, UnsyncedOp};
@@ -37,7 +38,6 @@ pub use self::image::{DiskImage, FileImage, ImageError};
 pub use self::pages::Pages;
 use super::contents::{DiskOp, difference};
 use super::name;
-use crate::types::disk::Disk;
 
 /// Longest file, in bytes. Longer writes fail with `FileTooLarge`.
 pub const LONGEST_FILE: u64 = 1 << 28;

@@ -101,6 +101,10 @@ mod sync;
 use std::fmt;
 use std::io::{self, ErrorKind};
 
+use raft_consensus::durable::{GroupSync, Metadata, SnapshotWriter, Store, Write};
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{ClusterId, Configuration, Entries, LogIndex, LogPosition, NodeId, Snapshot};
+
 pub(crate) use self::error::LOST;
 pub use self::error::{Damage, Evidence, Inconsistency, OpenError, OutOfPlace, SnapshotDamage, WalError};
 use self::header::Header;
@@ -117,10 +121,7 @@ pub use self::segment::SegmentNumber;
 use self::snapshot_file::{BackgroundWriter, Front, NamedSnapshot, NewSnapshot, SnapshotNumber};
 use self::state::LogState;
 pub use self::sync::WalSync;
-use crate::consensus::durable::{GroupSync, Metadata, SnapshotWriter, Store, Write};
 use crate::storage::space::Space;
-use crate::types::disk::Disk;
-use crate::types::{ClusterId, Configuration, Entries, LogIndex, LogPosition, NodeId, Snapshot};
 
 /// Owner of a log. The log refuses files of another cluster or node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

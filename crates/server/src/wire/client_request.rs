@@ -1,15 +1,16 @@
 //! Encoding of client requests that followers forward to the leader, and of the responses.
 
+use raft_consensus::types::{
+    ChangeRefusal, ClientRequest, JoinToken, MembershipChange, ProposalOutcome, ProposalRefusal, ReadWay,
+    SessionId, Term, TransferRefusal,
+};
+
 use super::code::codes;
 use super::configuration::{read_ids, write_ids};
 use super::entries::{read_guarded, write_guarded};
 use super::error::{EncodeError, WireError};
 use super::reader::Reader;
 use super::writer::Writer;
-use crate::types::{
-    ChangeRefusal, ClientRequest, JoinToken, MembershipChange, ProposalOutcome, ProposalRefusal, ReadWay,
-    SessionId, Term, TransferRefusal,
-};
 
 codes! {
     /// Kind of a forwarded request.

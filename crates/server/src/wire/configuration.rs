@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raft_consensus::types::{Configuration, JoinToken, NodeId};
+
 use super::code::Presence;
 use super::error::{EncodeError, Fault, WireError};
 use super::reader::Reader;
 use super::writer::Writer;
-use crate::types::{Configuration, JoinToken, NodeId};
 
 pub(super) fn write(writer: &mut Writer, configuration: &Configuration) -> Result<(), EncodeError> {
     let Configuration {

@@ -3,6 +3,8 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
+use raft_consensus::durable::Inbound;
+use raft_consensus::types::{ClusterId, Envelope, NodeId};
 
 use super::code::{CLUSTER, Code, HELLO};
 use super::error::{Fault, HelloFault, WireError};
@@ -10,8 +12,6 @@ use super::frame::{self, Extent, Frame};
 use super::hello::{self, Hello, Versions};
 use super::limits::Limits;
 use super::message::{self, Kind};
-use crate::consensus::durable::Inbound;
-use crate::types::{ClusterId, Envelope, NodeId};
 
 /// Decodes the bytes of one link.
 ///

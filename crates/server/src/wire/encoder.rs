@@ -1,6 +1,8 @@
 //! The sending end of links.
 
 use bytes::{Bytes, BytesMut};
+use raft_consensus::durable::{Outbound, Stamp};
+use raft_consensus::types::{Envelope, Message, NodeId};
 
 use super::code::CLUSTER;
 use super::error::EncodeError;
@@ -9,8 +11,6 @@ use super::limits::Limits;
 use super::message::{self, Kind};
 use super::recent::Recent;
 use super::writer::Writer;
-use crate::consensus::durable::{Outbound, Stamp};
-use crate::types::{Envelope, Message, NodeId};
 
 /// Encodes the messages of one server, for all its links.
 ///

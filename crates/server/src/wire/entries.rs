@@ -6,15 +6,15 @@
 //! run have the same length.
 
 use bytes::Bytes;
+use raft_consensus::types::{
+    ClusterTime, Entries, Entry, LogPosition, Payload, SerialNumber, SessionCommand, SessionId, Term,
+};
 
 use super::code::{Code, codes};
 use super::configuration;
 use super::error::{EncodeError, Fault, WireError};
 use super::reader::Reader;
 use super::writer::Writer;
-use crate::types::{
-    ClusterTime, Entries, Entry, LogPosition, Payload, SerialNumber, SessionCommand, SessionId, Term,
-};
 
 const FORM_BITS: u32 = 3;
 

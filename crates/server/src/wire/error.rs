@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{ClusterId, NodeId};
+
 use super::hello::Versions;
-use crate::types::{ClusterId, NodeId};
 
 /// Received bytes are not valid for a server of this cluster and version.
 ///

@@ -1,9 +1,10 @@
 //! Encoding of routes.
 
+use raft_consensus::types::{Address, Incarnation, Route, RouteNews, RouteVersion};
+
 use super::error::{EncodeError, Fault, WireError};
 use super::reader::Reader;
 use super::writer::Writer;
-use crate::types::{Address, Incarnation, Route, RouteNews, RouteVersion};
 
 pub(super) fn write(writer: &mut Writer, news: &[RouteNews]) -> Result<(), EncodeError> {
     writer.count(news.len())?;

@@ -3,13 +3,13 @@
 use std::fmt;
 
 use bytes::Bytes;
+use raft_consensus::types::{ClusterId, Incarnation, NodeId};
 
 use super::code::HELLO;
 use super::error::{HelloFault, WireError};
 use super::frame::{self, Frame};
 use super::limits::Limits;
 use super::writer::Writer;
-use crate::types::{ClusterId, Incarnation, NodeId};
 
 /// Newest version of the protocol that this program supports.
 pub const PROTOCOL_VERSION: u16 = 4;

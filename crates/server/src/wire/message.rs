@@ -3,19 +3,17 @@
 //! Some values are encoded as a distance, which usually takes one byte: terms relative to the term
 //! of the sender, and the commit index relative to the previous index.
 
-use super::client_request;
-use super::code::codes;
-use super::configuration;
-use super::entries;
-use super::error::{EncodeError, Fault, WireError};
-use super::gossip;
-use super::reader::Reader;
-use super::writer::Writer;
-use crate::types::{
+use raft_consensus::types::{
     AppendEntries, AppendEntriesResponse, ElectionOrigin, Entries, Forward, ForwardResponse, Gossip,
     Incarnation, InstallSnapshot, InstallSnapshotResponse, LogIndex, LogPosition, Message, ProposalId,
     RequestPreVote, RequestPreVoteResponse, RequestVote, RequestVoteResponse, Round, Term, TimeoutNow,
 };
+
+use super::code::codes;
+use super::error::{EncodeError, Fault, WireError};
+use super::reader::Reader;
+use super::writer::Writer;
+use super::{client_request, configuration, entries, gossip};
 
 codes! {
     /// Kind of a frame that carries a message.

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term};
 
 use super::code::{Code, Presence};
 use super::error::{Fault, WireError};
 use super::limits::Limits;
 use super::writer::NUMBER_BYTES;
-use crate::types::{LogIndex, LogPosition, NodeId, Term};
 
 /// The unread part of a frame.
 #[derive(Debug)]

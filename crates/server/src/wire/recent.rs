@@ -3,8 +3,7 @@
 use std::collections::VecDeque;
 
 use bytes::Bytes;
-
-use crate::types::{AppendEntries, Term};
+use raft_consensus::types::{AppendEntries, Term};
 
 /// Number of cached frames. A leader encodes all pending requests of one follower before those of
 /// the next, and usually no more than this many are pending.

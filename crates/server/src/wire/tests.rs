@@ -7,12 +7,12 @@ mod sizes;
 mod strategies;
 
 use bytes::Bytes;
+use raft_consensus::__private::restore_held_value;
+use raft_consensus::durable::{Driver, Outbound};
+use raft_consensus::memory::MemoryStore;
+use raft_consensus::types::{ClusterId, Envelope, Incarnation, Message, NodeId, Term, WriteSequence};
 
 use super::{Decoder, Encoder, Hello, Limits, PROTOCOL_VERSION, Versions, WireError};
-use crate::consensus::__private::restore_held_value;
-use crate::consensus::durable::{Driver, Outbound};
-use crate::storage::memory::MemoryStore;
-use crate::types::{ClusterId, Envelope, Incarnation, Message, NodeId, Term, WriteSequence};
 
 const CLUSTER: ClusterId = ClusterId::new(7);
 const SENDER: NodeId = NodeId::new(1);

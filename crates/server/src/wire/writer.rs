@@ -6,11 +6,11 @@
 use std::time::Duration;
 
 use bytes::{BufMut, Bytes, BytesMut};
+use raft_consensus::types::{LogPosition, NodeId, Term};
 
 use super::code::Presence;
 use super::error::EncodeError;
 use super::limits::Limits;
-use crate::types::{LogPosition, NodeId, Term};
 
 /// Maximum length of a number in bytes.
 pub(super) const NUMBER_BYTES: usize = 10;

@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use raft_server::consensus::durable::{Metadata, Store, Write};
-use raft_server::storage::simulated::{SimulatedDisk, Unsynced};
-use raft_server::storage::wal::{Identity, Recovered, Wal, WalOptions};
-use raft_server::types::disk::Disk;
-use raft_server::types::{
+use raft_consensus::durable::{Metadata, Store, Write};
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{
     ClusterId, Configuration, Entries, Entry, LogIndex, LogPosition, NodeId, Snapshot, Term, WriteSequence,
 };
+use raft_server::storage::simulated::{SimulatedDisk, Unsynced};
+use raft_server::storage::wal::{Identity, Recovered, Wal, WalOptions};
 
 pub const IDENTITY: Identity = Identity {
     cluster: ClusterId::new(7),

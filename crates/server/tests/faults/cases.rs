@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use raft_server::consensus::{ChangeRefusal, Log, Persistent};
-use raft_server::storage::memory::MemoryStore;
-use raft_server::types::{
+use raft_consensus::memory::MemoryStore;
+use raft_consensus::types::{
     ClusterId, Configuration, LogIndex, LogPosition, MembershipChange, NodeId, SerialNumber, SessionCommand,
 };
+use raft_consensus::{ChangeRefusal, Log, Persistent};
 use raft_server::{AskError, LocalNetwork, Recovery, Server};
 
 use super::lab::{founders, free_address};

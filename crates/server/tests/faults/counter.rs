@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{SerialNumber, SessionCommand};
 use raft_server::machine::SessionRefusal;
-use raft_server::types::{SerialNumber, SessionCommand};
 use raft_server::{AskError, Client};
 
 use super::lab::{Lab, eventually};

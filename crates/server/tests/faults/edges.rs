@@ -5,10 +5,11 @@ use std::net::{TcpListener, TcpStream};
 use std::sync::atomic::Ordering::SeqCst;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 
-use raft_server::consensus::durable::{self, GroupSync, Store};
+use raft_consensus::durable;
+use raft_consensus::durable::{GroupSync, Store};
+use raft_consensus::types::{Address, ClusterId, NodeId, Term};
 use raft_server::machine::KeyValue;
 use raft_server::node::{Applying, Sent};
-use raft_server::types::{Address, ClusterId, NodeId, Term};
 use raft_server::{Cluster, LocalNetwork, Server, TcpLinks, Transport};
 
 use super::lab::free_address;
@@ -87,7 +88,7 @@ fn an_emptied_store_does_not_start_as_its_old_member() {
 
 #[test]
 fn an_own_store_passes_the_suite() {
-    let open = |folder: &std::path::Path, founders: &raft_server::types::Configuration| {
+    let open = |folder: &std::path::Path, founders: &raft_consensus::types::Configuration| {
         Ok::<_, String>(store::Journal::open(folder, Begin::Found(founders.clone())))
     };
     raft_server::check_store(tempfile::tempdir().unwrap().path(), open).unwrap();

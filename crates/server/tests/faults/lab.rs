@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, VecDeque};
 use std::io::{Seek, SeekFrom, Write};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::SeqCst;
 use std::time::{Duration, Instant};
 use std::{fs, thread};
 
+use raft_consensus::types::{Address, ClusterId, Configuration, JoinToken, NodeId};
 use raft_server::node::Sent;
-use raft_server::types::{Address, ClusterId, Configuration, JoinToken, NodeId};
 use raft_server::{
     Begin, Client, Mailbox, Server, ServerError, ServerOptions, Status, TcpLinks, TcpTransport, Transport,
 };

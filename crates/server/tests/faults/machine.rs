@@ -3,12 +3,13 @@
 use std::io::{self, Read};
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::SeqCst};
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
+use raft_consensus::types::LogIndex;
 use raft_server::machine::{MachineSnapshot, RestoreError, SnapshotError, SnapshotTask, StateMachine};
-use raft_server::types::LogIndex;
 
 /// Shared by all servers of a test.
 #[derive(Default)]

@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::task::{Context, Waker};
 
 use bytes::Bytes;
-use raft_server::consensus::ChangeRefusal;
+use raft_consensus::ChangeRefusal;
+use raft_consensus::types::NodeId;
 use raft_server::node::ClientAnswer;
-use raft_server::types::NodeId;
 use raft_server::{AskError, Server, Shortage};
 
 use super::machine::Trouble;

@@ -6,8 +6,8 @@
 use std::fs;
 use std::sync::atomic::Ordering::SeqCst;
 
+use raft_consensus::types::NodeId;
 use raft_server::Begin;
-use raft_server::types::NodeId;
 
 use super::lab::{Lab, eventually, founders};
 

@@ -5,10 +5,10 @@ use std::io::{self, Write as _};
 use std::path::Path;
 use std::sync::Arc;
 
+use raft_consensus::durable::{GroupSync, Metadata, Store, Write};
+use raft_consensus::types::{Configuration, Entries, Entry, LogPosition, Snapshot, WriteSequence};
+use raft_consensus::{Log, Persistent};
 use raft_server::Begin;
-use raft_server::consensus::durable::{GroupSync, Metadata, Store, Write};
-use raft_server::consensus::{Log, Persistent};
-use raft_server::types::{Configuration, Entries, Entry, LogPosition, Snapshot, WriteSequence};
 
 use super::machine::{Switches, Trouble};
 

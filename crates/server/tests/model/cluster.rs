@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_server::consensus::durable::Metadata;
-use raft_server::consensus::{Input, Limits, Log, Output, Protections, Raft, Rule, RuleSet, Settings, State};
-use raft_server::types::{
+use raft_consensus::durable::Metadata;
+use raft_consensus::types::{
     ClientRequest, Configuration, Entries, Entry, Incarnation, LocalTime, LogIndex, MembershipChange, NodeId,
     ProposalId, SessionCommand, Term,
 };
+use raft_consensus::{Input, Limits, Log, Output, Protections, Raft, Rule, RuleSet, Settings, State};
 use stateright::{Model, Property};
 
 use super::machine::{self, Sessions};

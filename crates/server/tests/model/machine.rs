@@ -2,10 +2,10 @@
 //! so that states can be compared and hashed.
 
 use bytes::Bytes;
-use raft_server::consensus::Log;
+use raft_consensus::Log;
+use raft_consensus::types::{Entry, LogIndex};
 use raft_server::machine::{self, KeyValue, SerialCheck, StateMachine};
 use raft_server::node::snapshot::{decode, encode};
-use raft_server::types::{Entry, LogIndex};
 
 /// Whether snapshots contain the client sessions (thesis §6.3).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

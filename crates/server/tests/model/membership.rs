@@ -4,8 +4,8 @@
 
 use std::collections::BTreeSet;
 
-use raft_server::consensus::Rule;
-use raft_server::types::{Configuration, Entry, MembershipChange, NodeId, Term};
+use raft_consensus::Rule;
+use raft_consensus::types::{Configuration, Entry, MembershipChange, NodeId, Term};
 
 use super::cluster::{Bounds, Cluster, Start, start};
 use super::{is_found, is_missed, walk, walk_deep, walk_steps};

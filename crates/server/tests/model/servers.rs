@@ -3,10 +3,10 @@
 use std::hash::{Hash, Hasher};
 
 use bytes::Bytes;
-use raft_server::consensus::durable::{Driver, DurabilityProof, Metadata, PendingSend, Write};
-use raft_server::consensus::{Durability, Log, Raft};
-use raft_server::storage::memory::MemoryStore;
-use raft_server::types::{Entries, Envelope, Incarnation, LogIndex, NodeId, Snapshot, WriteSequence};
+use raft_consensus::durable::{Driver, DurabilityProof, Metadata, PendingSend, Write};
+use raft_consensus::memory::MemoryStore;
+use raft_consensus::types::{Entries, Envelope, Incarnation, LogIndex, NodeId, Snapshot, WriteSequence};
+use raft_consensus::{Durability, Log, Raft};
 
 /// The content of a disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

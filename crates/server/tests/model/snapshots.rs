@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
-use raft_server::consensus::Rule;
-use raft_server::types::{
+use raft_consensus::Rule;
+use raft_consensus::types::{
     Configuration, Entry, NodeId, Payload, SerialNumber, SessionCommand, SessionId, Term,
 };
 

@@ -3,12 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use raft_server::consensus::durable::Inbound;
-use raft_server::consensus::{Input, Log, NoopObserver, Output, Role, RoleName};
-use raft_server::types::{
+use raft_consensus::durable::Inbound;
+use raft_consensus::types::{
     AppendEntriesResponse, Configuration, ElectionOrigin, Entry, Envelope, LocalTime, LogIndex, Message,
     NodeId, Payload, RequestVoteResponse, Snapshot, Term, majority_of,
 };
+use raft_consensus::{Input, Log, NoopObserver, Output, Role, RoleName};
 
 use super::machine::{self, Sessions};
 use super::servers::{Server, id, place, proof};

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use raft_server::consensus::{ReadWay, RoleName};
+use raft_consensus::types::{SerialNumber, SessionCommand};
+use raft_consensus::{ReadWay, RoleName};
 use raft_server::machine::{KeyValue, SessionRefusal};
 use raft_server::node::ClientAnswer;
-use raft_server::types::{SerialNumber, SessionCommand};
 use raft_server::{AskError, Cluster, Status, Stream};
 
 use super::PATIENCE;

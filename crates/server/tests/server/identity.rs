@@ -4,8 +4,8 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use raft_consensus::types::{Address, Configuration, JoinToken, NodeId};
 use raft_server::machine::KeyValue;
-use raft_server::types::{Address, Configuration, JoinToken, NodeId};
 use raft_server::{AskError, Begin, Cluster, LocalNetwork, Server, ServerError, ServerOptions};
 
 pub(super) fn founders(count: u64) -> Begin {

@@ -2,9 +2,11 @@
 
 use std::time::{Duration, Instant};
 
-use raft_server::consensus::Compaction;
+use raft_consensus::Compaction;
+use raft_consensus::types::{
+    Address, ClusterId, Configuration, Gossip, JoinToken, LogIndex, Message, NodeId,
+};
 use raft_server::machine::KeyValue;
-use raft_server::types::{Address, ClusterId, Configuration, Gossip, JoinToken, LogIndex, Message, NodeId};
 use raft_server::{
     Begin, LocalNetwork, Recovery, ReplicationStatus, Sent, Server, ServerError, ServerOptions, Status,
     Transport,

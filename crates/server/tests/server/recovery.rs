@@ -1,7 +1,7 @@
 //! A cluster that has permanently lost a majority continues from the data of one server.
 
-use raft_server::consensus::RoleName;
-use raft_server::types::{Address, Configuration, JoinToken, NodeId};
+use raft_consensus::RoleName;
+use raft_consensus::types::{Address, Configuration, JoinToken, NodeId};
 use raft_server::{Begin, LocalNetwork, Recovery, ServerOptions};
 
 use super::PATIENCE;

@@ -1,7 +1,7 @@
 //! Directories of the first release.
 
+use raft_consensus::types::Configuration;
 use raft_server::storage::simulated::SimulatedDisk;
-use raft_server::types::Configuration;
 use raft_server::{Begin, BeginError};
 
 use super::dying::Dying;

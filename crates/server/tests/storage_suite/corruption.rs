@@ -1,10 +1,10 @@
 //! Corruption: synced data is never lost unnoticed.
 
 use proptest::prelude::*;
-use raft_server::consensus::durable::{Store, Write};
+use raft_consensus::durable::{Store, Write};
+use raft_consensus::types::{ClusterId, NodeId};
 use raft_server::storage::simulated::SimulatedDisk;
 use raft_server::storage::wal::{Damage, Evidence, Identity, OpenError, Wal, WalOptions};
-use raft_server::types::{ClusterId, NodeId};
 
 use crate::common::storage::*;
 #[test]

@@ -5,13 +5,13 @@ use std::fs;
 use std::io::ErrorKind;
 
 use proptest::prelude::*;
+use raft_consensus::types::disk::Disk;
 use raft_server::storage::real::{DirectoryError, RealDisk};
 use raft_server::storage::simulated::{
     DirectoryOp, DiskImage, FileImage, FileNumber, FileOp, ImageError, LONGEST_FILE, OpNumber, SimulatedDisk,
     SimulatedSync, SyncOutcome, UnsyncedOp,
 };
 use raft_server::storage::{DiskOp, contents, mirror};
-use raft_server::types::disk::Disk;
 
 type Files = BTreeMap<String, Vec<u8>>;
 

@@ -2,8 +2,8 @@
 
 use std::io;
 
+use raft_consensus::types::disk::Disk;
 use raft_server::storage::simulated::{SimulatedDisk, SimulatedSync};
-use raft_server::types::disk::Disk;
 
 /// A disk that refuses all changes after a certain number, as if the power had failed.
 pub struct Dying {

@@ -1,7 +1,7 @@
 //! Power failures, crashes and full disks. The recovered log is a prefix of the batches and
 //! contains all synced ones.
 
-use raft_server::consensus::durable::{Store, Write};
+use raft_consensus::durable::{Store, Write};
 use raft_server::storage::DiskOp;
 use raft_server::storage::simulated::{SimulatedDisk, Unsynced};
 use raft_server::storage::wal::{Damage, OpenError, Wal, WalError, WalOptions};

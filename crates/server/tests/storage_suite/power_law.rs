@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::io::ErrorKind;
 
+use raft_consensus::types::disk::Disk;
 use raft_server::storage::simulated::{SimulatedDisk, Unsynced};
-use raft_server::types::disk::Disk;
 
 use crate::common::storage::every_power_cut;
 

@@ -1,10 +1,10 @@
 //! Random sequences of writes, completed syncs, crashes and power failures.
 
 use proptest::prelude::*;
-use raft_server::consensus::durable::{Store, Write};
+use raft_consensus::durable::{Store, Write};
+use raft_consensus::types::{Entries, Entry, LogIndex, Term};
 use raft_server::storage::simulated::{SimulatedDisk, SimulatedSync};
 use raft_server::storage::wal::{Wal, WalOptions, WalSync};
-use raft_server::types::{Entries, Entry, LogIndex, Term};
 
 use crate::common::storage::*;
 

@@ -1,11 +1,11 @@
 //! All disks return what was written. Invalid writes are refused.
 
-use raft_server::consensus::durable::{Store, Write};
+use raft_consensus::durable::{Store, Write};
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{ClusterId, Entries, Entry, LogIndex, NodeId, Term};
 use raft_server::storage::real::RealDisk;
 use raft_server::storage::simulated::SimulatedDisk;
 use raft_server::storage::wal::{Identity, OpenError, OutOfPlace, Wal, WalError, WalImage, WalOptions};
-use raft_server::types::disk::Disk;
-use raft_server::types::{ClusterId, Entries, Entry, LogIndex, NodeId, Term};
 
 use crate::common::storage::*;
 

@@ -2,7 +2,7 @@
 
 use std::io::ErrorKind;
 
-use raft_server::consensus::durable::{Store, Write};
+use raft_consensus::durable::{Store, Write};
 use raft_server::storage::simulated::{SimulatedDisk, Unsynced};
 use raft_server::storage::wal::{Wal, WalError, WalOptions};
 

@@ -1,14 +1,14 @@
 //! Snapshots in the log store: which entries they replace, which entries stay, and which writes are
 //! refused.
 
-use raft_server::consensus::durable::{Store, Write};
+use raft_consensus::durable::{Store, Write};
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{LogIndex, LogPosition, NodeId, Snapshot, SnapshotData};
 use raft_server::storage::real::RealDisk;
 use raft_server::storage::simulated::SimulatedDisk;
 use raft_server::storage::wal::{
     Evidence, Identity, OpenError, OutOfPlace, SnapshotDamage, Wal, WalError, WalOptions,
 };
-use raft_server::types::disk::Disk;
-use raft_server::types::{LogIndex, LogPosition, NodeId, Snapshot, SnapshotData};
 
 use crate::common::storage::*;
 

@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use std::fmt::Debug;
 use std::time::{Duration, Instant};
 
+use raft_consensus::types::LogIndex;
 use raft_server::TypedError;
 use raft_server::machine::{Machine, StateMachine, Typed};
-use raft_server::types::LogIndex;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 

@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::atomic::AtomicBool;
+use std::sync::atomic::Ordering::SeqCst;
 use std::task::{Context, Wake, Waker};
 use std::thread;
 use std::time::{Duration, Instant};
 
-use raft_server::types::{Address, NodeId};
+use raft_consensus::types::{Address, NodeId};
 use raft_server::{
     Applying, AskError, Call, Cluster, Handle, LocalNetwork, Machine, Mailbox, Server, Status, Typed,
     TypedError,

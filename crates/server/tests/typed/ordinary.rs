@@ -9,8 +9,8 @@ use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 use std::path::Path;
 use std::sync::Arc;
 
+use raft_consensus::types::LogIndex;
 use raft_server::machine::{StateMachine, Typed};
-use raft_server::types::LogIndex;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::json;
 

@@ -4,7 +4,7 @@ use std::fs;
 use std::net::TcpListener;
 use std::time::Duration;
 
-use raft_server::types::NodeId;
+use raft_consensus::types::NodeId;
 use raft_server::{Server, TcpCluster, TcpClusterError, Typed, TypedError};
 
 use super::handle::Counter;

@@ -2,8 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use raft_consensus::types::{Address, LogIndex, NodeId};
 use raft_server::machine::StateMachine;
-use raft_server::types::{Address, LogIndex, NodeId};
 use raft_server::{Cluster, Context, Machine, Recovery, ServerOptions, Typed};
 use serde::{Deserialize, Serialize};
 

@@ -6,8 +6,8 @@ use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use raft_consensus::types::{Address, Configuration, NodeId};
 use raft_server::machine::Typed;
-use raft_server::types::{Address, Configuration, NodeId};
 use raft_server::{Begin, Server, ServerOptions, TcpLinks};
 
 use super::{Careful, Careless, Old, Sum, Version, handle_of};

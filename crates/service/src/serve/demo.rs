@@ -8,10 +8,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
+use raft_server::storage::real::{DirectoryError, RealDisk};
 use tempfile::TempDir;
 
 use super::{DATA, HTTP_PORT, LISTEN_PORT, RunError, ServeError, retry};
-use crate::storage::real::{DirectoryError, RealDisk};
 
 /// Maximum time until the servers have elected a leader.
 const PATIENCE: Duration = Duration::from_secs(30);

@@ -3,9 +3,9 @@
 use std::io;
 use std::path::PathBuf;
 
-use crate::save::SaveError;
-use crate::server::{BeginError, ServerError};
-use crate::types::{Address, NodeId};
+use raft_consensus::types::{Address, NodeId};
+use raft_play_files::save::SaveError;
+use raft_server::{BeginError, ServerError};
 
 type Cause = Box<dyn std::error::Error + Send + Sync>;
 

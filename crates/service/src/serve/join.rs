@@ -5,6 +5,11 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
+use raft_consensus::types::{Address, NodeId};
+use raft_play_files::save;
+use raft_play_system::shell::SHELL;
+use raft_server::__private::is_same_socket;
+use raft_server::StreamLayer;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
@@ -13,11 +18,6 @@ use super::{
     Checked, RunError, ServeError, SetupError, checked_address, folder, is_loopback, retry, unusable,
 };
 use crate::http_client::{agent_with, reason_of, refusal_in, url_of};
-use crate::save;
-use crate::server::__private::is_same_socket;
-use crate::server::StreamLayer;
-use crate::system::shell::SHELL;
-use crate::types::{Address, NodeId};
 
 /// The name of the file with the random number that identifies a server until it has an id.
 pub(crate) const TICKET: &str = "join.ron";

@@ -4,17 +4,17 @@ use std::io::{self, Write};
 use std::path::Path;
 use std::process::ExitCode;
 
+use raft_consensus::types::Configuration;
+use raft_server::__private::found_beyond;
+use raft_server::storage::Syncing;
+use raft_server::storage::real::RealDisk;
+use raft_server::storage::wal::Identity;
+use raft_server::{Begin, Recovery};
 use tokio::sync::watch;
 
 use super::stored::{Origin, Stored};
 use super::{DATA, RunError, ServeError, SetupError, unreadable};
-use crate::server::__private::found_beyond;
-use crate::server::{Begin, Recovery};
 use crate::service::{Store, read_backup};
-use crate::storage::Syncing;
-use crate::storage::real::RealDisk;
-use crate::storage::wal::Identity;
-use crate::types::Configuration;
 
 fn failed(error: impl std::error::Error + Send + Sync + 'static) -> RunError {
     RunError::Recovery(Box::new(error))

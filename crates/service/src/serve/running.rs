@@ -8,6 +8,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use raft_consensus::types::{Address, Configuration, LogIndex};
+use raft_play_system::shell::SHELL;
+use raft_server::{AskError, Begin, BeginError, Server, ServerError, ServerOptions, StreamLayer, TcpLinks};
 use tokio::sync::{mpsc, watch};
 
 use super::stored::{Origin, Stored};
@@ -16,10 +19,7 @@ use super::{
     recovery, retry, unusable,
 };
 use crate::http_server;
-use crate::server::{AskError, Begin, BeginError, Server, ServerError, ServerOptions, StreamLayer, TcpLinks};
 use crate::service::{Metrics, Policy, Service, ServiceOptions, Store};
-use crate::system::shell::SHELL;
-use crate::types::{Address, Configuration, LogIndex};
 
 /// Time without a leader after which the user gets advice.
 const SILENCE: Duration = Duration::from_secs(15);

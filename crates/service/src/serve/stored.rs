@@ -8,15 +8,16 @@ use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
+use raft_consensus::types::{ClusterId, NodeId};
+use raft_play_files::save;
+use raft_play_files::save::Overwrite;
+use raft_server::__private::require_distinct_addresses;
+use raft_server::ServerOptions;
+use raft_server::storage::real::{DirectoryError, RealDisk};
 use serde::{Deserialize, Serialize};
 
 use super::{DATA, RunError, ServeError, SetupError, checked_address};
 use crate::network::{own_address, own_address_for};
-use crate::save::{self, Overwrite};
-use crate::server::__private::require_distinct_addresses;
-use crate::server::ServerOptions;
-use crate::storage::real::{DirectoryError, RealDisk};
-use crate::types::{ClusterId, NodeId};
 
 /// The name of the file.
 pub const FILE: &str = "service.ron";

@@ -14,15 +14,15 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
+use raft_consensus::types::LogIndex;
+use raft_server::machine::StateMachine;
+use raft_server::{AskError, Client};
 use tokio::sync::{OwnedSemaphorePermit, watch};
 
 use super::failure::Failure;
 use super::http::Shared;
 use super::keys::ReadLevel;
 use super::store::{Question, Store};
-use crate::machine::StateMachine;
-use crate::server::{AskError, Client};
-use crate::types::LogIndex;
 
 const NAME: &str = "raft-play backup ";
 const VERSION: u32 = 1;

@@ -4,10 +4,9 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use raft_play_files::recording::{CallAction, CallEnd, ClientCall};
+use raft_server::unix_time;
 use tokio::sync::watch;
-
-use crate::recording::{CallAction, CallEnd, ClientCall};
-use crate::server::unix_time;
 
 /// Maximum number of requests that are kept.
 const CALLS_MAX: usize = 512;

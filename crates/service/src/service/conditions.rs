@@ -3,11 +3,11 @@
 use axum::http::header::IF_MATCH;
 use axum::http::{HeaderMap, HeaderValue};
 use headers::{ETag, Header, HeaderMapExt, IfMatch, IfNoneMatch};
+use raft_consensus::types::LogIndex;
 
 use super::failure::Failure;
 use super::store::Condition;
 use super::tags::Tags;
-use crate::types::LogIndex;
 
 fn typed(tag: &str) -> ETag {
     tag.parse().expect("digits in quotes are a tag")

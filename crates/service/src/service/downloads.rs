@@ -8,12 +8,12 @@ use axum::body::{Body, HttpBody as _};
 use axum::response::Response;
 use bytes::Bytes;
 use futures_util::stream;
+use raft_consensus::types::LogIndex;
+use raft_server::Client;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 use super::failure::Failure;
 use super::store::Value;
-use crate::server::Client;
-use crate::types::LogIndex;
 
 /// A connection has room for this number of bytes, so a shorter answer is not counted.
 const PART_BYTES: usize = 64 << 10;

@@ -7,10 +7,9 @@ use axum::extract::rejection::QueryRejection;
 use axum::http::StatusCode;
 use axum::http::header::{RETRY_AFTER, WWW_AUTHENTICATE};
 use axum::response::{IntoResponse, Response};
+use raft_server::AskError;
+use raft_server::machine::SessionRefusal;
 use serde_json::json;
-
-use crate::machine::SessionRefusal;
-use crate::server::AskError;
 
 /// A request that was not carried out, or of which nobody knows.
 #[derive(Clone, Debug)]

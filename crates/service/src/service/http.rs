@@ -16,6 +16,9 @@ use axum::{Json, Router};
 use hyper::body::Incoming;
 use hyper::service::Service as _;
 use hyper_util::service::TowerToHyperService;
+use raft_consensus::RoleName;
+use raft_consensus::types::{Address, ClusterId, LogIndex, NodeId};
+use raft_server::{Client, Shortage};
 use serde::Deserialize;
 use serde_json::{Value as JsonValue, json};
 use tokio::sync::mpsc::UnboundedReceiver;
@@ -31,10 +34,7 @@ use super::metrics::Metrics;
 use super::tags::{self, KnownTags};
 use super::waiters::{self, Waiters};
 use super::{backup, journal, keys, refusals};
-use crate::consensus::RoleName;
 use crate::http_server;
-use crate::server::{Client, Shortage};
-use crate::types::{Address, ClusterId, LogIndex, NodeId};
 
 /// The most open client sessions.
 const SESSIONS_MAX: usize = 10_000;
@@ -67,7 +67,7 @@ pub struct ServiceOptions {
     /// The address under which other servers reach this one. New servers get it.
     pub server_address: Address,
     /// The cluster in the options of the server. New servers get the number that the server
-    /// [uses](crate::server::Health::cluster).
+    /// [uses](raft_server::Health::cluster).
     pub cluster: ClusterId,
     /// True if the links between the servers are encrypted. New servers must know it.
     pub is_encrypted: bool,
@@ -111,7 +111,7 @@ impl Service {
     /// other end of the store's channel. The service does not keep the server running.
     ///
     /// `passed_on` are connections that other parts of the program have accepted for it, such as
-    /// [`TcpLinks::pass_on_http`](crate::server::TcpLinks::pass_on_http).
+    /// [`TcpLinks::pass_on_http`](raft_server::TcpLinks::pass_on_http).
     ///
     /// # Errors
     ///

@@ -4,6 +4,9 @@ use std::sync::Arc;
 
 use axum::extract::{Query, State};
 use bytes::Bytes;
+use raft_consensus::Event;
+use raft_consensus::types::{ClientRequest, Entry, Payload, SessionCommand};
+use raft_play_files::recording::Report;
 use serde::Deserialize;
 
 use super::calls;
@@ -11,9 +14,6 @@ use super::failure::Failure;
 use super::http::Shared;
 use super::store::Change;
 use super::tags::BASE_KEY;
-use crate::consensus::Event;
-use crate::recording::Report;
-use crate::types::{ClientRequest, Entry, Payload, SessionCommand};
 
 /// End of the last report.
 #[derive(Deserialize)]

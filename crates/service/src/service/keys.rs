@@ -13,6 +13,10 @@ use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use http_body_util::BodyExt;
 use hyper::body::{Body, Incoming};
+use raft_consensus::ReadWay;
+use raft_consensus::types::{LogIndex, SerialNumber, SessionCommand};
+use raft_play_files::recording::{CallAction, CallEnd};
+use raft_server::{AskError, Done, ReadDone, Shortage};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::json;
@@ -25,10 +29,6 @@ use super::http::Shared;
 use super::store::{Change, Listed, Outcome, Question, Value, size_of_pair};
 use super::tags::Tags;
 use super::waiters::{self, Waited};
-use crate::consensus::ReadWay;
-use crate::recording::{CallAction, CallEnd};
-use crate::server::{AskError, Done, ReadDone, Shortage};
-use crate::types::{LogIndex, SerialNumber, SessionCommand};
 
 /// The longest value that a client may write.
 const VALUE_MAX: usize = 16 << 20;

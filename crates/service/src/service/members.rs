@@ -5,14 +5,14 @@ use std::sync::Arc;
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
+use raft_consensus::types::{JoinToken, MembershipChange, NodeId};
+use raft_consensus::{ChangeRefusal, TransferRefusal};
+use raft_server::{AskError, Changed};
 use serde::Deserialize;
 use serde_json::{Value as JsonValue, json};
 
 use super::failure::Failure;
 use super::http::Shared;
-use crate::consensus::{ChangeRefusal, TransferRefusal};
-use crate::server::{AskError, Changed};
-use crate::types::{JoinToken, MembershipChange, NodeId};
 
 /// The most voters and learners together.
 const MEMBERS_MAX: usize = 128;

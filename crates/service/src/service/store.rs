@@ -8,14 +8,14 @@ use std::ops::Bound;
 
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use imbl::OrdMap;
+use raft_consensus::types::LogIndex;
+use raft_server::machine::{MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
 use tokio::sync::watch;
 
 pub(super) use self::question::{Listed, Question};
 use self::recent::Recent;
 pub(super) use self::recent::{BUCKETS, Deletion, News, bucket_of};
 use super::tags::{BASE_KEY, Tags};
-use crate::machine::{MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
-use crate::types::LogIndex;
 
 /// A value, and the log entry that wrote it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -14,15 +14,15 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::RoleName;
+use raft_consensus::types::{LogIndex, SessionId};
+use raft_server::Client;
 use serde::{Deserialize, Serialize};
 
 use super::failure::Failure;
 use super::http::Shared;
 use super::keys::ReadLevel;
 use super::store::{Change, Condition, Question, Value};
-use crate::consensus::RoleName;
-use crate::server::Client;
-use crate::types::{LogIndex, SessionId};
 
 /// No key from HTTP is this one, because it is not UTF-8.
 pub(super) const BASE_KEY: &[u8] = b"\xffraft-play base of tags";

@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::types::LogIndex;
 use tokio::sync::{Notify, Semaphore, watch};
 use tokio::time::{sleep, timeout};
 
@@ -14,7 +15,6 @@ use super::http::Shared;
 use super::keys::ReadLevel;
 use super::store::{BUCKETS, Deletion, News, Question, Value, bucket_of};
 use crate::http_server::Socket;
-use crate::types::LogIndex;
 
 /// The changes of this time share one look at the store.
 const INTERVAL: Duration = Duration::from_millis(10);

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::hash::{BuildHasher, Hash, Hasher};
 
 use foldhash::quality::FixedState;
+use raft_consensus::types::{Entry, LogIndex, LogIndexMap, LogPosition, Payload, Term};
 
 use super::outline::Outline;
-use crate::types::{Entry, LogIndex, LogIndexMap, LogPosition, Payload, Term};
 
 /// Hash of a log up to an entry. `None` if the entry was never seen, because a log began after it.
 type Digest = Option<u64>;

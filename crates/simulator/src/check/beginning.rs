@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::{LogIndex, NodeId, Term};
+
 use super::Checker;
-use crate::types::{LogIndex, NodeId, Term};
 
 /// The moment from which a checker has seen everything.
 #[derive(Clone, Debug)]

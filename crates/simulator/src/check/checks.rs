@@ -8,6 +8,10 @@ mod snapshots;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use raft_consensus::types::{
+    Configuration, Entries, LogIndex, LogPosition, NodeId, Payload, Term, majority_of,
+};
+
 use super::Checker;
 use super::archive::Fit;
 use super::beginning::Beginning;
@@ -15,7 +19,6 @@ use super::fact::{Ballot, Base, Found};
 use super::outline::Outline;
 use super::server::Server;
 use super::violation::{Property, Violation};
-use crate::types::{Configuration, Entries, LogIndex, LogPosition, NodeId, Payload, Term, majority_of};
 
 /// Starts and restarts.
 impl Checker {

@@ -1,9 +1,10 @@
 //! Checks of the answers to clients: all clients must see one log, in the order of time (§8).
 
+use raft_consensus::types::{LogIndex, NodeId, ProposalId};
+
 use super::Checker;
 use super::fact::WrongAnswer;
 use super::violation::{Property, Violation};
-use crate::types::{LogIndex, NodeId, ProposalId};
 
 impl Checker {
     /// Checks that a read sees all entries that were acknowledged before it began (§8). Reads that

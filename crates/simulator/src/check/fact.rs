@@ -3,8 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-
-use crate::types::{
+use raft_consensus::types::{
     Configuration, Entries, Envelope, LogIndex, LogPosition, NodeId, Payload, ProposalId, SessionCommand,
     SessionId, Snapshot, Term, WriteSequence,
 };

@@ -4,7 +4,7 @@
 //! checker verifies this for every log. So two logs are equal if their terms are, and the size of
 //! an outline depends only on the number of terms.
 
-use crate::types::{Entries, LogIndex, LogPosition, Term};
+use raft_consensus::types::{Entries, LogIndex, LogPosition, Term};
 
 /// The term of each entry in a log.
 ///

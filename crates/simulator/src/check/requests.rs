@@ -4,10 +4,10 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use raft_consensus::types::{LogIndex, NodeId, ProposalId};
 
 use super::Checker;
 use super::violation::{Property, Violation};
-use crate::types::{LogIndex, NodeId, ProposalId};
 
 /// Number of requests, refusals and effects of each command.
 ///

@@ -2,11 +2,11 @@
 
 use std::collections::VecDeque;
 
+use raft_consensus::types::{Entries, LogIndex, LogPosition, NodeMap, Term, WriteSequence};
 use smallvec::SmallVec;
 
 use super::fact::{Ballot, Found};
 use super::outline::Outline;
-use crate::types::{Entries, LogIndex, LogPosition, NodeMap, Term, WriteSequence};
 
 /// A server, as known from outside.
 #[derive(Clone, Debug, Default)]

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use raft_consensus::types::{LogIndex, NodeId, SerialNumber, SessionCommand, SessionId};
 
 use super::Checker;
 use super::fact::Effect;
 use super::violation::{Property, Violation};
-use crate::types::{LogIndex, NodeId, SerialNumber, SessionCommand, SessionId};
 
 /// Effects of the commands in sessions.
 #[derive(Clone, Debug, Default)]

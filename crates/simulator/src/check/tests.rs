@@ -6,14 +6,13 @@ mod disks;
 mod leaders;
 mod scene;
 
-use scene::{GRANTED, S1, S2, S3, Scene, Verdict, ballot, heartbeat, matched, run, vote_request};
-
-use super::*;
 use bytes::Bytes;
-
-use crate::types::{
+use raft_consensus::types::{
     Entries, Entry, LogIndex, SerialNumber, SessionCommand, SessionId, Snapshot, WriteSequence,
 };
+
+use self::scene::{GRANTED, S1, S2, S3, Scene, Verdict, ballot, heartbeat, matched, run, vote_request};
+use super::*;
 
 #[track_caller]
 fn breaks(verdict: Verdict, property: Property, detail: &str) {

@@ -2,9 +2,8 @@
 
 use std::fmt;
 
+use raft_consensus::types::{LogIndex, NodeId, Term};
 use serde::{Deserialize, Serialize};
-
-use crate::types::{LogIndex, NodeId, Term};
 
 macro_rules! properties {
     ($($name:ident, $title:literal, $section:literal, $sentence:literal;)*) => {

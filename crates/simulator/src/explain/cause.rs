@@ -6,9 +6,10 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{LogPosition, NodeId, Term, VirtualTime};
+
 use super::faults::reach::Way;
 use crate::check::Property;
-use crate::types::{LogPosition, NodeId, Term, VirtualTime};
 
 /// The violations that a client can notice, each with its harm. The others are steps on the way to them.
 const HARMS: [(Property, &str); 7] = [

@@ -7,21 +7,23 @@ mod violations;
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::{
+    ChangeRefusal, LogIndex, LogPosition, NodeId, ProposalId, ProposalRefusal, VirtualTime,
+};
+use raft_consensus::{ChangeCause, Event, RoleName, Rule};
+use raft_server::node::ClientAnswer;
+
 use self::elections::Unrest;
 use self::violations::Missteps;
 use super::meaning::{Ask, Fact};
 use super::memory::Memory;
 use super::memory::traffic::Setback;
 use super::words::rerouting::refusal;
-use crate::consensus::{ChangeCause, Event, RoleName, Rule};
-use crate::explain::cause::LineId;
-use crate::explain::cause::{Cause, Reason};
+use crate::explain::cause::{Cause, LineId, Reason};
 use crate::explain::faults::{FaultKind, Faults};
 use crate::explain::story::StoryLine;
-use crate::node::ClientAnswer;
 use crate::playground::names::{Name, Names};
 use crate::playground::{Command, Record, Snapshot, Stop, TraceEvent};
-use crate::types::{ChangeRefusal, LogIndex, LogPosition, NodeId, ProposalId, ProposalRefusal, VirtualTime};
 
 /// Maximum number of remembered requests of one kind.
 const REQUESTS_KEPT: usize = 16;

@@ -5,10 +5,11 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
+use raft_consensus::types::{Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId, Term};
+use raft_consensus::{Event, IgnoreReason, IgnoredInput, Rule, VoteRefusal};
+
 use super::memory::Memory;
-use crate::consensus::{Event, IgnoreReason, IgnoredInput, Rule, VoteRefusal};
 use crate::playground::TraceEvent;
-use crate::types::{Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId, Term};
 
 /// A decision of the server of a line.
 #[derive(Clone, Debug, PartialEq, Eq)]

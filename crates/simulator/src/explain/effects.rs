@@ -2,13 +2,14 @@
 //!
 //! The search for a hint plays thousands of turns. It needs the narrator's memory, but not its sentences.
 
+use raft_consensus::types::{Entries, Entry, LogIndex, Message, NodeId, Term, VirtualTime};
+use raft_consensus::{Event, RoleName};
+use raft_server::node::ClientAnswer;
+
 use super::election::{Election, Reply};
 use super::memory::Memory;
 use super::memory::traffic::{Mishap, Setback};
-use crate::consensus::{Event, RoleName};
-use crate::node::ClientAnswer;
 use crate::playground::{MessageId, Record, Snapshot, Stop, TraceEvent};
-use crate::types::{Entries, Entry, LogIndex, Message, NodeId, Term, VirtualTime};
 
 /// A change at one server.
 #[derive(Clone, Debug)]

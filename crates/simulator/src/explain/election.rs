@@ -5,14 +5,15 @@ mod failure;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use raft_consensus::types::{Configuration, Envelope, Message, NodeId, Term, VirtualTime};
+use raft_consensus::{Event, IgnoreReason, Tally, Verdict, VoteRefusal};
+
 use super::cause::LineId;
 use super::faults::SLOW_SYNC;
 use super::memory::Memory;
 use super::memory::traffic::{Mishap, Setback};
 use super::outlook::Absence;
-use crate::consensus::{Event, IgnoreReason, Tally, Verdict, VoteRefusal};
 use crate::playground::{Record, Snapshot, TraceEvent};
-use crate::types::{Configuration, Envelope, Message, NodeId, Term, VirtualTime};
 
 /// Maximum number of remembered wins.
 const WINS_KEPT: usize = 16;

@@ -2,18 +2,19 @@
 
 use std::sync::Arc;
 
+use raft_consensus::types::{
+    AppendEntriesResponse, Entry, Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId, ProposalId,
+};
+use raft_consensus::{ChangeCause, Event, RoleName};
+use raft_server::machine::readable;
+use raft_server::node::ClientAnswer;
+
 use super::meaning::{Answer, Ask, Fact, NamedEntry, Purpose, Stretch};
 use super::memory::Memory;
 use super::narrator::Describe;
 use super::words::naming::{NAMED_MAX, answer_for, named_entry};
 use super::words::{label, last_label};
-use crate::consensus::{ChangeCause, Event, RoleName};
-use crate::machine::readable;
-use crate::node::ClientAnswer;
 use crate::playground::{Command, Handling, Loss, Stop, TraceEvent};
-use crate::types::{
-    AppendEntriesResponse, Entry, Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId, ProposalId,
-};
 
 pub(super) struct Facts<'a> {
     pub(super) memory: &'a Memory,

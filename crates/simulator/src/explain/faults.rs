@@ -6,12 +6,13 @@ pub(crate) mod side_effects;
 use std::collections::VecDeque;
 use std::time::Duration;
 
-use crate::consensus::Rule;
+use raft_consensus::Rule;
+use raft_consensus::types::NodeId;
+
 use crate::explain::cause::LineId;
 use crate::playground::{
     Command, Condition, DiskFault, DiskSettings, LinkSettings, Loss, Settings, Snapshot, Span,
 };
-use crate::types::NodeId;
 
 /// Maximum number of remembered faults that are over.
 const ENDED_KEPT: usize = 64;

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use raft_consensus::ReadWay;
+use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, ProposalId, Term};
+
 use super::decision::Decision;
-use crate::consensus::ReadWay;
 use crate::explain::cause::Cause;
 use crate::explain::faults::Faults;
 use crate::playground::Command;
 use crate::playground::names::Names;
-use crate::types::{Configuration, LogIndex, LogPosition, NodeId, ProposalId, Term};
 
 /// The content of a line of the story.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

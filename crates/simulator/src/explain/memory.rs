@@ -8,6 +8,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::__private::AnyRule;
+use raft_consensus::types::{
+    AppendEntriesResponse, Configuration, Entries, Entry, Envelope, LogIndex, LogPosition, Message,
+    MessageKind, NodeId, Payload, ProposalId, SessionCommand, Term, VirtualTime,
+};
+use raft_consensus::{Event, IgnoredInput, RoleName, Rule, RuleSet};
+use raft_server::node::RouteEvent;
 
 pub(super) use self::node::{NodeMemory, Standing};
 use self::traffic::{Setback, Traffic};
@@ -15,14 +22,7 @@ use super::cause::LineId;
 use super::election::Elections;
 use super::faults::{FaultKind, Faults};
 use super::meaning::{self, Lifeline};
-use crate::consensus::__private::AnyRule;
-use crate::consensus::{Event, IgnoredInput, RoleName, Rule, RuleSet};
-use crate::node::RouteEvent;
 use crate::playground::{Command, Loss, NodeView, Record, Settings, Snapshot, Stop, TraceEvent};
-use crate::types::{
-    AppendEntriesResponse, Configuration, Entries, Entry, Envelope, LogIndex, LogPosition, Message,
-    MessageKind, NodeId, Payload, ProposalId, SessionCommand, Term, VirtualTime,
-};
 
 /// Maximum number of remembered proposals.
 const PROPOSALS_KEPT: usize = 1024;

@@ -15,10 +15,14 @@
 
 use std::sync::Arc;
 
+use raft_consensus::Event;
+use raft_consensus::types::{
+    Configuration, Entries, Envelope, LogPosition, NodeId, Payload, ProposalId, SessionId, Term,
+};
+use raft_server::machine::{Inspect, readable};
+
 use super::cause::{Cause, LineId};
 use super::causes::{Causes, Line};
-use super::decision;
-use super::facts;
 use super::facts::Facts;
 use super::faults::{FaultKind, Faults};
 use super::meaning::{Fact, Lifeline, Meaning};
@@ -31,16 +35,12 @@ use super::story::{Mark, StoryLine};
 use super::words::content::{change_of_members, content_of};
 use super::words::telling::Telling;
 use super::words::{self, act, client, election, event, fault, gossip, hand, replication, snapshots, tutor};
+use super::{decision, facts};
 use crate::check::Property;
-use crate::consensus::Event;
-use crate::machine::{Inspect, readable};
 use crate::playground::names::frozen::configuration_with_names;
 use crate::playground::names::{Name, Names};
 use crate::playground::played::Played;
 use crate::playground::{Command, Record, Settings, Snapshot, Stop, Switch, Timer, TraceEvent};
-use crate::types::{
-    Configuration, Entries, Envelope, LogPosition, NodeId, Payload, ProposalId, SessionId, Term,
-};
 
 /// How servers, entries and answers are put into words.
 #[derive(Clone, Copy, Debug)]

@@ -13,13 +13,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use raft_consensus::Rule;
+use raft_consensus::types::{Configuration, NodeId, Term, VirtualTime};
+
 use super::faults::reach::{Reach, is_majority};
 use super::faults::{FaultKind, Faults};
 use super::memory::Memory;
 use super::memory::traffic::{Mishap, Traffic};
-use crate::consensus::Rule;
 use crate::playground::{MessageView, NodeView, Snapshot};
-use crate::types::{Configuration, NodeId, Term, VirtualTime};
 
 /// The facts about a moment that only the record shows, and a [`Snapshot`] does not.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

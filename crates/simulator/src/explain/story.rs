@@ -16,7 +16,7 @@ pub(crate) mod row;
 pub(crate) mod rows;
 pub(crate) mod sentence;
 
-use crate::types::{LogIndex, NodeId, VirtualTime};
+use raft_consensus::types::{LogIndex, NodeId, VirtualTime};
 
 /// One line of the Story.
 #[derive(Clone, Debug, PartialEq, Eq)]

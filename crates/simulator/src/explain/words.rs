@@ -24,9 +24,10 @@ pub(super) mod tutor;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::machine::readable;
+use raft_consensus::types::{Configuration, LogIndex, NodeId};
+use raft_server::machine::readable;
+
 use crate::playground::names::Names;
-use crate::types::{Configuration, LogIndex, NodeId};
 
 /// Maximum width of the short form, in columns.
 pub(super) const SHORT_WIDTH: usize = 37;

@@ -1,10 +1,11 @@
 //! Finds the last good state: the last moment before a failure from which it still happens.
 
+use raft_consensus::RuleSet;
+
 use super::Workload;
 use super::plan::{Moment, execute};
 use super::run::Broken;
 use super::shrink::Small;
-use crate::consensus::RuleSet;
 use crate::playground::{HostKind, TimedCommand, World, WorldImage};
 
 /// The last good state of a cluster before a failure.

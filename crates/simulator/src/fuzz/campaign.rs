@@ -6,11 +6,11 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::thread;
 
 use crossbeam_channel::Sender;
+use raft_consensus::RuleSet;
 
 use super::Workload;
 use super::run::{Broken, Failure, Options, Run, run};
 use super::twin::{RepeatMethod, twin_under};
-use crate::consensus::RuleSet;
 
 /// The seeds to run, and their options.
 #[derive(Clone, Debug)]

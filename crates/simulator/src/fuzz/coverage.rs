@@ -5,11 +5,13 @@
 
 use std::time::Duration;
 
-use crate::consensus::Event;
-use crate::machine::Execution;
+use raft_consensus::Event;
+use raft_consensus::types::{Payload, VirtualTime};
+use raft_server::machine::Execution;
+use raft_server::node::ClientAnswer;
+
 use crate::playground::world::Examined;
-use crate::playground::{ClientAnswer, Command, Loss, Stop, TraceEvent};
-use crate::types::{Payload, VirtualTime};
+use crate::playground::{Command, Loss, Stop, TraceEvent};
 
 /// Minimum travel time of a message that counts as late. It is longer than several election
 /// timeouts.

@@ -13,20 +13,22 @@ mod reactions;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
+use raft_consensus::types::{LogIndex, LogPosition, NodeId, SerialNumber, SessionId, Term, VirtualTime};
+use raft_consensus::{Event, VoteRefusal};
+use raft_server::node::ClientAnswer;
+
+use self::messages::HeldMessage;
+pub(super) use self::named::NamedMessages;
+use self::named::Renumbering;
+use self::old_leader::{Collection, OldLeaderAttempt};
 use super::Workload;
 use super::coverage::Coverage;
 use super::plan::Moment;
 use super::profile::{ActionKind, FaultProfile};
 use super::random::Random;
-use crate::consensus::{Event, VoteRefusal};
 use crate::playground::{
-    ClientAnswer, Command, Condition, Handling, MessageId, Record, Stop, TimedCommand, TraceEvent, World,
+    Command, Condition, Handling, MessageId, Record, Stop, TimedCommand, TraceEvent, World,
 };
-use crate::types::{LogIndex, LogPosition, NodeId, SerialNumber, SessionId, Term, VirtualTime};
-use messages::HeldMessage;
-pub(super) use named::NamedMessages;
-use named::Renumbering;
-use old_leader::{Collection, OldLeaderAttempt};
 
 /// Maximum number of commands in sessions that are kept, to be repeated later.
 const REMEMBERED: usize = 16;

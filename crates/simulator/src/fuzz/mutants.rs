@@ -1,8 +1,9 @@
 //! Mutation tests: the fuzzer must detect each broken rule within a limited number of seeds.
 
+use raft_consensus::{Rule, RuleLabel, RuleSet};
+
 use super::Workload;
 use super::run::{Broken, Options, Run, run};
-use crate::consensus::{Rule, RuleLabel, RuleSet};
 
 /// Returns the maximum number of seeds for detecting a broken rule. The numbers were measured from
 /// five first seeds, and include a margin.

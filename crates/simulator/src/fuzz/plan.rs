@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::consensus::__private::{AnyRule, is_plain_figure_2, with_plain_figure_2};
-use crate::consensus::RuleSet;
-use crate::machine::Inspect;
+use raft_consensus::__private::{AnyRule, is_plain_figure_2, with_plain_figure_2};
+use raft_consensus::RuleSet;
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_server::machine::Inspect;
+
 use crate::playground::{HostKind, Program, Settings, TimedCommand, World, WorldOptions};
-use crate::types::{NodeId, VirtualTime};
 
 /// A run that can be repeated and changed.
 ///

@@ -11,8 +11,9 @@
 
 use std::time::Duration;
 
+use raft_consensus::{ReadWay, RuleSet};
+
 use super::random::Random;
-use crate::consensus::{ReadWay, RuleSet};
 use crate::playground::{Command, DiskSettings, LinkSettings, Span, Switch};
 
 /// A kind of action of the fuzzer.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::types::{NodeId, VirtualTime};
+use raft_consensus::types::{NodeId, VirtualTime};
 
 /// A random number generator (`SplitMix64`: Steele, Lea, Flood, "Fast splittable pseudorandom
 /// number generators", 2014). The same seed gives the same choices on every platform.

@@ -16,12 +16,13 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
+use raft_consensus::__private::is_plain_figure_2;
+use raft_consensus::types::{Configuration, NodeId, Term, VirtualTime};
+
 use super::Workload;
 use super::generator::Generator;
 use super::profile::{ActionKind, RECOVERY_DISK, RECOVERY_LINK, RECOVERY_TIMEOUT};
-use crate::consensus::__private::is_plain_figure_2;
 use crate::playground::{Command, Condition, DiskFault, NodeView, RoleView, Snapshot, Switch};
-use crate::types::{Configuration, NodeId, Term, VirtualTime};
 
 /// Interval between two checks of the cluster's state.
 const LOOK: Duration = Duration::from_millis(25);

@@ -5,6 +5,10 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
+use raft_consensus::{RuleLabel, RuleSet};
+use raft_server::machine::{Inspect, plain};
+
 use super::Workload;
 use super::coverage::{Counter, Coverage};
 use super::generator::Generator;
@@ -15,10 +19,7 @@ use super::recovery::Demand;
 use super::twin::RepeatMethod;
 use super::watchdog::Watchdog;
 use crate::check::Property;
-use crate::consensus::{RuleLabel, RuleSet};
-use crate::machine::{Inspect, plain};
 use crate::playground::{HostKind, ProgramSource, StepRule, World, WrongStep};
-use crate::types::VirtualTime;
 
 /// Purposes of a seed's random choices, which are independent.
 const PROFILE: u64 = 1;

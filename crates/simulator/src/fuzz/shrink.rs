@@ -14,6 +14,8 @@ use std::mem::discriminant;
 use std::ops::Range;
 use std::time::Duration;
 
+use raft_consensus::types::{NodeId, VirtualTime};
+
 use super::Workload;
 use super::generator::{Generator, NamedMessages};
 use super::plan::{Moment, Plan};
@@ -22,7 +24,6 @@ use super::random::Random;
 use super::run::{Broken, Failure, Options, RECOVERY, Run, judge, profile_of};
 use super::watchdog::Watchdog;
 use crate::playground::{Command, LinkSettings, TimedCommand, World, WrongStep};
-use crate::types::{NodeId, VirtualTime};
 
 /// Number of commands that people can understand. With at most this number, the seed is not
 /// changed.

@@ -2,10 +2,11 @@
 
 use std::fmt;
 
+use raft_consensus::RuleSet;
+
 use super::Workload;
 use super::plan::{Moment, execute};
 use super::run::Run;
-use crate::consensus::RuleSet;
 use crate::playground::{HostKind, TimedCommand, World};
 
 /// A way to repeat a run.

@@ -11,8 +11,7 @@ use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
 use raft_server::__private::{Progress, RunningCall};
-
-use crate::machine::{Inspect, KeyValue, plain};
+use raft_server::machine::{Inspect, KeyValue, plain};
 
 /// The time between two looks at a run.
 const INTERVAL: Duration = Duration::from_millis(250);

@@ -1,11 +1,11 @@
 //! Test strategies for any command that a person or a script can give.
 
 use proptest::prelude::*;
+use raft_consensus::types::{NodeId, SerialNumber, SessionId};
+use raft_consensus::{ReadWay, Rule};
 
 use super::{Command, DiskFault, DiskSettings, LinkSettings, Load, MessageId};
-use crate::consensus::{ReadWay, Rule};
 use crate::playground::Switch;
-use crate::types::{NodeId, SerialNumber, SessionId};
 
 /// Any of 25 nodes.
 pub fn any_node() -> impl Strategy<Value = NodeId> {

@@ -4,7 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::fmt;
 use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
 
-use crate::machine::plain;
+use raft_server::machine::plain;
 
 thread_local! {
     static IS_CAUGHT: Cell<bool> = const { Cell::new(false) };

@@ -1,8 +1,9 @@
 //! The events that can happen next, as a model checker sees them.
 
+use raft_consensus::types::{NodeId, VirtualTime};
+
 use super::command::Command;
 use super::snapshot::{Condition, MessageId, NodeView, Snapshot, Whereabouts};
-use crate::types::{NodeId, VirtualTime};
 
 /// An event that can happen next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,20 +1,20 @@
 //! Client histories for the screen: requests, results, and whether all answers are linearizable.
 //!
 //! Two independent checks decide that. The reference machine compares each answer with a replay of
-//! the log, during the run. The [search](crate::linear) ignores the log, and looks for an order of
+//! the log, during the run. The [search](linearizability) ignores the log, and looks for an order of
 //! the operations that explains all answers.
 
 use std::collections::BTreeMap;
 
+use linearizability::{Limits, Verdict, judge, tell_briefly};
+use raft_consensus::ReadWay;
+use raft_consensus::types::{NodeId, SerialNumber, SessionId, VirtualTime};
 use raft_server::__private::without_field_names;
+use raft_server::machine::{Inspect, plain, readable};
 
 use super::history::history_of;
 use super::world::{Asked, Call, Calls, RequestOutcome, World};
 use crate::check::Property;
-use crate::consensus::ReadWay;
-use crate::linear::{Limits, Verdict, judge, tell_briefly};
-use crate::machine::{Inspect, plain, readable};
-use crate::types::{NodeId, SerialNumber, SessionId, VirtualTime};
 
 /// Maximum number of requests that are shown, the latest first.
 const SHOWN: usize = 256;

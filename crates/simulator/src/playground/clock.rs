@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{LocalTime, VirtualTime};
 use serde::{Deserialize, Serialize};
-
-use crate::types::{LocalTime, VirtualTime};
 
 /// Parts per million in a whole.
 const MILLION: i64 = 1_000_000;

@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{NodeId, SerialNumber, SessionId, VirtualTime};
+use raft_consensus::{ReadWay, Rule};
 use serde::{Deserialize, Serialize};
 
 use super::load::Load;
 use super::settings::{DiskFault, DiskSettings, LinkSettings};
 use super::snapshot::MessageId;
-use crate::consensus::{ReadWay, Rule};
 use crate::playground::Switch;
-use crate::types::{NodeId, SerialNumber, SessionId, VirtualTime};
 
 /// A command to the world. Keys, the command line of the screen, scripts and tests all use it. Any
 /// node in it can be [`NodeId::LEADER`].

@@ -4,13 +4,13 @@ use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
+use raft_consensus::__private::is_plain_figure_2;
+use raft_consensus::RuleSet;
+use raft_consensus::types::NodeId;
+use raft_server::storage::Syncing;
 use serde::{Deserialize, Serialize};
 
 use super::played::Played;
-use crate::consensus::__private::is_plain_figure_2;
-use crate::consensus::RuleSet;
-use crate::storage::Syncing;
-use crate::types::NodeId;
 
 /// Name of the file that describes the cluster.
 const NOTE: &str = "cluster.ron";
@@ -323,8 +323,9 @@ fn write_note(data_dir: &DataDir, nodes: u64, stored: Stored) -> Result<(), Data
 mod tests {
     use std::collections::BTreeMap;
 
+    use raft_server::machine::KeyValue;
+
     use super::*;
-    use crate::machine::KeyValue;
     use crate::playground::world::{begin_world, played_in, restore_world};
     use crate::playground::{HostKind, Settings, World, WorldOptions};
 

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use linearizability::{Action, Answer, History, Moment, Operation, Outcome};
+use raft_consensus::types::VirtualTime;
+use raft_server::machine::{Inspect, KeyValue, KeyValueCommand};
+
 use super::world::{Asked, Call, Calls, RequestOutcome, World};
-use crate::linear::{Action, Answer, History, Moment, Operation, Outcome};
-use crate::machine::{Inspect, KeyValue, KeyValueCommand};
-use crate::types::VirtualTime;
 
 /// Response of the key-value store for a missing key.
 const NONE: &str = "none";

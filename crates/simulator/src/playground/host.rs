@@ -7,15 +7,15 @@ mod hosted;
 mod inline;
 mod threads;
 
-pub(super) use hosted::{HostInput, Hosted, NodeDump, Request, Response, Stepped, StoppedNode};
+pub(super) use self::hosted::{HostInput, Hosted, NodeDump, Request, Response, Stepped, StoppedNode};
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::NodeId;
+use raft_server::machine::Inspect;
 use serde::{Deserialize, Serialize};
 
 use super::program::ProgramServer;
-use crate::machine::Inspect;
-use crate::types::NodeId;
 
 /// Threads on which the nodes run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]

@@ -3,12 +3,12 @@
 use std::fmt;
 use std::time::Duration;
 
+use raft_consensus::types::NodeId;
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{Error, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::settings::Span;
-use crate::types::NodeId;
 
 /// Rate and kind of requests that simulated clients send.
 ///

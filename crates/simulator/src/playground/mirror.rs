@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
-use crate::storage::real::{DirectoryError, RealDisk};
-use crate::storage::simulated::SimulatedDisk;
-use crate::storage::{self, DiskOp, Syncing};
-use crate::types::disk::Disk;
+use raft_consensus::types::disk::Disk;
+use raft_server::storage;
+use raft_server::storage::real::{DirectoryError, RealDisk};
+use raft_server::storage::simulated::SimulatedDisk;
+use raft_server::storage::{DiskOp, Syncing};
 
 /// The files of one node.
 pub(super) struct Mirror {

@@ -5,10 +5,10 @@ pub(crate) mod frozen;
 use std::collections::BTreeSet;
 use std::fmt;
 
+use raft_consensus::types::NodeId;
 use serde::{Deserialize, Serialize};
 
 use super::NODES_MAX;
-use crate::types::NodeId;
 
 /// Maximum number of characters in a name.
 const NAME_MAX: usize = 20;

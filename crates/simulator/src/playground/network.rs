@@ -6,14 +6,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use raft_consensus::durable::Outbound;
+use raft_consensus::types::{ClusterId, Envelope, MessageKind, NodeId, VirtualTime};
+
 use self::in_flight::InFlightMessages;
 use super::draw::{Draws, Purpose};
 use super::program::OriginalMessage;
 use super::record::Loss;
 use super::settings::{LinkSettings, Span};
 use super::snapshot::MessageId;
-use crate::consensus::durable::Outbound;
-use crate::types::{ClusterId, Envelope, MessageKind, NodeId, VirtualTime};
 
 /// ID of every simulated cluster. Clusters of two worlds never exchange messages.
 pub const CLUSTER: ClusterId = ClusterId::new(1);
@@ -308,9 +309,10 @@ fn straggle(draws: Draws, key: &[u64], latency: Span) -> Duration {
 
 #[cfg(test)]
 mod tests {
+    use raft_consensus::types::{Message, RequestVoteResponse, Term};
+
     use super::*;
     use crate::playground::settings::Span;
-    use crate::types::{Message, RequestVoteResponse, Term};
 
     fn envelope(from: u64, to: u64) -> Envelope {
         let message = Message::RequestVoteResponse(RequestVoteResponse::Granted);

@@ -7,9 +7,9 @@ use std::error::Error;
 
 use bytes::Bytes;
 use raft_server::__private::without_field_names;
+use raft_server::machine::{Inspect, KeyValue, plain};
 
 use super::{Command, CommandError, HostKind, ImageError, World, WorldImage};
-use crate::machine::{Inspect, KeyValue, plain};
 
 /// Says why a command can never be executed in a cluster.
 type Objection = Box<dyn Fn(&Command) -> Option<CommandError>>;

@@ -14,20 +14,21 @@ mod translation;
 mod tutor;
 mod view;
 
-pub(super) use recorded::ReplayedStep;
-pub(super) use server::{ProgramInput, ProgramServer, ProgramStep};
-pub(super) use state::{Outgoing, ProgramState};
-pub(super) use translation::OriginalMessage;
-pub use tutor::{Difference, StepRule, WrongStep};
+pub(super) use self::recorded::ReplayedStep;
+pub(super) use self::server::{ProgramInput, ProgramServer, ProgramStep};
+pub(super) use self::state::{Outgoing, ProgramState};
+pub(super) use self::translation::OriginalMessage;
+pub use self::tutor::{Difference, StepRule, WrongStep};
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use raft_consensus::types::{Entries, LogIndex, LogPosition, NodeId, Term};
+use raft_consensus::{RoleName, TimerChange};
+
 use super::recording::{RecordedPrint, Recording};
-use crate::consensus::{RoleName, TimerChange};
-use crate::types::{Entries, LogIndex, LogPosition, NodeId, Term};
 
 /// A program that runs as a server.
 pub trait Program: Send {

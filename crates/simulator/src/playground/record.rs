@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{
+    Envelope, LogIndex, LogPosition, NodeId, Payload, ProposalId, Term, VirtualTime, WriteSequence,
+};
+use raft_consensus::{Event, RoleName};
+use raft_server::machine::Execution;
+use raft_server::node::{ClientAnswer, RouteEvent};
 use serde::{Deserialize, Serialize};
 
 use super::command::Command;
 use super::program::Difference;
 use super::snapshot::MessageId;
-use crate::consensus::{Event, RoleName};
-use crate::machine::Execution;
-use crate::node::{ClientAnswer, RouteEvent};
-use crate::types::{
-    Envelope, LogIndex, LogPosition, NodeId, Payload, ProposalId, Term, VirtualTime, WriteSequence,
-};
 
 /// Version of the trace. It must increase with every change that lets the same seed and commands
 /// produce different records, or another order. Recordings of other versions are rejected.

@@ -6,13 +6,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use raft_consensus::RoleName;
+use raft_consensus::types::{Configuration, Entries, LogIndex, LogPosition, NodeId, Term, VirtualTime};
+
 use super::program::{
     EventId, Program, ProgramAnswer, ProgramEvent, ProgramFailure, ProgramSource, ReportedState, Rpc,
     StepRule,
 };
 use crate::check::Property;
-use crate::consensus::RoleName;
-use crate::types::{Configuration, Entries, LogIndex, LogPosition, NodeId, Term, VirtualTime};
 
 /// The steps of a log, in order.
 #[derive(Debug)]

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
+use raft_consensus::{Limits, Protections, RuleSet};
+use raft_server::storage::simulated::SimulatedDisk;
 use serde::{Deserialize, Serialize};
 
 use super::load::Load;
-use crate::consensus::{Limits, Protections, RuleSet};
-use crate::storage::simulated::SimulatedDisk;
 
 /// Maximum size of a snapshot chunk in one message. It is small, so that several chunks can be
 /// watched.

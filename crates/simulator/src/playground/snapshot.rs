@@ -4,19 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
+use raft_consensus::types::{
+    Configuration, Envelope, LogIndex, LogPosition, NodeId, Term, VirtualTime, WriteSequence,
+};
+use raft_consensus::{Log, ReplicationState, Rule, types};
+use raft_server::machine::SessionTable;
+use raft_server::node::Routes;
+use raft_server::storage::simulated::SimulatedDisk;
 use serde::{Deserialize, Serialize};
 
 use super::clock::Clock;
 use super::recording::Unknown;
 use super::settings::{LinkSettings, Settings};
 use crate::check::Outline;
-use crate::consensus::{Log, ReplicationState, Rule};
-use crate::machine::SessionTable;
-use crate::node::Routes;
-use crate::storage::simulated::SimulatedDisk;
-use crate::types::{
-    self, Configuration, Envelope, LogIndex, LogPosition, NodeId, Term, VirtualTime, WriteSequence,
-};
 
 /// The visible state of a world at one moment.
 #[derive(Clone, Debug)]

@@ -7,6 +7,9 @@ mod label;
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::{Envelope, LogIndex, NodeId, VirtualTime};
+use raft_server::machine::Inspect;
+
 use self::label::{Label, label_of};
 use super::names::Names;
 use super::played::Played;
@@ -16,8 +19,6 @@ use crate::explain::meaning::{Lifeline, Standing};
 use crate::explain::narrator::{Narrator, plain_meaning, tell_with_meanings, with_names};
 use crate::explain::story::chronicle::Told;
 use crate::explain::story::rows::Rows;
-use crate::machine::Inspect;
-use crate::types::{Envelope, LogIndex, NodeId, VirtualTime};
 
 /// Collects the records of a time range, and draws them as a diagram.
 #[derive(Clone, Debug)]

@@ -15,14 +15,15 @@
 mod branch;
 mod world;
 
-pub use branch::{Branch, BranchId};
+pub use self::branch::{Branch, BranchId};
 
 use std::sync::Arc;
+
+use raft_consensus::types::VirtualTime;
 
 use self::branch::KeptCheckpoint;
 use super::command::{Command, TimedCommand};
 use super::host::HostKind;
-use crate::types::VirtualTime;
 
 /// The operations of a world that time travel needs.
 pub trait Rewind {

@@ -4,9 +4,10 @@ mod hasher;
 
 use std::hash::Hash;
 
+use raft_consensus::types::{ProposalId, VirtualTime};
+
 use self::hasher::TraceHasher;
 use super::record::{Record, TraceEvent};
-use crate::types::{ProposalId, VirtualTime};
 
 /// Records that were not collected yet, and the hash of the whole trace.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

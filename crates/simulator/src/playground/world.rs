@@ -25,20 +25,27 @@ mod timers;
 mod view;
 mod watch;
 
-pub use calls::{Asked, Call, Calls, RequestOutcome};
-pub use checkpoint::Checkpoint;
-pub use clients::{ClientSession, Clients, LastProposal, Requests};
-pub use image::{
+pub use self::calls::{Asked, Call, Calls, RequestOutcome};
+pub use self::checkpoint::Checkpoint;
+pub use self::clients::{ClientSession, Clients, LastProposal, Requests};
+pub use self::image::{
     AskingImage, BacklogImage, COUNT_MAX, ImageError, LinkImage, MessageImage, NodeImage, ProcessImage,
     TimerImage, WorldImage, WriteImage, restore_world,
 };
-pub use start::{NODES_MAX, WorldError, WorldOptions, begin_world};
+pub use self::start::{NODES_MAX, WorldError, WorldOptions, begin_world};
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::RoleName;
+use raft_consensus::types::{
+    Address, Configuration, JoinToken, LogIndex, NodeId, NodeMap, ProposalId, Term, VirtualTime,
+    WriteSequence,
+};
+use raft_server::machine::Inspect;
+use raft_server::node::NodeSettings;
 
 use self::event_queue::EventQueue;
 pub use self::examiner::{Contents, Examined, Finding, Side};
@@ -59,14 +66,7 @@ use super::snapshot::{Condition, MessageId, NodeView};
 use super::timeline::Rewind;
 use super::trace::Trace;
 use crate::check::Violation;
-use crate::consensus::RoleName;
 use crate::explain::faults::FaultKind;
-use crate::machine::Inspect;
-use crate::node::NodeSettings;
-use crate::types::{
-    Address, Configuration, JoinToken, LogIndex, NodeId, NodeMap, ProposalId, Term, VirtualTime,
-    WriteSequence,
-};
 
 /// A simulated cluster with its own time, network and disks.
 pub struct World<M> {

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use crate::storage::simulated::SimulatedDisk;
-use crate::storage::wal::{ListedRecord, Listing, TornTail};
-use crate::types::{NodeId, VirtualTime, WriteSequence};
+use raft_consensus::types::{NodeId, VirtualTime, WriteSequence};
+use raft_server::storage::simulated::SimulatedDisk;
+use raft_server::storage::wal::{ListedRecord, Listing, TornTail};
 
 /// Maximum number of writes that are listed, the newest first.
 pub(super) const LISTED: usize = 500;

@@ -6,8 +6,9 @@ use raft_consensus::ReadWay;
 use raft_consensus::types::NodeId;
 use raft_play_files::save::{self, Save};
 use raft_server::machine::KeyValue;
+use raft_server::node::ClientAnswer;
 use raft_simulator::playground::{
-    ClientAnswer, Command, HostKind, LinkSettings, Settings, Span, TraceEvent, World, WorldOptions,
+    Command, HostKind, LinkSettings, Settings, Span, TraceEvent, World, WorldOptions,
 };
 
 pub type Lab = World<KeyValue>;

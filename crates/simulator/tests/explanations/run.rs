@@ -8,9 +8,9 @@ use raft_consensus::__private::with_plain_figure_2;
 use raft_consensus::types::{Configuration, NodeId, VirtualTime};
 use raft_consensus::{Event, ReadWay, Rule};
 use raft_server::machine::{Inspect as _, KeyValue};
-use raft_simulator::__private::explain::{LineId, Names, Outlook, account_of, tell_with_meanings};
+use raft_simulator::__private::explain::{LineId, Outlook, account_of, tell_with_meanings};
 use raft_simulator::__private::story::{Chronicle, Request, Status};
-use raft_simulator::__private::{narrator_for, request_ids};
+use raft_simulator::__private::{Names, narrator_for, request_ids};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
     Command, DiskFault, DiskSettings, HostKind, LinkSettings, Loss, Narrator, NodeView, Record, Settings,

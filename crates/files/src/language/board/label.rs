@@ -1,6 +1,7 @@
 //! The words in a row that are about its server: a name before the log, and attributes on either side.
 
-use super::names::is_name;
+use raft_simulator::__private::is_name;
+
 use super::pieces::{self, is_number};
 use super::row::RowError;
 use crate::notation::scalar::brief;

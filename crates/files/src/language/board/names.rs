@@ -1,13 +1,12 @@
 //! The names of rows, and the names that their servers get in a run.
 
-pub use raft_simulator::__private::Names;
-pub(crate) use raft_simulator::__private::is_name;
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::Names;
 
 use super::Labels;
 use super::label::is_attribute;
 use super::pieces::is_number;
 use crate::language::{LEADER, number_of_node};
-use crate::types::NodeId;
 
 impl Labels {
     /// True if a name also means a server without own names, as `S1`, `1` and `leader` do.

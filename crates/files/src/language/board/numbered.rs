@@ -4,9 +4,10 @@
 
 use std::collections::BTreeSet;
 
+use raft_simulator::playground::NODES_MAX;
+
 use super::label::{self, Attribute, is_attribute};
 use super::{BoardError, Doubt, rows};
-use crate::playground::NODES_MAX;
 
 /// The numbers in a line that has no name.
 struct Numbers {

@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
-use crate::check::Property;
+use raft_consensus::types::{LogIndex, NodeId, Term};
+use raft_play_syntax::__private::is_same_name;
+use raft_simulator::check::Property;
+use raft_simulator::playground::Condition as NodeCondition;
+
 use crate::language::command_kind::CommandKind;
-use crate::language::{is_same_name, number_of_node, server_number};
-use crate::playground::Condition as NodeCondition;
-use crate::types::{LogIndex, NodeId, Term};
+use crate::language::{number_of_node, server_number};
 
 /// A fact, or its opposite.
 #[derive(Clone, Debug, PartialEq, Eq)]

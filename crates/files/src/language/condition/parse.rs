@@ -2,15 +2,15 @@
 
 use std::str::FromStr;
 
+use raft_consensus::types::{LogIndex, NodeId};
+use raft_play_syntax::nearest::nearest;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::fact::{duration, fact, node, words_of};
 use super::sign::Sign;
 use super::{Claim, Condition, EntryPlace, Fact, SignClaim, Tense, Timing, servers};
 use crate::language::Naming;
-use crate::nearest::nearest;
 use crate::notation::scalar::brief;
-use crate::types::{LogIndex, NodeId};
 
 /// A text that is not a condition.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -1,7 +1,8 @@
 //! Finds the words of a condition that name servers. Its keys and values can look like names, too.
 
+use raft_simulator::__private::Names;
+
 use super::Condition;
-use crate::language::board::Names;
 use crate::language::{number_of_node, server_number};
 
 /// The words that can follow a server at the beginning of a fact.

@@ -3,10 +3,11 @@
 
 use std::fmt;
 
+use raft_consensus::types::{LogIndex, Message, NodeId, Term};
+use raft_simulator::playground::{Condition, MessageId, NodeView, RoleView, Snapshot, Whereabouts};
+
 use super::fact::node;
 use super::has_entry;
-use crate::playground::{Condition, MessageId, NodeView, RoleView, Snapshot, Whereabouts};
-use crate::types::{LogIndex, Message, NodeId, Term};
 
 /// A fact about a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]

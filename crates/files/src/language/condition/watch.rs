@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use raft_consensus::types::{LogIndex, NodeId, Term, VirtualTime};
+use raft_server::machine::KeyValueCommand;
+use raft_simulator::playground::{NodeView, RoleView, Snapshot, TimedCommand};
+
 use super::parse::index_in;
 use super::sign::{Before, Sign};
 use super::{Claim, Condition, EntryPlace, Fact, SignClaim, Tense, Timing};
 use crate::language::command_kind::CommandKind;
-use crate::machine::KeyValueCommand;
-use crate::playground::{NodeView, RoleView, Snapshot, TimedCommand};
-use crate::types::{LogIndex, NodeId, Term, VirtualTime};
 
 /// A condition, with the state that facts about durations need.
 #[derive(Clone, Debug)]

@@ -1,6 +1,7 @@
+use raft_simulator::playground::Command;
+
 use super::*;
 use crate::language::{Cluster, Wait, commands_of};
-use crate::playground::Command;
 use crate::rehearsal::Rehearsal;
 use crate::save;
 

@@ -5,12 +5,13 @@
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{Command, DiskFault, LinkSettings, NODES_MAX, Snapshot, WorldImage};
+
 use super::{form_of, list, of_client, of_cluster, of_link, of_server};
-use crate::language::board::Names;
 use crate::language::command_kind::CommandKind;
 use crate::language::{Naming, Order, command_in, verb_called};
-use crate::playground::{Command, DiskFault, LinkSettings, NODES_MAX, Snapshot, WorldImage};
-use crate::types::NodeId;
 
 /// Spells the commands of one run, in their order.
 pub(crate) struct Recap {

@@ -1,9 +1,9 @@
 //! Matches the words of a line with the pattern of a synonym.
 
+use raft_play_syntax::__private::is_same_name;
 use raft_simulator::__private::Played;
 
 use crate::language::arguments::{LEADER, number_of_node, server_number};
-use crate::spelling::is_same_name;
 
 /// The commands that `set` can precede.
 const SETTINGS: &str =

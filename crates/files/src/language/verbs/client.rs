@@ -1,11 +1,12 @@
 //! Client commands.
 
+use raft_simulator::playground::Command;
+
 use super::super::arguments::optional;
 use super::super::client::{close_session, propose, propose_in, read, session, workload};
 use super::super::wording::Form;
 use super::{Verb, verb};
 use crate::language::command_kind::CommandKind as Kind;
-use crate::playground::Command;
 
 pub(super) static VERBS: &[Verb] = &[
     verb(

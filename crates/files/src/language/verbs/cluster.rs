@@ -1,12 +1,13 @@
 //! Cluster commands: timers, limits, membership, options and rules.
 
+use raft_simulator::playground::Command;
+
 use super::super::arguments::{count, required, whole_span};
 use super::super::cluster::{about_node, break_rule, compact, keep_rule, promote, switch, voters};
 use super::super::node::snapshot;
 use super::super::wording::Form;
 use super::{Verb, several, verb};
 use crate::language::command_kind::CommandKind as Kind;
-use crate::playground::Command;
 
 pub(super) static VERBS: &[Verb] = &[
     verb(

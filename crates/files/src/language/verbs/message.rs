@@ -1,12 +1,13 @@
 //! Commands for messages in flight, and for manual mode.
 
+use raft_simulator::playground::Command;
+
 use super::super::cluster::switch;
 use super::super::message::on_message;
 use super::super::node::node_command;
 use super::super::wording::Form;
 use super::{Verb, verb};
 use crate::language::command_kind::CommandKind as Kind;
-use crate::playground::Command;
 
 pub(super) static VERBS: &[Verb] = &[
     verb(

@@ -1,12 +1,13 @@
 //! Network commands: links and partitions.
 
+use raft_simulator::playground::Command;
+
 use super::super::arguments::{required, share, span};
 use super::super::network::{cut, heal, isolate, link_setting, mend};
 use super::super::shape::shape;
 use super::super::wording::Form;
 use super::{Verb, several, verb};
 use crate::language::command_kind::CommandKind as Kind;
-use crate::playground::Command;
 
 pub(super) static VERBS: &[Verb] = &[
     verb(

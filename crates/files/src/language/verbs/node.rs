@@ -1,11 +1,12 @@
 //! Server commands.
 
+use raft_simulator::playground::Command;
+
 use super::super::arguments::{bare, required};
 use super::super::node::{disk, drift, elect, is_alive, is_frozen, is_up, on_nodes, restart};
 use super::super::wording::Form;
 use super::{Verb, several, verb};
 use crate::language::command_kind::CommandKind as Kind;
-use crate::playground::Command;
 
 pub(super) static VERBS: &[Verb] = &[
     several(

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::NodeId;
+
 use super::words::Word;
 use super::{joined, servers};
 use crate::language::arguments::Cluster;
-use crate::types::NodeId;
 
 /// Rewrites `1 to 2` and `1 -> 2` as one direction, and `1 from 2`, `1 and 2` and `1, 2` as both.
 pub(super) fn link(words: &[Word]) -> String {

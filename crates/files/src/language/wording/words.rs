@@ -1,9 +1,10 @@
 //! Splits arguments into words, finds the servers among them, and drops the words that say nothing.
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{NodeView, Place, RoleView};
+
 use crate::language::arguments::{Cluster, LEADER, number_of_node, server_number};
 use crate::language::command_kind::CommandKind;
-use crate::playground::{NodeView, Place, RoleView};
-use crate::types::NodeId;
 
 /// Signs that are words of their own, the longest first.
 const SIGNS: [&str; 19] = [

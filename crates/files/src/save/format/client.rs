@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::{ProposalId, SerialNumber, SessionId, VirtualTime};
+use raft_simulator::playground::ClientSession;
 use serde::{Deserialize, Serialize};
 
-use crate::playground::ClientSession;
 use crate::save::scalar::{Text, is_default};
-use crate::types::{ProposalId, SerialNumber, SessionId, VirtualTime};
 
 /// Memory of the clients between their requests.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

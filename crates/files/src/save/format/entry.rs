@@ -3,16 +3,16 @@
 
 use std::fmt;
 
+use raft_consensus::types::{
+    ClusterTime, Entry, JoinToken, NodeId, Payload, SerialNumber, SessionCommand, SessionId, Term,
+    VirtualTime,
+};
 use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::super::scalar::{List, Seconds, Text, is_default};
 use super::{MANY, NODES_MOST};
-use crate::types::{
-    ClusterTime, Entry, JoinToken, NodeId, Payload, SerialNumber, SessionCommand, SessionId, Term,
-    VirtualTime,
-};
 
 #[derive(Clone, Debug, PartialEq)]
 pub(in crate::save) struct EntryFile {

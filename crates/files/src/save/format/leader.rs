@@ -1,11 +1,11 @@
 //! Replication progress of a leader's followers.
 
+use raft_consensus::types::{LocalTime, LogIndex, NodeId, Round};
+use raft_consensus::{CatchUp, Sending};
 use serde::{Deserialize, Serialize};
 
 use super::MANY;
-use crate::consensus::{CatchUp, Sending};
 use crate::save::scalar::{List, is_default};
-use crate::types::{LocalTime, LogIndex, NodeId, Round};
 
 /// Replication progress of a follower.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

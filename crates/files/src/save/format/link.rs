@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::{MessageKind, NodeId, VirtualTime};
 use serde::{Deserialize, Serialize};
 
 use super::LinkSettingsFile;
 use crate::save::scalar::is_default;
-use crate::types::{MessageKind, NodeId, VirtualTime};
 
 /// A directed link.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

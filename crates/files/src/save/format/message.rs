@@ -1,15 +1,15 @@
 //! Messages in flight.
 
+use raft_consensus::types::{
+    AppendEntries, AppendEntriesResponse, ClusterId, ElectionOrigin, Entries, Forward, ForwardResponse,
+    Gossip, InstallSnapshot, InstallSnapshotResponse, LogIndex, LogPosition, Message, NodeId, RequestPreVote,
+    RequestPreVoteResponse, RequestVote, RequestVoteResponse, Round, RouteNews, Term, TimeoutNow,
+};
 use serde::{Deserialize, Serialize};
 
 use super::{ConfigurationFile, ENTRIES_MOST, EntryFile, MANY};
 use crate::save::from_file::{Problem, configuration_of, ensure, entries_of};
 use crate::save::scalar::{List, Seconds, Text, is_default, plain};
-use crate::types::{
-    AppendEntries, AppendEntriesResponse, ClusterId, ElectionOrigin, Entries, Forward, ForwardResponse,
-    Gossip, InstallSnapshot, InstallSnapshotResponse, LogIndex, LogPosition, Message, NodeId, RequestPreVote,
-    RequestPreVoteResponse, RequestVote, RequestVoteResponse, Round, RouteNews, Term, TimeoutNow,
-};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Message", deny_unknown_fields)]

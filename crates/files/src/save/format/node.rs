@@ -4,6 +4,14 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use bytes::Bytes;
+use raft_consensus::types::{
+    ClusterTime, Incarnation, LocalTime, LogIndex, LogPosition, NodeId, ProposalId, ProposalOutcome,
+    RemoteCaller, RouteVersion, Term, VirtualTime, WriteSequence,
+};
+use raft_consensus::{ForwardedRequest, Reading, RoleName, Transfer};
+use raft_server::node::KnownRoute;
+use raft_server::storage::simulated::DiskImage;
+use raft_simulator::playground::{BacklogImage, Clock, Condition, WriteImage};
 use serde::de::value::SeqAccessDeserializer;
 use serde::de::{Error, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
@@ -12,16 +20,8 @@ use super::{
     DiskSettingsFile, ENTRIES_MOST, EntryFile, IncomingFile, MANY, MessageContentFile, NODES_MOST, PeerFile,
     SnapshotFile,
 };
-use crate::consensus::{ForwardedRequest, Reading, RoleName, Transfer};
 use crate::language::board::{Board, Doubt, Labels};
-use crate::node::KnownRoute;
-use crate::playground::{BacklogImage, Clock, Condition, WriteImage};
 use crate::save::scalar::{List, Seconds, is_default, plain};
-use crate::storage::simulated::DiskImage;
-use crate::types::{
-    ClusterTime, Incarnation, LocalTime, LogIndex, LogPosition, NodeId, ProposalId, ProposalOutcome,
-    RemoteCaller, RouteVersion, Term, VirtualTime, WriteSequence,
-};
 
 /// The number of new nodes, a list of nodes, or their logs as a text.
 #[derive(Clone, Debug, PartialEq)]

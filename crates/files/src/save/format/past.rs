@@ -1,6 +1,7 @@
 //! The field `past` of a save.
 
 use raft_simulator::__private::Played;
+use raft_simulator::playground::{Moment, TimedCommand};
 use ron::value::RawValue;
 use serde::{Deserialize, Serialize};
 
@@ -9,10 +10,10 @@ use super::super::past::{Begun, Past, PastBranch, Pose, Position};
 use super::super::scalar::{List, Seconds, is_default, neutralised};
 use super::super::script::LineFile;
 use super::super::to_file::version_of;
-use super::super::{Fingerprint, SCENES, SaveError, bare_text, file_of, save_of};
-use super::super::{PAST_VERSION, POSE_VERSION, SAVE_VERSION};
+use super::super::{
+    Fingerprint, PAST_VERSION, POSE_VERSION, SAVE_VERSION, SCENES, SaveError, bare_text, file_of, save_of,
+};
 use super::MANY;
-use crate::playground::{Moment, TimedCommand};
 
 /// The screen keeps up to 50 branches, and more only while other branches begin in them.
 const BRANCHES_MOST: usize = 10_000;

@@ -1,9 +1,9 @@
 //! Settings of a world.
 
+use raft_consensus::__private::AnyRule;
+use raft_simulator::playground::{DiskSettings, LinkSettings, Load, Settings, Switch};
 use serde::{Deserialize, Serialize};
 
-use crate::consensus::__private::AnyRule;
-use crate::playground::{DiskSettings, LinkSettings, Load, Settings, Switch};
 use crate::save::scalar::{List, Millis, is_default};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -2,11 +2,11 @@
 //! People can write the state instead of the data:
 //! `(last: (index: 8, term: 2), state: {"x": "1"})`.
 
+use raft_consensus::types::LogPosition;
 use serde::{Deserialize, Serialize};
 
 use super::super::scalar::{Table, Text, is_default};
 use super::{ConfigurationFile, MANY};
-use crate::types::LogPosition;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Snapshot", deny_unknown_fields)]

@@ -1,10 +1,11 @@
 //! Converts the memory of the clients.
 
+use raft_consensus::types::VirtualTime;
+use raft_simulator::playground::{Clients, LastProposal, WorldImage};
+
 use super::{Orders, Problem, ensure_to_come};
-use crate::playground::{Clients, LastProposal, WorldImage};
 use crate::save::format::{ClientsFile, LastFile};
 use crate::save::scalar::Text;
-use crate::types::VirtualTime;
 
 /// Returns the time of the next request, if there is a workload.
 pub(super) fn next_of(

@@ -1,14 +1,15 @@
 //! Checks a node's disk, or creates one from the node's state.
 
+use raft_consensus::Persistent;
+use raft_consensus::durable::Metadata;
+use raft_consensus::types::{Incarnation, NodeId};
+use raft_server::node;
+use raft_server::storage::simulated::{DiskImage, FileImage, FileOp, SimulatedDisk};
+use raft_server::storage::wal::Recovered;
+use raft_simulator::playground::{Condition, WorldImage};
+
 use super::{Problem, ensure};
-use crate::consensus::Persistent;
-use crate::consensus::durable::Metadata;
-use crate::node;
-use crate::playground::{Condition, WorldImage};
 use crate::save::format::NodeFile;
-use crate::storage::simulated::{DiskImage, FileImage, FileOp, SimulatedDisk};
-use crate::storage::wal::Recovered;
-use crate::types::{Incarnation, NodeId};
 
 /// Maximum size of all disks together. It is larger than a save can contain, and small enough for
 /// the memory.

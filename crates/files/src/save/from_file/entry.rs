@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::{
+    Configuration, Entries, Entry, LogPosition, NodeId, Payload, SerialNumber, SessionCommand, Term,
+};
+
 use super::{Members, Problem, each_once, each_pair_once, ensure};
 use crate::save::format::{ConfigurationFile, EntryFile, GuardedFile, PayloadFile};
 use crate::save::scalar::List;
-use crate::types::{
-    Configuration, Entries, Entry, LogPosition, NodeId, Payload, SerialNumber, SessionCommand, Term,
-};
 
 /// Converts the entries after a position. Terms must be at least 1 and must not decrease.
 pub(in crate::save) fn entries_of<const MOST: usize>(

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raft_consensus::types::{Envelope, NodeId, Term};
+use raft_simulator::playground::{CLUSTER, MessageId, MessageImage, WorldImage};
+
 use super::{Located, Members, Orders, Place, Problem, ensure, ensure_to_come};
-use crate::playground::{CLUSTER, MessageId, MessageImage, WorldImage};
 use crate::save::format::MessageFile;
 use crate::save::scalar::{List, Seconds};
-use crate::types::{Envelope, NodeId, Term};
 
 /// The parts of a world that messages refer to.
 pub(super) struct MessageContext<'a> {

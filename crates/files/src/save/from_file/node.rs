@@ -3,19 +3,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use raft_consensus::durable::Metadata;
+use raft_consensus::types::{LogIndex, LogPosition, NodeId, Payload, ProposalId, Term};
+use raft_consensus::{Log, Persistent, RoleName};
+use raft_simulator::playground::{BacklogImage, Condition, DiskSettings, MessageId, NodeImage, WorldImage};
+
 use super::disk::disk_of;
 use super::entry::entries_of;
 use super::process::ProcessBuilder;
 use super::route::{gossip_of, routes_of};
 use super::snapshot::snapshot_of;
 use super::{Members, Orders, Problem, ensure};
-use crate::consensus::durable::Metadata;
-use crate::consensus::{Log, Persistent, RoleName};
 use crate::language::board::{Board, Row, RowEntry};
-use crate::playground::{BacklogImage, Condition, DiskSettings, MessageId, NodeImage, WorldImage};
 use crate::save::format::{EntryFile, NodeFile, PayloadFile};
 use crate::save::scalar::neutralised;
-use crate::types::{LogIndex, LogPosition, NodeId, Payload, ProposalId, Term};
 
 /// Returns a node's term. By default it is that of the last entry, but at least 1 for candidates
 /// and leaders.

@@ -3,20 +3,21 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use super::snapshot::incoming_of;
-use super::{Members, Orders, Problem, ensure, ensure_to_come};
-use crate::consensus::{
+use raft_consensus::types::{Caller, Envelope, LocalTime, LogIndex, NodeId, NodeMap, Round, WriteSequence};
+use raft_consensus::{
     Candidate, CatchUp, Durability, Follower, ForwardedRequest, InFlight, Leader, Lease, LostData,
     Persistent, PreCandidate, Probe, Progress, Reading, ReplicationState, Role, RoleName, SeenRequests,
     State, Transfer, TransferStage, Volatile,
 };
-use crate::node;
-use crate::playground::{BacklogImage, Condition, ProcessImage, Timer, TimerImage, WorldImage};
+use raft_server::node;
+use raft_server::storage::wal::WalImage;
+use raft_simulator::playground::{BacklogImage, Condition, ProcessImage, Timer, TimerImage, WorldImage};
+
+use super::snapshot::incoming_of;
+use super::{Members, Orders, Problem, ensure, ensure_to_come};
 use crate::save::format::{FlowFile, HeldFile, NodeFile, PeerFile};
 use crate::save::scalar::Seconds;
 use crate::save::seconds;
-use crate::storage::wal::WalImage;
-use crate::types::{Caller, Envelope, LocalTime, LogIndex, NodeId, NodeMap, Round, WriteSequence};
 
 /// Data for the memory of a running node.
 pub(super) struct ProcessBuilder<'a> {

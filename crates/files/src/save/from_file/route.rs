@@ -1,10 +1,11 @@
 //! Converts routes.
 
+use raft_consensus::types::{NodeId, NodeMap, Route, RouteVersion, VirtualTime};
+use raft_server::node::{KnownRoute, Routes};
+use raft_simulator::playground::{Condition, WorldImage};
+
 use super::{Members, Orders, Problem, ensure, ensure_to_come};
-use crate::node::{KnownRoute, Routes};
-use crate::playground::{Condition, WorldImage};
 use crate::save::format::NodeFile;
-use crate::types::{NodeId, NodeMap, Route, RouteVersion, VirtualTime};
 
 /// Returns the routes of a node. By default it knows all nodes.
 pub(super) fn routes_of(id: NodeId, file: &NodeFile, image: &WorldImage) -> Result<Routes, Problem> {

@@ -3,16 +3,16 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use raft_consensus::Incoming;
+use raft_consensus::types::{LogPosition, Snapshot};
+use raft_server::machine::{KeyValue, SessionTable};
+use raft_server::node::snapshot;
+use raft_simulator::playground::WorldImage;
 
 use super::entry::configuration_of;
 use super::{Problem, ensure};
-use crate::consensus::Incoming;
-use crate::machine::{KeyValue, SessionTable};
-use crate::node::snapshot;
-use crate::playground::WorldImage;
 use crate::save::format::{IncomingFile, SnapshotFile};
 use crate::save::scalar::Text;
-use crate::types::{LogPosition, Snapshot};
 
 /// Converts a snapshot. It contains its data or the state, but not both.
 pub(super) fn snapshot_of(file: &SnapshotFile, image: &WorldImage) -> Result<Snapshot, Problem> {

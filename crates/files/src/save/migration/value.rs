@@ -2,8 +2,9 @@
 
 use std::fmt;
 
+use raft_play_syntax::{past, skip_blank};
+
 use super::super::locate::parts;
-use crate::syntax::{past, skip_blank};
 
 /// Returns a text without its comments.
 pub(in crate::save) fn without_comments(mut rest: &str) -> String {

@@ -2,15 +2,18 @@
 
 use std::path::Path;
 
-use super::{Basis, FormatError, SCRIPT_BYTES_MAX, SCRIPT_COMMANDS_MAX, SCRIPT_VERSION};
-use super::{Script, ScriptError, ScriptFile, VersionFile};
+use raft_play_syntax::Problem;
+use raft_server::machine::Inspect;
+
+use super::{
+    Basis, FormatError, SCRIPT_BYTES_MAX, SCRIPT_COMMANDS_MAX, SCRIPT_VERSION, Script, ScriptError,
+    ScriptFile, VersionFile,
+};
 use crate::language::{OrderError, TimedOrder, locate_orders};
-use crate::machine::Inspect;
 use crate::rehearsal::Rehearsal;
 use crate::save::ron_options;
 use crate::save::scalar::{Hash, Seconds};
 use crate::save::text::read_text;
-use crate::syntax::Problem;
 
 /// A script that can contain typed commands.
 #[derive(Clone, Debug, PartialEq, Eq)]

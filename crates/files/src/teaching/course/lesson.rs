@@ -2,11 +2,11 @@
 
 use std::ops::Range;
 
+use raft_consensus::types::{LogIndex, NodeId};
 use serde::Deserialize;
 
 use super::{Chapter, Course, CourseStep};
 use crate::save;
-use crate::types::{LogIndex, NodeId};
 
 /// A lesson. Each of its chapters has a cluster of its own.
 #[derive(Clone, Debug)]

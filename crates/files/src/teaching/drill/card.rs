@@ -2,10 +2,10 @@
 
 use std::fmt;
 
+use raft_simulator::playground::node_names;
 use serde::Serialize;
 
 use super::case::{Body, Case, Follower, Outcome, Role, State};
-use crate::playground::node_names;
 
 /// A server or a message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -2,9 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raft_consensus::types::NodeId;
 use serde::Serialize;
-
-use crate::types::NodeId;
 
 /// A server, and what happens to it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,5 +1,6 @@
 //! A question about a case, with its choices.
 
+use raft_consensus::__private::AnyRule;
 use raft_simulator::fuzz::Random;
 
 use super::card::Shown;
@@ -7,7 +8,6 @@ use super::case::{Case, Outcome};
 use super::figure::{Step, mark};
 use super::kind::Kind;
 use super::mistake::Mistake;
-use crate::consensus::__private::AnyRule;
 
 /// A question about a case.
 #[derive(Clone, Debug)]

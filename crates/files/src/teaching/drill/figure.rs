@@ -2,10 +2,10 @@
 
 use std::cmp::Ordering;
 
+use raft_consensus::types::NodeId;
 use serde::Serialize;
 
 use super::case::{Append, Body, Case, Message, Role};
-use crate::types::NodeId;
 
 /// A step of Figure 2.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -3,12 +3,12 @@
 
 mod mixed;
 
+use raft_consensus::types::NodeId;
 use raft_simulator::fuzz::Random;
 
 use super::case::{Append, Body, Case, Follower, Message, Role, State};
 use super::exercise::{Aspect, Exercise};
 use super::mistake::Mistake;
-use crate::types::NodeId;
 
 type Draw = fn(Draft<'_>) -> Exercise;
 

@@ -1,8 +1,9 @@
 //! The wrong choices. Each is the same step with one rule broken.
 
+use raft_consensus::__private::{AnyRule, Pitfall};
+use raft_consensus::{Rule, RuleSet};
+
 use super::case::{Body, Case, Outcome, Role};
-use crate::consensus::__private::{AnyRule, Pitfall};
-use crate::consensus::{Rule, RuleSet};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Mistake {

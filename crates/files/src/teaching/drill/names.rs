@@ -1,8 +1,10 @@
 //! The servers of a typed case, which can have a lecturer's own names.
 
-use crate::language::board::{Names, is_name, number_in};
-use crate::playground::NODES_MAX;
-use crate::types::NodeId;
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::{Names, is_name};
+use raft_simulator::playground::NODES_MAX;
+
+use crate::language::board::number_in;
 
 /// Returns the names of all servers, as far as they follow from those that a case mentions.
 ///

@@ -2,16 +2,17 @@
 
 use std::time::Duration;
 
-use super::case::{Body, Case, Follower, Message, Outcome, Role, State};
-use crate::consensus::__private::{peek_held_value, with_plain_figure_2};
-use crate::consensus::durable::{Inbound, Metadata};
-use crate::consensus::{
-    self as core, Input, NoopObserver, Output, Probe, Progress, Raft, ReplicationState, RuleSet, TimerChange,
-};
-use crate::types::{
-    self, AppendEntries, AppendEntriesResponse, Configuration, ElectionOrigin, Entries, Entry, Envelope,
+use raft_consensus::__private::{peek_held_value, with_plain_figure_2};
+use raft_consensus::durable::{Inbound, Metadata};
+use raft_consensus::types::{
+    AppendEntries, AppendEntriesResponse, Configuration, ElectionOrigin, Entries, Entry, Envelope,
     Incarnation, LocalTime, LogIndex, LogPosition, RequestVote, RequestVoteResponse, Round, Term,
 };
+use raft_consensus::{
+    Input, NoopObserver, Output, Probe, Progress, Raft, ReplicationState, RuleSet, TimerChange, types,
+};
+
+use super::case::{Body, Case, Follower, Message, Outcome, Role, State};
 
 impl Case {
     /// Returns what a correct server does.
@@ -59,11 +60,11 @@ impl Case {
 
     fn raft(&self, rules: RuleSet) -> Raft {
         let own = &self.state;
-        let log = core::Log::of(
+        let log = raft_consensus::Log::of(
             Configuration::of_voters(self.others().chain([self.id])),
             entries(0, &own.log),
         );
-        let mut state = core::State::recovered(
+        let mut state = raft_consensus::State::recovered(
             Metadata {
                 term: Term::new(own.term),
                 vote: own.vote,
@@ -79,36 +80,36 @@ impl Case {
             ..Progress::new(LogIndex::new(follower.next), LocalTime::default())
         };
         state.role = match own.role {
-            Role::Follower => core::Role::Follower(core::Follower::default()),
-            Role::Candidate => core::Role::Candidate(core::Candidate {
+            Role::Follower => raft_consensus::Role::Follower(raft_consensus::Follower::default()),
+            Role::Candidate => raft_consensus::Role::Candidate(raft_consensus::Candidate {
                 granted: own.votes.clone(),
-                ..core::Candidate::default()
+                ..raft_consensus::Candidate::default()
             }),
-            Role::Leader => core::Role::Leader(core::Leader {
+            Role::Leader => raft_consensus::Role::Leader(raft_consensus::Leader {
                 peers: own
                     .followers
                     .iter()
                     .map(|(id, follower)| (*id, progress(follower)))
                     .collect(),
                 uncommitted: state.weight_past(state.volatile.commit),
-                ..core::Leader::default()
+                ..raft_consensus::Leader::default()
             }),
         };
 
-        let settings = core::Settings {
+        let settings = raft_consensus::Settings {
             id: self.id,
             incarnation: Incarnation::new(1),
             started: LocalTime::default(),
             election_timeout: Duration::from_millis(150),
-            protections: core::Protections::default(),
+            protections: raft_consensus::Protections::default(),
             auto_promote: false,
             reroute: false,
             drift_ppm: 0,
             // The paper's leader sends all entries from `nextIndex` on in one request.
-            limits: core::Limits {
+            limits: raft_consensus::Limits {
                 entries_per_request: usize::MAX,
                 weight_per_request: u64::MAX,
-                ..core::Limits::default()
+                ..raft_consensus::Limits::default()
             },
             rules,
         };
@@ -166,7 +167,7 @@ impl Case {
         }
     }
 
-    fn state_of(&self, core: &core::State) -> State {
+    fn state_of(&self, core: &raft_consensus::State) -> State {
         let Metadata { term, vote } = core.persistent.metadata;
         let mut state = State {
             term: term.number(),
@@ -181,13 +182,13 @@ impl Case {
             ..State::default()
         };
         match &core.role {
-            core::Role::Follower(_) | core::Role::PreCandidate(_) => {}
-            core::Role::Candidate(candidate) => {
+            raft_consensus::Role::Follower(_) | raft_consensus::Role::PreCandidate(_) => {}
+            raft_consensus::Role::Candidate(candidate) => {
                 // The paper's candidate does not wait for its disk before it counts itself.
                 state.role = Role::Candidate;
                 state.votes = candidate.granted.iter().copied().chain([self.id]).collect();
             }
-            core::Role::Leader(leader) => {
+            raft_consensus::Role::Leader(leader) => {
                 state.role = Role::Leader;
                 for (id, peer) in leader.peers.iter() {
                     state.followers.insert(

@@ -1,13 +1,13 @@
 //! The requests that a server sends after a case.
 
+use raft_consensus::__private::peek_held_value;
+use raft_consensus::types::NodeId;
+use raft_consensus::{RuleSet, types};
+use raft_simulator::playground::node_names;
 use serde::Serialize;
 
 use super::card::{Card, body_card};
 use super::case::{Append, Body, Case};
-use crate::consensus::__private::peek_held_value;
-use crate::consensus::RuleSet;
-use crate::playground::node_names;
-use crate::types::{self, NodeId};
 
 /// A request, and all servers that get it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

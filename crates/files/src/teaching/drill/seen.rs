@@ -1,9 +1,11 @@
 //! The case of a message in flight, for "Why?" in the playground.
 
+use raft_consensus::types;
+use raft_consensus::types::{AppendEntriesResponse, Envelope, RequestVoteResponse};
+use raft_simulator::playground::{NodeView, RoleView, Snapshot};
+
 use super::case::{Body, Case, Follower, Message, Role, State};
 use super::figure::Step;
-use crate::playground::{NodeView, RoleView, Snapshot};
-use crate::types::{self, AppendEntriesResponse, Envelope, RequestVoteResponse};
 
 /// Maximum index in a log for which the steps are given. A case has a term for each index.
 const INDEX_MAX: u64 = 1 << 20;

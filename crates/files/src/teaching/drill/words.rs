@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::Names;
+use raft_simulator::playground::NODES_MAX;
+
 use super::case::{Append, Body, Case, Follower, Message, Role, State};
 use super::names;
-use crate::language::board::{Names, terms_of_log};
-use crate::playground::NODES_MAX;
+use crate::language::board::terms_of_log;
 use crate::save::scalar::brief;
-use crate::types::NodeId;
 
 /// Why a typed case has no answer.
 #[derive(Debug, thiserror::Error)]

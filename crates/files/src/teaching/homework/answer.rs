@@ -1,6 +1,6 @@
 //! Compares the answer of a student with the correct one.
 
-use crate::nearest::nearest;
+use raft_play_syntax::nearest::nearest;
 
 /// Words that can precede an answer without changing it.
 const FILLERS: &[&str] = &[

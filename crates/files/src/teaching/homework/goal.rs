@@ -2,12 +2,12 @@
 
 use std::fmt;
 
+use raft_simulator::__private::Names;
 use serde::de::value::StrDeserializer;
 use serde::de::{Error as _, value};
 use serde::{Deserialize, Deserializer};
 
 use super::score::Score;
-use crate::language::board::Names;
 use crate::language::condition::condition_with_names;
 use crate::lesson::{Condition, ConditionError, text_or_fields};
 use crate::save::scalar::neutralised;

@@ -1,14 +1,15 @@
 //! Grades a script as the solution of a task.
 
+use raft_consensus::types::VirtualTime;
+use raft_server::machine::KeyValue;
+use raft_simulator::playground::{Command, HostKind, ImageError, TimedCommand, World};
+
 use super::{Aim, Task, plain_name};
 use crate::lesson::Watch;
-use crate::machine::KeyValue;
 use crate::player::{Player, Step, Stop};
-use crate::playground::{Command, HostKind, ImageError, TimedCommand, World};
 use crate::save::Fingerprint;
 use crate::save::scalar::neutralised;
 use crate::save::script::Script;
-use crate::types::VirtualTime;
 
 /// Maximum number of events. A script that needs more is stopped.
 pub const EVENTS_MOST: usize = 1_000_000;

@@ -1,8 +1,9 @@
 //! Removes the answers from the text of a task.
 
+use raft_play_syntax::{past, skip_blank};
+
 use super::answer;
 use super::variant::{Variant, placeholder_in};
-use crate::syntax::{past, skip_blank};
 
 /// The fields of a note that students must not see.
 const HIDDEN: [&str; 2] = ["answer", "lecture"];

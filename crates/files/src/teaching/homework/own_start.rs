@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
+use raft_play_syntax::{past, skip_blank};
 use ron::value::RawValue;
 use serde::Deserialize;
 
 use crate::notation::part_of;
 use crate::save::text::read_text;
 use crate::save::{self, BYTES_MAX, DocumentError, Template};
-use crate::syntax::{past, skip_blank};
 
 #[derive(Deserialize)]
 #[serde(rename = "Task")]

@@ -1,11 +1,12 @@
 //! The commands that a task allows, and its answer to the others.
 
+use raft_consensus::Rule;
+use raft_simulator::__private::Names;
+use raft_simulator::playground::Command;
+
 use super::Task;
-use crate::consensus::Rule;
-use crate::language::board::Names;
 use crate::language::{Recap, verb_called, verbs};
 use crate::lesson::CommandKind;
-use crate::playground::Command;
 
 /// The commands of one typed line or one key. A task allows all of them, or none.
 #[derive(Clone, Copy, Debug)]

@@ -1,12 +1,13 @@
 //! Holds a script to the limits of a task, as the screen does with typed lines.
 
+use raft_consensus::types::VirtualTime;
+use raft_server::machine::Inspect;
+
 use super::permit::Attempt;
 use super::{Task, TaskText};
 use crate::language::{OrderError, TimedOrder};
-use crate::machine::Inspect;
 use crate::rehearsal::Rehearsal;
 use crate::save::Save;
-use crate::types::VirtualTime;
 
 /// A task that a script continues.
 #[derive(Clone, Debug)]

@@ -15,22 +15,21 @@ pub(crate) mod fit;
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use raft_consensus::types::VirtualTime;
+use raft_play_syntax::skip_blank;
+use raft_server::machine::KeyValue;
 use raft_simulator::__private::Played;
+use raft_simulator::playground::{HostKind, ImageError, TimedCommand, World};
 
 use super::permit::Attempt;
 use super::{Grade, Question, SUBMISSION_BYTES_MAX, Task, TaskText, grade_while};
 use crate::language::{OrderError, TimedOrder, verb_in};
-use crate::machine::KeyValue;
-use crate::playground::TimedCommand;
-use crate::playground::{HostKind, ImageError, World};
 use crate::rehearsal::Rehearsal;
 use crate::save::scalar::brief;
 use crate::save::script::written::WrittenScript;
 use crate::save::script::{Basis, FormatError, Script, ScriptError};
 use crate::save::text::read_text;
 use crate::save::{self, DocumentError, Fingerprint};
-use crate::syntax::skip_blank;
-use crate::types::VirtualTime;
 
 /// Reads a solution: a script, or a save of the task, which contains one.
 ///

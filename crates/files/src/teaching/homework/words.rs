@@ -279,9 +279,10 @@ pub fn words() -> String {
 mod tests {
     use std::collections::BTreeSet;
 
+    use raft_simulator::playground::Command;
+
     use super::*;
     use crate::lesson::Condition;
-    use crate::playground::Command;
 
     fn kind_of(example: &str) -> Option<CommandKind> {
         let command = crate::save::ron_options().from_str(example);

@@ -1,13 +1,14 @@
 //! Plays a scene or a script, to find what would fail in front of a class.
 
+use raft_simulator::playground::ImageError;
+
 use super::{Finding, MISTAKES_TOLD};
 use crate::language::{Order, OrderError, TimedOrder, ambiguities_in};
-use crate::lecture::notes_of;
 use crate::lesson::LectureNote;
-use crate::playground::ImageError;
 use crate::rehearsal::{Mishap, Rehearsal};
 use crate::save::Save;
 use crate::save::locate::{Place, locate};
+use crate::teaching::lecture::notes_of;
 
 /// Returns the line of a note in the text of a scene, or 1 if it is not found. `note` is an index.
 pub fn line_of_note(text: &str, note: usize) -> usize {

@@ -7,6 +7,8 @@ mod slides;
 
 use std::sync::Arc;
 
+use raft_server::machine::{Inspect, KeyValue};
+
 pub use self::block::Head;
 use self::block::Played;
 pub(super) use self::block::Tale;
@@ -19,11 +21,10 @@ use super::stamp::{Stamp, Transcript};
 use super::{
     Finding, LESSON_BYTES_MAX, LINES_MAX, Lesson, Loss, MISTAKES_TOLD, PARTS_MAX, SLIDES_MAX, Surroundings,
 };
-use crate::homework::referee::Referee;
-use crate::machine::{Inspect, KeyValue};
 use crate::rehearsal::{EVENTS_MAX, Rehearsal};
 use crate::save::SavedRun;
 use crate::save::scalar::brief;
+use crate::teaching::homework::referee::Referee;
 
 /// A lesson while it is being rehearsed.
 pub(super) struct Compiler<'a, M = KeyValue> {

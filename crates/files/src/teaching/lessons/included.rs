@@ -1,16 +1,17 @@
 //! The slides of a scene or a story that a lesson opens.
 
+use raft_consensus::__private::AnyRule;
+
 use super::compile::{Compiler, Tale};
 use super::content::Span;
 use super::markdown::plain;
 use super::recipe::{Origin, Recipe};
-use crate::consensus::__private::AnyRule;
-use crate::course::CourseStep;
-use crate::lecture::notes_of;
 use crate::lesson::{LectureNote, Step};
-use crate::without::Harm;
-use crate::without::any::{story_in, story_of};
-use crate::without::steps::story_as_course;
+use crate::teaching::course::CourseStep;
+use crate::teaching::lecture::notes_of;
+use crate::teaching::without::Harm;
+use crate::teaching::without::any::{story_in, story_of};
+use crate::teaching::without::steps::story_as_course;
 
 /// Returns the cluster of a story. Its actions are scheduled commands.
 pub(super) fn story_start(rule: AnyRule) -> Result<Recipe, String> {

@@ -1,13 +1,15 @@
 //! The lines that begin a cluster: `nodes`, `logs` or `open`, with `seed` and `figure-2`.
 
-use crate::consensus::__private::{is_plain_figure_2, with_plain_figure_2};
+use raft_consensus::__private::{is_plain_figure_2, with_plain_figure_2};
+use raft_server::machine::KeyValue;
+use raft_simulator::playground::{HostKind, Settings, World, WorldOptions};
+
 use crate::language::board::Labels;
-use crate::machine::KeyValue;
-use crate::playground::{HostKind, Settings, World, WorldOptions};
-use crate::possible::typed::{for_screen, labels_of, with_labels};
-use crate::possible::{self, State};
 use crate::rehearsal::Rehearsal;
 use crate::save::{self, Save, SavedRun, Template};
+use crate::teaching::possible;
+use crate::teaching::possible::State;
+use crate::teaching::possible::typed::{for_screen, labels_of, with_labels};
 
 /// The seed of `nodes`, unless a lesson chooses another one. It must never change, or lessons would.
 const USUAL_SEED: u64 = 1;

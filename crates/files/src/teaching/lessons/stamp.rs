@@ -6,8 +6,9 @@
 
 use std::fmt;
 
+use raft_simulator::playground::Snapshot;
+
 use super::markdown::Line;
-use crate::playground::Snapshot;
 use crate::save::Fingerprint;
 
 const PREFIX: &str = "# recorded ";

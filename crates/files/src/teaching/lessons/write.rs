@@ -5,6 +5,8 @@ mod outcome;
 use std::path::Path;
 use std::time::Duration;
 
+use raft_simulator::playground::{Moment, TimedCommand};
+
 use super::content::Span;
 use super::markdown::{Element, lines_of, outline, plain};
 use super::picture::PictureError;
@@ -13,7 +15,6 @@ use super::stamp::{Stamp, Transcript};
 use crate::language::Wait;
 use crate::language::board::Labels;
 use crate::lesson::CommandKind;
-use crate::playground::{Moment, TimedCommand};
 use crate::rehearsal::{Mishap, Rehearsal, comes_first};
 use crate::save::past::{Begun, Position};
 use crate::save::{Past, SavedRun};

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use raft_simulator::playground::Snapshot;
+
 use super::future::{self, Goal};
 use super::log::Entry;
 use super::obstacle::committed_by;
@@ -11,7 +13,6 @@ use super::state::{Round, State};
 use super::{
     Answer, Effort, Question, STEPS_AT_ONCE, Verdict, elections, leaders, obstacle, proof, shown, world_of,
 };
-use crate::playground::Snapshot;
 use crate::save::Save;
 
 /// The moment that a question is about.

@@ -1,5 +1,8 @@
 //! "Can this state occur?"
 
+use raft_consensus::types::LogIndex;
+use raft_simulator::playground::{NodeView, RoleView, Snapshot};
+
 use super::log::{Entry, Log};
 use super::play::Recorder;
 use super::repair::Syntax;
@@ -7,8 +10,6 @@ use super::state::{Round, Server, State};
 use super::{
     Answer, Effort, Verdict, leaders, obstacle, past, plain_state, present, refutation, shown, world_of,
 };
-use crate::playground::{NodeView, RoleView, Snapshot};
-use crate::types::LogIndex;
 
 /// Answers for typed logs. If their terms were not given, the answer that exams expect comes first.
 pub(super) fn typed(state: &State, effort: &mut Effort<'_>) -> Answer {

@@ -3,18 +3,19 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::log::{Entry, Log};
-use super::present::{entry_of, has};
-use super::state::{Round, State};
-use crate::consensus::__private::is_plain_figure_2;
-use crate::lesson::Step;
-use crate::machine::KeyValue;
-use crate::player::Player;
-use crate::playground::{
+use raft_consensus::__private::is_plain_figure_2;
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_server::machine::KeyValue;
+use raft_simulator::playground::{
     Command, Condition, DiskFault, DiskSettings, LinkSettings, NodeView, RoleView, Settings, Snapshot, Span,
     Switch, TimedCommand, World, node_names,
 };
-use crate::types::{NodeId, VirtualTime};
+
+use super::log::{Entry, Log};
+use super::present::{entry_of, has};
+use super::state::{Round, State};
+use crate::lesson::Step;
+use crate::player::Player;
 
 /// Time after which messages have arrived and disks are synced.
 const CALM: Duration = Duration::from_millis(60);

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use raft_consensus::__private::{AnyRule, is_plain_figure_2};
+use raft_consensus::types::{ClientRequest, LogIndex, LogPosition, Message, NodeId};
+use raft_simulator::playground::{Condition, MessageView, NodeView, RoleView, Snapshot};
+
 use super::log::{Entry, Log};
 use super::state::{Server, State};
-use crate::consensus;
-use crate::consensus::__private::{AnyRule, is_plain_figure_2};
-use crate::playground::{Condition, MessageView, NodeView, RoleView, Snapshot};
-use crate::types::{ClientRequest, LogIndex, LogPosition, Message, NodeId};
 
 /// A moment of a run.
 #[derive(Clone, Debug)]
@@ -181,7 +181,7 @@ pub(super) fn floor(snapshot: &Snapshot) -> Entry {
 }
 
 /// True if a server has this entry in its log, or as the last one of its snapshot.
-pub(super) fn has(log: &consensus::Log, entry: Entry) -> bool {
+pub(super) fn has(log: &raft_consensus::Log, entry: Entry) -> bool {
     log.term_at(LogIndex::new(entry.index))
         .is_some_and(|term| term.number() == entry.term)
 }
@@ -279,7 +279,7 @@ fn unproved_match(seen: &Snapshot) -> Option<String> {
 }
 
 /// Returns the commands in a log, except those that are not text.
-fn commands(log: &consensus::Log) -> BTreeMap<Entry, String> {
+fn commands(log: &raft_consensus::Log) -> BTreeMap<Entry, String> {
     log.iter()
         .filter_map(|(index, entry)| {
             let text = String::from_utf8(entry.payload.command()?.to_vec()).ok()?;
@@ -290,7 +290,7 @@ fn commands(log: &consensus::Log) -> BTreeMap<Entry, String> {
 
 /// Returns the terms of a log. Snapshots forget terms, so the entries before the floor get the term 0.
 /// That makes a prefix look older than it is, which never helps a proof.
-fn log_of(log: &consensus::Log, snapshot: &Snapshot) -> Log {
+fn log_of(log: &raft_consensus::Log, snapshot: &Snapshot) -> Log {
     let floor = floor(snapshot);
     let base = if has(log, floor) {
         floor
@@ -314,7 +314,7 @@ pub(super) fn state_of(snapshot: &Snapshot) -> Result<State, String> {
     let voters: Vec<&NodeView> = snapshot
         .nodes
         .iter()
-        .filter(|node| snapshot.place(node.id) == crate::playground::Place::Voter)
+        .filter(|node| snapshot.place(node.id) == raft_simulator::playground::Place::Voter)
         .collect();
     let ids = voters.iter().map(|node| node.id).collect();
     let is_fixed = |node: &&NodeView| {

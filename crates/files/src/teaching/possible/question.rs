@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
+use raft_consensus::types::NodeId;
+
 use super::log::Entry;
 use super::state::State;
 use crate::language::board::number_in;
 use crate::save::scalar::brief;
-use crate::types::NodeId;
 
 const ASSUMPTION: &str = "if crashed servers stay down";
 const EXAMPLES: &str = "Examples: S2 leads next, entry 2 of term 4 lost, entry 2 of term 4 committed, \

@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{Switch, node_names};
+
 use super::log::{Entry, Log};
 use crate::language::board::{Doubt, Labels};
-use crate::playground::{Switch, node_names};
 use crate::save::{self, Save, SaveError};
-use crate::types::NodeId;
 
 /// The title of a cluster with typed logs.
 pub const TITLE: &str = "Your logs";

@@ -1,12 +1,14 @@
 //! Functions on typed logs for the program and the screen. As methods of [`State`], they would be public.
 
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::Names;
+
 use super::log::Log;
 use super::question::Asked;
 use super::state::{Given, Server, State};
 use super::{Answer, Question, obstacle, unknown};
-use crate::language::board::{Labels, Names};
+use crate::language::board::Labels;
 use crate::save::Save;
-use crate::types::NodeId;
 
 /// True for the logs of several servers. Their reader takes any word for a name, even one in a broken save.
 pub fn is_logs(text: &str) -> bool {

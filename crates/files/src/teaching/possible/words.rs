@@ -4,11 +4,12 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
 
+use raft_consensus::types::NodeId;
+
 use super::log::Entry;
 use super::repair;
 use super::state::{Given, Server, State};
 use crate::language::board::{Board, FIGURE_2, Row, RowEntry};
-use crate::types::NodeId;
 
 impl FromStr for State {
     type Err = String;

@@ -1,15 +1,16 @@
 //! Generator 2: questions of eight forms, at three levels. Generator 3 adds a ninth, and repeats none.
 //! Generator 4 mixes ordinary cases into that ninth form.
 
+use raft_consensus::Rule;
 use raft_simulator::fuzz::Random;
+use raft_simulator::playground::node_names;
 
 use super::printed::sentence_of;
 use super::{Exercise, Item, Plan, TRIES, TRIES_MAX, candidate, rule_of_thumb};
-use crate::consensus::Rule;
-use crate::playground::node_names;
-use crate::possible::{self, Answer, Fate, Question, State, Verdict};
 use crate::teaching::drill::kind::Kind;
-use crate::without::{Harm, Level, Story};
+use crate::teaching::possible;
+use crate::teaching::possible::{Answer, Fate, Question, State, Verdict};
+use crate::teaching::without::{Harm, Level, Story};
 
 /// An assumption that the first printed questions lack.
 const LEASE: &str = " The leader answers reads with a lease.";

@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
+use raft_consensus::Rule;
+
 use super::Exercise;
-use crate::consensus::Rule;
-use crate::course::{Chapter, Choice, CourseStep, Start};
-use crate::possible::{Answer, Question, State, Verdict};
+use crate::teaching::course::{Chapter, Choice, CourseStep, Start};
 use crate::teaching::drill;
-use crate::without::Story;
-use crate::without::any::story_of;
-use crate::without::steps::story_as_course;
+use crate::teaching::possible::{Answer, Question, State, Verdict};
+use crate::teaching::without::Story;
+use crate::teaching::without::any::story_of;
+use crate::teaching::without::steps::story_as_course;
 
 const HINT: &str = "Who can win an election? Compare the last entries: first the terms, then the lengths.";
 

@@ -8,10 +8,10 @@ use std::str::FromStr;
 
 use super::forms::{self, Form};
 use super::{Item, exercises};
-use crate::course::Course;
 use crate::save::scalar::brief;
+use crate::teaching::course::Course;
 use crate::teaching::drill::kind::Kind;
-use crate::without::Level;
+use crate::teaching::without::Level;
 
 const LEVELS: [(Level, &str); 3] = [
     (Level::Easy, "easy"),

@@ -1,6 +1,6 @@
 //! The wording of rules in questions. A seed must give the same sheet in each release.
 
-use crate::consensus::Rule;
+use raft_consensus::Rule;
 
 /// Returns the sentence of a rule as released quizzes print it.
 pub(super) fn sentence_of(rule: Rule) -> &'static str {
@@ -25,7 +25,7 @@ pub(super) fn sentence_of(rule: Rule) -> &'static str {
 
 #[cfg(test)]
 mod tests {
-    use crate::quiz::Plan;
+    use crate::teaching::quiz::Plan;
 
     /// If this fails after you have reworded a rule, add its earlier sentence above.
     #[test]

@@ -2,16 +2,17 @@
 
 use std::sync::LazyLock;
 
+use raft_consensus::__private::AnyRule;
+use raft_simulator::check::Property;
+
 use super::terms::term_of;
 use super::{Article, Kind, glossary};
-use crate::check::Property;
-use crate::consensus::__private::AnyRule;
-use crate::course::level::Level;
-use crate::course::{Chapter, Course, CourseStep, runs};
 use crate::save::{shelf, topic};
+use crate::teaching::course::level::Level;
+use crate::teaching::course::{Chapter, Course, CourseStep, runs};
 use crate::teaching::lessons::{INCLUDED, transcript};
-use crate::without::Story;
-use crate::without::any::rule_of;
+use crate::teaching::without::Story;
+use crate::teaching::without::any::rule_of;
 
 /// The first words of sentences that tell a speaker or a learner what to do, and so answer nothing.
 const DIRECTIONS: [&str; 16] = [

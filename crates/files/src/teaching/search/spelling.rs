@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use raft_play_syntax::nearest::nearest;
+
 use super::Article;
 use super::terms::{Terms, synonyms, term_of};
-use crate::nearest::nearest;
 
 /// The length from which an unknown term can be short for a word, like `ack` or `config`.
 const SHORTENED_FROM: usize = 3;

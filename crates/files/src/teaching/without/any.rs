@@ -1,7 +1,8 @@
 //! The stories of all rules, also of those that the released `Rule` lacks.
 
+use raft_consensus::__private::AnyRule;
+
 use super::Story;
-use crate::consensus::__private::AnyRule;
 use crate::save::Save;
 
 /// Returns the rule that a story breaks.

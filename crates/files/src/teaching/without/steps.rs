@@ -1,10 +1,11 @@
 //! A story as steps with two predictions: how it ends without the rule, and how it ends with it.
 
+use raft_simulator::playground::Command;
+
 use super::any::rule_of;
 use super::{Harm, Story};
-use crate::course::{Chapter, Choice, Course, CourseStep, Start, glossary};
 use crate::lesson::Condition;
-use crate::playground::Command;
+use crate::teaching::course::{Chapter, Choice, Course, CourseStep, Start, glossary};
 
 /// The end of a story, as a place in [`Harm::choices`].
 #[derive(Clone, Copy)]

@@ -1,10 +1,10 @@
 //! The examples in `docs/PROTOCOL.md` and in its optional parts must match the program.
 
+use raft_consensus::types::Payload;
+use raft_simulator::playground::Rpc;
 use serde_json::Value;
 
 use super::*;
-use crate::playground::Rpc;
-use crate::types::Payload;
 
 /// Returns the JSON examples: the events, then the answers.
 fn examples() -> Vec<&'static str> {

@@ -5,11 +5,12 @@ pub(super) mod tests;
 
 use std::collections::VecDeque;
 
+use raft_consensus::types::NodeId;
+
 use super::game::{MOVES_MAX, Move, Setup, Turn};
 use super::hint::Advice;
 use crate::cluster::session::{Playable, Session};
 use crate::state::course::Tool;
-use crate::types::NodeId;
 
 #[derive(Clone, Debug)]
 pub(super) struct Attack {

@@ -2,9 +2,9 @@
 
 use raft_play_files::__private::drill::{Exercise, Kind, Meaning, of_step};
 use raft_play_files::__private::drill_plan;
+use raft_play_files::quiz::Plan;
 
 use super::{Learning, Phase, Subject};
-use crate::quiz::Plan;
 use crate::state::course::{Button, Drill, Panel, ParagraphKind};
 use crate::state::opening::Opening;
 

@@ -7,22 +7,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
+use raft_consensus::types::{NodeId, SerialNumber, SessionId, VirtualTime};
+use raft_play_files::__private::language::Run;
+use raft_play_files::__private::player::{Player, Stop};
 use raft_play_files::__private::{Level, Pause, Promise};
+use raft_play_files::course::Chapter;
+use raft_server::machine::KeyValue;
+use raft_simulator::check::Property;
+use raft_simulator::playground::{
+    BarEnd, Checkpoint, ClientBar, ClientsView, Command, HostKind, NodeView, Record, Snapshot, World,
+    WorldImage,
+};
 
 use super::super::context::highest_proposed;
 use super::harm::{self, Harm};
 use super::news::{Journal, Moment};
-use crate::check::Property;
-use crate::course::Chapter;
-use crate::language::Run;
-use crate::machine::KeyValue;
-use crate::player::{Player, Stop};
-use crate::playground::{
-    BarEnd, Checkpoint, ClientBar, ClientsView, Command, HostKind, NodeView, Record, Snapshot, World,
-    WorldImage,
-};
 use crate::state::course::Tool;
-use crate::types::{NodeId, SerialNumber, SessionId, VirtualTime};
 
 /// Enough for an election and its first entry.
 const TURN_MS: u32 = 120;

@@ -5,7 +5,10 @@
 use std::slice::from_ref;
 use std::time::Duration;
 
+use raft_consensus::types::NodeId;
 use raft_play_files::__private::Promise;
+use raft_simulator::__private::explain::{Absence, Election, Outlook};
+use raft_simulator::playground::{BarEnd, ClientBar, NodeView, Place, Snapshot};
 
 use super::game::{Move, Turn};
 use super::harm::{self, connected_majority, is_majority};
@@ -13,10 +16,7 @@ use super::news::{Arrival, Cargo, Fate, Journal, News};
 use super::report::Sentence;
 use super::wording::{Named, list, with_verb};
 use crate::describe::request;
-use crate::explain::{Absence, Election, Outlook};
-use crate::playground::{BarEnd, ClientBar, NodeView, Place, Snapshot};
 use crate::state::course::Tool;
-use crate::types::NodeId;
 
 /// Returns the reason why a turn has not won.
 pub(super) fn of(promise: Promise, turn: &Turn) -> Sentence {

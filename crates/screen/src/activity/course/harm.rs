@@ -3,16 +3,16 @@
 use std::collections::BTreeSet;
 use std::slice::from_ref;
 
+use raft_consensus::types::NodeId;
 use raft_play_files::__private::Promise;
+use raft_simulator::__private::explain::{Outlook, Reply};
+use raft_simulator::check::Property;
+use raft_simulator::playground::{BarEnd, ClientBar, NodeView, RoleView, Snapshot};
 
 use super::news::{Journal, News};
 use super::report::Sentence;
 use super::wording::{Named, list};
-use crate::check::Property;
 use crate::describe::request;
-use crate::explain::{Outlook, Reply};
-use crate::playground::{BarEnd, ClientBar, NodeView, RoleView, Snapshot};
-use crate::types::NodeId;
 
 /// A broken promise.
 #[derive(Clone, Debug, PartialEq, Eq)]

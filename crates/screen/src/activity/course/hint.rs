@@ -9,10 +9,11 @@ use std::fmt::Write as _;
 use std::mem::discriminant;
 use std::rc::Rc;
 
+use raft_simulator::playground::{Checkpoint, NodeView, RoleView, Snapshot};
+
 use super::game::{Game, MOVES_MAX, Move, Setup, Turn};
 use super::harm::connected_majority;
 use super::{reason, report};
-use crate::playground::{Checkpoint, NodeView, RoleView, Snapshot};
 use crate::state::course::Tool;
 
 /// The number of turns to try from the learner's position.

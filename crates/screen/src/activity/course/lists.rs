@@ -3,9 +3,9 @@
 use std::ops::Range;
 
 use raft_play_files::__private::{CourseLesson, Level};
+use raft_play_files::course::Chapter;
 
 use super::Learning;
-use crate::course::Chapter;
 use crate::describe::beginner::Vocabulary;
 use crate::state::course::List;
 

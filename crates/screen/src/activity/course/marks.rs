@@ -1,12 +1,12 @@
 //! The entries at which a step of a lesson points.
 
+use raft_consensus::types::{LogIndex, NodeId};
 use raft_play_files::__private::{Focus, marks_decision};
+use raft_simulator::playground::{RoleView, Snapshot};
 
 use super::{Learning, Phase};
 use crate::cluster::story::Story;
 use crate::describe::deciding::{Deciding, Mark, Pointer};
-use crate::playground::{RoleView, Snapshot};
-use crate::types::{LogIndex, NodeId};
 
 impl Learning {
     /// Returns the entries that the text is about, or at the end of the step those that have decided.

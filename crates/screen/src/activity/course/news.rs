@@ -4,10 +4,11 @@ mod reader;
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::{AppendEntriesResponse, Envelope, LogPosition, Message, NodeId, Term};
+use raft_simulator::__private::explain::{Absence, Effects, Election};
+use raft_simulator::playground::{ClientBar, Record, Snapshot};
+
 use super::wording::{self, Named};
-use crate::explain::{Absence, Effects, Election};
-use crate::playground::{ClientBar, Record, Snapshot};
-use crate::types::{AppendEntriesResponse, Envelope, LogPosition, Message, NodeId, Term};
 
 /// The news of all moves of a try.
 #[derive(Clone, Debug, Default)]

@@ -4,14 +4,15 @@ mod level;
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::NodeId;
+use raft_play_files::course::CourseStep;
+
 use super::super::playback::Position;
 use super::attack::State;
 use super::lists::ListKind;
 use super::{Learning, Phase, Subject, tool_of};
-use crate::course::CourseStep;
 use crate::describe::beginner::Vocabulary;
 use crate::state::course::{Button, Panel, Paragraph, ParagraphKind, Tool};
-use crate::types::NodeId;
 
 /// Returns the panel. `is_disturbed` is true if the learner has tried something else.
 pub(super) fn of(

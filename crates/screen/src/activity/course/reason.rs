@@ -1,6 +1,9 @@
 //! The reason for a move of a hint: what that move does in the win that the search has found.
 
+use raft_consensus::types::NodeId;
 use raft_play_files::__private::Promise;
+use raft_simulator::__private::explain::{Ballot, Election, Reply};
+use raft_simulator::playground::{NodeView, Snapshot};
 
 use super::game::{Move, Turn};
 use super::harm;
@@ -8,10 +11,7 @@ use super::news::{Arrival, Cargo, Fate, News};
 use super::tools::has_rare_heartbeats;
 use super::wording::{self, Named, list, with_verb};
 use crate::describe::request;
-use crate::explain::{Ballot, Election, Reply};
-use crate::playground::{NodeView, Snapshot};
 use crate::state::course::Tool;
-use crate::types::NodeId;
 
 /// A move in a win.
 struct Step<'a> {

@@ -3,20 +3,20 @@
 #[cfg(test)]
 mod tests;
 
+use raft_consensus::VoteRefusal;
+use raft_consensus::types::NodeId;
 use raft_play_files::__private::Promise;
+use raft_simulator::__private::explain::{Absence, Ballot, Election, Outlook, Reply};
+use raft_simulator::playground::{BarEnd, ClientBar, NodeView, Snapshot, Whereabouts};
 
 use super::game::{Move, Turn};
 use super::harm;
 use super::news::{Arrival, Cargo, Fate, News};
 use super::tools::{has_rare_heartbeats, timers_stand_still};
 use super::wording::{self, Named, capital, list, with_verb};
-use crate::consensus::VoteRefusal;
 use crate::describe::deciding::Mark;
 use crate::describe::request;
-use crate::explain::{Absence, Ballot, Election, Outlook, Reply};
-use crate::playground::{BarEnd, ClientBar, NodeView, Snapshot, Whereabouts};
 use crate::state::course::Tool;
-use crate::types::NodeId;
 
 /// Maximum number of sentences in a report.
 const SENTENCES: usize = 3;

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{Command, Settings, Snapshot};
+
 use super::super::context::Context;
 use crate::cluster::session::Playable;
-use crate::playground::{Command, Settings, Snapshot};
 use crate::state::course::Tool;
 use crate::state::view::Pace;
-use crate::types::NodeId;
 
 /// Virtual time that runs after an action that the step did not ask for. It is enough for an election.
 const TRY: Duration = Duration::from_millis(450);

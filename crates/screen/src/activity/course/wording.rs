@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::fmt::{self, Display};
 
+use raft_consensus::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
+use raft_simulator::__private::explain::Absence;
+use raft_simulator::playground::NodeView;
+
 use crate::describe::beginner::Vocabulary;
-use crate::explain::Absence;
-use crate::playground::NodeView;
-use crate::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
 
 /// An entry, with the name that it has in the picture.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,11 +5,12 @@
 
 use std::time::Duration;
 
+use raft_play_files::__private::lessons::{Finding, Part, Slide};
+
 use super::Lecturing;
 use crate::activity::context::Context;
 use crate::activity::playback::Position;
 use crate::cluster::session::Playable;
-use crate::lessons::{Finding, Part, Slide};
 use crate::state::view::Host;
 use crate::store::files::Files;
 use crate::store::lesson::{LessonFile, Origin};

@@ -1,12 +1,13 @@
 //! Keeps the slide on the screen in step with the playback.
 
+use raft_play_files::__private::lessons::{Backdrop, Place};
+use raft_play_files::lecture::Lecture;
+
 use super::Lecturing;
 use crate::activity::context::Context;
 use crate::activity::playback::Playback;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
-use crate::lecture::Lecture;
-use crate::lessons::{Backdrop, Place};
 use crate::state::slide::{Chosen, ShownSlide, Slides};
 use crate::state::view::Pace;
 use crate::store::open::lecture::Talk;

@@ -1,17 +1,17 @@
 //! Explanations of things on the screen.
 
+use raft_consensus::types::{LogIndex, Message, NodeId};
+use raft_simulator::playground::{Choice, Snapshot};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 
 use crate::draw::{self, Hit};
 use crate::export::picture;
 use crate::input::keymap::{self, Mode};
-use crate::playground::{Choice, Snapshot};
 use crate::state::action::{Action, Place, Size};
 use crate::state::explanation::{Because, Cause, Explainable, explain};
 use crate::state::view::Overlay;
 use crate::testing::Keyboard;
-use crate::types::{LogIndex, Message, NodeId};
 
 fn screen(keyboard: &Keyboard) -> String {
     let mut terminal = Terminal::new(TestBackend::new(80, 24)).unwrap();

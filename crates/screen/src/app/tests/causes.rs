@@ -3,23 +3,23 @@
 
 use std::time::Duration;
 
+use raft_consensus::Event;
+use raft_consensus::types::{NodeId, Term, VirtualTime};
+use raft_server::machine::KeyValue;
+use raft_simulator::__private::explain::{Ask, Fact};
+use raft_simulator::__private::story::{EventKind, Outcome, Status};
 use raft_simulator::fuzz::Random;
+use raft_simulator::playground::{
+    HostKind, Record, Rewind as _, Settings, Snapshot, TimedCommand, TraceEvent, World, WorldOptions,
+};
 
 use super::outcomes::actions::action;
 use crate::cluster::details::{Details as _, drain_told};
 use crate::cluster::session::Playable as _;
 use crate::cluster::story::Story;
-use crate::consensus::Event;
 use crate::describe::why::Explanation;
-use crate::explain::{Ask, Fact};
-use crate::machine::KeyValue;
-use crate::playground::{
-    HostKind, Record, Rewind as _, Settings, Snapshot, TimedCommand, TraceEvent, World, WorldOptions,
-};
 use crate::state::action::Action;
-use crate::story::{EventKind, Outcome, Status};
 use crate::testing::{Keyboard, fresh};
-use crate::types::{NodeId, Term, VirtualTime};
 
 /// Without a command, the same outcome can come a little later. That does not count as gone.
 const SLACK: Duration = Duration::from_millis(100);
@@ -126,7 +126,7 @@ fn has(story: &Story, trouble: &Trouble, since: VirtualTime) -> bool {
         let mut requests = rows.iter().rev().flat_map(|row| row.latest().requests());
         requests
             .find(|own| own.ask == *ask)
-            .map(crate::story::Request::status)
+            .map(raft_simulator::__private::story::Request::status)
     };
     match trouble {
         Trouble::Lost(ask) => matches!(status_of(ask), Some(Status::Doomed | Status::Lost)),

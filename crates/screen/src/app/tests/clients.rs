@@ -1,12 +1,13 @@
 //! The clients tab of the inspector.
 
+use raft_consensus::types::NodeId;
+use raft_consensus::{ReadWay, Rule};
+use raft_simulator::playground::{BarEnd, ClientsVerdict, ClientsView, Command};
+
 use super::leader;
-use crate::consensus::{ReadWay, Rule};
-use crate::playground::{BarEnd, ClientsVerdict, ClientsView, Command};
 use crate::state::action::Action;
 use crate::state::view::{Pane, Tab};
 use crate::testing::Keyboard;
-use crate::types::NodeId;
 
 fn with_tab(nodes: u64, seed: u64) -> Keyboard {
     let mut keyboard = Keyboard::with_leader(nodes, seed);

@@ -4,17 +4,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use raft_consensus::types::{LogIndex, LogPosition, Message, NodeId, Term};
+use raft_simulator::__private::explain::{Checked, Decision};
 use raft_simulator::fuzz::Random;
+use raft_simulator::playground::{NodeView, RoleView, Snapshot};
 
 use super::outcomes::actions;
 use crate::describe::deciding::{Deciding, Mark};
 use crate::describe::prediction::acknowledged;
 use crate::draw::text::width;
-use crate::explain::{Checked, Decision};
-use crate::playground::{NodeView, RoleView, Snapshot};
 use crate::state::action::Action;
 use crate::testing::Keyboard;
-use crate::types::{LogIndex, LogPosition, Message, NodeId, Term};
 
 /// A decision on the screen, with the moments before and after it.
 struct Step<'a> {

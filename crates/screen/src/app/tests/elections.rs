@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{RoleView, Snapshot};
+
 use super::knowledge::{card, cells, does};
 use super::screen;
 use crate::describe::election::{is_about_votes, link_of};
 use crate::export::picture::text;
-use crate::playground::{RoleView, Snapshot};
 use crate::testing::Keyboard;
-use crate::types::NodeId;
 
 /// Starts a cluster in which these servers time out together.
 fn tie(nodes: u64, before: &[&str], candidates: &[u64]) -> Keyboard {

@@ -1,8 +1,9 @@
 //! Each fault can be seen, and one command ends them all.
 
+use raft_simulator::__private::story::text_of;
+
 use super::screen;
 use crate::state::action::Action;
-use crate::story::text_of;
 use crate::testing::Keyboard;
 
 /// Commands, and the words that show them.

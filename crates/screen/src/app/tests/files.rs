@@ -65,7 +65,9 @@ fn scripts_hold_what_was_done_and_when() {
     let at = keyboard.app.scene().snapshot.now;
     keyboard.press("n").type_in(":script homework.ron").press("Enter");
     let text = keyboard.store.text("homework.ron").unwrap();
-    let script = crate::save::script::Script::parse(&text).unwrap().commands;
+    let script = raft_play_files::save::script::Script::parse(&text)
+        .unwrap()
+        .commands;
     assert_eq!(script.len(), 1);
     assert_eq!(script[0].at, at);
 }

@@ -1,8 +1,9 @@
 //! The picture follows the steps of an explanation, and the run stays where it is.
 
+use raft_play_files::save::Fingerprint;
+
 use super::reasons::typed;
 use super::screen;
-use crate::save::Fingerprint;
 use crate::state::action::{Action, Place};
 use crate::testing::Keyboard;
 

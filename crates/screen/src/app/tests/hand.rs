@@ -1,11 +1,11 @@
 //! The message list and manual mode, with the keyboard.
 
+use raft_simulator::playground::{Choice, Whereabouts};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 
 use crate::export::picture;
 use crate::input::keymap::{self, Mode};
-use crate::playground::{Choice, Whereabouts};
 use crate::state::action::{Action, Size};
 use crate::state::view::Overlay;
 use crate::testing::Keyboard;
@@ -31,11 +31,10 @@ fn a_value_under_way() -> Keyboard {
 
 fn has(keyboard: &Keyboard, wanted: impl Fn(&str) -> bool) -> bool {
     let scene = keyboard.app.scene();
-    let labels = scene
-        .snapshot
-        .messages
-        .iter()
-        .map(|message| crate::describe::message::title(message, crate::explain::Names::usual()));
+    let labels =
+        scene.snapshot.messages.iter().map(|message| {
+            crate::describe::message::title(message, raft_simulator::__private::Names::usual())
+        });
     labels.into_iter().any(|label| wanted(&label))
 }
 

@@ -1,6 +1,6 @@
 //! The help and its search, and the first views of `:` and `b`.
 
-use raft_play_files::__private::AnyRule;
+use raft_consensus::__private::AnyRule;
 
 use super::screen;
 use crate::input::palette;

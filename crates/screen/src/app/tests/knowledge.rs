@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::{LogIndex, NodeId};
+use raft_simulator::playground::{NodeView, Snapshot};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
@@ -9,11 +11,9 @@ use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 
 use super::screen;
-use crate::playground::{NodeView, Snapshot};
 use crate::state::action::{Action, Size};
 use crate::state::view::ThemeName;
 use crate::testing::Keyboard;
-use crate::types::{LogIndex, NodeId};
 
 /// Runs commands at a cluster that S5 leads.
 fn after(lines: &[&str]) -> Keyboard {

@@ -1,12 +1,13 @@
 //! The table of links, and the tabs of the inspector.
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{Command, LinkSettings};
+
 use super::super::App;
-use crate::playground::{Command, LinkSettings};
 use crate::state::action::{Action, Place};
 use crate::state::servers::Servers;
 use crate::state::view::{LinkChoice, Overlay, Pane, Tab};
 use crate::testing::Keyboard;
-use crate::types::NodeId;
 
 fn chosen(keyboard: &Keyboard) -> (u64, u64) {
     match keyboard.app.scene().view.overlay {

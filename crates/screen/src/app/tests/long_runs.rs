@@ -1,9 +1,10 @@
 //! A long Story drops routine events, and keeps its actions and outcomes.
 
+use raft_simulator::__private::story::{LINES_MAX, Outcome, Row};
+
 use super::reasons::typed;
 use super::screen;
 use crate::state::action::Action;
-use crate::story::{LINES_MAX, Outcome, Row};
 use crate::testing::Keyboard;
 
 fn rows(keyboard: &Keyboard) -> Vec<String> {
@@ -64,9 +65,9 @@ fn a_branch_can_begin_in_the_shortened_part() {
     assert_eq!(branch[..5], main[..5]);
     assert!(branch.iter().any(|row| row == "x=1 is lost"), "{branch:#?}");
 
-    keyboard
-        .app
-        .update(Action::Branch(crate::playground::BranchId::MAIN.to_string()));
+    keyboard.app.update(Action::Branch(
+        raft_simulator::playground::BranchId::MAIN.to_string(),
+    ));
     assert_eq!(rows(&keyboard), main);
     keyboard.app.update(Action::Branch(name));
     assert_eq!(rows(&keyboard), branch);

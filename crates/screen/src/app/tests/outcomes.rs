@@ -6,18 +6,18 @@ pub(super) mod actions;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use raft_consensus::types::{LogPosition, NodeId, ProposalId};
+use raft_simulator::__private::explain::{Answer, Ask, Lifeline, Standing};
+use raft_simulator::__private::story::{Chronicle, Outcome, Request, Status, text_of};
 use raft_simulator::fuzz::Random;
+use raft_simulator::playground::{
+    BarEnd, Command, Condition, NodeView, Rewind as _, RoleView, Snapshot, TimedCommand,
+};
 
 use crate::cluster::session::Playable as _;
 use crate::describe::signs::{Sign, Signs};
-use crate::explain::{Answer, Ask, Lifeline, Standing};
-use crate::playground::{
-    BarEnd, Command, Condition, NodeView, Rewind as _, RoleView, Snapshot, TimedCommand,
-};
 use crate::state::action::Action;
-use crate::story::{Chronicle, Outcome, Request, Status, text_of};
 use crate::testing::{Keyboard, Played, fresh};
-use crate::types::{LogPosition, NodeId, ProposalId};
 
 /// Returns the commands of a user who types at random.
 fn random_commands(nodes: u64, seed: u64) -> Vec<TimedCommand> {

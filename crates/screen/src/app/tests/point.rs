@@ -1,11 +1,12 @@
 //! The cursor in the logs.
 
+use raft_consensus::types::LogIndex;
+
 use super::{leader, screen};
 use crate::input::keymap::Mode;
 use crate::state::action::Action;
 use crate::state::view::{Overlay, Pane, Selection};
 use crate::testing::Keyboard;
-use crate::types::LogIndex;
 
 fn finger(keyboard: &Keyboard) -> Option<u64> {
     match keyboard.app.scene().view.finger() {

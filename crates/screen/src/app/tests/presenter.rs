@@ -1,10 +1,11 @@
 //! The layout for lecture halls, and dragging along the timeline.
 
+use raft_consensus::types::VirtualTime;
+
 use super::{leader, screen};
 use crate::input::key::{KeyCode, KeyPress};
 use crate::state::action::{Action, Place};
 use crate::testing::Keyboard;
-use crate::types::VirtualTime;
 
 #[test]
 fn the_back_row_reads_who_leads_and_what_happened() {

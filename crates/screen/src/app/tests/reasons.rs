@@ -1,9 +1,10 @@
 //! The words of reasons, for runs in which the faults that are on suggest a wrong one.
 
+use raft_simulator::__private::story::text_of;
+
 use super::screen;
 use crate::draw::inspector::node::answers;
 use crate::state::action::Action;
-use crate::story::text_of;
 use crate::testing::Keyboard;
 
 /// Types lines, which semicolons separate, after S5 has won.
@@ -28,7 +29,14 @@ fn all_texts(mut keyboard: Keyboard) -> String {
         let answers = answers(node, &scene, "").into_iter();
         texts.extend(answers.map(|(question, answer)| format!("{question} {answer}")));
     }
-    texts.extend(scene.story.rows().all().iter().map(crate::story::Row::text));
+    texts.extend(
+        scene
+            .story
+            .rows()
+            .all()
+            .iter()
+            .map(raft_simulator::__private::story::Row::text),
+    );
 
     keyboard.press("Enter");
     let chain = keyboard.app.frame().explanation.unwrap();

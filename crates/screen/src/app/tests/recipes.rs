@@ -1,7 +1,8 @@
 //! Plays the guide's "Things to try" key by key, and finds each result on a screen of 80×24.
 
+use raft_play_files::save::shipped_names;
+
 use super::screen;
-use crate::save::shipped_names;
 use crate::testing::Keyboard;
 
 /// The topics of the guide with their steps: keys, a `:command`, a `>name`, a time to wait, or `=words` to find.

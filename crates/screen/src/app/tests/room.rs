@@ -1,9 +1,9 @@
 //! Room follows the subject, and the picture stays still.
 
+use raft_consensus::Rule;
 use ratatui::layout::Rect;
 
 use super::*;
-use crate::consensus::Rule;
 use crate::draw::layout::Layout;
 use crate::state::action::{Place, Size};
 

@@ -1,8 +1,9 @@
 //! Plays each built-in scene to its last note, using only the keys and commands that the notes
 //! mention.
 
+use raft_play_files::save::shipped_names;
+
 use super::*;
-use crate::save::shipped_names;
 use crate::state::view::Pace;
 
 /// Maximum time that a note may wait, in wall time. Users give up after this.

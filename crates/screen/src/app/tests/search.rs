@@ -2,12 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use raft_play_files::__private::lessons::INCLUDED;
+use raft_play_files::__private::search::{Place, glossary, material};
+use raft_play_files::course::Course;
+use raft_simulator::check::Property;
+
 use super::screen;
-use crate::check::Property;
-use crate::course::Course;
 use crate::input::palette;
-use crate::lessons::INCLUDED;
-use crate::search::{Place, glossary, material};
 use crate::state::action::{self, Action};
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;

@@ -1,9 +1,10 @@
 //! Share codes, diagrams, the journal and homework.
 
+use raft_consensus::types::VirtualTime;
+
 use super::*;
 use crate::cluster::session::Recording;
 use crate::state::opening::Opening;
-use crate::types::VirtualTime;
 
 #[test]
 fn y_puts_a_code_into_the_clipboard_and_words_put_it_into_a_file() {
@@ -59,7 +60,7 @@ fn what_somebody_did_is_done_again_to_the_event() {
 
 #[test]
 fn what_can_not_be_done_again_or_takes_for_ever_is_refused() {
-    let restart = crate::playground::TimedCommand {
+    let restart = raft_simulator::playground::TimedCommand {
         at: VirtualTime::from_nanos(1),
         after: 0,
         command: Command::Restart(NodeId::new(1)),

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use raft_simulator::playground::{Command, StoryLine};
+
 use super::{leader, screen};
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Session;
 use crate::cluster::speed::Speed;
-use crate::playground::{Command, StoryLine};
 use crate::state::action::Action;
 use crate::state::view::{Overlay, Pace};
 use crate::testing::Keyboard;
@@ -172,7 +173,7 @@ fn what_was_taken_back_has_not_happened() {
             .snapshot
             .nodes
             .iter()
-            .all(crate::playground::NodeView::is_up)
+            .all(raft_simulator::playground::NodeView::is_up)
     );
     assert_eq!(keyboard.app.scene().journey.branches.len(), 2);
     say(&mut keyboard, "branch main");
@@ -239,7 +240,7 @@ fn going_back_holds_time() {
 #[test]
 fn a_broken_promise_is_broken_again() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    let rule = crate::consensus::Rule::OneVotePerTerm;
+    let rule = raft_consensus::Rule::OneVotePerTerm;
     keyboard.app.update(Action::Do(Command::Break(rule)));
     keyboard.press("c");
     keyboard.app.update(Action::Do(Command::TieTimers(Vec::new())));
@@ -419,10 +420,14 @@ fn a_comparison_can_be_stopped_and_leaves_all_as_it_was() {
 /// With such short heartbeat intervals, a single virtual millisecond takes too long for one frame.
 #[test]
 fn a_frame_does_not_wait_for_a_busy_cluster() {
-    let save = crate::save::parse("(nodes: 5, settings: (heartbeat_ms: 0.001))", "busy").unwrap();
-    let world = crate::playground::World::restore(save.image, crate::playground::HostKind::Inline, None);
+    let save = raft_play_files::save::parse("(nodes: 5, settings: (heartbeat_ms: 0.001))", "busy").unwrap();
+    let world = raft_simulator::playground::World::restore(
+        save.image,
+        raft_simulator::playground::HostKind::Inline,
+        None,
+    );
     let world =
-        crate::cluster::simulated::NarratedWorld::<crate::machine::KeyValue>::from_here(world.unwrap());
+        crate::cluster::simulated::NarratedWorld::<raft_server::machine::KeyValue>::from_here(world.unwrap());
     let mut session = Session::new(world);
     // Each look at this clock takes a millisecond.
     let clock = crate::cluster::clock::Clock(|| {

@@ -1,9 +1,10 @@
 //! `Enter` traces a row back to a command, and whatever is stuck says why.
 
+use raft_simulator::__private::story::text_of;
+
 use super::screen;
 use super::story::{after, rows};
 use crate::state::action::{Action, Place};
-use crate::story::text_of;
 use crate::testing::Keyboard;
 
 /// Returns the open explanation: its title, its steps, and its verdict. The blamed step has a star.

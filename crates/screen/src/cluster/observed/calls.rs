@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
-use crate::consensus::ReadWay;
-use crate::linear::{Action, Answer, History, Limits, Operation, Verdict, judge, tell_briefly};
-use crate::playground::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
-use crate::recording::{CallAction, CallEnd, ClientCall};
-use crate::types::{NodeId, VirtualTime};
+use linearizability::{Action, Answer, History, Limits, Operation, Verdict, judge, tell_briefly};
+use raft_consensus::ReadWay;
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_play_files::recording::{CallAction, CallEnd, ClientCall};
+use raft_simulator::playground::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
 
 /// Limits of the search for each key, so that a frame is not delayed.
 const LIMITS: Limits = Limits {

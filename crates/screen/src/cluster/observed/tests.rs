@@ -2,19 +2,20 @@ use std::pin::pin;
 use std::task::{Context, Poll, Waker};
 use std::time::{Duration, Instant};
 
+use raft_consensus::Event;
+use raft_consensus::types::LogPosition;
+use raft_play_files::save::Shelf;
+use raft_server::machine::KeyValue;
+use raft_server::{Client, Cluster, JournalPage};
+
 use super::*;
 use crate::app::{App, Start};
 use crate::cluster::speed::Speed;
-use crate::consensus::Event;
 use crate::input::keymap;
-use crate::machine::KeyValue;
-use crate::save::Shelf;
-use crate::server::{Client, Cluster, JournalPage};
 use crate::state::action::{Action, Question};
 use crate::state::servers::Servers;
 use crate::state::view::{Overlay, Pace};
 use crate::store::observed::ObservedDesk;
-use crate::types::LogPosition;
 
 /// Longer than anything takes that does not hang.
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -54,7 +55,7 @@ fn recording() -> Vec<Observation> {
     leader.propose_command("x=1").wait().unwrap();
     leader.step_down().wait().unwrap();
     let old = leader.id();
-    let is_over = |status: &crate::server::Status| status.leader.is_some_and(|leader| leader != old);
+    let is_over = |status: &raft_server::Status| status.leader.is_some_and(|leader| leader != old);
     for client in &clients {
         client.watch().wait_for(is_over, TIMEOUT).expect("another leader");
     }

@@ -5,21 +5,25 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-
-use crate::check::{Ballot, Base, Checker, Fact, Found, Kept, Property};
-use crate::cluster::session::Banner;
-use crate::consensus::{Event, Log, ReplicationState, RoleName};
-use crate::explain::{keep_notation, plain_meaning, tell_command_with_meaning, tell_with_meanings};
-use crate::machine::{Inspect, KeyValue, SessionTable};
-use crate::node::Routes;
-use crate::playground::{
+use raft_consensus::types::{
+    Configuration, Entries, Incarnation, LogIndex, NodeId, SnapshotData, VirtualTime,
+};
+use raft_consensus::{Event, Log, ReplicationState, RoleName, types};
+use raft_play_files::recording::{CONNECTION_REFUSED, CallEnd, ClientCall, Observation, Observed};
+use raft_server::machine::{Inspect, KeyValue, SessionTable};
+use raft_server::node::Routes;
+use raft_server::{JournalWrite, NodeState, Step, Summary};
+use raft_simulator::__private::explain::{
+    keep_notation, plain_meaning, tell_command_with_meaning, tell_with_meanings,
+};
+use raft_simulator::__private::story::Told;
+use raft_simulator::check::{Ballot, Base, Checker, Fact, Found, Kept, Property};
+use raft_simulator::playground::{
     Clock, Command, Condition, DiskView, Mark, Narrator, NodeView, PeerView, Record, RoleView, Settings,
     Snapshot, SnapshotView, StoryLine, TraceEvent, Unknown, Weight, Why,
 };
-use crate::recording::{CONNECTION_REFUSED, CallEnd, ClientCall, Observation, Observed};
-use crate::server::{JournalWrite, NodeState, Step, Summary};
-use crate::story::Told;
-use crate::types::{self, Configuration, Entries, Incarnation, LogIndex, NodeId, SnapshotData, VirtualTime};
+
+use crate::cluster::session::Banner;
 
 /// Maximum number of log entries that are kept for each server.
 const LOG_MAX: u64 = 2_000;

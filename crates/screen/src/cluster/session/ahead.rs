@@ -2,15 +2,15 @@
 //!
 //! Each look restores the whole cluster, so its cost grows with the logs.
 
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_play_files::__private::language::Wait;
+use raft_play_files::__private::player::{Player, Simulation, Stop, end_of_effect, usual_effect};
 use raft_simulator::__private::send_past;
+use raft_simulator::playground::{Command, CommandError, Snapshot};
 
 use super::glimpse::aside;
 use super::{Playable, Session, Waited};
 use crate::cluster::details::details;
-use crate::language::Wait;
-use crate::player::{Player, Simulation, Stop, end_of_effect, usual_effect};
-use crate::playground::{Command, CommandError, Snapshot};
-use crate::types::{NodeId, VirtualTime};
 
 impl<W: Playable> Session<W> {
     /// Lets `work` play the cluster from now on. Returns `None` while its state can't be copied.

@@ -1,10 +1,11 @@
 //! Gives commands to the cluster, records them, and repeats a recorded run.
 
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::player::{Player, Stop};
+use raft_simulator::playground::{Command, CommandError, PORTION, TimedCommand};
+
 use super::{Playable, REPLAY_MOST, Session};
 use crate::cluster::details::details;
-use crate::player::{Player, Stop};
-use crate::playground::{Command, CommandError, PORTION, TimedCommand};
-use crate::types::VirtualTime;
 
 /// A recorded run.
 #[derive(Clone, Copy, Debug)]

@@ -1,9 +1,10 @@
 //! Comparison of two branches of a session.
 
+use raft_consensus::types::VirtualTime;
+use raft_simulator::playground::{Branch, BranchId};
+
 use super::{Playable, Session};
 use crate::cluster::compare::{Compared, Comparison, Side};
-use crate::playground::{Branch, BranchId};
-use crate::types::VirtualTime;
 
 /// Number of requests that are kept of each branch.
 const REQUESTS: usize = 2;

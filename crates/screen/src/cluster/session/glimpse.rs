@@ -2,16 +2,16 @@
 //!
 //! The session stays where it is. So saves, the data folder, tasks and notes never see that moment.
 
+use raft_play_files::__private::language::Disks;
+use raft_simulator::__private::explain::Fact;
 use raft_simulator::__private::send_past;
+use raft_simulator::playground::{ClientBar, Snapshot};
 
 use super::{Playable, Session, machine_facts_of, own_disks_of};
 use crate::cluster::details::{Details, details};
 use crate::cluster::machine::MachineFacts;
 use crate::cluster::position::{Journey, Past};
 use crate::cluster::simulated::LostMessage;
-use crate::explain::Fact;
-use crate::language::Disks;
-use crate::playground::{ClientBar, Snapshot};
 
 /// The cluster at a line of the story.
 pub(crate) struct Glimpse {

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::language::{Run, WAIT_MAX, time_of};
+use raft_play_files::__private::player::Player;
+use raft_play_files::lesson::Condition;
+
 use super::play::Running;
 use super::{Playable, Session, Ticked};
-use crate::language::{Run, WAIT_MAX, time_of};
-use crate::lesson::Condition;
-use crate::player::Player;
-use crate::types::VirtualTime;
 
 /// Maximum wall time of [`Session::finish_goal`].
 const GOAL_LIMIT: Duration = Duration::from_secs(10);

@@ -1,7 +1,8 @@
 //! The user's work, and the run that the data folder follows.
 
+use raft_simulator::playground::BranchId;
+
 use super::{Playable, Session};
-use crate::playground::BranchId;
 
 /// Which run the user's data folder follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

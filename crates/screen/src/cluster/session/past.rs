@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::{joined_in, with_joined};
+use raft_play_files::save::past::{PastBranch, Pose, Position};
+use raft_play_files::save::{Fingerprint, Past};
+use raft_simulator::playground::{Branch, BranchId, HostKind, Moment};
 
 use super::run::WorkLimit;
 use super::{Mirrored, Playable, Session};
-use crate::playground::{Branch, BranchId, HostKind, Moment};
-use crate::save::past::{PastBranch, Pose, Position};
-use crate::save::{Fingerprint, Past};
-use crate::types::VirtualTime;
 
 /// Maximum number of events in a branch of a save. Repeating them takes some minutes.
 const RECOVERED_MOST: u64 = 100_000_000;

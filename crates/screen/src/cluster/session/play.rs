@@ -1,10 +1,11 @@
 //! Lets the player run a session, along its timeline.
 
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::player::{Player, Simulation, Stop, is_step_over, watches};
+use raft_play_files::lesson::Guide;
+use raft_simulator::playground::{Command, CommandError, HostKind, Snapshot, TimedCommand};
+
 use super::{Playable, Session};
-use crate::lesson::Guide;
-use crate::player::{Player, Simulation, Stop, is_step_over, watches};
-use crate::playground::{Command, CommandError, HostKind, Snapshot, TimedCommand};
-use crate::types::VirtualTime;
 
 /// A session as the player sees it. A command that the timeline knows already counts as an event.
 pub(super) struct Running<'a, W: Playable>(pub(super) &'a mut Session<W>);

@@ -1,13 +1,14 @@
 //! The interface between a session and its cluster.
 
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_play_files::save::Past;
+use raft_simulator::playground::{
+    ClientBar, ClientsView, Command, CommandError, DiskRecords, Rewind, Snapshot, StoryLine,
+};
+
 use crate::cluster::details::Details;
 use crate::cluster::progress::Work;
 use crate::cluster::simulated::LostMessage;
-use crate::playground::{
-    ClientBar, ClientsView, Command, CommandError, DiskRecords, Rewind, Snapshot, StoryLine,
-};
-use crate::save::Past;
-use crate::types::{NodeId, VirtualTime};
 
 /// A cluster that the user interface can run, inspect and rewind.
 pub trait Playable: Rewind + Sized {

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::player::{Player, Stop};
+use raft_simulator::playground::Timeline;
+
 use super::{Live, Playable, Session};
 use crate::cluster::clock::Clock;
-use crate::cluster::speed::Speed;
-use crate::cluster::speed::{self, Rate};
-use crate::player::{Player, Stop};
-use crate::playground::Timeline;
-use crate::types::VirtualTime;
+use crate::cluster::speed::{self, Rate, Speed};
 
 /// Maximum virtual time of a search for the next line.
 pub(super) const SEARCH_LIMIT: Duration = Duration::from_secs(2);

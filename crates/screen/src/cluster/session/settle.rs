@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::player::{Player, Stop, usual_effect};
+use raft_simulator::playground::{NodeView, Place, RoleView, Snapshot, Whereabouts};
+
 use super::{Playable, Session, Waited};
 use crate::cluster::details::details;
 use crate::cluster::speed::is_routine;
-use crate::player::{Player, Stop, usual_effect};
-use crate::playground::{NodeView, Place, RoleView, Snapshot, Whereabouts};
-use crate::types::VirtualTime;
 
 /// Maximum virtual time. A workload never settles, and neither does a minority without a leader.
 const SETTLING_MAX: Duration = Duration::from_secs(2);

@@ -1,11 +1,10 @@
 //! Tests of sessions with a fake cluster, whose events happen at fixed times.
 
+use raft_simulator::playground::{Command, CommandError, HostKind, Rewind, Weight};
+
 use super::run::SEARCH_LIMIT;
 use super::*;
-use crate::cluster::speed::Rate;
-use crate::cluster::speed::Speed;
-use crate::playground::{Command, CommandError, Rewind};
-use crate::playground::{HostKind, Weight};
+use crate::cluster::speed::{Rate, Speed};
 use crate::testing::Keyboard;
 
 /// A fake cluster with events at fixed times.
@@ -56,7 +55,7 @@ impl Rewind for Clockwork {
             long: String::new(),
             mark: None,
             weight: Weight::Step,
-            why: crate::playground::Why::default(),
+            why: raft_simulator::playground::Why::default(),
             made: None,
         });
         true

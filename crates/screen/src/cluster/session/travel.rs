@@ -4,12 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_simulator::__private::story::{Chronicle, Told};
+use raft_simulator::playground::{BranchId, Moment, ReturnPoint, TimedCommand, Weight};
+
 use super::{Playable, Session};
 use crate::cluster::details::{Details, details};
 use crate::cluster::position::{BranchRow, Journey, Past};
-use crate::playground::{BranchId, Moment, ReturnPoint, TimedCommand, Weight};
-use crate::story::{Chronicle, Told};
-use crate::types::{NodeId, VirtualTime};
 
 /// The result of an undo.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -143,7 +144,7 @@ impl<W: Playable> Session<W> {
         };
         let told = self.world.told();
         let branches = self.timeline.branches();
-        let row = |branch: &crate::playground::Branch<W::Checkpoint>| BranchRow {
+        let row = |branch: &raft_simulator::playground::Branch<W::Checkpoint>| BranchRow {
             id: branch.id(),
             from: branch.from().map(|(from, moment)| (from, moment.at)),
             end: branch.end().at,
@@ -358,7 +359,7 @@ impl<W: Playable> Session<W> {
     /// Switches to the end of another branch. Returns `None` if there is no branch with this name.
     pub fn switch(&mut self, name: &str) -> Option<bool> {
         let branches = self.timeline.branches().iter();
-        let mut ids = branches.map(crate::playground::Branch::id);
+        let mut ids = branches.map(raft_simulator::playground::Branch::id);
         let id = ids.find(|id| id.to_string() == name)?;
         Some(self.show(id))
     }

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_play_files::__private::language::{Mishap, Wait, decider_of};
+use raft_play_files::__private::player::{Player, Stop, why_unmet};
+
 use super::{Playable, Session};
-use crate::language::{Mishap, Wait, decider_of};
-use crate::player::{Player, Stop, why_unmet};
-use crate::types::{NodeId, VirtualTime};
 
 /// Maximum wall time of one wait.
 const WALL_MAX: Duration = Duration::from_secs(10);

@@ -3,10 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::{Configuration, NodeId, majority_of};
+use raft_simulator::playground::{NodeView, Snapshot};
 use serde::Serialize;
-
-use crate::playground::{NodeView, Snapshot};
-use crate::types::{Configuration, NodeId, majority_of};
 
 /// The number of voters in a set of servers, and the number needed for a majority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
@@ -132,10 +131,11 @@ impl Count {
 #[cfg(test)]
 #[expect(deprecated, reason = "the released forms must stay as they are")]
 mod tests {
+    use raft_consensus::Log;
+    use raft_consensus::types::{Configuration, Entries, Entry, LogIndex, Term};
+
     use super::*;
-    use crate::consensus::Log;
     use crate::testing::fixture::{ids, stable};
-    use crate::types::{Configuration, Entries, Entry, LogIndex, Term};
 
     fn in_force(configuration: &Configuration) -> Snapshot {
         let mut snapshot = stable(5);

@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use raft_consensus::Rule;
+use raft_consensus::types::{LogIndex, NodeId};
+use raft_simulator::__private::explain::Outlook;
+use raft_simulator::playground::{NodeView, RoleView, Snapshot};
+
 use super::Count;
-use crate::consensus::Rule;
-use crate::explain::Outlook;
-use crate::playground::{NodeView, RoleView, Snapshot};
-use crate::types::{LogIndex, NodeId};
 
 /// How a server would answer linearizable reads.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -88,10 +89,11 @@ fn round(leader: &NodeView, snapshot: &Snapshot) -> Round {
 mod tests {
     use std::sync::Arc;
 
+    use raft_consensus::Log;
+    use raft_consensus::types::{Configuration, Entries, Entry};
+
     use super::*;
-    use crate::consensus::Log;
     use crate::testing::fixture::{id, ids, minority_leader, stable};
-    use crate::types::{Configuration, Entries, Entry};
 
     fn at(number: u64, snapshot: &Snapshot) -> ReadOutlook {
         reads(snapshot.node(id(number)).unwrap(), snapshot)

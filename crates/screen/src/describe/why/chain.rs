@@ -1,10 +1,11 @@
 //! Collects the steps of an explanation, by following the causes of lines.
 
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::explain::{Fact, LineId, Purpose, Reason, list_of};
+use raft_simulator::__private::story::{Outcome, of_event, text_of};
+
 use super::{ChainStep, without_section};
 use crate::cluster::story::Story;
-use crate::explain::{Fact, LineId, Purpose, Reason, list_of};
-use crate::story::{Outcome, of_event, text_of};
-use crate::types::NodeId;
 
 /// Maximum number of steps. More would not be read.
 const STEPS_MAX: usize = 8;

@@ -1,14 +1,15 @@
 //! The steps that have decided a request.
 
-use super::chain::Chain;
-use super::subject::{last_change, wins_before};
-use crate::explain::{
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::explain::{
     Answer, Ask, Fact, FaultKind, Holdup, Lifeline, LineId, NamedEntry, Outlook, Standing, Wait, WaitKind,
     list_of,
 };
-use crate::playground::Mark;
-use crate::story::{Outcome, Request, Row, Status, Winner};
-use crate::types::NodeId;
+use raft_simulator::__private::story::{Outcome, Request, Row, Status, Winner};
+use raft_simulator::playground::Mark;
+
+use super::chain::Chain;
+use super::subject::{last_change, wins_before};
 
 /// The number of lines in which a lost message or a failed election is searched.
 const SEARCHED: usize = 200;

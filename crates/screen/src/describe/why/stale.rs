@@ -1,11 +1,12 @@
 //! The steps to a read that has missed an acknowledged write.
 
+use raft_consensus::ReadWay;
+use raft_simulator::__private::explain::{Answer, Ask, Fact};
+use raft_simulator::__private::story::Request;
+use raft_simulator::playground::Command;
+
 use super::chain::Chain;
 use super::subject::wins_before;
-use crate::consensus::ReadWay;
-use crate::explain::{Answer, Ask, Fact};
-use crate::playground::Command;
-use crate::story::Request;
 
 /// Adds the steps before the violation in `deciding`. Returns `None` if its read has no row of its own.
 pub(super) fn explain(chain: &mut Chain<'_>, deciding: usize) -> Option<()> {

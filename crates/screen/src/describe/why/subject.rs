@@ -1,8 +1,9 @@
 //! Chooses the row that the user most likely asks about.
 
+use raft_simulator::__private::explain::{Ask, Standing};
+use raft_simulator::__private::story::{EventKind, Outcome, Request, Row, Status, Winner};
+
 use crate::cluster::story::{Step, Story};
-use crate::explain::{Ask, Standing};
-use crate::story::{EventKind, Outcome, Request, Row, Status, Winner};
 
 /// The number of rows that are searched in each frame, so that it costs the same in a long run.
 const SEARCHED: usize = 40;

@@ -1,6 +1,7 @@
 //! A server as a card: name and term in its upper edge, and its election timer as its lower edge. It
 //! says only what its server knows.
 
+use raft_simulator::playground::NodeView;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Margin, Rect, Size};
 use ratatui::style::{Modifier, Style};
@@ -13,7 +14,6 @@ use crate::draw::label::{NameColumn, ORDINARY_NAME};
 use crate::draw::text::{Pen, digits, longest, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::draw::{label, pane};
-use crate::playground::NodeView;
 use crate::state::view::Scene;
 
 /// Maximum width of a name on a card.

@@ -5,6 +5,8 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::VirtualTime;
+use raft_simulator::playground::{BarEnd, ClientBar};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::{Modifier, Style};
@@ -16,9 +18,7 @@ use crate::draw::layout::{take_bottom, take_left, take_top};
 use crate::draw::text::{Pen, fit, width, wrap};
 use crate::draw::theme::{Theme, glyph};
 use crate::draw::{pane, status};
-use crate::playground::{BarEnd, ClientBar};
 use crate::state::view::Scene;
-use crate::types::VirtualTime;
 
 /// The virtual time for the way between the client and a server.
 const TRAVEL: Duration = Duration::from_millis(12);

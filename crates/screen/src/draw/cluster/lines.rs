@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::{NodeId, Term};
+use raft_simulator::playground::{NodeView, Place};
 use ratatui::style::{Modifier, Style};
 
 use super::seating::Island;
 use crate::describe::election::{self, campaigns};
 use crate::describe::server::Standing;
 use crate::draw::theme::Theme;
-use crate::playground::{NodeView, Place};
 use crate::state::view::{Host, Scene};
-use crate::types::{NodeId, Term};
 
 /// So many cut links are still easy to tell apart.
 const FEW_CUTS: usize = 4;

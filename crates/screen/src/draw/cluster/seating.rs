@@ -1,13 +1,13 @@
 //! The positions of islands and cards. They depend only on the groups and the area, so cards
 //! stay still while the cluster runs.
 
+use raft_consensus::types::NodeId;
 use ratatui::layout::{Position, Rect, Size};
 
 use super::card;
 use crate::describe::groups::Group;
 use crate::draw::pane;
 use crate::state::view::Scene;
-use crate::types::NodeId;
 
 /// The sizes of cards with a frame, largest first.
 const CARDS: [Size; 5] = [

@@ -3,6 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::MessageView;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::{Modifier, Style};
@@ -15,9 +17,7 @@ use crate::describe::election::{Contest, Part, Tally, campaigns, is_about_votes,
 use crate::describe::faults::{Fault, Site};
 use crate::draw::text::{Pen, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::MessageView;
 use crate::state::view::{Motion, Scene};
-use crate::types::NodeId;
 
 /// Position of messages if motion is reduced, in thousandths of their way.
 const STANDS_AT: u64 = 700;

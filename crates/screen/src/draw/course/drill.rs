@@ -1,5 +1,6 @@
 //! A server and a message, the question about them, and Figure 2 after the answer.
 
+use raft_consensus::types::Term;
 use raft_play_files::__private::drill::{Card, Shown};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
@@ -9,7 +10,6 @@ use crate::draw::pane;
 use crate::draw::text::{Pen, wrap};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::course::{Drill, Paragraph, ParagraphKind};
-use crate::types::Term;
 
 /// Width of the names in a card.
 const NAMES: u16 = 14;

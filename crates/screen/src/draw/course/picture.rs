@@ -1,5 +1,6 @@
 //! The picture of the course. It has only what the introduced words explain.
 
+use raft_consensus::types::NodeId;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
@@ -10,7 +11,6 @@ use crate::draw::text::{Pen, fill};
 use crate::draw::theme::{Theme, glyph};
 use crate::draw::{logs, status};
 use crate::state::view::Scene;
-use crate::types::NodeId;
 
 /// Minimum width of the servers, and of the panes next to them.
 const COLUMNS: u16 = 40;

@@ -1,12 +1,12 @@
 //! The branches tab: a tree in which each branch is below the one that it started from.
 
+use raft_simulator::playground::BranchId;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::super::text::{Pen, wrap};
 use crate::cluster::position::BranchRow;
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::BranchId;
 use crate::state::view::Scene;
 
 pub fn draw(scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) {

@@ -1,19 +1,19 @@
 //! The clients tab. Each client has a lane, and each request is a bar from its start to its
 //! response. A verdict says whether the history is linearizable.
 
+use raft_consensus::ReadWay;
+use raft_consensus::types::VirtualTime;
+use raft_simulator::__private::{Names, detail_with_names};
+use raft_simulator::check::Property;
+use raft_simulator::playground::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 use unicode_width::UnicodeWidthChar;
 
 use super::super::text::{Pen, width};
-use crate::check::Property;
-use crate::consensus::ReadWay;
 use crate::draw::theme::{Theme, glyph};
-use crate::explain::{Names, detail_with_names};
-use crate::playground::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
 use crate::state::view::Scene;
-use crate::types::VirtualTime;
 
 /// Width of a client's name.
 const NAME: u16 = 22;

@@ -5,16 +5,16 @@ mod records;
 
 use std::cmp::Ordering;
 
+use raft_consensus::Rule;
+use raft_consensus::types::LogIndex;
+use raft_simulator::playground::{Condition, NodeView, Snapshot};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::super::text::{Pen, width};
 use super::node::short;
-use crate::consensus::Rule;
 use crate::draw::theme::Theme;
-use crate::playground::{Condition, NodeView, Snapshot};
 use crate::state::view::Scene;
-use crate::types::LogIndex;
 
 /// Width of the questions.
 const QUESTION: u16 = 34;

@@ -4,6 +4,11 @@ mod outlook;
 
 use std::time::Duration;
 
+use raft_consensus::types::{LogIndex, NodeId};
+use raft_play_files::lesson::Step;
+use raft_simulator::__private::Names;
+use raft_simulator::__private::explain::{FaultKind, Outlook, is_delayed, list_of};
+use raft_simulator::playground::{Condition, LinkSettings, NodeView, Place, RoleView, Snapshot, Unknown};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -13,11 +18,7 @@ use crate::describe::prediction::{self, ReadOutlook, Round};
 use crate::draw::label::NameColumn;
 use crate::draw::text::fill;
 use crate::draw::theme::Theme;
-use crate::explain::{FaultKind, Names, Outlook, is_delayed, list_of};
-use crate::lesson::Step;
-use crate::playground::{Condition, LinkSettings, NodeView, Place, RoleView, Snapshot, Unknown};
 use crate::state::view::Scene;
-use crate::types::{LogIndex, NodeId};
 
 /// Width of the questions.
 const QUESTION: u16 = 31;

@@ -1,5 +1,7 @@
 //! The content and the drawing of a cell in the logs.
 
+use raft_consensus::types::{LogIndex, Payload, Term};
+use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
@@ -10,9 +12,7 @@ use super::table::reach;
 use crate::describe::content;
 use crate::draw::text::{Pen, fit, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::{Condition, NodeView};
 use crate::state::view::Scene;
-use crate::types::{LogIndex, Payload, Term};
 
 /// The entries of one server in one column.
 pub(super) struct Cell {

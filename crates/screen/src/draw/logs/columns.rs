@@ -4,13 +4,14 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 
+use raft_consensus::types::LogIndex;
+
 use super::cell::Cell;
 use super::fold::{Landmarks, Span};
 use super::heading::Heading;
 use crate::draw::text::width;
 use crate::draw::theme::glyph;
 use crate::state::view::Scene;
-use crate::types::LogIndex;
 
 /// The most columns that are added to the margins of a cell.
 const PADDING_MAX: u16 = 6;

@@ -3,6 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::{LogIndex, NodeId};
+use raft_simulator::__private::explain::list_of;
+use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -11,10 +14,7 @@ use super::{area_of, centre};
 use crate::describe::prediction::{Count, Share, copies};
 use crate::draw::text::{Pen, longest};
 use crate::draw::theme::{Theme, glyph};
-use crate::explain::list_of;
-use crate::playground::{Condition, NodeView};
 use crate::state::view::Scene;
-use crate::types::{LogIndex, NodeId};
 
 /// Returns the server whose entries are counted.
 fn owner<'a>(scene: &Scene<'a>) -> Option<&'a NodeView> {

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::consensus::Log;
-use crate::playground::NodeView;
-use crate::types::LogIndex;
+use raft_consensus::Log;
+use raft_consensus::types::LogIndex;
+use raft_simulator::playground::NodeView;
 
 /// Logs up to this length are compared entry by entry. A user can write them, so they need not have
 /// the Log Matching Property.

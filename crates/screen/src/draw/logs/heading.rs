@@ -1,18 +1,18 @@
 //! The beginning of a server's row: name, role, term, commit index and last index.
 
+use raft_consensus::ReplicationState;
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{Condition, NodeView, RoleView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::table::Lane;
-use crate::consensus::ReplicationState;
 use crate::describe::server::{Standing, membership};
 use crate::draw::label::{self, NameColumn};
 use crate::draw::layout::take_left;
 use crate::draw::text::{Pen, longest, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::{Condition, NodeView, RoleView};
 use crate::state::view::Scene;
-use crate::types::NodeId;
 
 /// Width of a lane from which roles have their longest words.
 const WORDS_FROM: u16 = 96;

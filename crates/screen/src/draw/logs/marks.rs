@@ -1,5 +1,6 @@
 //! The marks of a decision. Brackets and words carry them, so they work without colours.
 
+use raft_consensus::types::LogIndex;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -12,7 +13,6 @@ use crate::describe::deciding::{Comparison, Deciding, Pointer};
 use crate::draw::text::{Pen, longest, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::Scene;
-use crate::types::LogIndex;
 
 /// Marks a lane that is drawn already, or dims it.
 pub(super) fn draw_on(

@@ -1,12 +1,12 @@
 //! The layout of the logs. Drawing and the mouse both use it.
 
+use raft_simulator::playground::NodeView;
 use ratatui::layout::Rect;
 
 use super::columns::{self, Column};
 use super::heading::Heading;
 use crate::describe::deciding::Deciding;
 use crate::describe::groups::Group;
-use crate::playground::NodeView;
 use crate::state::view::Scene;
 
 /// Minimum width of a block of rows, if many servers need several blocks side by side.

@@ -1,5 +1,9 @@
 //! The inspector, the notes and the windows as plain text.
 
+use raft_consensus::types::LogIndex;
+use raft_play_files::__private::language::{condition_with_names, time_of};
+use raft_simulator::playground::NodeView;
+
 use super::{Printout, status, story};
 use crate::cluster::compare::Comparison;
 use crate::cluster::position::PRESENT;
@@ -9,12 +13,9 @@ use crate::draw::inspector::{clients, disk, node};
 use crate::draw::theme::Theme;
 use crate::draw::{fields, links, messages};
 use crate::input::keymap::command_for;
-use crate::language::{condition_with_names, time_of};
-use crate::playground::NodeView;
 use crate::state::frame::Frame;
 use crate::state::overlay::TaskProgress;
 use crate::state::view::{LinkChoice, Overlay, Scene, Tab};
-use crate::types::LogIndex;
 
 /// Maximum number of a server's entries, and of a compared branch's rows.
 const LISTED: u16 = 50;

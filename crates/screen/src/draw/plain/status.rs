@@ -2,22 +2,22 @@
 
 use std::ops::RangeInclusive;
 
+use raft_consensus::__private::AnyRule;
+use raft_consensus::types::{LogIndex, Payload};
 use raft_play_files::__private::Labels;
+use raft_server::machine::Inspect;
+use raft_simulator::__private::explain::list_of;
 use raft_simulator::__private::{own_disks, played_in};
+use raft_simulator::playground::{NodeView, World};
 
 use super::{GAP, Printout};
 use crate::cluster::position::PRESENT;
 use crate::cluster::story::Story;
-use crate::consensus::__private::AnyRule;
 use crate::describe::content;
 use crate::describe::server::Standing;
 use crate::draw::text::{fit, width};
-use crate::explain::list_of;
-use crate::machine::Inspect;
-use crate::playground::{NodeView, World};
 use crate::state::frame::Frame;
 use crate::state::view::{Scene, View};
-use crate::types::{LogIndex, Payload};
 
 /// The room for the logs in a line of 80 columns.
 const LOG_COLUMNS: u16 = 54;

@@ -1,12 +1,13 @@
 //! The Story and its explanations as plain text.
 
+use raft_simulator::__private::story::text_of;
+
 use super::Printout;
 use crate::describe::situation::leadership;
 use crate::describe::why::{self, Explanation};
 use crate::draw::why::sheet;
 use crate::state::frame::Frame;
 use crate::state::view::Scene;
-use crate::story::text_of;
 
 /// Returns the number of lines of the run up to now. Unlike an index, it stays when the Story is shortened.
 pub(crate) fn lines_passed(scene: &Scene<'_>) -> u64 {

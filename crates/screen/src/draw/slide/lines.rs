@@ -1,12 +1,12 @@
 //! Wraps running text, and keeps the style of each word.
 
+use raft_play_files::__private::lessons::{Look, Span, Verdict};
 use ratatui::style::Modifier;
 use textwrap::core::Fragment;
 use textwrap::wrap_algorithms::wrap_first_fit;
 use unicode_width::UnicodeWidthChar;
 
 use crate::draw::text::{pieces_of, width};
-use crate::lessons::{Look, Span, Verdict};
 
 /// Signs of Chinese and Japanese that must not begin a line.
 const CLOSING: &str = "、。，．：；？！）」』】》";

@@ -5,12 +5,12 @@
 
 use std::ops::Range;
 
+use raft_play_files::__private::lessons::{Backdrop, Block, Span};
 use ratatui::layout::{Margin, Rect};
 
 use super::lines::{self, Role, Row};
 use super::typeset::{Galley, Spacing, typeset};
 use crate::draw::layout::{take_bottom, take_left, take_top};
-use crate::lessons::{Backdrop, Block, Span};
 use crate::state::slide::{ShownSlide, is_caption};
 
 /// Size from which a slide has wider margins.

@@ -1,9 +1,10 @@
 //! Sets the blocks of a slide into rows of a given width.
 
+use raft_play_files::__private::lessons::{Alignment, Block, CHOICE_GAP, Choice, Item, Span, Text, Verdict};
+
 use super::lines::{Role, Row, wrap};
 use crate::draw::text::{pieces_of, width};
 use crate::draw::theme::glyph;
-use crate::lessons::{Alignment, Block, CHOICE_GAP, Choice, Item, Span, Text, Verdict};
 
 /// Columns between two cells of a table.
 const GUTTER: u16 = 3;

@@ -1,8 +1,9 @@
 //! Lays out the values of a state. A value stays in one row while it fits, and else opens into its parts.
 
+use raft_server::machine::plain;
+
 use crate::describe::values::{Inside, Pair};
 use crate::draw::text::{fit, pieces_of, width};
-use crate::machine::plain;
 
 /// The columns by which the parts of an opened value are indented.
 const INDENT: u16 = 2;

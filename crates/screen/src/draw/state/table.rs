@@ -1,5 +1,6 @@
 //! The names and values of a state, as a table. If room is short, the differences keep theirs.
 
+use raft_server::machine::plain;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Rect, Size};
 use ratatui::style::{Modifier, Style};
@@ -8,7 +9,6 @@ use super::rows::{Row, Shows, Tone};
 use crate::describe::values::Pair;
 use crate::draw::text::{Pen, fit, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::machine::plain;
 
 /// The columns for the sign before a name.
 const GUTTER: u16 = 3;

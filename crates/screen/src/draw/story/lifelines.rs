@@ -1,15 +1,15 @@
 //! The lifelines beside the Story. Each server has a line in the colour of its term. It is heavy while
 //! the server leads, and absent while it is down. Signs mark the servers that took part in a row.
 
+use raft_consensus::types::{NodeId, Term};
+use raft_simulator::__private::explain::{Lifeline, Standing};
+use raft_simulator::playground::Snapshot;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
 use crate::describe::signs::{Sign, Signs};
 use crate::draw::text::Pen;
 use crate::draw::theme::{Theme, glyph};
-use crate::explain::{Lifeline, Standing};
-use crate::playground::Snapshot;
-use crate::types::{NodeId, Term};
 
 /// The least width of the sentences beside lifelines with gaps, and beside lifelines without.
 const TEXT_BESIDE_WIDE: u16 = 38;

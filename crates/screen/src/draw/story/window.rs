@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeSet, VecDeque};
 
+use raft_simulator::playground::Weight;
+
 use crate::describe::why::{self, Explanation, subject};
 use crate::draw::text::wrap_rows;
-use crate::playground::Weight;
 use crate::state::view::{Pace, Scene};
 
 /// Number of events that a row unfolds while the user steps at the present.

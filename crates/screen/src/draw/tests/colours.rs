@@ -2,12 +2,12 @@
 //!
 //! Distances are those of the Oklab colour space, in which black and white are 1 apart.
 
+use raft_consensus::types::Term;
 use ratatui::style::{Color, Style};
 
 use crate::draw::theme::Theme;
 use crate::export::picture;
 use crate::state::view::ThemeName;
-use crate::types::Term;
 
 const THEMES: [ThemeName; 3] = [ThemeName::Dark, ThemeName::Light, ThemeName::HighContrast];
 

@@ -4,23 +4,23 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use raft_consensus::types::LogIndex;
+use raft_play_files::course::Course;
+use raft_play_files::save::shipped_names;
 use raft_simulator::fuzz::Random;
+use raft_simulator::playground::{Condition, NodeView, RoleView, Snapshot};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::reader::{Row, Screen};
 use super::screen;
-use crate::course::Course;
 use crate::describe::beginner::Vocabulary;
 use crate::draw::theme::ascii;
 use crate::export::picture;
-use crate::playground::{Condition, NodeView, RoleView, Snapshot};
-use crate::save::shipped_names;
 use crate::state::action::Action;
 use crate::state::course::Panel;
 use crate::state::view::{Scene, ThemeName, View};
 use crate::testing::Keyboard;
-use crate::types::LogIndex;
 
 const SIZES: [(u16, u16); 3] = [(80, 24), (120, 36), (200, 50)];
 

@@ -1,11 +1,11 @@
 //! The lines of an explanation: its steps, and the rule and the values of the chosen one.
 
+use raft_simulator::playground::{Mark, StoryLine, Weight};
 use ratatui::style::{Modifier, Style};
 
 use crate::describe::why::{ChainStep, Explanation};
 use crate::draw::text::{Pen, width, wrap};
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::{Mark, StoryLine, Weight};
 use crate::state::explanation::{Because, Cause};
 use crate::state::frame::Frame;
 use crate::state::view::{Overlay, Scene};

@@ -1,11 +1,11 @@
 //! Two branches of a run at the same time, for a page that shows them side by side.
 
+use raft_consensus::types::NodeId;
+use raft_simulator::__private::Names;
 use serde::Serialize;
 
 use super::{Count, Millis, Server, copies, first_column};
 use crate::cluster::compare::{Comparison, Side};
-use crate::explain::Names;
-use crate::types::NodeId;
 
 /// The most events of a branch.
 const EVENTS: usize = 40;

@@ -1,11 +1,11 @@
 //! Requests of clients, for a web page that draws them.
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{BarEnd, ClientBar};
 use serde::Serialize;
 
 use super::Millis;
 use crate::describe::request;
-use crate::playground::{BarEnd, ClientBar};
-use crate::types::NodeId;
 
 /// A request of a client.
 #[derive(Clone, Debug, Serialize)]

@@ -1,11 +1,11 @@
 //! The course, for a web page that draws it.
 
+use raft_consensus::types::LogIndex;
 use serde::Serialize;
 
 use super::Stage;
 use crate::state::course::Panel;
 use crate::state::view::Scene;
-use crate::types::LogIndex;
 
 /// The course at one moment.
 #[derive(Clone, Debug, Serialize)]

@@ -1,14 +1,14 @@
 //! Dialogs, for a web page that shows them.
 
+use raft_simulator::__private::{Names, Played};
+use raft_simulator::playground::{Settings, Snapshot};
 use serde::Serialize;
 use tui_input::Input;
 
 use crate::draw::messages;
 use crate::draw::theme::glyph;
-use crate::explain::{Names, Played};
 use crate::input::keymap;
 use crate::input::palette::instructions;
-use crate::playground::{Settings, Snapshot};
 use crate::state::message_list::MessageList;
 use crate::state::overlay::{ProgressRow, TaskProgress};
 use crate::state::search::{Search, SearchResult};

@@ -2,17 +2,17 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{
+    AppendEntriesResponse, Entries, Envelope, Gossip, InstallSnapshotResponse, LogPosition, Message, NodeId,
+    RequestPreVoteResponse, RequestVoteResponse,
+};
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{Loss, MessageId, MessageView, Snapshot, Whereabouts};
 use serde::Serialize;
 
 use super::Millis;
 use super::server::value;
 use crate::cluster::simulated::LostMessage;
-use crate::explain::Names;
-use crate::playground::{Loss, MessageId, MessageView, Snapshot, Whereabouts};
-use crate::types::{
-    AppendEntriesResponse, Entries, Envelope, Gossip, InstallSnapshotResponse, LogPosition, Message, NodeId,
-    RequestPreVoteResponse, RequestVoteResponse,
-};
 
 /// Maximum number of entries in the list of a message's fields.
 const LISTED: usize = 6;
@@ -255,7 +255,7 @@ fn listed(entries: &Entries, names: &Names) -> String {
     if entries.is_empty() {
         return "none: a heartbeat".to_owned();
     }
-    let entry = |(_, entry): (_, &crate::types::Entry)| {
+    let entry = |(_, entry): (_, &raft_consensus::types::Entry)| {
         format!("{} (term {})", value(&entry.payload, names), entry.term)
     };
     let mut listed: Vec<String> = entries.iter().take(LISTED).map(entry).collect();

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::explain::{Names, configuration_with_names};
-use crate::types::{Configuration, NodeId};
+use raft_consensus::types::{Configuration, NodeId};
+use raft_simulator::__private::{Names, configuration_with_names};
 
 /// Formats a configuration: `{1-5}+6`, or `{1-3}>{3-5}` during joint consensus.
 pub(super) fn members(configuration: &Configuration, names: &Names) -> String {

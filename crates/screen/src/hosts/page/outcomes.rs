@@ -1,5 +1,9 @@
 //! The rows of the Story with their lifelines, for a web page that draws them.
 
+use raft_consensus::types::{NodeId, Term};
+use raft_simulator::__private::explain::{Fact, Lifeline, Standing};
+use raft_simulator::__private::story::{Outcome, Sentence, of_event, plain, text_of};
+use raft_simulator::playground::{Mark, StoryLine, Weight};
 use serde::Serialize;
 
 use super::Millis;
@@ -7,12 +11,8 @@ use crate::cluster::compare::Compared;
 use crate::cluster::story::Story;
 use crate::describe::signs::Signs;
 use crate::describe::why::{self, Explanation};
-use crate::explain::{Fact, Lifeline, Standing};
-use crate::playground::{Mark, StoryLine, Weight};
 use crate::state::frame::Frame;
 use crate::state::view::{Overlay, Scene};
-use crate::story::{Outcome, Sentence, of_event, plain, text_of};
-use crate::types::{NodeId, Term};
 
 /// Maximum number of rows that have begun, and of known later ones.
 const BEFORE: usize = 40;

@@ -3,6 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raft_consensus::types::{LogIndex, NodeId, Payload, Term};
+use raft_simulator::__private::story::{Sentence, Status, Tone, piece, plain};
+use raft_simulator::playground::{BarEnd, ClientBar, MessageId, NodeView, RoleView};
 use serde::Serialize;
 
 use crate::describe::deciding::Deciding;
@@ -12,10 +15,7 @@ use crate::describe::prediction::{self, Count};
 use crate::describe::server::{self, Standing};
 use crate::describe::verdict::Verdict;
 use crate::describe::{content, request, situation};
-use crate::playground::{BarEnd, ClientBar, MessageId, NodeView, RoleView};
 use crate::state::view::Scene;
-use crate::story::{Sentence, Status, Tone, piece, plain};
-use crate::types::{LogIndex, NodeId, Payload, Term};
 
 #[expect(clippy::struct_excessive_bools, reason = "independent facts for the page")]
 #[derive(Serialize)]

@@ -1,11 +1,11 @@
 //! The story, for a web page that shows it: headlines, details and explanations.
 
+use raft_simulator::playground::{Mark, StoryLine, Weight};
 use serde::Serialize;
 
 use super::Millis;
 use crate::cluster::story::Story;
 use crate::describe::why::without_section;
-use crate::playground::{Mark, StoryLine, Weight};
 use crate::state::explanation::Cause;
 use crate::state::view::{Overlay, Scene};
 

@@ -2,15 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raft_consensus::types::{Configuration, LogIndex, NodeId, Payload};
+use raft_server::machine::{Inspect, KeyValue};
+use raft_simulator::__private::Names;
+use raft_simulator::playground::{Condition, NodeView, Place, RoleView, Snapshot};
 use serde::Serialize;
 
 use super::{Millis, last_column};
 use crate::describe::content;
 use crate::describe::prediction::{self, Count};
-use crate::explain::Names;
-use crate::machine::{Inspect, KeyValue};
-use crate::playground::{Condition, NodeView, Place, RoleView, Snapshot};
-use crate::types::{Configuration, LogIndex, NodeId, Payload};
 
 /// Maximum length of a value in a cell, in characters.
 const LETTERS: usize = 24;
@@ -150,7 +150,7 @@ impl Server {
             RoleView::Leader { peers, .. } => (None, Some(peers)),
             RoleView::Follower { .. } => (None, None),
         };
-        let of_peers = |index: fn(&crate::playground::PeerView) -> LogIndex| {
+        let of_peers = |index: fn(&raft_simulator::playground::PeerView) -> LogIndex| {
             let peers = peers.into_iter().flatten();
             peers
                 .map(|(id, peer)| (id.number(), index(peer).number()))
@@ -175,7 +175,7 @@ impl Server {
             timer: timer.map(|timer| {
                 let left = timer.deadline.nanos();
                 let whole = u64::try_from(timer.duration.as_nanos()).unwrap_or(u64::MAX);
-                let start = crate::types::VirtualTime::from_nanos(left.saturating_sub(whole));
+                let start = raft_consensus::types::VirtualTime::from_nanos(left.saturating_sub(whole));
                 (start.into(), timer.deadline.into())
             }),
             commit_index: node.commit.number(),

@@ -1,11 +1,11 @@
 //! The slide of a lecture or a lesson, as data for a page.
 
+use raft_play_files::__private::lessons::Backdrop;
+use raft_play_files::digest::digest;
 use serde::Serialize;
 
-use crate::digest::digest;
 use crate::draw::layout::backdrop_of;
 use crate::export::html::{self, Pictures};
-use crate::lessons::Backdrop;
 use crate::state::frame::Frame;
 use crate::state::slide::ShownSlide;
 

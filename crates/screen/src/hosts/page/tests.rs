@@ -3,12 +3,12 @@
 use proptest::prelude::*;
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
+use raft_consensus::types::Term;
+use raft_server::machine::KeyValue;
+use raft_simulator::playground::{Command, Condition, HostKind, RoleView, Settings, World, WorldOptions};
 
 use super::*;
-use crate::machine::KeyValue;
-use crate::playground::{Command, Condition, HostKind, RoleView, Settings, World, WorldOptions};
 use crate::testing::Keyboard;
-use crate::types::Term;
 
 fn json(value: &impl Serialize) -> String {
     serde_json::to_string(value).unwrap()
@@ -251,7 +251,13 @@ fn exactly_the_committed_entries_are_drawn_as_committed() {
                     assert_eq!(reference.log.term_at(*index), Some(*term), "seed {seed}");
                 }
                 for node in &snapshot.nodes {
-                    let server = Server::of(node, &snapshot, crate::explain::Names::usual(), 1, true);
+                    let server = Server::of(
+                        node,
+                        &snapshot,
+                        raft_simulator::__private::Names::usual(),
+                        1,
+                        true,
+                    );
                     for cell in &server.log {
                         let position = (LogIndex::new(cell.index), Term::new(cell.term));
                         let is_committed = history.contains(&position);

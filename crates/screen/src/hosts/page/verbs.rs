@@ -1,9 +1,9 @@
 //! The row of verbs. The course has the same words.
 
+use raft_play_files::lesson::CommandKind;
+use raft_simulator::playground::{Condition, RoleView};
 use serde::Serialize;
 
-use crate::lesson::CommandKind;
-use crate::playground::{Condition, RoleView};
 use crate::state::course::{Button, Panel, Tool};
 use crate::state::view::Scene;
 

@@ -7,17 +7,18 @@ mod windows;
 
 use std::sync::LazyLock;
 
+use raft_consensus::types::NodeId;
+use raft_play_files::lesson::CommandKind;
+use raft_simulator::playground::{Command, Condition};
+
 use super::{Bar, Binding, Effect, Key, Mode, Row};
 use crate::cluster::speed::Speed;
 use crate::cluster::story::Step;
 use crate::input::key::KeyCode;
 use crate::input::keymap::KeyGroup;
-use crate::lesson::CommandKind;
-use crate::playground::{Command, Condition};
 use crate::state::action::{Action, Exit, Question, Verb};
 use crate::state::course::Learn;
 use crate::state::view::{Pace, Scene};
-use crate::types::NodeId;
 
 const ENTER: Key = Key::Named(KeyCode::Enter);
 const ESC: Key = Key::Named(KeyCode::Esc);

@@ -1,8 +1,9 @@
 use std::collections::BTreeSet;
 
+use raft_simulator::playground::Command;
+
 use super::*;
 use crate::input::palette::action_in;
-use crate::playground::Command;
 use crate::testing::{Keyboard, key};
 
 const MODES: [Mode; 16] = [
@@ -177,7 +178,7 @@ fn the_bar_dims_what_a_task_does_not_permit() {
     let keyboard = Keyboard::with_leader(3, 1);
     let scene = keyboard.app.scene();
     let view = &crate::state::view::View {
-        permitted: Some(vec![crate::lesson::CommandKind::Crash]),
+        permitted: Some(vec![raft_play_files::lesson::CommandKind::Crash]),
         ..scene.view.clone()
     };
     assert_eq!(idle_keys(&Scene { view, ..scene }), ["n", "r", "g", "p", "h"]);

@@ -1,10 +1,12 @@
 //! Answers a typed line with our own words for it, or with the command that a newcomer may have meant.
 
+use raft_play_files::__private::language::{Line, command_in};
+use raft_play_syntax::__private::plain;
+use raft_server::machine::KeyValueCommand;
+use raft_simulator::playground::NodeView;
+
 use super::lookup::understand;
 use super::{Scope, Typed, resolve};
-use crate::language::{Line, command_in, plain};
-use crate::machine::KeyValueCommand;
-use crate::playground::NodeView;
 
 /// The sentences for both outcomes of a line.
 #[derive(Debug, Default)]

@@ -1,12 +1,14 @@
 //! The vocabulary of the screen: its commands, and the synonyms that only it has.
 
+use raft_play_files::__private::language::{Line, LookupError, Synonym, Vocabulary, means, unclear};
+use raft_play_files::save::scalar::brief;
+use raft_play_files::save::shipped_names;
+use raft_play_syntax::__private::plain;
+use raft_simulator::__private::Played;
+use raft_simulator::playground::NodeView;
+
 use super::scope::{Scope, words_for};
 use super::words::Word;
-use crate::explain::Played;
-use crate::language::{Line, LookupError, Synonym, Vocabulary, means, plain, unclear};
-use crate::playground::NodeView;
-use crate::save::scalar::brief;
-use crate::save::shipped_names;
 
 /// The end of the error for an unknown command.
 const ADVICE: &str = "↓ selects one from the list.";

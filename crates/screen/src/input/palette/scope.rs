@@ -1,15 +1,14 @@
 //! The state of the screen that a command can depend on.
 
-use raft_play_files::__private::Names;
+use raft_consensus::types::NodeId;
+use raft_play_files::__private::language::{Cluster, Disks, Naming};
+use raft_simulator::__private::{Names, Played};
+use raft_simulator::playground::Snapshot;
 
 use super::words::{Word, words};
 use crate::cluster::position::Journey;
-use crate::explain::Played;
-use crate::language::{Cluster, Disks, Naming};
-use crate::playground::Snapshot;
 use crate::state::servers::{KEY_VALUE_WORDS, Servers};
 use crate::state::view::Host;
-use crate::types::NodeId;
 
 /// Everything that a typed command can refer to.
 #[derive(Clone, Copy, Debug)]

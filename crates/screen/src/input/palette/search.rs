@@ -2,13 +2,14 @@
 
 use std::sync::LazyLock;
 
+use raft_play_files::__private::search::{Answer, Article, Place, best, material};
+use raft_simulator::__private::Played;
+
 use super::lookup::vocabulary;
 use super::scope::Scope;
 use super::words::{TOPICS, Word};
 use super::{everything, fixed_part, split, usage};
-use crate::explain::Played;
 use crate::input::keymap::{self, KeyGroup, KeyHint};
-use crate::search::{Answer, Article, Place, best, material};
 use crate::state::search::{Link, SearchResult};
 use crate::state::servers::Servers;
 

@@ -2,18 +2,18 @@ mod guesses;
 mod prefixes;
 
 use proptest::prelude::*;
+use raft_consensus::Rule;
+use raft_consensus::types::NodeId;
+use raft_play_files::lesson::CommandKind;
+use raft_simulator::playground::any::any_command;
+use raft_simulator::playground::{Command, DiskFault, DiskSettings, LinkSettings, Span};
 
 use super::*;
 use crate::cluster::speed::Speed;
 use crate::cluster::story::Step;
-use crate::consensus::Rule;
-use crate::lesson::CommandKind;
-use crate::playground::any::any_command;
-use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings, Span};
 use crate::state::action::{Exit, Question, Verb};
 use crate::state::view::{Pane, ThemeName};
 use crate::testing::Keyboard;
-use crate::types::NodeId;
 
 fn with_scope<T>(work: impl FnOnce(&Scope<'_>) -> T) -> T {
     let mut keyboard = Keyboard::new(5, 1);
@@ -368,7 +368,7 @@ fn rules_are_listed_with_their_sentences() {
         let palette = begun_with("break ", scope);
         assert_eq!(
             palette.candidates.len(),
-            raft_play_files::__private::AnyRule::all().count()
+            raft_consensus::__private::AnyRule::all().count()
         );
         let row = &palette.candidates[0];
         assert_eq!(row.words, "break commit-own-term-only");
@@ -597,7 +597,7 @@ fn every_word_has_its_syntax_one_sentence_and_an_example() {
         );
 
         // The examples of verbs can need an earlier command. The tests of the program play them.
-        if crate::language::verb_called(word.name).is_none() {
+        if raft_play_files::__private::language::verb_called(word.name).is_none() {
             assert_eq!(parsed(word.example).err(), None, "{}", word.example);
         }
     }

@@ -8,13 +8,15 @@ mod screen;
 mod table;
 mod time;
 
+use raft_play_files::__private::language;
+use raft_play_files::__private::language::{Headword, Verb};
+use raft_simulator::__private::Played;
+use raft_simulator::playground::{Command, Condition};
+
 pub(super) use self::complete::STORY;
 use self::complete::nothing;
 pub(super) use self::table::{TOPICS, words};
 use super::Scope;
-use crate::explain::Played;
-use crate::language::{self, Headword, Verb};
-use crate::playground::{Command, Condition};
 use crate::state::action::Action;
 use crate::state::intent::Intent;
 use crate::state::servers::Servers;

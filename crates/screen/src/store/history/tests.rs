@@ -1,7 +1,8 @@
 use std::collections::BTreeMap;
 
+use raft_play_files::save;
+
 use super::*;
-use crate::save;
 
 /// Saves in memory. Each change from a chosen one on fails, as if the program had been killed.
 #[expect(clippy::disallowed_types, reason = "the trait is shared between threads")]

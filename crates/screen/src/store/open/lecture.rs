@@ -1,11 +1,14 @@
 //! From a lecture, a lesson or a save with bookmarks to slides.
 
+use raft_play_files::__private::lessons::{
+    Finding, First, Lesson, Loss, Part, has_marks, lecture_names, write_lesson,
+};
+use raft_play_files::lecture::{Lecture, LectureScene, notes_of};
+use raft_play_files::lesson::LectureNote;
+
 use super::{Found, Purpose, Starts};
 use crate::cluster::details::labels_of;
 use crate::cluster::session::Playable;
-use crate::lecture::{Lecture, LectureScene, notes_of};
-use crate::lesson::LectureNote;
-use crate::lessons::{Finding, First, Lesson, Loss, Part, has_marks, lecture_names, write_lesson};
 use crate::state::opening::Opening;
 use crate::store::error::FileError;
 use crate::store::files::{Files, Opened, Source};
@@ -197,7 +200,7 @@ fn with_lectures(error: FileError, lecture: &Lecture) -> FileError {
     }
 
     let known: Vec<&str> = lecture_names().collect();
-    match crate::nearest::nearest(&scene.name, known.iter().copied()) {
+    match raft_play_syntax::nearest::nearest(&scene.name, known.iter().copied()) {
         Some(near) => FileError::MistypedLecture(near.to_owned()),
         None => FileError::UnknownLecture {
             cause: Box::new(error),

@@ -2,9 +2,10 @@
 
 use std::path::PathBuf;
 
+use raft_play_files::save::SavedRun;
+use raft_play_files::save::shelf::{LAST, PREVIOUS, SPARE};
+
 use super::{Desk, Store};
-use crate::save::SavedRun;
-use crate::save::shelf::{LAST, PREVIOUS, SPARE};
 use crate::store::error::FileError;
 
 impl<S: Store> Desk<S> {

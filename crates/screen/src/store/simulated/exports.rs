@@ -2,26 +2,26 @@
 
 use std::path::{Path, PathBuf};
 
+use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::Export;
+use raft_play_files::__private::lessons::Written;
+use raft_play_files::homework::Solution;
+use raft_play_files::lecture::SpeakerNotes;
+use raft_play_files::save::past::Pose;
+use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script};
+use raft_play_files::save::share::{Begun, Shared};
+use raft_play_files::save::{BYTES_MAX, Fingerprint, SCENES, Save, revision};
+use raft_server::machine::Inspect;
+use raft_simulator::playground::HostKind;
 
 use super::{Desk, Store, script_of};
 use crate::cluster::details::Details as _;
 use crate::cluster::session::{Playable as _, REPLAY_MOST, Recording, Session};
 use crate::cluster::simulated::NarratedWorld;
 use crate::export::animation::{self, Shot};
-use crate::homework::Solution;
-use crate::lecture::SpeakerNotes;
-use crate::lessons::Written;
-use crate::machine::Inspect;
-use crate::playground::HostKind;
-use crate::save::past::Pose;
-use crate::save::script::{SCRIPT_BYTES_MAX, Script};
-use crate::save::share::{Begun, Shared};
-use crate::save::{BYTES_MAX, Fingerprint, SCENES, Save, revision};
 use crate::store::error::{FileError, Unsupported};
 use crate::store::files::{Exports, Opened, Rerun, Screenshot};
 use crate::store::host::{Overwrite, write_new};
-use crate::types::VirtualTime;
 
 impl<M: Inspect + Default, S: Store> Exports<NarratedWorld<M>> for Desk<S> {
     fn share_run(&mut self, world: &mut NarratedWorld<M>, pose: Pose) -> Option<String> {

@@ -3,16 +3,17 @@
 use std::path::Path;
 
 use raft_play_files::__private::{goal_with_names, labels_of_task};
+use raft_play_files::homework;
+use raft_play_files::homework::{Task, TaskText};
+use raft_play_files::lesson::Step;
+use raft_play_files::save::scalar::neutralised;
+use raft_play_files::save::script::Script;
+use raft_play_files::save::{DocumentError, Save, UNFINISHED};
+use raft_simulator::playground::ImageError;
 
 use super::{Store, script_of};
 use crate::cluster::progress::{Watcher, Work};
 use crate::cluster::session::Recording;
-use crate::homework::{self, Task, TaskText};
-use crate::lesson::Step;
-use crate::playground::ImageError;
-use crate::save::scalar::neutralised;
-use crate::save::script::Script;
-use crate::save::{DocumentError, Save, UNFINISHED};
 use crate::state::assignment::{Asked, Assignment};
 use crate::store::error::TaskError;
 use crate::store::files::Repeat;

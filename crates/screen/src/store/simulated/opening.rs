@@ -3,20 +3,21 @@
 use std::collections::BTreeMap;
 
 use raft_play_files::__private::{labels_in, labels_of_task};
+use raft_play_files::homework as tasks;
+use raft_play_files::homework::TaskText;
+use raft_play_files::save::scalar::neutralised;
+use raft_play_files::save::script::check_student;
+use raft_play_files::save::share::Begun;
+use raft_play_files::save::{Save, SavedRun};
+use raft_server::machine::Inspect;
 use raft_simulator::__private::{begin_world, stored_nodes_of};
+use raft_simulator::playground::{Settings, WorldError, WorldOptions};
 
 use super::runs::continued;
 use super::{Desk, Homework, Store};
 use crate::cluster::details::Details as _;
 use crate::cluster::session::Playable as _;
 use crate::cluster::simulated::NarratedWorld;
-use crate::homework::{self as tasks, TaskText};
-use crate::machine::Inspect;
-use crate::playground::{Settings, WorldError, WorldOptions};
-use crate::save::scalar::neutralised;
-use crate::save::script::check_student;
-use crate::save::share::Begun;
-use crate::save::{Save, SavedRun};
 use crate::state::opening::TASK;
 use crate::store::begin::{DataFolder, headless_of, opened};
 use crate::store::error::{FileError, TaskError};

@@ -1,14 +1,15 @@
 //! Turns a saved run into the current cluster, and back.
 
 use raft_play_files::__private::{labelled, with_machine};
+use raft_play_files::save;
+use raft_play_files::save::share::Begun;
+use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
+use raft_server::machine::Inspect;
 
 use super::{Desk, Homework, Store};
 use crate::cluster::details::Details as _;
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
-use crate::machine::Inspect;
-use crate::save::share::Begun;
-use crate::save::{self, Fingerprint, Past, Save, SavedRun};
 use crate::store::error::FileError;
 
 /// Returns the run to show, with its title and notes, and the task that it continues.

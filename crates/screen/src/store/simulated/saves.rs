@@ -3,25 +3,26 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use raft_consensus::__private::AnyRule;
+use raft_play_files::__private::lessons::{Finding, Lesson};
 use raft_play_files::__private::lookup::{check_scene_files, warning_about_name};
-use raft_play_files::__private::{AnyRule, story_in};
+use raft_play_files::__private::story_in;
+use raft_play_files::homework as tasks;
+use raft_play_files::lecture::Lecture;
+use raft_play_files::lesson::Step;
+use raft_play_files::save::past::Pose;
+use raft_play_files::save::share::Begun;
+use raft_play_files::save::shelf::LAST;
+use raft_play_files::save::{Past, Save, SavedRun};
+use raft_server::machine::Inspect;
+use raft_simulator::__private::Played;
+use raft_simulator::playground::HostKind;
 
 use super::homework::briefing;
 use super::{Desk, Homework, Store, script_of};
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
 use crate::cluster::simulated::NarratedWorld;
-use crate::explain::Played;
-use crate::homework as tasks;
-use crate::lecture::Lecture;
-use crate::lesson::Step;
-use crate::lessons::{Finding, Lesson};
-use crate::machine::Inspect;
-use crate::playground::HostKind;
-use crate::save::past::Pose;
-use crate::save::share::Begun;
-use crate::save::shelf::LAST;
-use crate::save::{Past, Save, SavedRun};
 use crate::state::opening::{Opening, TASK};
 use crate::state::view::OpenRow;
 use crate::store::begin::{begin_with, headless_of};

@@ -1,16 +1,16 @@
 //! How a [`Desk`] applies the rules of the current task.
 
+use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::Attempt;
+use raft_play_files::lesson::CommandKind;
+use raft_play_files::save::script::Script;
 
 use super::{Desk, Homework, Store};
 use crate::cluster::session::Recording;
-use crate::lesson::CommandKind;
-use crate::save::script::Script;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
 use crate::store::error::{FileError, TaskError};
 use crate::store::files::{Repeat, Tasks};
-use crate::types::VirtualTime;
 
 impl<S: Store> Tasks for Desk<S> {
     fn ends_at(&self) -> Option<VirtualTime> {

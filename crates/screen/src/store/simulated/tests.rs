@@ -3,22 +3,22 @@
 use std::path::Path;
 use std::time::Duration;
 
+use raft_consensus::types::{NodeId, VirtualTime};
+use raft_play_files::homework::TaskText;
+use raft_play_files::save::share::Shared;
+use raft_play_files::save::{Shelf, UNFINISHED};
+use raft_server::machine::KeyValue;
+use raft_simulator::playground::Command;
+
 use super::homework::briefing;
 use super::*;
 use crate::app::{App, Start};
 use crate::cluster::speed::Speed;
-use crate::homework::TaskText;
-use crate::machine::KeyValue;
-use crate::playground::Command;
-use crate::save::share::Shared;
-use crate::save::{Shelf, UNFINISHED};
 use crate::state::action::Action;
 use crate::state::opening::Opening;
-use crate::state::overlay::Overlay;
-use crate::state::overlay::TaskProgress;
+use crate::state::overlay::{Overlay, TaskProgress};
 use crate::state::view::Pace;
 use crate::store::begin::blank_desk;
-use crate::types::{NodeId, VirtualTime};
 
 type Screen = App<NarratedWorld<KeyValue>>;
 

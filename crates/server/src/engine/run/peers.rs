@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::durable::{GroupSync, Inbound};
+use raft_consensus::types::{ClusterId, Envelope, LogIndex, Message, NodeId, Term};
+
 use super::{Engine, Failure};
-use crate::consensus::durable::{GroupSync, Inbound};
 use crate::identity::alarm::{self, Alarm};
 use crate::identity::lost_folder::{self, Inquiry, LostFolder};
 use crate::identity::newcomers::Newcomers;
@@ -14,7 +16,6 @@ use crate::options::ServerOptions;
 use crate::reporting::report::Alert;
 use crate::reporting::status::Status;
 use crate::storage::real::RealDisk;
-use crate::types::{ClusterId, Envelope, LogIndex, Message, NodeId, Term};
 use crate::wire::{HelloFault, WireError};
 
 /// A server's knowledge of the others. A restart loses all of it but an [alarm].

@@ -3,17 +3,17 @@
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::durable::GroupSync;
+use raft_consensus::types::{ClientRequest, NodeId};
+use raft_consensus::{Role, TransferRefusal};
 
 use super::{Engine, Failure};
-use crate::consensus::durable::GroupSync;
-use crate::consensus::{Role, TransferRefusal};
 use crate::engine::admission::{self, Verdict};
 use crate::engine::mailbox::{Reply, Request, StreamId};
 use crate::engine::transfer::Successor;
 use crate::machine::StateMachine;
 use crate::network::transport::Transport;
 use crate::node::{ClientAnswer, NodeInput, Query};
-use crate::types::{ClientRequest, NodeId};
 
 /// While writers wait, the thread looks for room at least this often.
 const RETRY: Duration = Duration::from_millis(5);

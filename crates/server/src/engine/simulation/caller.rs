@@ -5,6 +5,7 @@
 use std::time::Duration;
 
 use fastrand::Rng;
+use raft_consensus::types::{ClientRequest, ProposalId, SerialNumber, SessionCommand, SessionId};
 
 use super::clients::Clients;
 use super::host::Input;
@@ -12,7 +13,6 @@ use super::machine::{command_of, count_in};
 use super::{TIMEOUT, Violation};
 use crate::machine::SessionRefusal;
 use crate::node::{ClientAnswer, NodeInput};
-use crate::types::{ClientRequest, ProposalId, SerialNumber, SessionCommand, SessionId};
 
 const SESSION_TIMEOUT: Duration = Duration::from_millis(20 * TIMEOUT);
 

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raft_consensus::ReadWay;
+use raft_consensus::types::{NodeId, ProposalId};
+
 use super::host::Input;
 use super::machine::{EXECUTIONS, Execution, command_of, count_in};
 use super::{TIMEOUT, Violation};
-use crate::consensus::ReadWay;
 use crate::node::{ClientAnswer, NodeInput};
-use crate::types::{NodeId, ProposalId};
 
 struct Open {
     server: NodeId,

@@ -9,11 +9,14 @@ use std::task::{Context, Waker};
 use std::time::Duration;
 
 use fastrand::Rng;
+use raft_consensus::durable::{Inbound, Pending, Store};
+use raft_consensus::types::{
+    Address, ClientRequest, Configuration, Envelope, Incarnation, LocalTime, LogIndex, NodeId, ProposalId,
+};
+use raft_consensus::{Compaction, NoopObserver, Role, State, TimerChange};
 
 use super::machine::{Counter, IS_UPGRADED};
 use super::{TIMEOUT, Violation};
-use crate::consensus::durable::{Inbound, Pending, Store};
-use crate::consensus::{Compaction, NoopObserver, Role, State, TimerChange};
 use crate::engine::admission::{self, Admission, Verdict};
 use crate::engine::deferring::DeferringWal;
 use crate::engine::transfer::Successor;
@@ -24,9 +27,6 @@ use crate::node::{Applying, ClientAnswer, Effects, Node, NodeInput, Worked, firs
 use crate::storage::simulated::SimulatedDisk;
 use crate::storage::space::{Space, Volume};
 use crate::storage::wal::WalOptions;
-use crate::types::{
-    Address, ClientRequest, Configuration, Envelope, Incarnation, LocalTime, LogIndex, NodeId, ProposalId,
-};
 use crate::{ServerOptions, Typed};
 
 const MEMORY_LIMIT: u64 = 64 << 10;

@@ -4,8 +4,9 @@ use std::cell::Cell;
 use std::marker::PhantomData;
 use std::time::Duration;
 
+use raft_consensus::types::LogIndex;
+
 use super::Machine;
-use crate::types::LogIndex;
 
 /// The index and the time of the entry that a [`Machine`] applies. Both are the same on every server.
 #[derive(Debug)]

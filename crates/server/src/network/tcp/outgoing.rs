@@ -9,11 +9,11 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use crossbeam_channel::{Receiver, Sender, unbounded};
+use raft_consensus::types::{Address, ClusterId};
 
 use super::stream::StreamLayer;
 use crate::engine::mailbox::Mailbox;
 use crate::engine::yielding;
-use crate::types::{Address, ClusterId};
 use crate::wire::Hello;
 
 /// The most bytes that wait for one receiver. Further messages are lost; Raft sends them again.
@@ -316,9 +316,10 @@ fn check<L: StreamLayer>(stream: &mut L::Stream) -> io::Result<()> {
 mod tests {
     use std::net::TcpListener;
 
+    use raft_consensus::types::NodeId;
+
     use super::*;
     use crate::machine::KeyValue;
-    use crate::types::NodeId;
     use crate::{Cluster, LocalNetwork, PlainTcp, Server};
 
     #[test]

@@ -3,7 +3,7 @@
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
 
-use crate::types::Address;
+use raft_consensus::types::Address;
 
 /// Turns TCP connections into the streams that carry the links. Implement it to encrypt and
 /// authenticate them, for example with TLS.

@@ -4,6 +4,7 @@ use std::io::{self, Read, Write};
 use std::net::TcpStream;
 use std::sync::Arc;
 
+use raft_consensus::types::Address;
 use rustls::client::ClientConnection;
 use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject;
@@ -13,7 +14,6 @@ use rustls::version::TLS13;
 use rustls::{ClientConfig, Connection, RootCertStore, ServerConfig, StreamOwned};
 
 use super::stream::StreamLayer;
-use crate::types::Address;
 
 /// Encrypts the links. Both servers prove with a certificate that they belong to the cluster.
 ///

@@ -4,8 +4,9 @@ use std::net::SocketAddr;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use raft_consensus::types::{Address, Configuration, NodeId};
+
 use crate::machine::KeyValue;
-use crate::types::{Address, Configuration, NodeId};
 use crate::wire::{PROTOCOL_VERSION, Versions};
 use crate::{Begin, Mailbox, Server, ServerOptions, TcpLinks};
 

@@ -5,7 +5,7 @@
 use std::io::{self, ErrorKind};
 use std::sync::Arc;
 
-use crate::types::disk::ReadAt;
+use raft_consensus::types::disk::ReadAt;
 
 /// Each block of this many bytes has a checksum in memory.
 const BLOCK_BYTES: usize = 64 << 10;

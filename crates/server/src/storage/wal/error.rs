@@ -2,8 +2,9 @@
 
 use std::io;
 
+use raft_consensus::types::{LogIndex, LogPosition};
+
 use super::Identity;
-use crate::types::{LogIndex, LogPosition};
 
 /// Reason why a write to the log failed.
 #[derive(Debug, thiserror::Error)]

@@ -12,14 +12,15 @@
 //! the same term. It is padded with zeros to a multiple of 8 bytes. A header holds the state after
 //! all earlier segments, so that they can be removed once a snapshot includes their entries.
 
+use raft_consensus::durable::Metadata;
+use raft_consensus::types::{ClusterId, LogIndex, LogPosition, NodeId, Term};
+
 use super::Identity;
 use super::error::Damage;
 use super::fixed::{u32_at, u64_at};
 use super::outline::Outline;
 use super::record::{ALIGNMENT, Seed};
 use super::segment::SegmentNumber;
-use crate::consensus::durable::Metadata;
-use crate::types::{ClusterId, LogIndex, LogPosition, NodeId, Term};
 
 const MAGIC: [u8; 8] = *b"raftwal\n";
 
@@ -143,10 +144,10 @@ mod tests {
     use std::sync::Arc;
 
     use bytes::Bytes;
+    use raft_consensus::types::{Entry, Snapshot};
 
     use super::super::snapshot_file::{NewSnapshot, SnapshotNumber};
     use super::*;
-    use crate::types::{Entry, Snapshot};
 
     fn outline(entries: &[u64]) -> Outline {
         let mut outline = Outline::default();

@@ -1,10 +1,11 @@
 //! Export and import of a running log, for saves.
 
+use raft_consensus::types::disk::Disk;
+
 use super::error::OpenError;
 use super::scan::{LastSegment, Scan, Wanted};
 use super::segment::SegmentNumber;
 use super::{Identity, Tail, Wal, WalOptions};
-use crate::types::disk::Disk;
 
 /// State of a running log that can't be read from its disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

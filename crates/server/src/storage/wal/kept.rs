@@ -1,9 +1,10 @@
 //! Tracks which files a recovery may need, and removes the others.
 
+use raft_consensus::types::LogIndex;
+use raft_consensus::types::disk::Disk;
+
 use super::segment::SegmentNumber;
 use super::snapshot_file::{SnapshotFile, SnapshotNumber};
-use crate::types::LogIndex;
-use crate::types::disk::Disk;
 
 /// The existing segments. With each comes the last index of the log that is stored before it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]

@@ -3,15 +3,16 @@
 //! It does not decide if the log can be opened. Unreadable bytes at the end are reported as a torn
 //! tail.
 
+use raft_consensus::durable::Metadata;
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{Entry, LogIndex, LogPosition};
+
 use super::error::{Damage, OpenError};
 use super::record::{self, Change, Seed};
 use super::scan::{read_batch, read_file, segments};
 use super::segment::SegmentNumber;
 use super::{Identity, TornTail, Wal};
-use crate::consensus::durable::Metadata;
 use crate::storage::wal::header::Header;
-use crate::types::disk::Disk;
-use crate::types::{Entry, LogIndex, LogPosition};
 
 /// The newest batches of a log, oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -199,11 +200,12 @@ impl Says {
 mod tests {
     use std::sync::Arc;
 
+    use raft_consensus::durable::{Store, Write};
+    use raft_consensus::types::{ClusterId, Entries, NodeId, Snapshot, Term, WriteSequence};
+
     use super::*;
-    use crate::consensus::durable::{Store, Write};
     use crate::storage::simulated::SimulatedDisk;
     use crate::storage::wal::WalOptions;
-    use crate::types::{ClusterId, Entries, NodeId, Snapshot, Term, WriteSequence};
 
     const IDENTITY: Identity = Identity {
         cluster: ClusterId::new(1),

@@ -10,9 +10,10 @@
 
 use std::io;
 
+use raft_consensus::types::disk::Disk;
+
 use super::fixed::{u32_at, u64_at};
 use super::segment::SegmentNumber;
-use crate::types::disk::Disk;
 
 /// Name of the file.
 const FILE: &str = "newest-segment";

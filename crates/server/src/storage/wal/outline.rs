@@ -1,10 +1,11 @@
 //! State of a log without the commands of its entries.
 
+use raft_consensus::durable::Metadata;
+use raft_consensus::types::{Entry, LogIndex, LogPosition, Term};
+
 use super::error::OutOfPlace;
 use super::payload::{read_number, write_number};
 use super::snapshot_file::NamedSnapshot;
-use crate::consensus::durable::Metadata;
-use crate::types::{Entry, LogIndex, LogPosition, Term};
 
 /// Term and vote, the current snapshot, and the terms of all entries. Enough to check the next
 /// batch and to write the next segment header.

@@ -9,8 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-
-use crate::types::{
+use raft_consensus::types::{
     ClusterTime, Configuration, JoinToken, NodeId, Payload, SerialNumber, SessionCommand, SessionId,
 };
 

@@ -4,11 +4,12 @@ use std::io::{self, ErrorKind};
 use std::ops::Range;
 use std::sync::Arc;
 
+use raft_consensus::types::disk::{Disk, ReadAt};
+use raft_consensus::types::{Entries, LogIndex};
+
 use super::Wal;
 use super::record::{self, Seed};
 use super::segment::SegmentNumber;
-use crate::types::disk::{Disk, ReadAt};
-use crate::types::{Entries, LogIndex};
 
 /// From this number of bytes on, a place gets no further records.
 const PLACE_BYTES: u64 = 256 << 10;

@@ -22,13 +22,14 @@
 
 use std::ops::Range;
 
+use raft_consensus::durable::{Metadata, Write};
+use raft_consensus::types::{Entries, Entry, LogIndex, LogPosition, NodeId, Term};
+
 use super::Identity;
 use super::error::{Damage, Inconsistency, WalError};
 use super::fixed::{u32_at, u64_at};
 use super::payload::{self, read_number, whole, write_number};
 use super::snapshot_file::NamedSnapshot;
-use crate::consensus::durable::{Metadata, Write};
-use crate::types::{Entries, Entry, LogIndex, LogPosition, NodeId, Term};
 
 const KIND_BATCH: u8 = 1;
 const KIND_METADATA: u8 = 2;
@@ -357,10 +358,10 @@ mod tests {
 
     use bytes::Bytes;
     use proptest::prelude::*;
+    use raft_consensus::types::{ClusterId, Snapshot, WriteSequence};
 
     use super::super::snapshot_file::{NewSnapshot, SnapshotNumber};
     use super::*;
-    use crate::types::{ClusterId, Snapshot, WriteSequence};
 
     fn seed() -> Seed {
         Seed::new(

@@ -4,7 +4,7 @@ use std::hash::{Hash, Hasher};
 use std::panic::AssertUnwindSafe;
 use std::thread::{self, JoinHandle};
 
-use crate::types::disk::Disk;
+use raft_consensus::types::disk::Disk;
 
 /// A removal that may still run. It is no part of a log's state: a clone has none, and all are equal.
 #[derive(Debug, Default)]

@@ -2,13 +2,14 @@
 
 use std::io;
 
+use raft_consensus::types::disk::Disk;
+
 use super::error::OpenError;
 use super::header::Header;
 use super::mark::Mark;
 use super::scan::{LastSegment, Scan, ValidSegment};
 use super::segment::SegmentNumber;
 use super::{Identity, Tail, WalOptions, kept};
-use crate::types::disk::Disk;
 
 /// Makes the scanned data durable, cuts off a torn tail, and removes old files. Returns the write
 /// position.

@@ -2,6 +2,9 @@
 
 use std::ops::Range;
 
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{Entries, Entry, LogIndex, Snapshot};
+
 use super::error::{Damage, Evidence, Inconsistency, OpenError};
 use super::header::{Header, HeaderFault, VERSION};
 use super::mark::Mark;
@@ -11,8 +14,6 @@ use super::segment::SegmentNumber;
 use super::snapshot_file::{self, SnapshotFile};
 use super::state::LogState;
 use super::{Identity, Recovered, Tail, TornTail, weight_of};
-use crate::types::disk::Disk;
-use crate::types::{Entries, Entry, LogIndex, Snapshot};
 
 /// The content of a log on a disk.
 #[derive(Debug)]

@@ -22,17 +22,17 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use raft_consensus::durable;
+use raft_consensus::types::disk::{Disk, ReadAt};
+use raft_consensus::types::{
+    ClusterId, Configuration, LogIndex, LogPosition, NodeId, Snapshot, SnapshotData, StoredSnapshot, Term,
+};
 
 use super::Identity;
 use super::checked_file::CheckedFile;
 use super::error::{OpenError, SnapshotDamage, WalError};
 use super::fixed::{u32_at, u64_at};
 use super::payload::{read_configuration, whole, write_configuration};
-use crate::consensus::durable;
-use crate::types::disk::{Disk, ReadAt};
-use crate::types::{
-    ClusterId, Configuration, LogIndex, LogPosition, NodeId, Snapshot, SnapshotData, StoredSnapshot, Term,
-};
 
 const MAGIC: [u8; 8] = *b"raftsnap";
 

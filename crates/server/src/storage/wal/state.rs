@@ -2,14 +2,15 @@
 
 use std::io;
 
+use raft_consensus::types::disk::Disk;
+use raft_consensus::types::{LogIndex, LogPosition};
+
 use super::error::OutOfPlace;
 use super::kept::{KeptSegments, old_files};
 use super::outline::{Compacted, Outline};
 use super::places::Places;
 use super::segment::SegmentNumber;
 use super::snapshot_file::{NamedSnapshot, SnapshotNumber};
-use crate::types::disk::Disk;
-use crate::types::{LogIndex, LogPosition};
 
 /// State of a log, and the segments that hold its entries. Writing a log and reading it back lead
 /// to the same value.

@@ -1,8 +1,9 @@
 //! The sync of a batch.
 
+use raft_consensus::types::disk::Disk;
+
 use super::error::WalError;
 use super::segment::SegmentNumber;
-use crate::types::disk::Disk;
 
 /// A sync of one batch. `S` is the sync of the disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -7,15 +7,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-
-use super::{HELLO, decode, encode, envelope};
-use crate::types::{
+use raft_consensus::types::{
     Address, AppendEntries, AppendEntriesResponse, ClientRequest, ClusterTime, Configuration, ElectionOrigin,
     Entries, Entry, Envelope, Forward, ForwardResponse, Gossip, Incarnation, InstallSnapshot,
     InstallSnapshotResponse, JoinToken, LogIndex, LogPosition, Message, NodeId, Payload, ProposalId,
     ProposalOutcome, RequestPreVote, RequestPreVoteResponse, RequestVote, RequestVoteResponse, Round, Route,
     RouteNews, RouteVersion, SerialNumber, SessionCommand, SessionId, Term, TimeoutNow,
 };
+
+use super::{HELLO, decode, encode, envelope};
 use crate::wire::client_request::{OutcomeCode, RequestCode};
 use crate::wire::code::{CLUSTER, HELLO as HELLO_KIND, Presence};
 use crate::wire::entries::{Form, Lengths, belong_together};

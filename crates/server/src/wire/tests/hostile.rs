@@ -4,11 +4,11 @@ use bytes::Bytes;
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
+use raft_consensus::types::{AppendEntriesResponse, ClusterId, LogIndex, Message, NodeId, Round};
 
 use super::document::example_envelopes;
 use super::strategies::envelopes;
 use super::{CLUSTER, HELLO, RECEIVER, decode, decoder, drain, encode, envelope, opened, outbound};
-use crate::types::{AppendEntriesResponse, ClusterId, LogIndex, Message, NodeId, Round};
 use crate::wire::message::Kind;
 use crate::wire::writer::Writer;
 use crate::wire::{

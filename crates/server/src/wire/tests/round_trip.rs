@@ -4,13 +4,13 @@ use bytes::{Bytes, BytesMut};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::Index;
-
-use super::strategies::{entries, envelopes, message, numbers};
-use super::{HELLO, RECEIVER, decode, decoder, drain, encode, encoder, envelope, outbound};
-use crate::types::{
+use raft_consensus::types::{
     AppendEntries, ClusterId, Entries, Entry, Envelope, Incarnation, LogIndex, LogPosition, Message, NodeId,
     Round, Term,
 };
+
+use super::strategies::{entries, envelopes, message, numbers};
+use super::{HELLO, RECEIVER, decode, decoder, drain, encode, encoder, envelope, outbound};
 use crate::wire::message::Kind;
 use crate::wire::{Decoder, Encoder, Hello, Limits, PROTOCOL_VERSION, Versions};
 

@@ -1,12 +1,12 @@
 //! Sizes of encoded messages, and limits for frames.
 
 use bytes::Bytes;
-
-use super::{decode, encode, envelope, outbound};
-use crate::types::{
+use raft_consensus::types::{
     AppendEntries, AppendEntriesResponse, Configuration, Entries, Entry, Envelope, LogIndex, LogPosition,
     Message, Payload, Round, SerialNumber, SessionCommand, SessionId, Term,
 };
+
+use super::{decode, encode, envelope, outbound};
 use crate::wire::{EncodeError, Encoder, Limits};
 
 /// A request in a cluster that has run for hours: an index over a million, a term over 200, and
@@ -100,7 +100,7 @@ fn frames_respect_their_limits() {
             limit: 1_000
         })
     ));
-    let many = Configuration::of_voters((1..10).map(crate::types::NodeId::new));
+    let many = Configuration::of_voters((1..10).map(raft_consensus::types::NodeId::new));
     assert!(matches!(
         encode(busy(vec![Entry::configuration(Term::new(250), many)])),
         Err(EncodeError::TooMany { found: 9, limit: 8 })

@@ -9,9 +9,7 @@ use proptest::collection::{btree_map, btree_set, vec};
 use proptest::option;
 use proptest::prelude::*;
 use proptest::sample::select;
-
-use super::{RECEIVER, SENDER};
-use crate::types::{
+use raft_consensus::types::{
     Address, AppendEntries, AppendEntriesResponse, ChangeRefusal, ClientRequest, ClusterTime, Configuration,
     ElectionOrigin, Entries, Entry, Envelope, Forward, ForwardResponse, Gossip, Incarnation, InstallSnapshot,
     InstallSnapshotResponse, JoinToken, LogIndex, LogPosition, MembershipChange, Message, NodeId, Payload,
@@ -19,6 +17,8 @@ use crate::types::{
     RequestVote, RequestVoteResponse, Round, Route, RouteNews, RouteVersion, SerialNumber, SessionCommand,
     SessionId, Term, TimeoutNow, TransferRefusal,
 };
+
+use super::{RECEIVER, SENDER};
 use crate::wire::client_request::{OutcomeCode, RequestCode};
 use crate::wire::entries::Form;
 use crate::wire::message::Kind;

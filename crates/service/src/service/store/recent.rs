@@ -3,9 +3,8 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
+use raft_consensus::types::LogIndex;
 use serde::{Deserialize, Serialize};
-
-use crate::types::LogIndex;
 
 /// The most changes that are remembered, and the most deletions.
 const REMEMBERED: usize = 16_384;

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term, majority_of};
 use smallvec::SmallVec;
 
 use crate::check::Checker;
 use crate::check::server::Server;
 use crate::check::violation::{Property, Violation};
-use crate::types::{LogIndex, LogPosition, NodeId, Term, majority_of};
 
 impl Checker {
     /// Checks that a leader has votes from a majority, or from both majorities of a joint

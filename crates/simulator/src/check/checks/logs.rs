@@ -3,15 +3,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use raft_consensus::types::{
+    Configuration, Entries, Entry, LogIndex, LogPosition, NodeId, Payload, Term, WriteSequence, majority_of,
+};
+
 use crate::check::archive::Fit;
 use crate::check::fact::{Ballot, Fact, Kept};
 use crate::check::outline::Outline;
 use crate::check::server::Removals;
 use crate::check::violation::{Property, Violation};
 use crate::check::{Change, Checker};
-use crate::types::{
-    Configuration, Entries, Entry, LogIndex, LogPosition, NodeId, Payload, Term, WriteSequence, majority_of,
-};
 
 impl Checker {
     pub(in crate::check) fn on_wrote(

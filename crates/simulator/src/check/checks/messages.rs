@@ -1,11 +1,12 @@
 //! Checks of messages: the data that must be durable before a server sends them.
 
+use raft_consensus::types::{
+    AppendEntriesResponse, Envelope, LogIndex, LogPosition, Message, NodeId, RequestVoteResponse, Term,
+};
+
 use crate::check::Checker;
 use crate::check::fact::Ballot;
 use crate::check::violation::{Property, Violation};
-use crate::types::{
-    AppendEntriesResponse, Envelope, LogIndex, LogPosition, Message, NodeId, RequestVoteResponse, Term,
-};
 
 impl Checker {
     pub(in crate::check) fn on_sent(&mut self, envelope: &Envelope) {

@@ -3,12 +3,13 @@
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
+use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, Snapshot};
+
 use crate::check::Checker;
 use crate::check::beginning::Beginning;
 use crate::check::fact::{Base, Kept};
 use crate::check::outline::Outline;
 use crate::check::violation::{Property, Violation};
-use crate::types::{Configuration, LogIndex, LogPosition, NodeId, Snapshot};
 
 impl Checker {
     /// Returns the log that a snapshot through `last` covers, as far as it is known.

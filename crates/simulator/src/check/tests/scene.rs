@@ -1,12 +1,12 @@
 //! Short functions that create the facts of a cluster of three servers.
 
 use bytes::Bytes;
-
-use crate::check::{Ballot, Base, Checker, Fact, Property, Violation};
-use crate::types::{
+use raft_consensus::types::{
     AppendEntries, AppendEntriesResponse, Configuration, Entries, Entry, Envelope, LogIndex, LogPosition,
     Message, NodeId, RequestVote, RequestVoteResponse, Round, Term, WriteSequence,
 };
+
+use crate::check::{Ballot, Base, Checker, Fact, Property, Violation};
 
 pub(super) const S1: NodeId = NodeId::new(1);
 pub(super) const S2: NodeId = NodeId::new(2);
@@ -32,7 +32,7 @@ pub(super) fn run(first: u64, terms: &[u64]) -> Entries {
 
 pub(super) fn vote_request() -> Message {
     Message::RequestVote(RequestVote {
-        origin: crate::types::ElectionOrigin::Timeout,
+        origin: raft_consensus::types::ElectionOrigin::Timeout,
         last: LogPosition::GENESIS,
     })
 }

@@ -7,15 +7,15 @@ mod silence;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raft_consensus::types::{ElectionOrigin, Envelope, NodeId, Term};
+use raft_consensus::{Event, IgnoreReason, RoleName, Tally};
+
 use super::Context;
-use crate::consensus::{Event, IgnoreReason, RoleName, Tally};
-use crate::explain::cause::LineId;
-use crate::explain::cause::{Cause, Failure, FailureKind, Reason, Silence, Timeout};
+use crate::explain::cause::{Cause, Failure, FailureKind, LineId, Reason, Silence, Timeout};
 use crate::explain::faults::FaultKind;
 use crate::explain::memory::is_of_leader;
 use crate::explain::memory::traffic::{Mishap, Setback};
 use crate::playground::{Command, RoleView, Snapshot};
-use crate::types::{ElectionOrigin, Envelope, NodeId, Term};
 
 /// The events of one server that can lead to an election.
 #[derive(Clone, Debug, Default)]

@@ -2,17 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::{LogPosition, NodeId, Term};
+use raft_consensus::{Event, Rule};
+use raft_server::machine::readable;
+
 use super::{Context, Line};
 use crate::check::Property;
-use crate::consensus::{Event, Rule};
-use crate::explain::cause::LineId;
-use crate::explain::cause::{Cause, Misstep, Reason, Violation, harm_of};
+use crate::explain::cause::{Cause, LineId, Misstep, Reason, Violation, harm_of};
 use crate::explain::election::Elections;
 use crate::explain::faults::{Fault, FaultKind};
 use crate::explain::memory::Memory;
 use crate::explain::story::StoryLine;
-use crate::machine::readable;
-use crate::types::{LogPosition, NodeId, Term};
 
 /// The votes of a server in its latest term, each with its line.
 type Votes = (Term, Vec<(NodeId, LineId)>);

@@ -3,14 +3,15 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use raft_consensus::types::{Envelope, Message, NodeId, VirtualTime};
+use raft_consensus::{Quiet, Rule, VoteRefusal};
+
 use super::{Ballot, Election, Phase, Reply};
-use crate::consensus::{Quiet, Rule, VoteRefusal};
 use crate::explain::cause::{Failure, FailureKind, LineId};
 use crate::explain::faults::reach::decisive;
 use crate::explain::faults::{FaultKind, USUAL_ROUND_TRIP};
 use crate::explain::memory::Memory;
 use crate::explain::memory::traffic::Mishap;
-use crate::types::{Envelope, Message, NodeId, VirtualTime};
 
 /// The obstacle of one ballot, with the line of its fault.
 type Obstacle = (FailureKind, Option<LineId>);

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raft_consensus::types::{Configuration, NodeId, majority_of};
+
 use super::Faults;
 use crate::explain::cause::LineId;
-use crate::types::{Configuration, NodeId, majority_of};
 
 /// The voters with which a server can exchange messages.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,10 +3,11 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use raft_consensus::types::NodeId;
+
 use super::{Fault, FaultKind, Faults, SLOW_SYNC, is_delayed};
 use crate::explain::cause::LineId;
 use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings};
-use crate::types::NodeId;
 
 /// A partition has replaced another one.
 pub(crate) struct Reconnection {

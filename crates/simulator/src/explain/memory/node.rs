@@ -4,15 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::consensus::{Event, IgnoreReason, IgnoredInput, RoleName};
+use raft_consensus::types::{
+    AppendEntries, AppendEntriesResponse, Configuration, Entry, Envelope, LogIndex, LogPosition, Message,
+    MessageKind, NodeId, Payload, Term, VirtualTime,
+};
+use raft_consensus::{Event, IgnoreReason, IgnoredInput, RoleName};
+
 use crate::explain::decision::Check;
 use crate::explain::faults::SLOW_SYNC;
 use crate::explain::faults::reach::is_majority;
 use crate::playground::{Condition, NodeView, RoleView, Timer};
-use crate::types::{
-    AppendEntries, AppendEntriesResponse, Configuration, Entry, Envelope, LogIndex, LogPosition, Message,
-    MessageKind, NodeId, Payload, Term, VirtualTime,
-};
 
 /// Maximum number of remembered entries per server.
 const ENTRIES_KEPT: usize = 1024;

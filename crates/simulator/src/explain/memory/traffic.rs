@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use raft_consensus::types::{
+    AppendEntriesResponse, Envelope, LogIndex, Message, NodeId, ProposalId, Term, VirtualTime,
+};
+
 use crate::explain::cause::LineId;
 use crate::explain::faults::{Faults, SLOW_MESSAGE};
 use crate::playground::{Handling, Loss, Record, TraceEvent};
-use crate::types::{
-    AppendEntriesResponse, Envelope, LogIndex, Message, NodeId, ProposalId, Term, VirtualTime,
-};
 
 /// Maximum number of remembered requests that were forwarded.
 const FORWARDS_KEPT: usize = 64;

@@ -13,21 +13,22 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use proptest::prelude::*;
-
-use super::*;
-use crate::consensus::{
-    CatchUpVerdict, ChangeCause, ChangeRefusal, Event, IgnoreReason, IgnoredInput, ProposalRefusal, Quiet,
-    RoleName, Tally, TransferRefusal, Verdict, VoteRefusal,
-};
-use crate::explain::words::{LONG_WIDTH, SHORT_WIDTH, columns};
-use crate::machine::{Execution, Inspect, KeyValue};
-use crate::playground::any::{any_command, any_node};
-use crate::playground::{ClientAnswer, Command, Loss, Mark, MessageId, Stop, Weight};
-use crate::types::{
+use raft_consensus::types::{
     AppendEntries, AppendEntriesResponse, Configuration, ElectionOrigin, Entries, Entry, Envelope, LogIndex,
     LogPosition, Message, MessageKind, NodeId, Payload, ProposalId, RequestVote, RequestVoteResponse, Round,
     Term, VirtualTime, WriteSequence,
 };
+use raft_consensus::{
+    CatchUpVerdict, ChangeCause, ChangeRefusal, Event, IgnoreReason, IgnoredInput, ProposalRefusal, Quiet,
+    RoleName, Tally, TransferRefusal, Verdict, VoteRefusal,
+};
+use raft_server::machine::{Execution, Inspect, KeyValue};
+use raft_server::node::ClientAnswer;
+
+use super::*;
+use crate::explain::words::{LONG_WIDTH, SHORT_WIDTH, columns};
+use crate::playground::any::{any_command, any_node};
+use crate::playground::{Command, Loss, Mark, MessageId, Stop, Weight};
 
 fn node(number: u64) -> NodeId {
     NodeId::new(number)

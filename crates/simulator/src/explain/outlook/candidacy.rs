@@ -7,13 +7,14 @@ mod race;
 
 use std::collections::BTreeMap;
 
+use raft_consensus::__private::{AnyRule, Pitfall};
+use raft_consensus::Rule;
+use raft_consensus::types::{NodeId, Term};
+
 use self::race::Race;
 use super::Outlook;
-use crate::consensus::__private::{AnyRule, Pitfall};
-use crate::consensus::Rule;
 use crate::explain::faults::reach::is_majority;
 use crate::playground::NodeView;
-use crate::types::{NodeId, Term};
 
 /// The prospects of a server in one term.
 #[derive(Clone, Debug, PartialEq, Eq)]

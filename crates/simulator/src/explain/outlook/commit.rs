@@ -3,15 +3,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use raft_consensus::__private::is_plain_figure_2;
+use raft_consensus::Rule;
+use raft_consensus::types::{AppendEntriesResponse, Envelope, LogIndex, Message, NodeId};
+
 use super::Outlook;
-use crate::consensus::__private::is_plain_figure_2;
-use crate::consensus::Rule;
 use crate::explain::cause::LineId;
 use crate::explain::faults::reach::is_majority;
 use crate::explain::faults::{FaultKind, SLOW_MESSAGE, SLOW_SYNC};
 use crate::explain::memory::traffic::{Gap, concerned};
 use crate::playground::{Condition, MessageView, NodeView, RoleView, Whereabouts};
-use crate::types::{AppendEntriesResponse, Envelope, LogIndex, Message, NodeId};
 
 /// The state of the first entry after a server's commit index.
 #[derive(Clone, Debug, PartialEq, Eq)]

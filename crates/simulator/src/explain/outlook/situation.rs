@@ -1,15 +1,16 @@
 //! The situation of the whole cluster: which servers lead, and whether that helps.
 
+use raft_consensus::Rule;
+use raft_consensus::types::{NodeId, Term};
+
 use super::Outlook;
 use super::candidacy::Chance;
 use super::wait::WaitKind;
-use crate::consensus::Rule;
 use crate::explain::cause::{Failure, FailureKind};
 use crate::explain::faults::reach::{Reach, is_majority};
 use crate::explain::story::chronicle::Chronicle;
 use crate::explain::story::outcome::Outcome;
 use crate::playground::{NodeView, Place, RoleView};
-use crate::types::{NodeId, Term};
 
 /// The number of rows in which the latest election is searched.
 const SEARCHED_ROWS: usize = 8;

@@ -3,6 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use raft_consensus::types::{LogIndex, LogPosition, Message, NodeId};
+
 use super::Outlook;
 use super::commit::{Holdup, Stage, first_of_own_term};
 use crate::explain::cause::LineId;
@@ -11,7 +13,6 @@ use crate::explain::faults::{FaultKind, Faults, SLOW_MESSAGE};
 use crate::explain::meaning::{Ask, Meaning, Standing};
 use crate::explain::story::outcome::Request;
 use crate::playground::{Condition, MessageView, NodeView, RoleView, Whereabouts};
-use crate::types::{LogIndex, LogPosition, Message, NodeId};
 
 /// The obstacle of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use raft_consensus::types::{Configuration, NodeId, ProposalId, Term, VirtualTime};
+
 use crate::explain::cause::{Failure, LineId, Misstep, Violation};
 use crate::explain::meaning::{Answer, Ask, Lifeline, NamedEntry, Stretch};
 use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings};
-use crate::types::{Configuration, NodeId, ProposalId, Term, VirtualTime};
 
 /// The state of a row of the Story at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use raft_consensus::types::{NodeId, VirtualTime};
+
 use super::outcome::{Outcome, Status};
 use super::{StoryLine, Weight};
 use crate::explain::cause::LineId;
@@ -9,7 +11,6 @@ use crate::explain::faults::Faults;
 use crate::explain::faults::side_effects::Reconnection;
 use crate::explain::meaning::Lifeline;
 use crate::playground::names::Names;
-use crate::types::{NodeId, VirtualTime};
 
 /// An outcome at its place. It keeps its earlier states, so that a frame in the past only looks them up.
 #[derive(Clone, Debug, PartialEq, Eq)]

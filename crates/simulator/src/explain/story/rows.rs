@@ -18,6 +18,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
 use std::sync::Arc;
 
+use raft_consensus::types::{LogIndex, LogPosition, NodeId, ProposalId, Term, VirtualTime};
+
 use self::requests::Requests;
 use super::outcome::{EventKind, Outcome, repaired_by, verb_and_server};
 use super::row::Row;
@@ -25,7 +27,6 @@ use super::{StoryLine, Weight};
 use crate::explain::cause::Reason;
 use crate::explain::meaning::{Ask, Fact, Lifeline, Meaning, NamedEntry, Purpose, Standing};
 use crate::playground::Command;
-use crate::types::{LogIndex, LogPosition, NodeId, ProposalId, Term, VirtualTime};
 
 /// Maximum number of open rows. It bounds the memory of a long run in which nothing closes them.
 const OPEN_MAX: usize = 256;

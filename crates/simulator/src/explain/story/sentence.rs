@@ -4,6 +4,7 @@ mod request;
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::{NodeId, Term};
 use serde::Serialize;
 
 use self::request::{heads, of_request, of_results};
@@ -17,7 +18,6 @@ use crate::explain::words::list_of;
 use crate::explain::words::naming::by_position;
 use crate::playground::names::Names;
 use crate::playground::{Command, StoryLine, Weight};
-use crate::types::{NodeId, Term};
 
 /// A part of a sentence.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

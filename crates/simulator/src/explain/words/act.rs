@@ -1,18 +1,16 @@
 //! Texts for the commands of users and scripts.
 
-use super::gossip;
-use super::hand;
-use super::session;
+use raft_consensus::ReadWay;
+use raft_consensus::types::NodeId;
+use raft_server::machine::readable;
+
 use super::telling::Telling;
-use super::{SHORT_WIDTH, columns, duration, label, nodes, percent};
-use crate::consensus::ReadWay;
+use super::{SHORT_WIDTH, columns, duration, gossip, hand, label, nodes, percent, session};
 use crate::explain::memory::Memory;
 use crate::explain::narrator::Describe;
 use crate::explain::story::Mark;
-use crate::machine::readable;
 use crate::playground::names::{Name, Names};
 use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings, Load, Span, Switch};
-use crate::types::NodeId;
 
 /// The rule behind client requests.
 const ASKING: &str = "Clients send all of their requests to the leader";

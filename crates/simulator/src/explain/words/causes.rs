@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::NodeId;
+
 use super::list_of;
 use crate::explain::cause::{Failure, FailureKind, Misstep, Silence};
 use crate::explain::faults::reach::Way;
 use crate::explain::outlook::commit::Holdup;
 use crate::explain::outlook::wait::WaitKind;
 use crate::playground::names::Names;
-use crate::types::NodeId;
 
 const IGNORED_TERM: &str = "servers ignore new terms: step-down-on-higher-term is off";
 

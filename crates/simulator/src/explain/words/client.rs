@@ -1,17 +1,16 @@
 //! Texts for applied commands and for responses to clients.
 
+use raft_consensus::types::{LogPosition, Payload};
+use raft_server::machine::Execution;
+use raft_server::node::ClientAnswer;
+
 use super::naming::{answer_for, briefly};
-use super::reading;
 use super::rerouting::refusal;
-use super::session;
 use super::telling::Telling;
-use super::{label, last_label};
+use super::{label, last_label, reading, session};
 use crate::explain::memory::Memory;
 use crate::explain::narrator::Describe;
-use crate::machine::Execution;
-use crate::node::ClientAnswer;
 use crate::playground::names::Name;
-use crate::types::{LogPosition, Payload};
 
 pub(crate) fn applied(
     memory: &Memory,

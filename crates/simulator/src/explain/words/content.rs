@@ -1,8 +1,9 @@
 //! The names of entries without a user's command. The logs and the Story share them.
 
+use raft_consensus::types::{Configuration, NodeId, Payload};
+
 use super::list_of;
 use crate::playground::names::Names;
-use crate::types::{Configuration, NodeId, Payload};
 
 /// Names a change of the members: `add S6`, `old + new`. Without the configuration before it, or if several
 /// servers change, it names the voters.

@@ -3,14 +3,15 @@
 use std::cmp::Ordering;
 use std::collections::BTreeSet;
 
+use raft_consensus::types::{ElectionOrigin, Envelope, LogPosition, Message, MessageKind, NodeId, Term};
+use raft_consensus::{RoleName, Rule, Tally, Verdict, VoteRefusal};
+
 use super::protection::{briefly, reason_of, rule_of};
 use super::telling::Telling;
 use super::{duration, nodes, share};
-use crate::consensus::{RoleName, Rule, Tally, Verdict, VoteRefusal};
 use crate::explain::memory::{Memory, NodeMemory, Standing};
 use crate::explain::story::Mark;
 use crate::playground::names::{Name, Names};
-use crate::types::{ElectionOrigin, Envelope, LogPosition, Message, MessageKind, NodeId, Term};
 
 pub(crate) fn started(
     memory: &Memory,

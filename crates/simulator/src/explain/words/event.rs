@@ -1,20 +1,13 @@
 //! Texts for the events of the consensus algorithm.
 
-use super::election;
-use super::membership;
-use super::naming;
-use super::protection;
-use super::reading;
-use super::replication;
-use super::rerouting;
-use super::session;
-use super::snapshots;
+use raft_consensus::Event;
+use raft_consensus::types::{LogIndex, NodeId};
+
 use super::telling::Telling;
-use crate::consensus::Event;
+use super::{election, membership, naming, protection, reading, replication, rerouting, session, snapshots};
 use crate::explain::memory::Memory;
 use crate::explain::narrator::Describe;
 use crate::playground::names::Name;
-use crate::types::{LogIndex, NodeId};
 
 /// Describes an event. Events that only concern a time stamp are routine, because the leader
 /// appends one every second.

@@ -1,20 +1,20 @@
 //! Texts for starts, stops, lost messages and violations.
 
-use super::gossip;
-use super::hand;
+use raft_consensus::types::{
+    AppendEntries, AppendEntriesResponse, Envelope, LogIndex, LogPosition, Message, MessageKind, Term,
+};
+use raft_server::machine::{plain, readable};
+
 use super::naming::{self, briefly, contents};
 use super::telling::Telling;
+use super::{gossip, hand};
 use crate::check::Property;
 use crate::explain::memory::Memory;
 use crate::explain::narrator::Describe;
 use crate::explain::story::Mark;
-use crate::machine::{plain, readable};
 use crate::playground::names::Name;
 use crate::playground::names::frozen::detail_with_names;
 use crate::playground::{Loss, Stop};
-use crate::types::{
-    AppendEntries, AppendEntriesResponse, Envelope, LogIndex, LogPosition, Message, MessageKind, Term,
-};
 
 pub(crate) fn started(
     own: Name<'_>,

@@ -1,12 +1,12 @@
 //! Texts for the addresses of servers and for gossip.
 
+use raft_consensus::types::{Address, ClusterId, Gossip, MessageKind, NodeId, RouteNews};
+use raft_server::node::{RouteEvent, RouteRefusal};
+
 use super::duration;
 use super::telling::Telling;
-use crate::node::RouteEvent;
-use crate::node::RouteRefusal;
 use crate::playground::names::Name;
 use crate::playground::{Loss, Switch};
-use crate::types::{Address, ClusterId, Gossip, MessageKind, NodeId, RouteNews};
 
 pub(crate) fn switched(switch: Switch) -> Telling {
     let text = match switch {

@@ -1,12 +1,13 @@
 //! Texts for manual actions on messages, and for manual mode.
 
+use raft_consensus::types::{Envelope, VirtualTime};
+
 use super::duration;
 use super::fault::named;
 use super::telling::Telling;
 use crate::explain::narrator::Describe;
 use crate::playground::names::Name;
 use crate::playground::{Handling, Switch};
-use crate::types::{Envelope, VirtualTime};
 
 /// Describes a message that the user dropped.
 pub(crate) fn dropped(describe: Describe<'_>, envelope: &Envelope) -> Telling {

@@ -1,6 +1,7 @@
 //! The visible state that a record changed: a role, entries or a vote.
 
-use crate::consensus::Event;
+use raft_consensus::Event;
+
 use crate::explain::story::Made;
 use crate::playground::{Command, TraceEvent};
 

@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{Configuration, LogIndex};
+use raft_consensus::{CatchUpVerdict, ChangeCause, ChangeRefusal, Rule};
+
 use super::telling::Telling;
 use super::{duration, nodes};
-use crate::consensus::{CatchUpVerdict, ChangeCause, ChangeRefusal, Rule};
 use crate::explain::narrator::Describe;
 use crate::playground::names::frozen::configuration_with_names;
 use crate::playground::names::{Name, Names};
-use crate::types::{Configuration, LogIndex};
 
 pub(crate) fn appended(
     describe: Describe<'_>,
@@ -85,7 +86,7 @@ pub(crate) fn needed(names: &Names, configuration: &Configuration) -> String {
         .map(|voters| {
             format!(
                 "{} of {}",
-                crate::types::majority_of(voters),
+                raft_consensus::types::majority_of(voters),
                 nodes(names, voters)
             )
         })

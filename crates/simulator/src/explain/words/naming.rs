@@ -1,11 +1,12 @@
 //! The names of entries. An index alone is ambiguous, because entries of different terms can share it.
 
+use raft_consensus::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
+
 use super::entries;
 use crate::explain::meaning::NamedEntry;
 use crate::explain::memory::Memory;
 use crate::explain::narrator::Describe;
 use crate::playground::names::frozen::configuration_with_names;
-use crate::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
 
 /// Maximum number of entries of a range that are all named.
 pub(crate) const NAMED_MAX: usize = 3;

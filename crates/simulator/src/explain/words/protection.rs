@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term};
+use raft_consensus::{Quiet, Rule, Tally, TransferRefusal, Verdict, VoteRefusal};
+
 use super::membership::needed;
 use super::telling::Telling;
 use super::{duration, nodes, share};
-use crate::consensus::{Quiet, Rule, Tally, TransferRefusal, Verdict, VoteRefusal};
 use crate::explain::memory::Memory;
 use crate::explain::story::Mark;
 use crate::playground::names::Name;
-use crate::types::{LogIndex, LogPosition, NodeId, Term};
 
 pub(crate) fn pre_vote_started(
     own: Name<'_>,

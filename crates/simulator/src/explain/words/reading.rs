@@ -3,14 +3,15 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use raft_consensus::types::{LogIndex, NodeId, Round};
+use raft_consensus::{ProposalRefusal, Rule};
+
 use super::replication::refused_by_outsider;
 use super::rerouting::refusal;
 use super::telling::Telling;
 use super::{duration, label, last_label, nodes};
-use crate::consensus::{ProposalRefusal, Rule};
 use crate::explain::narrator::Describe;
 use crate::playground::names::Name;
-use crate::types::{LogIndex, NodeId, Round};
 
 pub(crate) fn appended(own: Name<'_>, index: LogIndex) -> Telling {
     Telling::step(own, format!("{own} appends entry {index} for a read"))

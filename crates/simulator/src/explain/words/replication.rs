@@ -1,21 +1,20 @@
 //! Texts for replication and commitment (§5.3, §5.4.2).
 
+use raft_consensus::types::{
+    AppendEntries, AppendEntriesResponse, Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId,
+    ProposalId, Term,
+};
+use raft_consensus::{IgnoreReason, IgnoredInput, ProposalRefusal, RoleName, Rule};
+
 use super::election::role_name;
-use super::gossip;
 use super::naming::{briefly, contents, is_named_by_term, named};
 use super::protection::{reason_of, rule_of};
-use super::snapshots;
 use super::telling::Telling;
-use super::{entries, nodes};
-use crate::consensus::{IgnoreReason, IgnoredInput, ProposalRefusal, RoleName, Rule};
+use super::{entries, gossip, nodes, snapshots};
 use crate::explain::memory::Memory;
 use crate::explain::narrator::Describe;
 use crate::explain::story::{Made, Mark};
 use crate::playground::names::Name;
-use crate::types::{
-    AppendEntries, AppendEntriesResponse, Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId,
-    ProposalId, Term,
-};
 
 pub(crate) fn proposed(
     memory: &Memory,

@@ -1,12 +1,13 @@
 //! Texts for forwarded client requests (thesis §6.2).
 
+use raft_consensus::types::{
+    ClientRequest, LogIndex, LogPosition, MembershipChange, ProposalOutcome, ProposalRefusal, ReadWay,
+};
+
 use super::nodes;
 use super::telling::Telling;
 use crate::explain::narrator::Describe;
 use crate::playground::names::{Name, Names};
-use crate::types::{
-    ClientRequest, LogIndex, LogPosition, MembershipChange, ProposalOutcome, ProposalRefusal, ReadWay,
-};
 
 pub(crate) fn passed_on(
     describe: Describe<'_>,

@@ -2,14 +2,15 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{ClusterTime, LogIndex, Payload, SerialNumber, SessionCommand, SessionId};
+use raft_consensus::{RoleName, Rule};
+use raft_server::machine::SessionRefusal;
+
 use super::duration;
 use super::telling::Telling;
-use crate::consensus::{RoleName, Rule};
 use crate::explain::memory::Memory;
 use crate::explain::narrator::Describe;
-use crate::machine::SessionRefusal;
 use crate::playground::names::Name;
-use crate::types::{ClusterTime, LogIndex, Payload, SerialNumber, SessionCommand, SessionId};
 
 pub(crate) fn you_open(to: Option<Name<'_>>, timeout_ms: u64) -> Telling {
     let timeout = duration(Duration::from_millis(timeout_ms));

@@ -1,10 +1,11 @@
 //! Texts for snapshots and log compaction (§7, Figure 13).
 
+use raft_consensus::Rule;
+use raft_consensus::types::{InstallSnapshot, LogIndex, LogPosition};
+
 use super::entries;
 use super::telling::Telling;
-use crate::consensus::Rule;
 use crate::playground::names::Name;
-use crate::types::{InstallSnapshot, LogIndex, LogPosition};
 
 pub(crate) fn begun(own: Name<'_>, index: LogIndex) -> Telling {
     Telling::routine(own, format!("{own} begins a snapshot up to {index}"))

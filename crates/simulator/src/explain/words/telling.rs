@@ -1,11 +1,12 @@
 //! A builder for lines of the story.
 
+use raft_consensus::types::{LogIndex, NodeId, majority_of};
+use raft_consensus::{Rule, Tally};
+
 use super::{LONG_WIDTH, SHORT_WIDTH, fit, nodes};
-use crate::consensus::{Rule, Tally};
 use crate::explain::story::{Made, Mark, StoryLine, Weight, Why};
 use crate::playground::Record;
 use crate::playground::names::{Name, Names};
-use crate::types::{LogIndex, NodeId, majority_of};
 
 /// A line of the story, without its time and its position in the trace.
 #[derive(Clone, Debug)]

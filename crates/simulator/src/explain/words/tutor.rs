@@ -1,8 +1,9 @@
 //! Texts for the steps of programs that differ from those of our algorithm.
 
+use raft_server::machine::plain;
+
 use super::telling::Telling;
 use crate::explain::story::Mark;
-use crate::machine::plain;
 use crate::playground::Difference;
 use crate::playground::names::Name;
 

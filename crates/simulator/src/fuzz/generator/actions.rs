@@ -1,11 +1,12 @@
 //! Random actions that do not depend on events.
 
+use raft_consensus::ReadWay;
+use raft_consensus::types::{NodeId, SerialNumber};
+
 use super::{Generator, REMEMBERED};
-use crate::consensus::ReadWay;
 use crate::fuzz::Workload;
 use crate::fuzz::profile::ActionKind;
 use crate::playground::{Command, Condition, DiskFault, DiskSettings, LinkSettings, Span, Switch};
-use crate::types::{NodeId, SerialNumber};
 
 impl<M: Workload> Generator<'_, M> {
     pub(super) fn perform(&mut self, action: ActionKind) {

@@ -3,10 +3,11 @@
 //! A response matters most after an election or a restart of its receiver. So the fuzzer holds some
 //! messages and delivers them at these events, even across a partition.
 
+use raft_consensus::types::{Envelope, MessageKind, NodeId};
+
 use super::{Generator, Step};
 use crate::fuzz::Workload;
 use crate::playground::{Command, MessageId};
-use crate::types::{Envelope, MessageKind, NodeId};
 
 /// Maximum number of messages that are held at the same time.
 const MOST_HELD: usize = 24;

@@ -6,8 +6,9 @@
 
 use std::collections::BTreeMap;
 
+use raft_consensus::types::{Envelope, MessageKind, NodeId};
+
 use crate::playground::{Command, Handling, Loss, MessageId, TraceEvent};
-use crate::types::{Envelope, MessageKind, NodeId};
 
 /// Sender, receiver and kind of a message.
 type Route = (NodeId, NodeId, MessageKind);

@@ -6,12 +6,13 @@
 
 use std::time::Duration;
 
+use raft_consensus::types::{MessageKind, NodeId, VirtualTime};
+use raft_consensus::{Quiet, ReadWay};
+
 use super::{Generator, Step};
-use crate::consensus::{Quiet, ReadWay};
 use crate::fuzz::Workload;
 use crate::fuzz::profile::ActionKind;
 use crate::playground::{Command, Condition, Switch};
-use crate::types::{MessageKind, NodeId, VirtualTime};
 
 /// Minimum time before a timer is made to expire again.
 const SOON: Duration = Duration::from_micros(100);

@@ -2,12 +2,14 @@
 
 use std::time::Duration;
 
+use raft_consensus::Event;
+use raft_consensus::types::{ElectionOrigin, NodeId, VirtualTime};
+use raft_server::node::ClientAnswer;
+
 use super::{Generator, Step};
-use crate::consensus::Event;
 use crate::fuzz::Workload;
 use crate::fuzz::profile::ActionKind;
-use crate::playground::{ClientAnswer, Command, TraceEvent};
-use crate::types::{ElectionOrigin, NodeId, VirtualTime};
+use crate::playground::{Command, TraceEvent};
 
 /// Minimum time between two reactions.
 const PAUSE: Duration = Duration::from_millis(40);

@@ -3,13 +3,21 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
+use raft_consensus::__private::peek_sync_handle;
+use raft_consensus::durable::{Inbound, Pending, Write};
+use raft_consensus::types::{
+    Address, ClientRequest, ClusterId, Envelope, LocalTime, LogIndex, NodeId, Payload, ProposalId, RouteNews,
+    Term, VirtualTime, WriteSequence,
+};
+use raft_consensus::{Event, ReadWay, Role, RoleName, Settings as RaftSettings, TimerChange};
 use raft_server::__private::{export_node, restore_sync};
+use raft_server::machine::Inspect;
+use raft_server::node::{
+    Applied, ClientAnswer, Effects, Node, NodeImage, NodeInput, RouteEvent, Routes, Sent,
+};
+use raft_server::storage::simulated::{SimulatedDisk, SimulatedSync};
+use raft_server::storage::wal::{Wal, WalSync};
 
-use crate::consensus::__private::peek_sync_handle;
-use crate::consensus::durable::{Inbound, Pending, Write};
-use crate::consensus::{Event, ReadWay, Role, RoleName, Settings as RaftSettings, TimerChange};
-use crate::machine::Inspect;
-use crate::node::{Applied, ClientAnswer, Effects, Node, NodeImage, NodeInput, RouteEvent, Routes, Sent};
 use crate::playground::caught::{Panic, caught};
 use crate::playground::clock::Clock;
 use crate::playground::mirror::Mirror;
@@ -17,12 +25,6 @@ use crate::playground::recording::Unknown;
 use crate::playground::settings::DiskFault;
 use crate::playground::snapshot::{Condition, DiskView, NodeView, PeerView, RoleView, SnapshotView};
 use crate::playground::written::{DiskRecords, LISTED};
-use crate::storage::simulated::{SimulatedDisk, SimulatedSync};
-use crate::storage::wal::{Wal, WalSync};
-use crate::types::{
-    Address, ClientRequest, ClusterId, Envelope, LocalTime, LogIndex, NodeId, Payload, ProposalId, RouteNews,
-    Term, VirtualTime, WriteSequence,
-};
 
 /// A request to a node's host.
 pub(in crate::playground) enum Request {

@@ -1,8 +1,9 @@
 //! A host that runs all nodes on the world's thread.
 
+use raft_consensus::types::{NodeId, NodeMap};
+use raft_server::machine::Inspect;
+
 use super::{Host, Hosted, Request, Response};
-use crate::machine::Inspect;
-use crate::types::{NodeId, NodeMap};
 
 /// Nodes that are called directly.
 pub(super) struct Inline<M> {

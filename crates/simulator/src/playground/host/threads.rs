@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::thread::{self, JoinHandle};
 
 use crossbeam_channel::{Receiver, Sender, bounded};
+use raft_consensus::types::NodeId;
+use raft_server::machine::Inspect;
 
 use super::{Host, Hosted, Request, Response};
-use crate::machine::Inspect;
-use crate::types::NodeId;
 
 pub(super) struct Threads<M> {
     workers: BTreeMap<NodeId, Worker<M>>,

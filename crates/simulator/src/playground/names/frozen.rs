@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::{Configuration, NodeId};
+
 use super::Names;
 use crate::check::Property;
 use crate::playground::CommandError;
-use crate::types::{Configuration, NodeId};
 
 /// Words the detail of a violation. Saves contain details, so the checks write them with the usual names.
 pub fn detail_with_names(property: Property, detail: &str, names: &Names) -> String {

@@ -127,9 +127,10 @@ impl FromIterator<(MessageId, InFlight)> for InFlightMessages {
 
 #[cfg(test)]
 mod tests {
+    use raft_consensus::types::{Envelope, Message, NodeId, RequestVoteResponse, Term, VirtualTime};
+
     use super::*;
     use crate::playground::network::CLUSTER;
-    use crate::types::{Envelope, Message, NodeId, RequestVoteResponse, Term, VirtualTime};
 
     fn message(number: u64) -> InFlight {
         InFlight {

@@ -3,9 +3,10 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use raft_consensus::Log;
+use raft_consensus::types::{LogIndex, Snapshot, WriteSequence};
+
 use crate::check::Ballot;
-use crate::consensus::Log;
-use crate::types::{LogIndex, Snapshot, WriteSequence};
 
 /// A saved value, with the state that the program reported together with it.
 #[derive(Clone, Debug)]

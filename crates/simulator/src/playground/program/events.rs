@@ -2,14 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{ProgramAnswer, ProgramState, Rpc, snapshots};
-use crate::check::Ballot;
-use crate::consensus::durable::Write;
-use crate::consensus::{Event, Log, RoleName, Tally, Verdict, VoteRefusal};
-use crate::types::{
+use raft_consensus::durable::Write;
+use raft_consensus::types::{
     AppendEntries, ElectionOrigin, Envelope, LogIndex, Message, NodeId, Payload, ProposalId, RequestVote,
     RequestVoteResponse,
 };
+use raft_consensus::{Event, Log, RoleName, Tally, Verdict, VoteRefusal};
+
+use super::{ProgramAnswer, ProgramState, Rpc, snapshots};
+use crate::check::Ballot;
 
 /// The reported state before an event.
 pub(super) struct Before {

@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use raft_consensus::types::{Envelope, LogIndex, LogPosition, Message, NodeId, Payload, Snapshot};
+use raft_consensus::{Durability, Follower, Leader, Role, RoleName, State, Volatile};
+use raft_server::machine::Inspect;
 
 use super::server::{ProgramServer, ProgramStep};
 use super::state::{Outgoing, RunningTimers};
 use super::{OriginalMessage, ProgramAnswer, ProgramEvent, ProgramMessage, Rpc};
-use crate::consensus::{Durability, Follower, Leader, Role, RoleName, State, Volatile};
-use crate::machine::Inspect;
 use crate::playground::recording::{Cause, RecordedMessage, RecordedStep};
-use crate::types::{Envelope, LogIndex, LogPosition, Message, NodeId, Payload, Snapshot};
 
 /// A step of a log, and the messages that the server sends in it.
 pub(in crate::playground) struct ReplayedStep<'a> {

@@ -3,23 +3,22 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-
-use super::disk::{ProgramDisk, Save};
-use super::events::{self};
-use super::snapshots;
-use super::state::{OpenRequest, Outgoing, ProgramState};
-use super::translation::{OriginalMessage, rpc_of};
-use super::tutor::Difference;
-use super::{MessageBody, Program, ProgramAnswer, ProgramEvent, ProgramFailure, Rpc};
-use crate::consensus::durable::Write;
-use crate::consensus::{Event, ProposalRefusal, RoleName, TimerChange};
-use crate::machine::{Inspect, SerialCheck, Sessions};
-use crate::node::{Applied, ClientAnswer};
-use crate::playground::recording::{RecordedPrint, Recording};
-use crate::types::{
+use raft_consensus::durable::Write;
+use raft_consensus::types::{
     Configuration, Envelope, LocalTime, LogIndex, LogPosition, Message, MessageKind, NodeId, ProposalId,
     RequestPreVoteResponse, Snapshot, WriteSequence,
 };
+use raft_consensus::{Event, ProposalRefusal, RoleName, TimerChange};
+use raft_server::machine::{Inspect, SerialCheck, Sessions};
+use raft_server::node::{Applied, ClientAnswer};
+
+use super::disk::{ProgramDisk, Save};
+use super::events::{self};
+use super::state::{OpenRequest, Outgoing, ProgramState};
+use super::translation::{OriginalMessage, rpc_of};
+use super::tutor::Difference;
+use super::{MessageBody, Program, ProgramAnswer, ProgramEvent, ProgramFailure, Rpc, snapshots};
+use crate::playground::recording::{RecordedPrint, Recording};
 
 /// Maximum number of messages in one answer. A program that sends more would flood the simulator.
 const MESSAGES_MAX: usize = 1_000;

@@ -6,17 +6,17 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use raft_consensus::types::{
+    Envelope, InstallSnapshot, InstallSnapshotResponse, LogIndex, LogPosition, Message, Snapshot,
+    SnapshotData,
+};
+use raft_consensus::{Compaction, Event};
+use raft_server::machine::{Inspect, Sessions};
+use raft_server::node::{ClientAnswer, snapshot};
 
 use super::server::{ProgramServer, ProgramStep};
 use super::state::ProgramState;
 use super::{ProgramAnswer, ProgramEvent, ProgramFailure};
-use crate::consensus::{Compaction, Event};
-use crate::machine::{Inspect, Sessions};
-use crate::node::{ClientAnswer, snapshot};
-use crate::types::{
-    Envelope, InstallSnapshot, InstallSnapshotResponse, LogIndex, LogPosition, Message, Snapshot,
-    SnapshotData,
-};
 
 /// Number of snapshots that the program got and can still report.
 const GIVEN_KEPT: usize = 4;

@@ -5,19 +5,20 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use raft_consensus::durable::{Metadata, Write};
+use raft_consensus::types::{
+    AppendEntriesResponse, Configuration, Entries, Envelope, LocalTime, LogIndex, LogPosition, Message,
+    MessageKind, NodeId, ProposalId, RequestVoteResponse, Round, Snapshot, Term, WriteSequence,
+};
+use raft_consensus::{Log, Persistent, RoleName, TimerChange};
+
 use super::disk::ProgramDisk;
 use super::events::Before;
 use super::translation::{OriginalMessage, request_of, response_to};
 use super::tutor::{self, Difference, Evidence, Step};
 use super::{EventId, MessageBody, ProgramAnswer, ProgramClock, ProgramEvent, ProgramMessage, Rpc};
 use crate::check::{Ballot, Property};
-use crate::consensus::durable::{Metadata, Write};
-use crate::consensus::{Log, Persistent, RoleName, TimerChange};
 use crate::playground::recording::Unknown;
-use crate::types::{
-    AppendEntriesResponse, Configuration, Entries, Envelope, LocalTime, LogIndex, LogPosition, Message,
-    MessageKind, NodeId, ProposalId, RequestVoteResponse, Round, Snapshot, Term, WriteSequence,
-};
 
 /// Number of requests to each server whose responses can still be recognised.
 const ASKED_KEPT: usize = 1_024;

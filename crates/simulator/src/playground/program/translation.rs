@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-
-use super::{MessageBody, Rpc};
-use crate::consensus::Log;
-use crate::types::{
+use raft_consensus::Log;
+use raft_consensus::types::{
     AppendEntries, AppendEntriesResponse, Configuration, ElectionOrigin, Envelope, InstallSnapshot,
     InstallSnapshotResponse, LogPosition, Message, NodeId, RequestVote, RequestVoteResponse, Round, Term,
 };
+
+use super::{MessageBody, Rpc};
 
 /// The original text of a program's message, for a receiver that is a program, too.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -17,16 +17,16 @@ mod messages;
 mod reference_step;
 mod rule;
 
-pub(super) use evidence::Evidence;
-use evidence::Topic;
-pub use rule::StepRule;
+use raft_consensus::RoleName;
+use raft_consensus::durable::Write;
+use raft_consensus::types::{AppendEntries, Envelope, LogIndex, Message, NodeId, Term, VirtualTime};
 
+pub(super) use self::evidence::Evidence;
+use self::evidence::Topic;
+pub use self::rule::StepRule;
 use super::events::Before;
 use super::state::{OpenRequest, ProgramState};
 use super::{ProgramAnswer, ProgramEvent, ProgramMessage};
-use crate::consensus::RoleName;
-use crate::consensus::durable::Write;
-use crate::types::{AppendEntries, Envelope, LogIndex, Message, NodeId, Term, VirtualTime};
 
 /// A difference between a program's step and the same step of our algorithm.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

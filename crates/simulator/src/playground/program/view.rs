@@ -2,17 +2,18 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
+use raft_consensus::types::{Address, LogIndex};
+use raft_consensus::{Log, ReplicationState, RoleName};
+use raft_server::machine::{Inspect, SessionTable};
+use raft_server::node::Routes;
+
 use super::ProgramState;
 use super::server::ProgramServer;
 use crate::check::Ballot;
-use crate::consensus::{Log, ReplicationState, RoleName};
-use crate::machine::{Inspect, SessionTable};
-use crate::node::Routes;
 use crate::playground::clock::Clock;
 use crate::playground::host::{Request, Response};
 use crate::playground::snapshot::{Condition, DiskView, NodeView, PeerView, RoleView, SnapshotView};
 use crate::playground::written::DiskRecords;
-use crate::types::{Address, LogIndex};
 
 impl<M: Inspect + Default> ProgramServer<M> {
     /// Answers a request about the server. Settings of the algorithm do not reach a program.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use html_escape::encode_text;
+use raft_consensus::types::{NodeId, VirtualTime};
 
 use super::label::Kind;
 use super::{Arrow, End, Spacetime, Span, Standing};
@@ -11,7 +12,6 @@ use crate::explain::story::Mark;
 use crate::explain::story::outcome::{Outcome, Request, Status};
 use crate::explain::story::row::Row;
 use crate::explain::words::columns;
-use crate::types::{NodeId, VirtualTime};
 
 /// Horizontal position at which the lines start, unless the names of the servers need more room.
 const LEFT: f64 = 64.0;

@@ -1,6 +1,6 @@
 //! Labels of arrows: the letter that the screen uses for the message, and its most important value.
 
-use crate::types::{AppendEntriesResponse, Envelope, LogIndex, Message};
+use raft_consensus::types::{AppendEntriesResponse, Envelope, LogIndex, Message};
 
 /// Label of an arrow.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,11 +1,12 @@
 //! Connects worlds to time travel.
 
+use raft_consensus::types::VirtualTime;
+use raft_server::machine::Inspect;
+
 use super::Rewind;
-use crate::machine::Inspect;
 use crate::playground::command::Command;
 use crate::playground::host::HostKind;
 use crate::playground::world::{Checkpoint, World};
-use crate::types::VirtualTime;
 
 impl<M: Inspect + Default> Rewind for World<M> {
     type Checkpoint = Checkpoint;

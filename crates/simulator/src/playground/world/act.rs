@@ -9,18 +9,18 @@ mod request;
 mod timers;
 
 use bytes::Bytes;
+use raft_consensus::types::{ClientRequest, JoinToken, MembershipChange, NodeId};
+use raft_consensus::{Compaction, Limits, Protections, RoleName};
+use raft_server::machine::Inspect;
 
+use self::power::CutPower;
+use self::request::change_of;
 use super::super::command::{Command, CommandError, milliseconds};
 use super::super::host::{HostInput, Request};
 use super::super::record::TraceEvent;
 use super::super::settings::Span;
 use super::super::snapshot::Condition;
 use super::World;
-use crate::consensus::{Compaction, Limits, Protections, RoleName};
-use crate::machine::Inspect;
-use crate::types::{ClientRequest, JoinToken, MembershipChange, NodeId};
-use power::CutPower;
-use request::change_of;
 
 impl<M: Inspect + Default> World<M> {
     /// Returns the command for a typed line. Only a wrong sample of the workload was not checked before. The

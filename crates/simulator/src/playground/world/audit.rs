@@ -4,15 +4,16 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::World;
-use crate::consensus::{ChangeRefusal, Input, NoopObserver, Output, ProposalOutcome, Raft};
-use crate::machine::Inspect;
-use crate::node::ClientAnswer;
-use crate::playground::host::{Request, Response};
-use crate::types::{
+use raft_consensus::types::{
     ClientRequest, Configuration, Incarnation, JoinToken, LogIndex, MembershipChange, NodeId, Payload,
     ProposalId,
 };
+use raft_consensus::{ChangeRefusal, Input, NoopObserver, Output, ProposalOutcome, Raft};
+use raft_server::machine::Inspect;
+use raft_server::node::ClientAnswer;
+
+use super::World;
+use crate::playground::host::{Request, Response};
 
 #[derive(Clone, Debug)]
 pub(super) struct Audit {
@@ -180,9 +181,9 @@ fn has_result_of(change: &MembershipChange, members: &Configuration) -> bool {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use raft_consensus::types::SessionId;
 
     use super::*;
-    use crate::types::SessionId;
 
     #[test]
     fn an_answer_is_right_only_after_its_own_entry() {

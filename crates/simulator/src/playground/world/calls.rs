@@ -7,17 +7,17 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use raft_consensus::ReadWay;
+use raft_consensus::types::{
+    ChunkedVec, ClientRequest, Entry, Forward, LogIndex, LogPosition, Message, NodeId, Payload, ProposalId,
+    SerialNumber, SessionId, VirtualTime,
+};
+use raft_server::machine::Inspect;
+use raft_server::node::ClientAnswer;
 
 use super::super::command::CommandError;
 use super::super::snapshot::{MessageView, NodeView};
 use super::{BacklogEvent, World};
-use crate::consensus::ReadWay;
-use crate::machine::Inspect;
-use crate::node::ClientAnswer;
-use crate::types::{
-    ChunkedVec, ClientRequest, Entry, Forward, LogIndex, LogPosition, Message, NodeId, Payload, ProposalId,
-    SerialNumber, SessionId, VirtualTime,
-};
 
 /// Client requests and their answers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

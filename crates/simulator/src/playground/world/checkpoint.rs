@@ -3,11 +3,12 @@
 //! A checkpoint contains a [`WorldImage`], as a save does. In addition it
 //! contains the memory of the checks, and the number of events executed at its time.
 
+use raft_server::machine::Inspect;
+
 use super::calls::Calls;
 use super::programs::ProgramsCheckpoint;
 use super::watch::Watch;
 use super::{ImageError, World, WorldImage};
-use crate::machine::Inspect;
 
 /// A copy of a world. It contains no state machines. They are restored from snapshots and logs.
 #[derive(Clone)]

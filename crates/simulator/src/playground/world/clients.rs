@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
+use raft_consensus::types::{ProposalId, SerialNumber, SessionCommand, SessionId};
+use raft_server::node::ClientAnswer;
 use serde::{Deserialize, Serialize};
 
 use super::World;
-use crate::node::ClientAnswer;
-use crate::types::{ProposalId, SerialNumber, SessionCommand, SessionId};
 
 /// Memory of the clients between their requests. Clients are not part of the cluster, so nothing of
 /// this is replicated.

@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
+use raft_consensus::types::{Envelope, LogIndex, NodeId, Payload, ProposalId, WriteSequence};
+use raft_server::machine::Inspect;
+use raft_server::node::{Applied, ClientAnswer, Sent};
+
 use super::super::draw::Purpose;
 use super::super::host::Stepped;
 use super::super::network::Posted;
 use super::super::record::TraceEvent;
 use super::{ScheduledEvent, World};
-use crate::machine::Inspect;
-use crate::node::{Applied, ClientAnswer, Sent};
-use crate::types::{Envelope, LogIndex, NodeId, Payload, ProposalId, WriteSequence};
 
 impl<M: Inspect + Default> World<M> {
     /// Processes the effects of a node's step in order, and leaves `stepped` empty.

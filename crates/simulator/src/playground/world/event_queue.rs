@@ -47,9 +47,9 @@ mod tests {
     use std::collections::BTreeMap;
 
     use proptest::prelude::*;
+    use raft_consensus::types::{NodeId, VirtualTime};
 
     use super::*;
-    use crate::types::{NodeId, VirtualTime};
 
     proptest! {
         #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::default() })]

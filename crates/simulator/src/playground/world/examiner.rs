@@ -17,15 +17,15 @@ use std::io;
 use std::ops::AddAssign;
 
 use bytes::Bytes;
+use raft_consensus::types::{LogIndex, NodeId, Payload};
+use raft_server::machine::{Inspect, MachineSnapshot, RestoreError, SnapshotError, plain};
+use raft_server::node::snapshot;
 
 pub use self::difference::Contents;
 use self::difference::Difference;
 pub(super) use self::entry::{Entry, describe};
 use crate::check::{Property, Violation};
-use crate::machine::{Inspect, MachineSnapshot, RestoreError, SnapshotError, plain};
-use crate::node::snapshot;
 use crate::playground::caught::{Panic, caught};
-use crate::types::{LogIndex, NodeId, Payload};
 
 /// A state of this size is compared after every second command, one of twice the size after every third, and
 /// so on. So the cost of a command does not grow with the state.

@@ -1,5 +1,9 @@
 //! Executes scheduled events.
 
+use raft_consensus::durable::Inbound;
+use raft_consensus::types::{LogIndex, NodeId, WriteSequence};
+use raft_server::machine::Inspect;
+
 use super::super::host::{HostInput, Request, Response};
 use super::super::network::InFlight;
 use super::super::program::ProgramInput;
@@ -7,9 +11,6 @@ use super::super::record::{Loss, Stop, Timer, TraceEvent};
 use super::super::snapshot::{Condition, MessageId};
 use super::examiner::Mistake;
 use super::{BacklogEvent, ScheduledEvent, World};
-use crate::consensus::durable::Inbound;
-use crate::machine::Inspect;
-use crate::types::{LogIndex, NodeId, WriteSequence};
 
 impl<M: Inspect + Default> World<M> {
     pub(super) fn execute(&mut self, event: ScheduledEvent) {

@@ -8,12 +8,23 @@ mod validate;
 pub use self::restore::restore_world;
 pub(super) use self::under_way::UnderWay;
 
-pub use validate::COUNT_MAX;
+pub use self::validate::COUNT_MAX;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
+use raft_consensus::Persistent;
+use raft_consensus::types::{
+    ClusterId, Configuration, Envelope, Incarnation, JoinToken, LocalTime, LogIndex, NodeId, ProposalId,
+    Term, VirtualTime, WriteSequence,
+};
+use raft_server::machine::Inspect;
+use raft_server::node;
+use raft_server::node::{NodeSettings, Routes, StartError, first_nodes};
+use raft_server::storage::simulated;
+use raft_server::storage::simulated::{DiskImage, SimulatedDisk, SimulatedSync};
+use raft_server::storage::wal::{WalImage, WalSync};
 use serde::{Deserialize, Serialize};
 
 use super::super::clock::Clock;
@@ -29,15 +40,6 @@ use super::routes::{gossip_pause, usual_routes};
 use super::start::{NODES_MAX, WorldError, node_settings};
 use super::{BacklogEvent, Clients, Server, World};
 use crate::check::Violation;
-use crate::consensus::Persistent;
-use crate::machine::Inspect;
-use crate::node::{self, NodeSettings, Routes, StartError, first_nodes};
-use crate::storage::simulated::{self, DiskImage, SimulatedDisk, SimulatedSync};
-use crate::storage::wal::{WalImage, WalSync};
-use crate::types::{
-    ClusterId, Configuration, Envelope, Incarnation, JoinToken, LocalTime, LogIndex, NodeId, ProposalId,
-    Term, VirtualTime, WriteSequence,
-};
 
 /// The complete state of a world between two events.
 #[derive(Clone, Debug, PartialEq, Eq)]

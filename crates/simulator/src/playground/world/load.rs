@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
+use raft_consensus::ReadWay;
+use raft_consensus::types::NodeId;
+use raft_server::machine::Inspect;
+
 use super::super::command::Command;
 use super::super::draw::{Draws, Purpose};
 use super::super::load::Load;
 use super::super::record::TraceEvent;
 use super::super::snapshot::Condition;
 use super::{ScheduledEvent, Slot, World};
-use crate::consensus::ReadWay;
-use crate::machine::Inspect;
-use crate::types::NodeId;
 
 /// State of the workload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -4,6 +4,13 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use raft_consensus::types::{
+    ClientRequest, InstallSnapshotResponse, Message, NodeId, ProposalId, Term, WriteSequence,
+};
+use raft_consensus::{ChangeRefusal, ProposalRefusal, RoleName, TimerChange, TransferRefusal};
+use raft_server::machine::Inspect;
+use raft_server::node::{ClientAnswer, NodeSettings};
+
 use super::super::command::{Command, CommandError};
 use super::super::host::HostInput;
 use super::super::program::{
@@ -15,13 +22,7 @@ use super::super::snapshot::{Condition, MessageId};
 use super::recorded::Replay;
 use super::{BacklogEvent, RunningTimer, ScheduledEvent, Server, Slot, World};
 use crate::check::Violation;
-use crate::consensus::{ChangeRefusal, ProposalRefusal, RoleName, TimerChange, TransferRefusal};
-use crate::machine::Inspect;
-use crate::node::{ClientAnswer, NodeSettings};
 use crate::playground::Switch;
-use crate::types::{
-    ClientRequest, InstallSnapshotResponse, Message, NodeId, ProposalId, Term, WriteSequence,
-};
 
 /// Maximum number of messages in flight. A cluster has less than a hundred. Programs whose messages
 /// multiply would otherwise keep the simulator busy for ever.

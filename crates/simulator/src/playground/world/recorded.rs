@@ -6,6 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use raft_consensus::types::{Envelope, LogPosition, NodeId, ProposalId, Term};
+use raft_consensus::{Event, Follower, Role, RoleName};
+use raft_server::machine::Inspect;
+
 use super::super::command::Command;
 use super::super::program::{Difference, OriginalMessage, Outgoing, ReplayedStep, Rpc};
 use super::super::record::{Loss, Stop, TraceEvent};
@@ -13,9 +17,6 @@ use super::super::recording::{Cause, Fault, RecordedMessage, RecordedPrint, Reco
 use super::super::snapshot::{Condition, MessageId};
 use super::{ScheduledEvent, Slot, World};
 use crate::check::{Property, Violation};
-use crate::consensus::{Event, Follower, Role, RoleName};
-use crate::machine::Inspect;
-use crate::types::{Envelope, LogPosition, NodeId, ProposalId, Term};
 
 /// A recording, and how far it was played.
 #[derive(Clone)]

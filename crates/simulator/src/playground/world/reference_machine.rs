@@ -16,16 +16,16 @@ use std::hash::{BuildHasher, Hash, Hasher};
 
 use bytes::Bytes;
 use foldhash::quality::FixedState;
+use raft_consensus::Persistent;
+use raft_consensus::types::{LogIndex, NodeId, Payload, ProposalId, Snapshot};
+use raft_server::machine::{Execution, Inspect, SerialCheck, Sessions, StateMachine, readable};
+use raft_server::node::{Applied, ClientAnswer, snapshot};
 
 pub use self::changes::Change;
 use self::changes::Shown;
 use super::examiner::{Entry, Examined, Examiner, Finding, Mistake};
 use crate::check::{Violation, WrongAnswer};
-use crate::consensus::Persistent;
-use crate::machine::{Execution, Inspect, SerialCheck, Sessions, StateMachine, readable};
-use crate::node::{Applied, ClientAnswer, snapshot};
 use crate::playground::caught::caught;
-use crate::types::{LogIndex, NodeId, Payload, ProposalId, Snapshot};
 
 /// Minimum number of latest entries that are kept. The maximum is twice as many. Answers from older
 /// states are not checked.
@@ -445,9 +445,10 @@ fn hash(execution: &Execution) -> u64 {
 
 #[cfg(test)]
 mod tests {
+    use raft_consensus::types::{LogPosition, Term};
+    use raft_server::machine::KeyValue;
+
     use super::*;
-    use crate::machine::KeyValue;
-    use crate::types::{LogPosition, Term};
 
     const S1: NodeId = NodeId::new(1);
 

@@ -4,10 +4,9 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-
-use crate::machine::{Inspect, SerialCheck, Sessions, StateMachine};
-use crate::node::snapshot;
-use crate::types::{LogIndex, LogIndexMap, Payload, Snapshot};
+use raft_consensus::types::{LogIndex, LogIndexMap, Payload, Snapshot};
+use raft_server::machine::{Inspect, SerialCheck, Sessions, StateMachine};
+use raft_server::node::snapshot;
 
 /// Maximum number of states that are kept. Snapshots before the first one can't be checked.
 const STATES_KEPT: usize = 256;

@@ -6,19 +6,20 @@
 
 use std::time::Duration;
 
+use raft_consensus::ChangeRefusal;
+use raft_consensus::types::{
+    Address, ClientRequest, Incarnation, JoinToken, LocalTime, MembershipChange, NodeId, NodeMap, ProposalId,
+    Route, RouteNews, RouteVersion,
+};
+use raft_server::machine::Inspect;
+use raft_server::node::{ClientAnswer, KnownRoute, Routes};
+
 use super::super::draw::{Draws, Purpose};
 use super::super::host::{HostInput, Request, Response};
 use super::super::record::{Loss, TraceEvent};
 use super::super::settings::Span;
 use super::super::snapshot::Condition;
 use super::{ScheduledEvent, Server, Slot, World};
-use crate::consensus::ChangeRefusal;
-use crate::machine::Inspect;
-use crate::node::{ClientAnswer, KnownRoute, Routes};
-use crate::types::{
-    Address, ClientRequest, Incarnation, JoinToken, LocalTime, MembershipChange, NodeId, NodeMap, ProposalId,
-    Route, RouteNews, RouteVersion,
-};
 
 /// Range of the pause between two rounds of gossip. It is random, so that nodes don't gossip at the
 /// same time.

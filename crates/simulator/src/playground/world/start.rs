@@ -4,6 +4,15 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 
+use raft_consensus::RoleName;
+use raft_consensus::types::{Configuration, Incarnation, LocalTime, NodeId, ProposalId, Term, VirtualTime};
+use raft_server::machine::Inspect;
+use raft_server::node::{Node, NodeSettings, Routes, StartError, first_nodes};
+use raft_server::storage;
+use raft_server::storage::real::{DirectoryError, RealDisk};
+use raft_server::storage::simulated::SimulatedDisk;
+use raft_server::storage::wal::{Wal, WalOptions};
+
 use super::super::clock::Clock;
 use super::super::data_dir::{self, DataDir, DataDirError, Stored};
 use super::super::draw::Draws;
@@ -20,14 +29,6 @@ use super::reference_machine::ReferenceMachine;
 use super::routes::{address_of, usual_routes};
 use super::watch::Watch;
 use super::{Clients, Requests, Server, World};
-use crate::consensus::{self, RoleName};
-use crate::machine::Inspect;
-use crate::node::{Node, NodeSettings, Routes, StartError, first_nodes};
-use crate::storage;
-use crate::storage::real::{DirectoryError, RealDisk};
-use crate::storage::simulated::SimulatedDisk;
-use crate::storage::wal::{Wal, WalOptions};
-use crate::types::{Configuration, Incarnation, LocalTime, NodeId, ProposalId, Term, VirtualTime};
 
 /// Maximum clock drift that leases allow for, in parts per million.
 const DRIFT_PPM: u32 = 100_000;
@@ -288,7 +289,7 @@ impl<M: Inspect + Default> World<M> {
             requests: Requests::default(),
             workload: super::load::WorkloadState::default(),
             joining: std::collections::BTreeMap::new(),
-            nodes: crate::types::NodeMap::new(),
+            nodes: raft_consensus::types::NodeMap::new(),
             network: Network::default(),
             host: Hosts::new(host),
             runs_on: host,
@@ -462,7 +463,7 @@ pub(super) fn node_settings(
     id: NodeId,
     (incarnation, started): (Incarnation, LocalTime),
 ) -> NodeSettings {
-    let raft = consensus::Settings {
+    let raft = raft_consensus::Settings {
         id,
         incarnation,
         started,

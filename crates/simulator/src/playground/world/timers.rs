@@ -2,14 +2,15 @@
 
 use std::time::Duration;
 
+use raft_consensus::TimerChange;
+use raft_consensus::types::{LocalTime, NodeId, VirtualTime};
+use raft_server::machine::Inspect;
+
 use super::super::clock::Clock;
 use super::super::host::HostInput;
 use super::super::record::Timer;
 use super::super::snapshot::Condition;
 use super::{RunningTimer, ScheduledEvent, World, image};
-use crate::consensus::TimerChange;
-use crate::machine::Inspect;
-use crate::types::{LocalTime, NodeId, VirtualTime};
 
 impl<M: Inspect + Default> World<M> {
     pub(super) fn set_timers(

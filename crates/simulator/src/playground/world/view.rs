@@ -1,5 +1,10 @@
 //! The visible state of a world.
 
+use raft_consensus::Persistent;
+use raft_consensus::types::{LocalTime, LogIndex, NodeId};
+use raft_server::machine::{Inspect, SessionTable};
+use raft_server::node;
+
 use super::super::host::{Request, Response};
 use super::super::record::Timer;
 use super::super::recording::Unknown;
@@ -8,10 +13,6 @@ use super::super::snapshot::{
 };
 use super::super::written::{DiskRecords, LISTED};
 use super::{Server, World};
-use crate::consensus::Persistent;
-use crate::machine::{Inspect, SessionTable};
-use crate::node;
-use crate::types::{LocalTime, LogIndex, NodeId};
 
 impl<M: Inspect + Default> World<M> {
     /// Returns the visible state of the world.

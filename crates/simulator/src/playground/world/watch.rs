@@ -4,6 +4,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use raft_consensus::durable::{Metadata, Write};
+use raft_consensus::types::{
+    Configuration, Entries, Envelope, LogIndex, NodeId, Payload, ProposalId, Snapshot, Term, WriteSequence,
+};
+use raft_consensus::{Event, Log, Persistent, RoleName, State};
+use raft_server::machine::{Execution, Inspect, StateMachine};
+use raft_server::node::{Applied, ClientAnswer};
 
 use super::super::program::WrongStep;
 use super::examiner::Finding;
@@ -11,13 +18,6 @@ use super::image::UnderWay;
 use super::reference_machine::Comparison;
 use super::replica::Replica;
 use crate::check::{Ballot, Base, Checker, Effect, Fact, Found, Kept, Outline, Property, Violation};
-use crate::consensus::durable::{Metadata, Write};
-use crate::consensus::{Event, Log, Persistent, RoleName, State};
-use crate::machine::{Execution, Inspect, StateMachine};
-use crate::node::{Applied, ClientAnswer};
-use crate::types::{
-    Configuration, Entries, Envelope, LogIndex, NodeId, Payload, ProposalId, Snapshot, Term, WriteSequence,
-};
 
 /// The checks, with the violations that they found.
 #[derive(Clone)]

@@ -4,7 +4,7 @@
 //! their start, a question, or the name of their file.
 
 use super::{Solution, goals_of, other_start, questions_of};
-use crate::homework::{Task, TaskText};
+use crate::teaching::homework::{Task, TaskText};
 
 /// How well a solution fits a task. A greater value is stronger evidence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

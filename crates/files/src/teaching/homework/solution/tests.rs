@@ -1,8 +1,9 @@
 //! A teacher edits a task after students have solved it.
 
+use raft_consensus::types::NodeId;
+use raft_simulator::playground::{Command, TRACE_VERSION, TimedCommand};
+
 use super::*;
-use crate::playground::{Command, TRACE_VERSION, TimedCommand};
-use crate::types::NodeId;
 
 const TASK: &str = r#"(
     title: "One down",

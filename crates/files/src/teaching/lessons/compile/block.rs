@@ -1,12 +1,11 @@
 //! Reads the lines of a block, and begins its cluster.
 
+use raft_consensus::__private::AnyRule;
+use raft_simulator::playground::{Command, NODES_MAX};
+
 use super::Compiler;
-use crate::consensus::__private::AnyRule;
 use crate::language::{Verb, Wait, any_rule_named, command_in, count, required, seed, switch, verb_called};
 use crate::lesson::Step;
-use crate::playground::{Command, NODES_MAX};
-use crate::possible::typed::remarks_on;
-use crate::possible::{self, State};
 use crate::rehearsal::Run;
 use crate::save::scalar::is_unsafe;
 use crate::save::{self, ron_options};
@@ -15,6 +14,9 @@ use crate::teaching::lessons::markdown::Line;
 use crate::teaching::lessons::recipe::{Origin, Recipe};
 use crate::teaching::lessons::slide::Beginning;
 use crate::teaching::lessons::{Finding, Loss};
+use crate::teaching::possible;
+use crate::teaching::possible::State;
+use crate::teaching::possible::typed::remarks_on;
 
 /// The result of a block.
 pub(super) struct Played {

@@ -1,17 +1,18 @@
 //! Gives the commands of a block, and decides when time runs.
 
+use raft_consensus::types::NodeId;
+use raft_server::machine::{Inspect, KeyValueCommand};
+use raft_simulator::playground::{Command, NODES_MAX};
+
 use super::Compiler;
 use super::block::Meaning;
 use super::script::{Status, StatusForm};
-use crate::homework::permit::Attempt;
 use crate::language::{Cluster, Verb, Wait, decider_of};
 use crate::lesson::CommandKind;
-use crate::machine::{Inspect, KeyValueCommand};
-use crate::playground::{Command, NODES_MAX};
 use crate::rehearsal::{Mishap, Need, Run, awaits_elections, comes_first, takes_time};
 use crate::save::scalar::brief;
+use crate::teaching::homework::permit::Attempt;
 use crate::teaching::lessons::markdown::Line;
-use crate::types::NodeId;
 
 /// The commands since time last ran.
 struct Pending {

@@ -3,16 +3,17 @@
 //! The command line can add to their first lines, and their cluster can have any state machine. So the caller
 //! begins the cluster, between reading and playing.
 
+use raft_consensus::types::VirtualTime;
+use raft_server::machine::Inspect;
+use raft_simulator::playground::TimedCommand;
+
 use super::block::{Head, Meaning};
 use super::{Compiler, Stage};
-use crate::homework::referee::Referee;
-use crate::machine::Inspect;
-use crate::playground::TimedCommand;
 use crate::rehearsal::{Rehearsal, Run};
+use crate::teaching::homework::referee::Referee;
 use crate::teaching::lessons::included::story_start;
 use crate::teaching::lessons::markdown::{Line, lines_of};
 use crate::teaching::lessons::{Finding, LINES_MAX, Lesson, Surroundings};
-use crate::types::VirtualTime;
 
 /// A script that has been read, but not played.
 #[derive(Default)]

@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::VirtualTime;
+use raft_simulator::playground::{NodeView, RoleView, Snapshot};
+
 use crate::language::Wait;
 use crate::lesson::{Condition, Watch};
 use crate::player::Player;
-use crate::playground::{NodeView, RoleView, Snapshot};
 use crate::rehearsal::{Mishap, Rehearsal};
-use crate::types::VirtualTime;
 
 /// Number of conditions that are tried for one moment. Each try repeats the run since the last command.
 const TRIES: usize = 6;

@@ -4,15 +4,15 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use raft_play_files::__private::{Level, Promise};
+use raft_play_files::course::{Chapter, Course};
+use raft_server::machine::KeyValue;
 use raft_simulator::fuzz::Random;
+use raft_simulator::playground::{BarEnd, ClientBar, ClientsVerdict, Command, HostKind, NodeView, World};
 
 use super::super::game::Game;
 use super::super::hint::{Hint, win_after};
 use super::*;
 use crate::cluster::simulated::NarratedWorld;
-use crate::course::{Chapter, Course};
-use crate::machine::KeyValue;
-use crate::playground::{BarEnd, ClientBar, ClientsVerdict, Command, HostKind, NodeView, World};
 
 type Played = Session<NarratedWorld<KeyValue>>;
 

@@ -1,11 +1,12 @@
 //! Chooses the effects of a turn that are news, and groups those that are alike.
 
+use raft_consensus::types::{Entries, Envelope, LogIndex, NodeId, Payload};
+use raft_simulator::__private::explain::{Absence, Effect, Effects, Outlook};
+use raft_simulator::playground::{BarEnd, MessageId, Record, Stop, Whereabouts};
+
 use super::super::wording::Named;
 use super::{Arrival, Cargo, Fate, Journal, Moment, News};
 use crate::describe::request;
-use crate::explain::{Absence, Effect, Effects, Outlook};
-use crate::playground::{BarEnd, MessageId, Record, Stop, Whereabouts};
-use crate::types::{Entries, Envelope, LogIndex, NodeId, Payload};
 
 struct Reader<'a> {
     earlier: &'a Journal,

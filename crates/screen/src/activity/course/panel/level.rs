@@ -1,14 +1,15 @@
 //! The texts and buttons of a level.
 
+use raft_consensus::types::NodeId;
+use raft_play_files::course::CourseStep;
+
 use super::super::attack::{Attack, State};
 use super::super::game::{MOVES_MAX, Move};
 use super::super::hint::{Advice, Hint};
 use super::super::report::{self, Sentence};
 use super::super::{Learning, gap, harm};
-use crate::course::CourseStep;
 use crate::describe::deciding::{Deciding, Mark};
 use crate::state::course::{Button, Panel, Paragraph, ParagraphKind, Score, Tool};
-use crate::types::NodeId;
 
 /// The lines that a terminal of 80×24 has below the goal and the rule.
 const LINES: usize = 5;

@@ -1,12 +1,12 @@
 //! Compares each fact of a report with the cluster, after random moves in all levels.
 
+use raft_play_files::course::Course;
 use raft_simulator::fuzz::Random;
+use raft_simulator::playground::RoleView;
 
 use super::super::game::{Game, Setup};
 use super::super::gap;
 use super::*;
-use crate::course::Course;
-use crate::playground::RoleView;
 
 /// A move, with the turns before and after it.
 struct Played<'a> {

@@ -1,6 +1,9 @@
 //! The table of disk records, newest last. A mark separates synced records from those that a power
 //! failure can lose.
 
+use raft_consensus::types::{Entry, LogIndex};
+use raft_server::storage::wal::{ListedRecord, Says, SegmentNumber, TornTail};
+use raft_simulator::playground::{DiskRecords, Fate, WrittenBatch};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
@@ -10,10 +13,7 @@ use super::super::node::short;
 use crate::cluster::story::Story;
 use crate::describe::content;
 use crate::draw::theme::{Theme, glyph};
-use crate::playground::{DiskRecords, Fate, WrittenBatch};
 use crate::state::view::Scene;
-use crate::storage::wal::{ListedRecord, Says, SegmentNumber, TornTail};
-use crate::types::{Entry, LogIndex};
 
 /// Width from which the end of each sync is shown.
 const WIDE_FROM: u16 = 96;

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::{LogIndex, NodeId};
+use raft_simulator::__private::Names;
+use raft_simulator::__private::explain::{Bar, Chance, Commit, Doubt, Outlook, Prospect, Stage, list_of};
+use raft_simulator::playground::{NodeView, Place, RoleView};
+
 use super::{Answer, short};
 use crate::describe::prediction::{Count, known};
 use crate::describe::server::copies_and_knowledge;
-use crate::explain::{Bar, Chance, Commit, Doubt, Names, Outlook, Prospect, Stage, list_of};
-use crate::playground::{NodeView, Place, RoleView};
-use crate::types::{LogIndex, NodeId};
 
 /// A predicate as it is said of one server, and of several.
 type Predicate = [String; 2];

@@ -1,9 +1,9 @@
 //! The keys of the message list. They match those that act on servers on the main screen.
 
+use raft_simulator::playground::{MessageView, Whereabouts};
+
 use super::{ENTER, ESC, always, over, row, walked};
-use crate::input::keymap::KeyGroup;
-use crate::input::keymap::{Key, Mode, Row};
-use crate::playground::{MessageView, Whereabouts};
+use crate::input::keymap::{Key, KeyGroup, Mode, Row};
 use crate::state::action::{Action, MessageVerb};
 use crate::state::view::{Overlay, Scene};
 

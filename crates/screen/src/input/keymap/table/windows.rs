@@ -1,13 +1,13 @@
 //! The keys of the windows and prompts that open above the main screen.
 
+use raft_simulator::playground::Command;
+
 use super::{
     DOWN, END, ENTER, ESC, HOME, LEFT, PAGE_DOWN, PAGE_UP, RIGHT, TAB, UP, number_of, over, rare, row,
     walked, words_of,
 };
 use crate::cluster::story::Step;
-use crate::input::keymap::KeyGroup;
-use crate::input::keymap::{Key, Mode, Row};
-use crate::playground::Command;
+use crate::input::keymap::{Key, KeyGroup, Mode, Row};
 use crate::state::action::{Action, Direction, LinkVerb, Question, Reach};
 
 pub(super) fn rows() -> Vec<Row> {

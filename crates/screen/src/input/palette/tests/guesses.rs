@@ -1,9 +1,10 @@
 //! The first guesses of newcomers.
 
+use raft_play_files::__private::language::{verb_in, verbs};
+use raft_simulator::__private::Names;
+
 use super::super::lookup::vocabulary;
 use super::*;
-use crate::explain::Names;
-use crate::language::{verb_in, verbs};
 
 /// Returns five servers with S5 as their leader, after these lines.
 fn after(lines: &[&str]) -> Keyboard {

@@ -1,9 +1,11 @@
 //! Each prefix that has meant a command in a release keeps its meaning.
 
+use raft_play_files::__private::language::{Vocabulary, verbs};
+use raft_play_syntax::__private::plain;
+use raft_simulator::__private::Played;
+
 use super::super::lookup::{vocabulary, word};
 use super::with_scope;
-use crate::explain::Played;
-use crate::language::{Vocabulary, plain, verbs};
 
 /// The released commands, each with its aliases. Never remove one. A release adds its new ones in a list of
 /// their own, because they must not make an older prefix ambiguous.

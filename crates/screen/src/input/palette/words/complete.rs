@@ -1,14 +1,14 @@
 //! Completions for command arguments, with explanations.
 
+use raft_consensus::__private::AnyRule;
+use raft_play_files::__private::language::LEADER;
+use raft_play_files::__private::lessons::{lecture_names, lecture_title};
 use raft_play_files::__private::{all_stories, rule_of};
+use raft_play_files::without::Story;
+use raft_simulator::playground::{Condition, NodeView};
 
-use crate::consensus::__private::AnyRule;
 use crate::input::palette::Scope;
-use crate::language::LEADER;
-use crate::lessons::{lecture_names, lecture_title};
-use crate::playground::{Condition, NodeView};
 use crate::state::view::Tab;
-use crate::without::Story;
 
 pub(super) fn nothing(_: &Scope<'_>) -> Vec<(String, String)> {
     Vec::new()

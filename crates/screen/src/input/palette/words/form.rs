@@ -1,6 +1,5 @@
 //! Parsers for common kinds of arguments.
 
-pub(super) use crate::language::{bare, optional, required};
 use crate::state::action::Action;
 
 pub(super) fn one_of(text: &str, choices: &[(&str, Action)]) -> Result<Action, String> {

@@ -1,9 +1,10 @@
 //! Completions for messages in flight. They show the kind of a message, its sender and its receiver.
 
+use raft_consensus::types::Envelope;
+use raft_simulator::playground::{MessageView, Whereabouts};
+
 use crate::describe::message;
 use crate::input::palette::Scope;
-use crate::playground::{MessageView, Whereabouts};
-use crate::types::Envelope;
 
 /// Returns all messages in flight.
 pub(super) fn in_flight(scope: &Scope<'_>) -> Vec<(String, String)> {

@@ -1,17 +1,19 @@
 //! View commands.
 
-use super::form::{one_of, required};
+use raft_consensus::types::{LogIndex, VirtualTime};
+use raft_play_files::__private::language::required;
+use raft_play_files::course::parse_place;
+use raft_play_files::save::seconds;
+use raft_simulator::playground::MessageId;
+
+use super::form::one_of;
 use crate::cluster::story::Step;
-use crate::course::parse_place;
 use crate::input::palette::Scope;
-use crate::playground::MessageId;
-use crate::save::seconds;
 use crate::state::action::{Action, Question};
 use crate::state::explanation::Explainable;
 use crate::state::intent::Intent;
 use crate::state::opening::Opening;
 use crate::state::view::{Motion, Pane, Tab, ThemeName};
-use crate::types::{LogIndex, VirtualTime};
 
 pub(super) fn zoom(text: &str, _: &Scope<'_>) -> Result<Action, String> {
     let choices = [

@@ -1,11 +1,11 @@
 //! Parsers for times and branches.
 
-use super::form::required;
+use raft_consensus::types::VirtualTime;
+use raft_play_files::__private::language::{Wait, required};
+
 use crate::cluster::speed::parse_speed;
 use crate::input::palette::Scope;
-use crate::language::Wait;
 use crate::state::action::Action;
-use crate::types::VirtualTime;
 
 /// The latest time that can be entered, in seconds.
 const LONGEST: f64 = 1e9;

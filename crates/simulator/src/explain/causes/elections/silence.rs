@@ -1,12 +1,13 @@
 //! Finds why a server has not heard from its leader, from what has become of the heartbeats.
 
+use raft_consensus::RoleName;
+use raft_consensus::types::{NodeId, Term};
+
 use super::{Context, Server, Unrest};
-use crate::consensus::RoleName;
 use crate::explain::cause::{LineId, Silence};
 use crate::explain::faults::{Fault, FaultKind};
 use crate::explain::memory::traffic::Mishap;
 use crate::playground::{Command, Settings};
-use crate::types::{NodeId, Term};
 
 /// A reason with the line that caused it.
 type Found = (Silence, Option<LineId>);

@@ -1,15 +1,16 @@
 //! With own names, no text has a usual name, and users' texts stay as they are.
 
+use raft_consensus::types::SessionId;
+use raft_consensus::{ReadWay, Rule};
+
 use super::any::any_happening;
 use super::*;
-use crate::consensus::{ReadWay, Rule};
 use crate::explain::story::chronicle::Chronicle;
 use crate::explain::story::sentence::{of_event, text_of};
 use crate::playground::names::frozen::{detail_with_names, error_with_names};
 use crate::playground::spacetime::{diagram_of, note_in_diagram};
 use crate::playground::world::request_ids;
 use crate::playground::{CommandError, DiskFault, HostKind, Settings, Switch, World, WorldOptions};
-use crate::types::SessionId;
 
 const WRITE: &str = "owner=S1";
 

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use raft_consensus::Rule;
+use raft_consensus::types::{ElectionOrigin, Message, RequestVoteResponse, Term, VirtualTime};
+
 use super::{Chance, Doubt, Outlook, Prospect};
-use crate::consensus::Rule;
 use crate::explain::memory::is_of_leader;
 use crate::playground::{MessageView, NodeView, RoleView, Span, Whereabouts};
-use crate::types::{ElectionOrigin, Message, RequestVoteResponse, Term, VirtualTime};
 
 /// The time from now to a step of a vote, and the chance that it gets there.
 #[derive(Clone, Copy)]

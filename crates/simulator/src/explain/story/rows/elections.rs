@@ -2,11 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::{NodeId, Term};
+
 use super::{Now, Rows};
 use crate::explain::cause::{Failure, FailureKind};
 use crate::explain::meaning::{Lifeline, Standing};
 use crate::explain::story::outcome::{Election, Outcome, Winner};
-use crate::types::{NodeId, Term};
 
 /// The candidate that reaches most voters tells why there is no winner. Those that are cut off never could.
 const fn reached(failure: &Failure) -> usize {

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use raft_consensus::types::{Configuration, NodeId, ProposalId};
+
 use super::requests::fate_after;
 use super::{Now, Rows, key};
 use crate::explain::cause::{LineId, Reason};
 use crate::explain::meaning::{Answer, Ask, Fact, Lifeline, NamedEntry, Purpose, Standing, Stretch};
 use crate::explain::story::outcome::{Entries, Fate, Outcome, Request, RequestLines, Workload};
 use crate::playground::{Command, Mark};
-use crate::types::{Configuration, NodeId, ProposalId};
 
 /// Maximum number of entries whose later lines find their row. It is more than the narrator remembers.
 const ENTRIES_MAX: usize = 4096;

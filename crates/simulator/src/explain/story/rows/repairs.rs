@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use raft_consensus::types::{LogIndex, LogPosition, NodeId};
+
 use super::{Now, Rows};
 use crate::explain::meaning::Stretch;
 use crate::explain::story::outcome::{Outcome, Repair};
-use crate::types::{LogIndex, LogPosition, NodeId};
 
 impl Rows {
     pub(super) fn start(

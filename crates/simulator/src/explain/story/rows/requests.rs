@@ -4,11 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, ProposalId, Term, VirtualTime};
+
 use super::{Key, key};
 use crate::explain::cause::LineId;
 use crate::explain::meaning::{Answer, Ask, Lifeline, NamedEntry, Standing, Stretch};
 use crate::explain::story::outcome::{Fate, Request, Status};
-use crate::types::{Configuration, LogIndex, LogPosition, NodeId, ProposalId, Term, VirtualTime};
 
 /// All requests, except those of the workload.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

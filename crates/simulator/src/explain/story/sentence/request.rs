@@ -1,7 +1,8 @@
 //! The words for a request, and for what has become of it.
 
+use raft_consensus::ReadWay;
+
 use super::{Piece, Sentence, Tone, counted, entry, forms, listed, piece, plain};
-use crate::consensus::ReadWay;
 use crate::explain::meaning::{Answer, Ask, Standing};
 use crate::explain::story::outcome::{Request, Status};
 use crate::explain::story::row::Row;

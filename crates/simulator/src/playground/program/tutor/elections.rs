@@ -1,11 +1,12 @@
 //! Checks of terms, roles and votes (§5.1, §5.2, §5.4.1).
 
+use raft_consensus::RoleName;
+use raft_consensus::types::{Envelope, Message, NodeId};
+
 use super::{Evidence, Findings, Response, Step, StepRule};
-use crate::consensus::RoleName;
 use crate::explain::words::node_names;
 use crate::playground::program::events::role as role_name;
 use crate::playground::program::{ProgramEvent, Rpc};
-use crate::types::{Envelope, Message, NodeId};
 
 impl Step<'_> {
     /// True if the election timer has run out.

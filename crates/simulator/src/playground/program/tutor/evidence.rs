@@ -5,12 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::reference_step::Freedom;
-use super::{Step, StepRule};
-use crate::consensus::RoleName;
-use crate::types::{
+use raft_consensus::RoleName;
+use raft_consensus::types::{
     AppendEntries, AppendEntriesResponse, LogIndex, Message, NodeId, RequestVoteResponse, Round, Term,
 };
+
+use super::reference_step::Freedom;
+use super::{Step, StepRule};
 
 /// Number of requests to each follower that are remembered.
 const REQUESTS_KEPT: usize = 64;

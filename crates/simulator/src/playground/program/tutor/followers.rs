@@ -1,9 +1,10 @@
 //! Checks of a follower's log and commit index (§5.3).
 
+use raft_consensus::types::{AppendEntries, Entries, Entry, Envelope, LogIndex, Message, NodeId};
+use raft_consensus::{Log, RoleName};
+
 use super::{Evidence, Findings, Response, Step, StepRule};
-use crate::consensus::{Log, RoleName};
 use crate::playground::program::{ProgramEvent, Rpc};
-use crate::types::{AppendEntries, Entries, Entry, Envelope, LogIndex, Message, NodeId};
 
 impl Step<'_> {
     pub(super) fn check_log(&self, found: &mut Findings) {

@@ -1,10 +1,13 @@
 //! Checks of the messages that a program sends, and of its election timer.
 
+use raft_consensus::types::{
+    Entries, LogIndex, LogPosition, Message, NodeId, RequestVoteResponse, Round, Term,
+};
+use raft_consensus::{Log, RoleName, TimerChange};
+
 use super::{Evidence, Findings, Response, Step, StepRule};
 use crate::check::Ballot;
-use crate::consensus::{Log, RoleName, TimerChange};
 use crate::playground::program::{ProgramEvent, Rpc};
-use crate::types::{Entries, LogIndex, LogPosition, Message, NodeId, RequestVoteResponse, Round, Term};
 
 /// State that a restart would read.
 #[derive(Default)]

@@ -4,17 +4,18 @@ use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
-use super::{Difference, Evidence, Step, Topic};
-use crate::check::Ballot;
-use crate::consensus::durable::{Inbound, Metadata, Write};
-use crate::consensus::{
+use raft_consensus::durable::{Inbound, Metadata, Write};
+use raft_consensus::types::{
+    ClientRequest, Incarnation, LocalTime, LogIndex, Message, NodeId, NodeMap, Payload, ProposalId, Round,
+};
+use raft_consensus::{
     Candidate, Durability, Follower, Input, Leader, Limits, NoopObserver, Output, Persistent, Progress,
     Protections, Raft, Reading, ReplicationState, Role, RoleName, RuleSet, Settings, State, Volatile,
 };
+
+use super::{Difference, Evidence, Step, Topic};
+use crate::check::Ballot;
 use crate::playground::program::{ProgramEvent, Rpc};
-use crate::types::{
-    ClientRequest, Incarnation, LocalTime, LogIndex, Message, NodeId, NodeMap, Payload, ProposalId, Round,
-};
 
 /// Maximum length of a log for the comparison. Our algorithm reads the whole log before each step.
 const ENTRIES_MAX: u64 = 2_000;

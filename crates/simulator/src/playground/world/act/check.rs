@@ -3,7 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::machine::Inspect;
+use raft_consensus::types::NodeId;
+use raft_server::machine::Inspect;
+
 use crate::playground::clock::Clock;
 use crate::playground::command::{Command, CommandError, milliseconds};
 use crate::playground::network::InFlight;
@@ -11,7 +13,6 @@ use crate::playground::settings::{LinkSettings, Span};
 use crate::playground::snapshot::{Condition, MessageId};
 use crate::playground::world::World;
 use crate::playground::world::start::NODES_MAX;
-use crate::types::NodeId;
 
 /// Maximum length of a proposed command, in bytes.
 const LONGEST_COMMAND: usize = 1 << 16;

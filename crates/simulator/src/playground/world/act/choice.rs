@@ -1,8 +1,9 @@
 //! Commands that execute a scheduled event now instead of later.
 
-use crate::machine::Inspect;
+use raft_consensus::types::NodeId;
+use raft_server::machine::Inspect;
+
 use crate::playground::world::World;
-use crate::types::NodeId;
 
 impl<M: Inspect + Default> World<M> {
     /// A disk completes writes in order, so only the first pending one can be completed.

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use crate::machine::Inspect;
+use raft_consensus::types::NodeId;
+use raft_server::machine::Inspect;
+
 use crate::playground::network::InFlight;
 use crate::playground::record::{Loss, TraceEvent};
 use crate::playground::settings::LinkSettings;
 use crate::playground::snapshot::MessageId;
 use crate::playground::world::World;
-use crate::types::NodeId;
 
 impl<M: Inspect + Default> World<M> {
     pub(super) fn part(&mut self, groups: Vec<Vec<NodeId>>) {

@@ -4,7 +4,8 @@
 //! overtake it. Its remaining travel time is kept until it is released. If its link is blocked
 //! then, it is lost. None of these commands changes the arrival time of another message.
 
-use crate::machine::Inspect;
+use raft_server::machine::Inspect;
+
 use crate::playground::network::InFlight;
 use crate::playground::record::{Handling, Loss, TraceEvent};
 use crate::playground::snapshot::MessageId;

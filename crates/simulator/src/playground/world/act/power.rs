@@ -1,14 +1,15 @@
 //! Crashes, power failures, restarts and thawing.
 
-use crate::consensus::RoleName;
-use crate::machine::Inspect;
-use crate::node::ClientAnswer;
+use raft_consensus::RoleName;
+use raft_consensus::types::{ClientRequest, LogIndex, NodeId, VirtualTime, WriteSequence};
+use raft_server::machine::Inspect;
+use raft_server::node::ClientAnswer;
+
 use crate::playground::host::{HostInput, Request};
 use crate::playground::record::{Loss, Stop, TraceEvent};
 use crate::playground::settings::DiskFault;
 use crate::playground::snapshot::Condition;
 use crate::playground::world::{BacklogEvent, ScheduledEvent, Slot, World};
-use crate::types::{ClientRequest, LogIndex, NodeId, VirtualTime, WriteSequence};
 
 /// Effect of a power failure on unsynced writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,15 +1,15 @@
 //! Sends client requests to nodes.
 
 use bytes::Bytes;
+use raft_consensus::ReadWay;
+use raft_consensus::types::{ClientRequest, MembershipChange, NodeId, ProposalId, SerialNumber, SessionId};
+use raft_server::machine::Inspect;
 
-use crate::consensus::ReadWay;
-use crate::machine::Inspect;
 use crate::playground::command::Command;
 use crate::playground::host::HostInput;
 use crate::playground::snapshot::Condition;
 use crate::playground::world::calls::NewRequest;
 use crate::playground::world::{Asked, BacklogEvent, World};
-use crate::types::{ClientRequest, MembershipChange, NodeId, ProposalId, SerialNumber, SessionId};
 
 impl<M: Inspect + Default> World<M> {
     pub(in crate::playground::world) fn new_proposal_id(&mut self) -> ProposalId {

@@ -1,9 +1,10 @@
 //! Commands that make election timers expire, or change them.
 
-use crate::machine::Inspect;
+use raft_consensus::types::NodeId;
+use raft_server::machine::Inspect;
+
 use crate::playground::record::Timer;
 use crate::playground::world::{Slot, World};
-use crate::types::NodeId;
 
 impl<M: Inspect + Default> World<M> {
     pub(super) fn fire_now(&mut self, id: NodeId) {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use crate::machine::Inspect;
+use raft_server::machine::Inspect;
 
 /// The number of characters that are shown of each side.
 const SHOWN: usize = 60;

@@ -3,10 +3,9 @@
 use std::io;
 
 use bytes::Bytes;
+use raft_consensus::types::{ClusterTime, LogIndex, Payload};
 use raft_server::__private::{advance_time, apply_command};
-
-use crate::machine::{Inspect, StateMachine};
-use crate::types::{ClusterTime, LogIndex, Payload};
+use raft_server::machine::{Inspect, StateMachine};
 
 /// A command that a server executes, or an advance of the cluster's time.
 #[derive(Clone, Debug)]

@@ -7,13 +7,13 @@ use std::path::Path;
 use std::{fmt, fs, io};
 
 use bytes::Bytes;
+use raft_consensus::types::LogIndex;
+use raft_server::machine::Inspect;
 use tempfile::TempDir;
 
 use super::difference::Difference;
 use super::{Entry, Mistake, restored, snapshot_of};
-use crate::machine::Inspect;
 use crate::playground::caught::caught;
-use crate::types::LogIndex;
 
 /// The last steps of a state machine that went wrong.
 #[derive(Clone, Copy, Debug)]

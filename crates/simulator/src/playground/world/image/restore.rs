@@ -3,7 +3,13 @@
 use std::collections::VecDeque;
 use std::path::PathBuf;
 
+use raft_consensus::types::{LocalTime, NodeId, VirtualTime};
 use raft_server::__private::restore_node;
+use raft_server::machine::Inspect;
+use raft_server::node;
+use raft_server::node::NodeSettings;
+use raft_server::storage::Syncing;
+use raft_server::storage::simulated::SimulatedDisk;
 
 use super::super::super::data_dir::{self, DataDir};
 use super::super::super::draw::Draws;
@@ -19,11 +25,6 @@ use super::validate::{check_snapshot, check_timer, check_writes};
 use super::{
     BacklogImage, ImageError, MessageImage, NodeImage, ProcessImage, TimerImage, UnderWay, WorldImage,
 };
-use crate::machine::Inspect;
-use crate::node::{self, NodeSettings};
-use crate::storage::Syncing;
-use crate::storage::simulated::SimulatedDisk;
-use crate::types::{LocalTime, NodeId, VirtualTime};
 
 /// Like [`World::restore`], for the state machine `played`. A data folder gets its name.
 pub fn restore_world<M: Inspect + Default>(

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
+use raft_consensus::types::{ClientRequest, Envelope, Message, NodeId, ProposalId, SessionCommand};
 
 use super::{BacklogImage, ProcessImage, WorldImage};
 use crate::check::Loaded;
-use crate::types::{ClientRequest, Envelope, Message, NodeId, ProposalId, SessionCommand};
 
 #[derive(Default)]
 pub(in crate::playground::world) struct UnderWay {

@@ -2,6 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use raft_consensus::types::{Envelope, LogIndex, Message, NodeId, VirtualTime};
+use raft_consensus::{Role, RoleName, State};
+use raft_server::node::first_nodes;
+
 use super::super::super::network::LinkId;
 use super::super::super::record::Timer;
 use super::super::super::snapshot::MessageId;
@@ -10,9 +14,6 @@ use super::super::start::NODES_MAX;
 use super::{
     BacklogImage, ImageError, MessageImage, NodeImage, ProcessImage, TimerImage, WorldImage, WriteImage,
 };
-use crate::consensus::{self, Role, RoleName, State};
-use crate::node::first_nodes;
-use crate::types::{Envelope, LogIndex, Message, NodeId, VirtualTime};
 
 /// Maximum of all counters, and of the time in nanoseconds, in an image.
 pub const COUNT_MAX: u64 = 1 << 63;
@@ -294,7 +295,7 @@ fn ensure(holds: bool, what: &'static str) -> Result<(), ImageError> {
 /// a frozen node has not heard yet come first.
 pub(super) fn check_writes(
     node: NodeId,
-    state: &consensus::State,
+    state: &raft_consensus::State,
     writes: &[WriteImage],
     backlog: &[BacklogImage],
 ) -> Result<(), ImageError> {

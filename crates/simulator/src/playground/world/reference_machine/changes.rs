@@ -5,11 +5,12 @@
 
 use std::sync::Arc;
 
+use raft_consensus::types::{LogIndex, NodeId, Payload};
+use raft_server::machine::{Inspect, plain};
+
 use super::super::examiner::{Contents, describe};
 use super::{ReferenceMachine, Replay};
-use crate::machine::{Inspect, plain};
 use crate::playground::caught::caught;
-use crate::types::{LogIndex, NodeId, Payload};
 
 /// The last command that a node has applied, or a later advance of the time that has changed its state.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,7 +1,8 @@
 //! Client commands.
 
+use raft_play_files::__private::language::bare;
+
 use super::super::complete::workloads;
-use super::super::form::bare;
 use super::super::{Word, verb, word};
 use crate::state::action::{Action, Question};
 

@@ -1,11 +1,10 @@
 //! Cluster commands: timers, limits, membership, options and rules.
 
-use raft_play_files::__private::any_rule_named;
+use raft_play_files::__private::language::{any_rule_named, required};
 
 use super::super::complete::{
     STORY, any_node, broken_rules, compactions, followers, kept_rules, known_routes, stories, switches,
 };
-use super::super::form::required;
 use super::super::{Word, intent, verb};
 use crate::state::intent::Intent;
 use crate::state::opening::Opening;

@@ -1,9 +1,9 @@
 //! Commands for files, homework and quitting.
 
-use super::super::form::{bare, optional, required};
+use raft_play_files::__private::language::{bare, count, optional, required, seed, switch};
+use raft_simulator::playground::Switch;
+
 use super::super::{NOTE, Word, intent, screen, word};
-use crate::language::{count, seed, switch};
-use crate::playground::Switch;
 use crate::state::action::{Action, Exit};
 use crate::state::course::Learn;
 use crate::state::intent::Intent;
@@ -122,10 +122,13 @@ fn of_teaching() -> Vec<Word> {
             "learn",
             "open the course for beginners, or a part of it",
             |text, _| {
-                if let Ok(numbers) = optional(text).map(crate::course::parse_place).transpose() {
+                if let Ok(numbers) = optional(text)
+                    .map(raft_play_files::course::parse_place)
+                    .transpose()
+                {
                     return Ok(Intent::Released(Action::Learn(Learn::Begin(numbers))));
                 }
-                crate::course::Course::included().find(text)?;
+                raft_play_files::course::Course::included().find(text)?;
                 Ok(Intent::Open(Opening::Course(Some(text.to_owned()))))
             },
         )

@@ -1,7 +1,8 @@
 //! Commands for messages in flight, and for manual mode.
 
+use raft_play_files::__private::language::bare;
+
 use super::super::complete::{any_node, switches, writing};
-use super::super::form::bare;
 use super::super::message::{held, in_flight, not_arrived, on_the_wire};
 use super::super::{Word, verb, word};
 use crate::state::action::{Action, Question};

@@ -1,7 +1,8 @@
 //! Network commands: links and partitions.
 
+use raft_play_files::__private::language::bare;
+
 use super::super::complete::{any_node, shapes};
-use super::super::form::bare;
 use super::super::{Word, verb, word};
 use crate::state::action::{Action, Question};
 use crate::state::intent::Intent;

@@ -1,7 +1,8 @@
 //! Server commands.
 
+use raft_play_files::__private::language::bare;
+
 use super::super::complete::{any_node, followers};
-use super::super::form::bare;
 use super::super::{Word, verb, word};
 use crate::cluster::story::Step;
 use crate::state::action::Action;

@@ -1,7 +1,9 @@
 //! View commands.
 
+use raft_play_files::__private::language::bare;
+
 use super::super::complete::{lectures, motions, tabs, themes, views};
-use super::super::form::{bare, one_of};
+use super::super::form::one_of;
 use super::super::screen::{filter, lecture, motion, notes, status, tab, theme, why, zoom};
 use super::super::{STATUS, Word, intent, word};
 use crate::cluster::story::Step;

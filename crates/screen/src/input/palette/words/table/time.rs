@@ -1,11 +1,11 @@
 //! Commands for moving through time, and for the speed.
 
+use raft_play_files::__private::language::{Wait, bare, required};
+
 use super::super::complete::speeds;
-use super::super::form::{bare, required};
 use super::super::time::{bookmark, bookmarks, branch, branches, compare, go, other_branches, speed};
 use super::super::{Word, intent, word};
 use crate::cluster::story::Step;
-use crate::language::Wait;
 use crate::state::action::{Action, Question};
 use crate::state::intent::Intent;
 
