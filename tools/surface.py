@@ -7,6 +7,7 @@ Usage: surface.py list FOLDER
 FOLDER has rustdoc's JSON for each crate. ADDITIONS lists the new items.
 Unlike cargo-semver-checks, this follows re-exports to other crates, and compares types and all
 implemented traits. Items whose names begin with `__private` are no API, so they do not count.
+A struct may get a new name, if a type alias keeps the released one.
 
 The list has a line for each public path, with its kind and a digest of its type or signature:
 
@@ -80,7 +81,8 @@ def has_default(member: Json) -> bool:
 class Surface:
     """The public paths of all crates in a folder."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, release: Release | None = None) -> None:
+        """If a struct of `release` is an alias today, the surface describes it under its released name."""
         self.crates: dict[str, Json] = {
             file.stem: json.loads(file.read_bytes()) for file in sorted(folder.glob("*.json"))
         }
@@ -92,6 +94,19 @@ class Surface:
         }
         self.paths: dict[str, Entry] = {}
         self.mentioned: set[Item] = set()
+        #: For the alias that a renamed struct has left behind, that struct.
+        self.renamed: dict[Item, Item] = {}
+        #: For a renamed struct, its name in the release.
+        self.released_names: dict[Item, str] = {}
+
+        self.collect_paths()
+        self.find_renamed_structs(release or {})
+        if self.renamed:
+            self.collect_paths()
+
+    def collect_paths(self) -> None:
+        self.paths = {}
+        self.mentioned = set()
         for name, crate in self.crates.items():
             self.add(name, Item(name, crate["root"]), ())
         # A program can use a type from a signature, even if it has no path to name it.
@@ -100,6 +115,23 @@ class Surface:
             for item in sorted(unnamed):
                 self.add(f"{item.crate}::_::{self.json(item)['name']}", item, ())
             self.mentioned -= unnamed
+
+    def find_renamed_structs(self, release: Release) -> None:
+        """Only structs with named fields count. An alias can't construct a tuple, or import a variant."""
+        for path, entry in self.paths.items():
+            if entry.kind != "type_alias" or path not in release or release[path].kind != "struct":
+                continue
+
+            alias = self.json(entry.item)
+            target_path = alias["inner"]["type_alias"]["type"].get("resolved_path", {})
+            target = self.find(entry.item.crate, target_path.get("id"))
+            if target is None:
+                continue
+
+            form = self.json(target)["inner"].get("struct", {}).get("kind", {})
+            if "plain" in form:
+                self.renamed[entry.item] = target
+                self.released_names[target] = alias["name"]
 
     def implementations(self) -> dict[str, dict[str, str]]:
         """Returns the implementations of traits that a program can use, for each path that they mention.
@@ -135,7 +167,8 @@ class Surface:
             trait = head[0][0]
             for owner in owners:
                 # Most implementations are as simple as `impl Clone for Term`, and need no digest.
-                simple_head = [[trait, None], {"resolved_path": [self.json(owner)["name"], None]}]
+                owner_name = self.released_names.get(owner, self.json(owner)["name"])
+                simple_head = [[trait, None], {"resolved_path": [owner_name, None]}]
                 key = trait if head == simple_head else f"{trait}<{compute_digest(head)}>"
                 for path in paths_of[owner]:
                     found[path][key] = shape
@@ -164,10 +197,11 @@ class Surface:
         if not isinstance(value, dict):
             return value
         if "id" in value and "path" in value:
-            if item := self.find(crate, value["id"]):
-                self.mentioned.add(item)
             summary = self.crates[crate]["paths"].get(str(value["id"]))
             name = summary["path"][-1] if summary else value["path"]
+            if item := self.find(crate, value["id"]):
+                self.mentioned.add(item)
+                name = self.released_names.get(item, name)
             return [name, self.plain(crate, value["args"])]
         if "is_c_variadic" in value:
             value = {"inputs": [kind for _, kind in value["inputs"]], "output": value["output"]}
@@ -213,6 +247,7 @@ class Surface:
         return tuple(member["name"] for member in members)
 
     def add(self, path: str, item: Item, outer: tuple[Item, ...]) -> None:
+        item = self.renamed.get(item, item)
         ((kind, inner),) = self.json(item)["inner"].items()
         # A function and a module can have the same name.
         path += "()" if kind == "function" else ""
@@ -418,7 +453,7 @@ def main() -> int:
             return 0
         case ["compare", stored, folder, listing]:
             release = parse_release(Path(stored).read_text(encoding="utf-8"))
-            return compare_surfaces(release, Surface(Path(folder)), Path(listing))
+            return compare_surfaces(release, Surface(Path(folder), release), Path(listing))
         case _:
             print(__doc__, file=sys.stderr)
             return 2

@@ -101,6 +101,21 @@ class SurfaceTest(unittest.TestCase):
         today = release + "pub enum Role {}"
         self.assert_fault("must be #[non_exhaustive]", today, "small::Role  # for users", release)
 
+    def test_an_alias_keeps_a_renamed_struct(self) -> None:
+        vote = "#[derive(Clone)] pub struct Vote { pub term: u64, pub voter: u8 } pub fn cast(vote: &Vote) {}"
+        today = vote.replace("Vote", "Ballot") + "pub type Vote = Ballot;"
+        listed = "small::Ballot  # the new name"
+        self.assert_passes(today, listed, vote)
+        self.assert_fault("small::Vote::voter is gone", today.replace(", pub voter: u8", ""), listed, vote)
+        self.assert_fault("small::Vote::term has another type", today.replace("u64", "u32"), listed, vote)
+        self.assert_fault("small::Vote has lost an implementation", today.replace("Clone", ""), listed, vote)
+        self.assert_fault("has gained age", today.replace("u8", "u8, pub age: u8"), listed, vote)
+
+    def test_an_alias_does_not_keep_a_renamed_tuple_or_enum(self) -> None:
+        for vote in ["pub struct Vote(pub u64);", "pub enum Vote { Granted }"]:
+            today = vote.replace("Vote", "Ballot") + "pub type Vote = Ballot;"
+            self.assert_fault("small::Vote has another type", today, "", vote)
+
     def test_the_private_module_is_no_api(self):
         self.assert_passes(RELEASE + PRIVATE)
         self.assert_passes(RELEASE, "", RELEASE + PRIVATE)
