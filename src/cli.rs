@@ -155,7 +155,7 @@ fn warn(sentence: &str) {
 fn screen<M>(
     _: raft_play_files::save::Shelf,
     _: &ScreenArgs,
-    _: start::Start,
+    _: start::RunStart,
     _: bool,
 ) -> Result<ExitCode, CliError> {
     Err(CliError::NoScreen)
@@ -163,7 +163,7 @@ fn screen<M>(
 
 #[cfg(not(feature = "tui"))]
 fn shelf_for(
-    _: &raft_simulator::__private::Played,
+    _: &raft_simulator::__private::MachineVtable,
     _: &ScreenArgs,
 ) -> Result<raft_play_files::save::Shelf, CliError> {
     Err(CliError::NoScreen)

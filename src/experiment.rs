@@ -45,14 +45,14 @@ use std::time::Duration;
 use raft_consensus::__private::{AnyRule, with_plain_figure_2};
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::StartLabels;
-use raft_play_files::__private::language::{Order, Rehearsal, TimedOrder};
+use raft_play_files::__private::language::{Rehearsal, StoredCommand, TimedStoredCommand};
 use raft_play_files::digest::number_below;
 use raft_play_files::lesson::Condition;
 use raft_play_files::save::{Save, SaveError, Template};
 use raft_simulator::playground::TimedCommand;
 use serde::Deserialize;
 
-use self::file::{Moment, PlannedCommand};
+use self::file::{PlannedCommand, TimeRange};
 
 /// A question about clusters, which many trials answer.
 #[derive(Clone, Debug)]
@@ -91,7 +91,7 @@ pub struct Case {
     start: Template,
     /// The settings that its own `start` takes from another one, if they change it.
     inherited: Vec<String>,
-    commands: Vec<Order>,
+    commands: Vec<StoredCommand>,
 }
 
 /// Value that a trial measures, from its last command on.
@@ -211,7 +211,7 @@ impl Experiment {
         }
 
         let start = save.image.now;
-        let at = |at, order| TimedOrder { at, after: 0, order };
+        let at = |at, stored| TimedStoredCommand { at, after: 0, stored };
         let first = case.commands.iter().map(|command| at(start, command.clone()));
         let planned = self.commands.iter().zip(0..);
         let planned = planned.map(|(planned, place): (_, u64)| {
@@ -220,10 +220,10 @@ impl Experiment {
                 planned.command.clone(),
             )
         });
-        let mut then: Vec<TimedOrder> = first.chain(planned).collect();
+        let mut then: Vec<TimedStoredCommand> = first.chain(planned).collect();
         // The sort is stable, so commands of the same moment keep their order.
         then.sort_by_key(|timed| timed.at);
-        let then = match then.iter().map(TimedOrder::released).collect() {
+        let then = match then.iter().map(TimedStoredCommand::released).collect() {
             Some(then) => then,
             None => self.resolved(&save, &then, case)?,
         };
@@ -238,7 +238,7 @@ impl Experiment {
     fn resolved(
         &self,
         start: &Save,
-        orders: &[TimedOrder],
+        orders: &[TimedStoredCommand],
         case: &Case,
     ) -> Result<Vec<TimedCommand>, SaveError> {
         let problem = |problem: String| SaveError::Scene {
@@ -256,7 +256,7 @@ impl Experiment {
 
 /// Returns a random time between two moments. It depends only on the seed and on the position of the
 /// command.
-fn time_in(Moment { from, to }: Moment, (seed, place): (u64, u64)) -> VirtualTime {
+fn time_in(TimeRange { from, to }: TimeRange, (seed, place): (u64, u64)) -> VirtualTime {
     let nanos = to.nanos().saturating_sub(from.nanos());
     let drawn = number_below(nanos.saturating_add(1), &format!("{seed} {place}"));
     VirtualTime::from_nanos(from.nanos() + drawn)

@@ -8,7 +8,7 @@
 //! its state is known again. If the servers have different clocks, only those checks run that don't need
 //! the order of events on different servers.
 
-mod added;
+mod added_server;
 pub(crate) mod collector;
 mod requests;
 

@@ -9,10 +9,11 @@ use std::process::ExitCode;
 use clap::Args;
 use raft_play_files::__private::labels_in;
 use raft_play_files::__private::language::ambiguities_in;
-use raft_play_files::__private::lessons::{
-    Finding, First, Loss, check_scene, check_script, has_marks, line_of_note, write_lesson,
-};
 use raft_play_files::__private::lookup::check_scene_files;
+use raft_play_files::__private::slides::{
+    AuthorFinding, ContentLoss, FirstSlideMoment, check_scene, check_script, has_marks, line_of_note,
+    write_lesson,
+};
 use raft_play_files::lecture::Lecture;
 use raft_play_files::lesson::Step;
 use raft_play_files::save;
@@ -21,9 +22,12 @@ use raft_play_files::save::text::read_text;
 use raft_play_files::save::{BYTES_MAX, SavedRun, Shelf};
 use raft_play_screen::__private::lesson;
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 
-use super::start::{self, Cluster, Commands, Form, OpenArgs, Options, RuleArgs, Source, Start, Subject};
+use super::start::{
+    self, OpenArgs, PreparedCluster, RuleArgs, RunStart, RunSubject, ScriptCommands, ScriptForm, StartArgs,
+    WorldSource,
+};
 use super::{grade, values};
 use crate::error::CliError;
 use crate::experiment;
@@ -73,27 +77,27 @@ pub(crate) struct CheckArgs {
 }
 
 /// The findings of a file.
-struct Checked {
+struct CheckedDocument {
     name: String,
-    findings: Vec<Finding>,
+    findings: Vec<AuthorFinding>,
 }
 
 pub(super) fn check(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let shelf = start::shelf(Played::key_value(), BYTES_MAX >> 20);
-    let options = Options {
+    let shelf = start::shelf(MachineVtable::key_value(), BYTES_MAX >> 20);
+    let options = StartArgs {
         file: args.file.as_deref(),
         open: args.open.clone(),
         nodes: args.nodes,
         seed: args.seed,
         rules: args.rules.clone(),
         commands: args.commands.as_deref(),
-        ..Options::default()
+        ..StartArgs::default()
     };
 
-    let mut start = match Start::read(&shelf, options)? {
+    let mut start = match RunStart::read(&shelf, options)? {
         Ok(start) => start,
-        Err(reader) if reader.command == "experiment" && args.slides.is_none() => {
-            return report(&[of_experiment(&reader.file, args, out)?], out);
+        Err(suggestion) if suggestion.command == "experiment" && args.slides.is_none() => {
+            return report(&[of_experiment(&suggestion.file, args, out)?], out);
         }
         Err(reader) => return Err(reader.into()),
     };
@@ -102,14 +106,14 @@ pub(super) fn check(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, 
     let export = args
         .slides
         .as_deref()
-        .map(|folder| slides::Export::of(&start, folder, &args.page));
+        .map(|folder| slides::SlideExport::of(&start, folder, &args.page));
     let export = export.transpose()?;
 
     let checked = match subject {
         _ if start.commands.is_some() => vec![of_script(&shelf, start, out)?],
-        Subject::Task(task) => return grade::check_task(&task, args.open.student.as_deref(), out),
-        Subject::Slides(name) => of_slides(&shelf, &name, out)?,
-        Subject::Save(name) if start.is_plain() => vec![of_scene(
+        RunSubject::Task(task) => return grade::check_task(&task, args.open.student.as_deref(), out),
+        RunSubject::Slides(name) => of_slides(&shelf, &name, out)?,
+        RunSubject::Save(name) if start.is_plain() => vec![of_scene(
             &shelf.load_run(&name)?,
             &text_of(&shelf, &name),
             &name,
@@ -117,8 +121,8 @@ pub(super) fn check(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, 
         )?],
         _ => {
             let mut checked = Vec::new();
-            for Cluster { source, name, .. } in start.clusters::<KeyValue>(&shelf)? {
-                if let Source::Save(save, _) = source {
+            for PreparedCluster { source, name, .. } in start.clusters::<KeyValue>(&shelf)? {
+                if let WorldSource::Save(save, _) = source {
                     checked.push(of_scene(&(*save).into(), &text_of(&shelf, &name), &name, false)?);
                 }
             }
@@ -142,7 +146,7 @@ fn text_of(shelf: &Shelf, name: &str) -> String {
     }
 }
 
-fn of_slides(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<Checked>, CliError> {
+fn of_slides(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<CheckedDocument>, CliError> {
     if let Some(text) = lesson::text_of(shelf, name) {
         return Ok(vec![of_lesson(
             shelf,
@@ -153,7 +157,7 @@ fn of_slides(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<Chec
     }
 
     let lecture = Lecture::named(name)?;
-    let mut checked = vec![Checked {
+    let mut checked = vec![CheckedDocument {
         name: name.to_owned(),
         findings: check_scene_files(shelf, &lecture),
     }];
@@ -169,44 +173,54 @@ fn of_slides(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<Chec
     Ok(checked)
 }
 
-fn of_lesson(shelf: &Shelf, name: &str, text: &str, out: &mut impl Write) -> Result<Checked, CliError> {
-    let lesson = lesson::read_file(shelf, name, text);
-    if lesson.mistakes().next().is_none() {
-        slides::list(&lesson, out)?;
+fn of_lesson(
+    shelf: &Shelf,
+    name: &str,
+    text: &str,
+    out: &mut impl Write,
+) -> Result<CheckedDocument, CliError> {
+    let lecture = lesson::read_file(shelf, name, text);
+    if lecture.mistakes().next().is_none() {
+        slides::list(&lecture, out)?;
     }
 
-    let mut findings = lesson::overflows(&lesson);
-    findings.extend(lesson.findings);
+    let mut findings = lesson::overflows(&lecture);
+    findings.extend(lecture.findings);
     findings.sort_by_key(|finding| finding.line);
-    Ok(Checked {
+    Ok(CheckedDocument {
         name: name.to_owned(),
         findings,
     })
 }
 
 /// `text` is the file of the scene.
-fn of_scene(run: &SavedRun, text: &str, name: &str, is_in_lecture: bool) -> Result<Checked, CliError> {
+fn of_scene(
+    run: &SavedRun,
+    text: &str,
+    name: &str,
+    is_in_lecture: bool,
+) -> Result<CheckedDocument, CliError> {
     let name = name.to_owned();
 
     // A lecture shows the bookmarks in place of the notes.
     if let Some(past) = run.past.as_ref().filter(|past| has_marks(past)) {
-        let written = write_lesson(past, labels_in(run), &name, First::Start);
+        let written = write_lesson(past, labels_in(run), &name, FirstSlideMoment::Start);
         let written = written.map_err(|error| CliError::Usage(format!("{name}: {error}")))?;
-        let lesson = lesson::read_written(&written, &name).map_err(CliError::Usage)?;
-        let too_long = lesson::overflows(&lesson).into_iter();
+        let lecture = lesson::read_written(&written, &name).map_err(CliError::Usage)?;
+        let too_long = lesson::overflows(&lecture).into_iter();
         let findings = too_long
-            .map(|it| Finding::of_loss(Loss::TooLong, 1, format!("a bookmark: {}", it.text)))
+            .map(|it| AuthorFinding::of_loss(ContentLoss::TooLong, 1, format!("a bookmark: {}", it.text)))
             .collect();
-        return Ok(Checked { name, findings });
+        return Ok(CheckedDocument { name, findings });
     }
 
     let mut findings = check_scene(&run.save, text, is_in_lecture)?;
     for (place, step) in run.save.notes.iter().enumerate() {
         let problem = texts_of(step).find_map(lesson::overflow);
-        findings.extend(problem.map(|problem| Finding::mistake(line_of_note(text, place), problem)));
+        findings.extend(problem.map(|problem| AuthorFinding::mistake(line_of_note(text, place), problem)));
     }
     findings.sort_by_key(|finding| finding.line);
-    Ok(Checked { name, findings })
+    Ok(CheckedDocument { name, findings })
 }
 
 fn texts_of(step: &Step) -> impl Iterator<Item = &str> {
@@ -220,21 +234,21 @@ fn texts_of(step: &Step) -> impl Iterator<Item = &str> {
     texts.flatten().map(String::as_str)
 }
 
-fn of_script(shelf: &Shelf, mut start: Start, out: &mut impl Write) -> Result<Checked, CliError> {
+fn of_script(shelf: &Shelf, mut start: RunStart, out: &mut impl Write) -> Result<CheckedDocument, CliError> {
     let mut cluster = start
         .clusters::<KeyValue>(shelf)?
         .pop()
         .expect("a start has a cluster");
-    let Commands { path, mut form } = cluster.commands.take().expect("the start has commands");
+    let ScriptCommands { path, mut form } = cluster.commands.take().expect("the start has commands");
     let name = path.display().to_string();
 
-    if let Form::Timed(written) | Form::Recorded(written) = &form
+    if let ScriptForm::Timed(written) | ScriptForm::Recorded(written) = &form
         && let Some(task) = written.script.task.as_deref().map(neutralised)
     {
         let problem = format!("this is a solution. It plays in its task: raft-play grade {task} {name}");
         return Err(CliError::Usage(problem));
     }
-    if let Source::Fresh { nodes, seed, .. } = cluster.source {
+    if let WorldSource::Fresh { nodes, seed, .. } = cluster.source {
         writeln!(
             out,
             "The script plays on --nodes {} --seed {seed}.",
@@ -243,23 +257,25 @@ fn of_script(shelf: &Shelf, mut start: Start, out: &mut impl Write) -> Result<Ch
     }
 
     if let Some(refusal) = cluster.hold_to_task(&mut form)? {
-        let findings = vec![Finding::mistake(refusal.line, refusal.problem)];
-        return Ok(Checked { name, findings });
+        let findings = vec![AuthorFinding::mistake(refusal.line, refusal.problem)];
+        return Ok(CheckedDocument { name, findings });
     }
 
-    let rehearsal = cluster.rehearsal::<KeyValue>(Played::key_value(), None)?;
+    let rehearsal = cluster.rehearsal::<KeyValue>(MachineVtable::key_value(), None)?;
     let findings = match form {
-        Form::Timed(written) | Form::Recorded(written) => check_script(rehearsal, &written.orders),
-        Form::Plain(plain) => {
+        ScriptForm::Timed(written) | ScriptForm::Recorded(written) => {
+            check_script(rehearsal, &written.orders)
+        }
+        ScriptForm::Plain(plain) => {
             lesson::around_file(shelf, &name, |around| plain.play(rehearsal, around)).findings
         }
-        Form::Exact(_) => unreachable!("a lesson and a share code take no script"),
+        ScriptForm::Exact(_) => unreachable!("a lesson and a share code take no script"),
     };
-    Ok(Checked { name, findings })
+    Ok(CheckedDocument { name, findings })
 }
 
 /// Plays the first trial of each case.
-fn of_experiment(name: &str, args: &CheckArgs, out: &mut impl Write) -> Result<Checked, CliError> {
+fn of_experiment(name: &str, args: &CheckArgs, out: &mut impl Write) -> Result<CheckedDocument, CliError> {
     if args.nodes.is_some() || args.commands.is_some() {
         let problem = format!("{name} has its own clusters and commands. Leave out --nodes and --commands");
         return Err(CliError::Usage(problem));
@@ -289,15 +305,15 @@ fn of_experiment(name: &str, args: &CheckArgs, out: &mut impl Write) -> Result<C
         findings.extend(check_scene(&trial, "", false)?);
     }
     findings.dedup();
-    Ok(Checked {
+    Ok(CheckedDocument {
         name: name.to_owned(),
         findings,
     })
 }
 
-fn report(checked: &[Checked], out: &mut impl Write) -> Result<ExitCode, CliError> {
+fn report(checked: &[CheckedDocument], out: &mut impl Write) -> Result<ExitCode, CliError> {
     let mut mistakes = 0;
-    for Checked { name, findings } in checked {
+    for CheckedDocument { name, findings } in checked {
         for finding in findings {
             let kind = if finding.is_mistake { "" } else { "remark: " };
             writeln!(
@@ -314,17 +330,17 @@ fn report(checked: &[Checked], out: &mut impl Write) -> Result<ExitCode, CliErro
     let findings = checked.iter().flat_map(|checked| &checked.findings);
     let is_too_long = findings
         .clone()
-        .any(|finding| finding.loss == Some(Loss::TooLong));
+        .any(|finding| finding.loss == Some(ContentLoss::TooLong));
     let changes_text = findings
         .clone()
-        .any(|finding| finding.loss.is_some_and(Loss::changes_text));
+        .any(|finding| finding.loss.is_some_and(ContentLoss::changes_text));
     let verdict = match mistakes {
         0 if changes_text => "No command fails.".to_owned(),
         0 => "Everything plays.".to_owned(),
         1 => "1 mistake.".to_owned(),
         count => format!("{count} mistakes."),
     };
-    match Loss::summary(&findings) {
+    match ContentLoss::summary(&findings) {
         Some(losses) => writeln!(out, "{verdict} {losses}")?,
         None if mistakes == 0 => writeln!(out, "Everything plays, and all texts fit.")?,
         None => writeln!(out, "{verdict}")?,

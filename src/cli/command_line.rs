@@ -12,7 +12,7 @@ use raft_play_files::save::place::UNSYNCED;
 use raft_play_files::save::text::STDIN;
 use raft_play_system::shell::with_python;
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 
 #[cfg(not(all(feature = "serve", feature = "web")))]
 use super::IgnoredArgs;
@@ -20,7 +20,7 @@ use super::help::GroupedHelp as _;
 use super::screen_args::{AddedScreenArgs, FileArg};
 #[cfg(feature = "serve")]
 use super::serve;
-use super::start::{Reader, RuleArgs, Start, Written};
+use super::start::{ExplicitOptions, RuleArgs, RunStart, SuggestedCommand};
 #[cfg(all(feature = "serve", feature = "tui"))]
 use super::watch;
 #[cfg(feature = "web")]
@@ -66,7 +66,7 @@ pub(crate) enum Subcommand {
     Run {
         // This comes first, because `args` takes the values away.
         #[command(flatten)]
-        written: Written,
+        explicit: ExplicitOptions,
         #[command(flatten)]
         args: run::RunArgs,
         #[command(flatten)]
@@ -173,7 +173,7 @@ pub(crate) enum Subcommand {
     Check(check::CheckArgs),
     /// Run the MIT 6.5840 Go lab reproducibly, and inspect failures
     #[command(subcommand, after_help = golab::EXAMPLES)]
-    Golab(golab::Task),
+    Golab(golab::GoLabCommand),
 }
 
 impl CommandLine {
@@ -193,11 +193,11 @@ impl CommandLine {
     ///
     /// Says in one sentence what went wrong; [`CliError::code`] is the exit code.
     pub fn perform(self) -> Result<ExitCode, CliError> {
-        outputs::check(Played::key_value(), &self)?;
+        outputs::check(MachineVtable::key_value(), &self)?;
 
         let result = match &self.subcommand {
             Some(subcommand) => subcommand.perform(),
-            None => self.open::<KeyValue>(Played::key_value()),
+            None => self.open::<KeyValue>(MachineVtable::key_value()),
         };
 
         if let Some(folder) = UNSYNCED.get() {
@@ -210,20 +210,26 @@ impl CommandLine {
     }
 
     /// Opens the screen, or hands a file without one to its subcommand.
-    pub(super) fn open<M: Inspect + Default>(&self, played: &'static Played) -> Result<ExitCode, CliError> {
-        let saves = shelf_for(played, &self.screen)?;
-        match Start::read(&saves, self.screen.options(&self.added, &self.file))? {
+    pub(super) fn open<M: Inspect + Default>(
+        &self,
+        vtable: &'static MachineVtable,
+    ) -> Result<ExitCode, CliError> {
+        let saves = shelf_for(vtable, &self.screen)?;
+        match RunStart::read(&saves, self.screen.options(&self.added, &self.file))? {
             Ok(start) => screen::<M>(saves, &self.screen, start, self.added.is_prompt),
-            Err(reader) => match self.subcommand_for(&reader).filter(|_| !played.is_own()) {
+            Err(suggestion) => match self.subcommand_for(&suggestion).filter(|_| !vtable.is_own()) {
                 Some(subcommand) => subcommand.perform(),
-                None => Err(reader.into()),
+                None => Err(suggestion.into()),
             },
         }
     }
 
     /// Returns `None` if the file needs more than a subcommand, or if that would drop an option of the
     /// screen.
-    fn subcommand_for(&self, Reader { file, command, .. }: &Reader) -> Option<Subcommand> {
+    fn subcommand_for(
+        &self,
+        SuggestedCommand { file, command, .. }: &SuggestedCommand,
+    ) -> Option<Subcommand> {
         // A pipe has been read already.
         let is_readable = file != STDIN && (Path::new(file).is_file() || !Path::new(file).exists());
         let line = Self::try_parse_from(["raft-play", command, "--", file]).ok()?;
@@ -235,17 +241,19 @@ impl Subcommand {
     fn perform(&self) -> Result<ExitCode, CliError> {
         let out = || io::stdout().lock();
         let complaints = || io::stderr().lock();
-        let played = Played::key_value();
+        let vtable = MachineVtable::key_value();
 
         match self {
             #[cfg(feature = "tui")]
             Self::Learn(args) => learn::learn(args),
             Self::Possible(args) => possible::possible(args, &mut out()),
             Self::Quiz(args) => quiz::quiz(args, &mut out()),
-            Self::Run { written, args, added } => {
-                run::run::<KeyValue>(played, args, (added, *written), &mut out(), &mut complaints())
-            }
-            Self::Fuzz { args, broken } => fuzz::fuzz::<KeyValue>(played, args, &broken.0, &mut out()),
+            Self::Run {
+                explicit,
+                args,
+                added,
+            } => run::run::<KeyValue>(vtable, args, (added, *explicit), &mut out(), &mut complaints()),
+            Self::Fuzz { args, broken } => fuzz::fuzz::<KeyValue>(vtable, args, &broken.0, &mut out()),
             Self::CheckHistory { args, added } => check_history::check_history(args, added, &mut out()),
             Self::Grade { args, added } => grade::grade(args, added, &mut out(), &mut complaints()),
             Self::Experiment { args, rules } => match (&args.experiment, &args.open) {
@@ -284,7 +292,7 @@ impl Subcommand {
             Self::Without(args) => without::without(args, &mut out()),
             #[cfg(feature = "tui")]
             Self::Check(args) => check::check(args, &mut out()),
-            Self::Golab(task) => golab::golab(task, &mut out()),
+            Self::Golab(go_lab_command) => golab::golab(go_lab_command, &mut out()),
         }
     }
 }

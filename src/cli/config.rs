@@ -61,7 +61,7 @@ const BYTES_MAX: u64 = 1 << 20;
 /// The user's settings for the screen.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename = "Config", deny_unknown_fields, default)]
-pub(super) struct Config {
+pub(super) struct ScreenConfig {
     /// The colour theme.
     #[serde(deserialize_with = "theme")]
     pub(super) theme: Option<Theme>,
@@ -121,12 +121,12 @@ pub(super) fn config(args: &ConfigArgs, out: &mut impl Write) -> Result<(), CliE
 }
 
 /// Reads the given file, or else the default one if it exists.
-pub(super) fn read(named: Option<&Path>) -> Result<Config, CliError> {
+pub(super) fn read(named: Option<&Path>) -> Result<ScreenConfig, CliError> {
     let path = match named {
         Some(path) => path.to_owned(),
         None => match usual_path().filter(|path| path.exists()) {
             Some(path) => path,
-            None => return Ok(Config::default()),
+            None => return Ok(ScreenConfig::default()),
         },
     };
     let wrong = |problem: String| CliError::Config {
@@ -138,7 +138,7 @@ pub(super) fn read(named: Option<&Path>) -> Result<Config, CliError> {
 }
 
 /// Parses a configuration. Errors contain the line, the column and the problem.
-fn parse(text: &str) -> Result<Config, String> {
+fn parse(text: &str) -> Result<ScreenConfig, String> {
     save::document::refuse_later(text, 1)?;
     save::ron_options().from_str(text).map_err(|error| {
         let Problem { line, column, what } = Problem::in_ron(&error, text, "(theme: \"light\")");
@@ -146,7 +146,7 @@ fn parse(text: &str) -> Result<Config, String> {
     })
 }
 
-impl Config {
+impl ScreenConfig {
     /// Returns the maximum size of a save, in MiB.
     pub(super) fn save_limit(&self) -> u64 {
         self.save_limit.unwrap_or(save::BYTES_MAX >> 20)
@@ -242,7 +242,7 @@ impl<'de> Visitor<'de> for KeysVisitor {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<UserKeys, A::Error> {
         let mut lines: Vec<UserLine> = Vec::new();
-        while let Some(Words(words)) = map.next_key()? {
+        while let Some(BoundCommand(words)) = map.next_key()? {
             if lines.iter().any(|line| line.words == words) {
                 return Err(A::Error::custom(format!("`{}` is listed twice", brief(&words))));
             }
@@ -257,9 +257,9 @@ impl<'de> Visitor<'de> for KeysVisitor {
     }
 }
 
-struct Words(String);
+struct BoundCommand(String);
 
-impl<'de> Deserialize<'de> for Words {
+impl<'de> Deserialize<'de> for BoundCommand {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let words = String::deserialize(deserializer)?;
         if keymap::knows(&words) {
@@ -288,7 +288,7 @@ mod tests {
 
     #[test]
     fn what_is_printed_says_the_same() {
-        let usual = Config::default();
+        let usual = ScreenConfig::default();
         assert_eq!(parse(&usual.text()).map(|config| config.text()), Ok(usual.text()));
         let text = r#"(theme: "high-contrast", ascii: true, motion: "reduced", mouse: false, speed: "1/20", paused: true, nodes: 3, save_limit: 64,
             keys: {"heal": ["F3", "Ctrl-h"], "crash": [], "partition 1,2|3,4,5": ["c"], "next": ["↓", "space"], "run": ["x"], "cut": []})"#;

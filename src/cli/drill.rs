@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::process::ExitCode;
 
-use raft_play_files::__private::drill::Case;
+use raft_play_files::__private::drill::DrillCase;
 use raft_play_files::quiz::Plan;
 use serde_json::json;
 
@@ -44,14 +44,15 @@ pub(crate) struct DrillArgs {
     seed: Option<Plan>,
     #[cfg(feature = "tui")]
     #[command(flatten)]
-    look: super::screen::Look,
+    look: super::screen::AppearanceArgs,
 }
 
 pub(super) fn drill(args: &DrillArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let (Some(server), Some(message)) = (&args.server, &args.message) else {
         return show(args);
     };
-    let (case, names) = Case::parse(server, message).map_err(|error| CliError::Usage(error.to_string()))?;
+    let (case, names) =
+        DrillCase::parse(server, message).map_err(|error| CliError::Usage(error.to_string()))?;
     let outcome = case.outcome();
     if args.format == Format::Json {
         let mut answer = json!(outcome);

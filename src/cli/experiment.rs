@@ -105,9 +105,9 @@ pub(super) fn run(
         Format::Json => {
             let cases = experiment.cases.iter().zip(&results.cases);
             let rows = cases
-                .map(|(case, result)| Row::of(&experiment, case, result))
+                .map(|(case, result)| ExperimentRow::of(&experiment, case, result))
                 .collect();
-            serde_json::to_writer(&mut *out, &Report { rows }).map_err(io::Error::from)?;
+            serde_json::to_writer(&mut *out, &ExperimentReport { rows }).map_err(io::Error::from)?;
             writeln!(out)?;
         }
     }
@@ -229,20 +229,20 @@ fn tell(name: &str, experiment: &Experiment, results: &Results, out: &mut impl W
 
 /// The JSON output.
 #[derive(Serialize)]
-struct Report {
-    rows: Vec<Row>,
+struct ExperimentReport {
+    rows: Vec<ExperimentRow>,
 }
 
 /// The fields of a JSON object, in this order.
-struct Row(Vec<(String, Value)>);
+struct ExperimentRow(Vec<(String, Value)>);
 
-impl Serialize for Row {
+impl Serialize for ExperimentRow {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_map(self.0.iter().map(|(name, value)| (name, value)))
     }
 }
 
-impl Row {
+impl ExperimentRow {
     fn of(experiment: &Experiment, case: &Case, result: &CaseResult) -> Self {
         let unit = experiment.measure.unit();
         let values = experiment.axes.iter().zip(&case.values);

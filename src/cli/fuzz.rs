@@ -20,7 +20,7 @@ use raft_play_labs::__private::programs::{check_starts, clusters_at_once, is_for
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_system::signals;
 use raft_play_system::signals::Signal;
-use raft_simulator::__private::{Examined, Played, examined_in};
+use raft_simulator::__private::{ExaminationCounts, MachineVtable, examined_in};
 use raft_simulator::fuzz::{Campaign, Counter, Coverage, Options, Run, Workload};
 use raft_simulator::playground::ProgramSource;
 
@@ -106,7 +106,7 @@ const INTERRUPTED: u8 = 130;
 /// Runs the seeds. The first Ctrl-C stops the runs and prints the results. The second one ends the
 /// user's programs, and exits at once.
 pub(super) fn fuzz<M: Workload>(
-    played: &'static Played,
+    vtable: &'static MachineVtable,
     args: &FuzzArgs,
     broken: &[AnyRule],
     out: &mut impl Write,
@@ -120,14 +120,14 @@ pub(super) fn fuzz<M: Workload>(
 
     let (interrupted, abandoned) = (Arc::default(), Arc::default());
     let programs = programs_of(args, &abandoned)?;
-    let campaign = campaign_of(played, args, broken, programs.clone().into_source());
+    let campaign = campaign_of(vtable, args, broken, programs.clone().into_source());
     if args.mutants {
         return mutants::table(&campaign, out);
     }
     let time = time_of(args);
     let has_programs = campaign.options.programs.is_some();
     watch_signals((&interrupted, &abandoned), has_programs)?;
-    let mut tally = Tally::new(played);
+    let mut tally = FuzzTally::new(vtable);
     let mut progress = ProgressLine::new(true);
     campaign.run::<M>(|run| {
         if abandoned.load(Ordering::Relaxed) || check_starts(&programs).is_err() {
@@ -154,7 +154,7 @@ pub(super) fn fuzz<M: Workload>(
     tally.failed.sort_by_key(|run| run.plan.seed);
     let is_usual = args.rules.is_empty()
         && args.programs.is_empty()
-        && !played.is_own()
+        && !vtable.is_own()
         && args.nodes.is_none()
         && args.duration >= FuzzArgs::USUAL_LENGTH;
     let silent = if is_usual {
@@ -171,7 +171,7 @@ pub(super) fn fuzz<M: Workload>(
             Duration::ZERO
         };
         let commands =
-            failure::write_down::<M>(played, args, &campaign.options, run, patience, &abandoned, out)?;
+            failure::write_down::<M>(vtable, args, &campaign.options, run, patience, &abandoned, out)?;
         if let Some(remark) =
             raft_play_labs::__private::golab::network::remark(&commands).filter(|_| is_for_labrpc(&programs))
         {
@@ -246,7 +246,7 @@ fn threads_of(args: &FuzzArgs) -> NonZeroUsize {
 }
 
 fn campaign_of(
-    played: &Played,
+    vtable: &MachineVtable,
     args: &FuzzArgs,
     broken: &[AnyRule],
     programs: Option<Arc<dyn ProgramSource>>,
@@ -274,7 +274,7 @@ fn campaign_of(
         threads: threads_of(args),
         // This check continues from saves, which can't contain programs. It would also fail for a correct
         // state machine of a user, if its snapshots have no fixed order.
-        watch_every: if args.programs.is_empty() && !played.is_own() {
+        watch_every: if args.programs.is_empty() && !vtable.is_own() {
             args.twice_every
         } else {
             0
@@ -289,8 +289,8 @@ fn time_of(args: &FuzzArgs) -> Option<Duration> {
 }
 
 /// The results so far.
-struct Tally {
-    played: &'static Played,
+struct FuzzTally {
+    machine_vtable: &'static MachineVtable,
     begun: Instant,
     seeds: u64,
     simulated: Duration,
@@ -299,10 +299,10 @@ struct Tally {
     failed: Vec<Run>,
 }
 
-impl Tally {
-    fn new(played: &'static Played) -> Self {
+impl FuzzTally {
+    fn new(vtable: &'static MachineVtable) -> Self {
         Self {
-            played,
+            machine_vtable: vtable,
             begun: Instant::now(),
             seeds: 0,
             simulated: Duration::ZERO,
@@ -324,7 +324,7 @@ impl Tally {
 
     /// True if no command has reached the user's state machine.
     fn has_tested_nothing(&self) -> bool {
-        self.played.is_own() && examined_in(&self.coverage).commands == 0
+        self.machine_vtable.is_own() && examined_in(&self.coverage).commands == 0
     }
 
     #[expect(clippy::cast_precision_loss, reason = "a rate for people")]
@@ -342,7 +342,7 @@ impl Tally {
 }
 
 #[expect(clippy::cast_precision_loss, reason = "a bar for people")]
-fn progress_of(tally: &Tally, campaign: &Campaign, time: Option<Duration>) -> String {
+fn progress_of(tally: &FuzzTally, campaign: &Campaign, time: Option<Duration>) -> String {
     let seeds = campaign.end.map(|end| end.saturating_sub(campaign.first));
     let of_seeds = seeds.map(|seeds| tally.seeds as f64 / seeds.max(1) as f64);
     let of_time = time.map(|time| tally.begun.elapsed().as_secs_f64() / time.as_secs_f64().max(1e-9));
@@ -368,7 +368,7 @@ fn bar(share: f64) -> String {
 }
 
 fn print_summary(
-    tally: &Tally,
+    tally: &FuzzTally,
     silent: &[Counter],
     has_programs: bool,
     out: &mut impl Write,
@@ -377,7 +377,7 @@ fn print_summary(
     let is_shown = |counter: &&Counter| !has_programs || tally.coverage.of(**counter) > 0;
     for &counter in Counter::ALL
         .iter()
-        .filter(|_| !tally.played.is_own())
+        .filter(|_| !tally.machine_vtable.is_own())
         .filter(is_shown)
     {
         let mark = if silent.contains(&counter) {
@@ -412,7 +412,7 @@ fn print_summary(
             "nothing was tested, because no command reached `apply`. Try more --seeds, and a longer --for"
         ),
         0 => {
-            if tally.played.is_own() {
+            if tally.machine_vtable.is_own() {
                 print_checks(examined_in(&tally.coverage), out)?;
             }
             writeln!(out, "no guarantee was violated")
@@ -423,8 +423,8 @@ fn print_summary(
 }
 
 /// Says what a pass means for the user's state machine.
-fn print_checks(examined: Examined, out: &mut impl Write) -> io::Result<()> {
-    let Examined {
+fn print_checks(examined: ExaminationCounts, out: &mut impl Write) -> io::Result<()> {
+    let ExaminationCounts {
         commands,
         states,
         snapshots,
@@ -461,7 +461,7 @@ fn print_checks(examined: Examined, out: &mut impl Write) -> io::Result<()> {
 }
 
 /// Returns the command line that repeats a seed.
-fn command_line(played: &Played, args: &FuzzArgs, options: &Options, seed: u64) -> String {
+fn command_line(vtable: &MachineVtable, args: &FuzzArgs, options: &Options, seed: u64) -> String {
     let nodes = args.nodes.map(|nodes| format!(" --nodes {nodes}"));
     let rules = AnyRule::broken_in(options.rules).map(|rule| format!(" --break {rule}"));
     let is_usual = args.duration == FuzzArgs::USUAL_LENGTH;
@@ -475,5 +475,5 @@ fn command_line(played: &Played, args: &FuzzArgs, options: &Options, seed: u64) 
         .chain(length)
         .chain(watched)
         .collect();
-    format!("{} fuzz --seed {seed}{options}", played.program)
+    format!("{} fuzz --seed {seed}{options}", vtable.program)
 }

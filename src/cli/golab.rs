@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::{Args, Subcommand};
-use raft_play_labs::__private::golab::Lab;
+use raft_play_labs::__private::golab::BuiltLab;
 use raft_play_labs::programs::interrupt_on_signals;
 use raft_play_system::shell::SHELL;
 
@@ -33,7 +33,7 @@ Exit codes:
   2  The arguments are invalid, or your code does not compile.";
 
 #[derive(Clone, Debug, Subcommand)]
-pub(crate) enum Task {
+pub(crate) enum GoLabCommand {
     /// Run the course's tests with many seeds, and group the failures
     Test(test::TestArgs),
     /// Open one run of a test on the screen
@@ -50,7 +50,7 @@ pub(crate) struct BuildArgs {
     #[arg(long, value_name = "FILE", default_value = "raft-server")]
     out: PathBuf,
     #[command(flatten)]
-    hints: Hints,
+    hints: SolutionHints,
     /// Ignore your Persister: raft-play keeps term, vote and log through a crash
     #[arg(long)]
     no_persistence: bool,
@@ -61,32 +61,32 @@ pub(crate) struct BuildArgs {
 
 /// The student's hints about the solution.
 #[derive(Clone, Debug, Default, clap::Args)]
-struct Hints {
+struct SolutionHints {
     /// A field whose name is not a usual one: `log=history`, or with its value for yes: `success=Err=0`
     #[arg(long, value_name = "MEANING=FIELD")]
     map: Vec<String>,
 }
 
-pub(super) fn golab(task: &Task, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn golab(command: &GoLabCommand, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let interrupted = Arc::new(AtomicBool::new(false));
     interrupt_on_signals(&interrupted)?;
-    let (Task::Test(test::TestArgs { folder, .. })
-    | Task::Show(show::ShowArgs { folder, .. })
-    | Task::Build(BuildArgs { folder, .. })) = task;
-    let lab = timed("building", || Lab::build(folder, &interrupted));
+    let (GoLabCommand::Test(test::TestArgs { folder, .. })
+    | GoLabCommand::Show(show::ShowArgs { folder, .. })
+    | GoLabCommand::Build(BuildArgs { folder, .. })) = command;
+    let lab = timed("building", || BuiltLab::build(folder, &interrupted));
     if interrupted.load(Ordering::Relaxed) {
         return Err(CliError::Interrupted);
     }
     let lab = lab?;
-    match task {
-        Task::Test(args) => test::test(&lab, args, &interrupted, out),
-        Task::Show(args) => show::show(lab, args, out),
-        Task::Build(args) => build(&lab, args, out),
+    match command {
+        GoLabCommand::Test(args) => test::test(&lab, args, &interrupted, out),
+        GoLabCommand::Show(args) => show::show(lab, args, out),
+        GoLabCommand::Build(args) => build(&lab, args, out),
     }
 }
 
 /// Returns the tests that match a pattern. There is at least one.
-fn tests(lab: &Lab<'_>, pattern: &str) -> Result<Vec<String>, CliError> {
+fn tests(lab: &BuiltLab<'_>, pattern: &str) -> Result<Vec<String>, CliError> {
     let tests = lab.list(pattern)?;
     if tests.is_empty() {
         let all = lab.list(".")?;
@@ -109,7 +109,7 @@ fn tests(lab: &Lab<'_>, pattern: &str) -> Result<Vec<String>, CliError> {
     Ok(tests)
 }
 
-fn show_command(folder: &Path, test: &str, seed: u64, hints: &Hints) -> String {
+fn show_command(folder: &Path, test: &str, seed: u64, hints: &SolutionHints) -> String {
     let folder = SHELL.quote(&folder.display().to_string());
     let maps: Vec<_> = hints
         .map
@@ -122,7 +122,7 @@ fn show_command(folder: &Path, test: &str, seed: u64, hints: &Hints) -> String {
     )
 }
 
-fn build(lab: &Lab<'_>, args: &BuildArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+fn build(lab: &BuiltLab<'_>, args: &BuildArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let probe = lab.probe(&args.hints.map, args.no_persistence)?;
     if args.vet {
         lab.vet()?;

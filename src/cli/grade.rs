@@ -12,13 +12,13 @@ use std::sync::PoisonError;
 use std::time::Duration;
 
 use raft_play_files::__private::language::ambiguities_in;
-use raft_play_files::__private::{Scale, labels_of_task};
+use raft_play_files::__private::{GradingScale, labels_of_task};
 use raft_play_files::homework;
 use raft_play_files::homework::{Grade, Task, TaskText, plain_name};
 use raft_play_files::save::scalar::neutralised;
-use raft_play_grading::__private::grade::answers::Answers;
+use raft_play_grading::__private::grade::answers::MarkingTable;
 use raft_play_grading::__private::grade::gradebook::Gradebook;
-use raft_play_grading::__private::grade::graded::{Graded, Row, grade_one};
+use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionRow, grade_one};
 use raft_play_grading::__private::grade::roster::Roster;
 use raft_play_grading::__private::grade::submissions::Submission;
 use raft_play_grading::__private::grade::{copies, line_of, marks, students, submissions};
@@ -116,7 +116,7 @@ pub(super) fn check_task(
     for remark in on_names.into_iter().chain(conditions.flat_map(ambiguities_in)) {
         writeln!(out, "{}: remark: {remark}", neutralised(text.name()))?;
     }
-    check::check(&task, &Scale::of(&task, text), out)
+    check::check(&task, &GradingScale::of(&task, text), out)
 }
 
 /// Runs the solutions from the start of the task, and prints their grades. A file that can't be read
@@ -146,9 +146,9 @@ pub(super) fn grade(
     let gradebook = added.gradebook.as_deref().map(read).transpose()?;
     // A table that exists is read, whatever its name is.
     if let Some(new) = added.answers.as_ref().filter(|path| !path.exists()) {
-        super::outputs::check_format(new, raft_play_files::__private::Export::Table)?;
+        super::outputs::check_format(new, raft_play_files::__private::ExportKind::Table)?;
     }
-    let mut answers = added.answers.as_deref().map(Answers::open).transpose()?;
+    let mut marking_table = added.answers.as_deref().map(MarkingTable::open).transpose()?;
     let sheets = [
         added
             .gradebook
@@ -157,7 +157,7 @@ pub(super) fn grade(
         added
             .answers
             .as_ref()
-            .zip(answers.as_ref().map(|answers| &answers.sheet)),
+            .zip(marking_table.as_ref().map(|marking_table| &marking_table.sheet)),
     ];
     for (path, sheet) in sheets.into_iter().flatten() {
         if let Some(guess) = &sheet.guess {
@@ -177,17 +177,17 @@ pub(super) fn grade(
 
     let mut rows = grade_all(args, &text, found.submissions);
     copies::note(&mut rows, roster);
-    rows.iter_mut().for_each(Row::hide_name);
-    if let Some(answers) = &mut answers {
-        answers.exchange(&mut rows)?;
+    rows.iter_mut().for_each(SubmissionRow::hide_name);
+    if let Some(marking_table) = &mut marking_table {
+        marking_table.exchange(&mut rows)?;
     }
 
     let verdict = match gradebook {
         Some(gradebook) => import(gradebook, &rows, added, out, complaints),
         None => report(&rows, (&task, &text), args.format, out, complaints),
     };
-    if let Some(answers) = answers {
-        writeln!(complaints, "{answers}")?;
+    if let Some(marking_table) = marking_table {
+        writeln!(complaints, "{marking_table}")?;
     }
     Ok(verdict?.exit_code())
 }
@@ -195,11 +195,11 @@ pub(super) fn grade(
 /// Prints the gradebook with the grades in it.
 fn import(
     mut gradebook: Gradebook,
-    rows: &[Row],
+    rows: &[SubmissionRow],
     added: &AddedGradeArgs,
     out: &mut impl Write,
     complaints: &mut impl Write,
-) -> Result<Verdict, CliError> {
+) -> Result<GradeVerdict, CliError> {
     for row in rows {
         let doubts = row.result.as_ref().map_or(&row.doubts, |graded| &graded.alike);
         if !doubts.is_empty() {
@@ -212,31 +212,31 @@ fn import(
         }
     }
 
-    let filled = gradebook.fill(rows, added.answers.is_some(), added.replace);
-    for remark in &filled.remarks {
+    let report = gradebook.fill(rows, added.answers.is_some(), added.replace);
+    for remark in &report.remarks {
         writeln!(complaints, "{remark}")?;
     }
     gradebook.sheet.write(out)?;
 
-    if !filled.lost.is_empty() {
-        return Err(CliError::Usage(filled.lost.join("\n")));
+    if !report.lost.is_empty() {
+        return Err(CliError::Usage(report.lost.join("\n")));
     }
-    let best = if filled.needs_person {
-        Verdict::Unknown
+    let best = if report.needs_person {
+        GradeVerdict::Unknown
     } else {
-        Verdict::Passed
+        GradeVerdict::Passed
     };
-    Ok(Verdict::worst(rows).min(best))
+    Ok(GradeVerdict::worst(rows).min(best))
 }
 
 /// Prints the grades in a format.
 fn report(
-    rows: &[Row],
+    rows: &[SubmissionRow],
     (task, text): (&Task, &TaskText),
     format: GradeFormat,
     out: &mut impl Write,
     complaints: &mut impl Write,
-) -> Result<Verdict, CliError> {
+) -> Result<GradeVerdict, CliError> {
     for error in rows.iter().filter_map(|row| row.result.as_ref().err()) {
         if rows.len() == 1 && format == GradeFormat::Text {
             return Err(CliError::Usage(neutralised(error)));
@@ -244,7 +244,7 @@ fn report(
         writeln!(complaints, "{}", neutralised(error))?;
     }
 
-    let scale = Scale::of(task, text);
+    let scale = GradingScale::of(task, text);
     let sheets = || rows.iter().map(|row| row.sheet(&scale)).collect::<Vec<_>>();
     match format {
         GradeFormat::Text => text::print(rows, out)?,
@@ -259,21 +259,21 @@ fn report(
         }
         GradeFormat::Junit => marks::write_junit(&sheets(), out)?,
     }
-    Ok(Verdict::worst(rows))
+    Ok(GradeVerdict::worst(rows))
 }
 
 /// The worst comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Verdict {
+enum GradeVerdict {
     Unreadable,
     Unknown,
     Failed,
     Passed,
 }
 
-impl Verdict {
-    fn worst(rows: &[Row]) -> Self {
-        let of = |row: &Row| match row.result.as_ref().map(Graded::verdict) {
+impl GradeVerdict {
+    fn worst(rows: &[SubmissionRow]) -> Self {
+        let of = |row: &SubmissionRow| match row.result.as_ref().map(GradedSolution::verdict) {
             Err(_) => Self::Unreadable,
             Ok(None) => Self::Unknown,
             Ok(Some(false)) => Self::Failed,
@@ -297,7 +297,7 @@ impl Verdict {
     clippy::disallowed_types,
     reason = "all threads show their progress in one line"
 )]
-fn grade_all(args: &GradeArgs, task: &TaskText, submissions: Vec<Submission>) -> Vec<Row> {
+fn grade_all(args: &GradeArgs, task: &TaskText, submissions: Vec<Submission>) -> Vec<SubmissionRow> {
     let line = std::sync::Mutex::new((ProgressLine::new(true), 0));
     let all = submissions.len();
     let rows = submissions.into_par_iter().map(|submission| {
@@ -306,7 +306,7 @@ fn grade_all(args: &GradeArgs, task: &TaskText, submissions: Vec<Submission>) ->
             file,
             script,
             owner,
-            signature,
+            name_match,
             doubts,
             ..
         } = submission;
@@ -321,12 +321,12 @@ fn grade_all(args: &GradeArgs, task: &TaskText, submissions: Vec<Submission>) ->
         line.1 += 1;
         let finished = line.1;
         line.0.show(|| format!("{finished} of {all} solutions"));
-        Row {
+        SubmissionRow {
             file,
             result,
             owner,
             author,
-            signature,
+            name_match,
             doubts,
         }
     });

@@ -9,12 +9,12 @@ use std::path::Path;
 use clap::{Arg, Command};
 use linearizability::nearest::nearest;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{Cluster, Disks, Naming, verb_in};
-use raft_play_files::__private::lessons::lecture_names;
+use raft_play_files::__private::language::{DiskOverrides, NameResolver, ParseContext, verb_in};
+use raft_play_files::__private::slides::lecture_names;
 use raft_play_files::save::Shelf;
 use raft_play_files::save::scalar::neutralised;
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::{Names, Played};
+use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::{HostKind, NODES_MAX, Settings, World, WorldOptions};
 
 use super::start::NODES;
@@ -78,7 +78,7 @@ pub fn corrected(program: &Command, words: &[OsString]) -> Option<String> {
         .map(|word| word.to_str().map(str::to_owned))
         .collect();
     let typed = typed?;
-    let mut draft = Draft {
+    let mut draft = CommandLineDraft {
         screen: program,
         run: program.find_subcommand("run")?,
         rest: typed.clone(),
@@ -88,7 +88,7 @@ pub fn corrected(program: &Command, words: &[OsString]) -> Option<String> {
 
     let all: Vec<&str> = typed.iter().map(String::as_str).collect();
     match all[..] {
-        ["help", topic] if verb_in(topic, Played::key_value()).is_ok() => {
+        ["help", topic] if verb_in(topic, MachineVtable::key_value()).is_ok() => {
             draft.rest = ["--repl", "--paused", &format!("--do=help {topic}"), "--do=quit"]
                 .map(str::to_owned)
                 .into();
@@ -126,7 +126,7 @@ struct Argument {
 }
 
 /// A command line while it is being corrected.
-struct Draft<'a> {
+struct CommandLineDraft<'a> {
     screen: &'a Command,
     run: &'a Command,
     /// The words that are not read yet.
@@ -150,7 +150,7 @@ fn option_in<'a>(command: &'a Command, name: &str) -> Option<&'a Arg> {
     command.get_arguments().find(is_it)
 }
 
-impl<'a> Draft<'a> {
+impl<'a> CommandLineDraft<'a> {
     /// Reads a word, and its values. Returns `None` if it has no likely meaning.
     fn read(&mut self, word: &str) -> Option<()> {
         let is_option = word.starts_with('-');
@@ -296,7 +296,7 @@ impl<'a> Draft<'a> {
         ];
         let ours = match forms.iter().find_map(|form| understood(form, nodes)) {
             Some(ours) => ours,
-            None => understood(verb_in(&line, Played::key_value()).ok()?.0.example, nodes)?,
+            None => understood(verb_in(&line, MachineVtable::key_value()).ok()?.0.example, nodes)?,
         };
 
         self.rest.drain(..values.len());
@@ -309,8 +309,8 @@ impl<'a> Draft<'a> {
 fn understood(line: &str, nodes: u64) -> Option<String> {
     const AFTER_ELECTION: VirtualTime = VirtualTime::from_nanos(1_000_000_000);
 
-    let played = Played::key_value();
-    let (verb, arguments) = verb_in(line, played).ok()?;
+    let vtable = MachineVtable::key_value();
+    let (verb, arguments) = verb_in(line, vtable).ok()?;
 
     let options = WorldOptions {
         nodes,
@@ -322,14 +322,14 @@ fn understood(line: &str, nodes: u64) -> Option<String> {
     let mut world = World::<KeyValue>::new(options).ok()?;
     world.run_until(AFTER_ELECTION);
 
-    let cluster = Cluster {
-        snapshot: &world.snapshot(),
+    let context = ParseContext {
+        cluster: &world.snapshot(),
         selected: None,
-        disks: &Disks::new(),
-        names: Naming::on_screen(Names::usual()),
-        played,
+        disks: &DiskOverrides::new(),
+        names: NameResolver::on_screen(ServerNames::usual()),
+        machine_vtable: vtable,
     };
-    for command in verb.read(&arguments, &cluster).ok()?.commands {
+    for command in verb.read(&arguments, &context).ok()?.commands {
         world.command(command).ok()?;
     }
     Some(format!("{} {arguments}", verb.name).trim_end().to_owned())

@@ -1,7 +1,7 @@
 //! `raft-play lab`: tests a program of the user, stage by stage.
 
+mod reported_mistakes;
 mod starters;
-mod told;
 
 use std::fs;
 use std::io::{self, Write};
@@ -11,15 +11,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::Score;
+use raft_play_files::__private::PointScore;
 use raft_play_files::save;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::SCRIPT_BYTES_MAX;
 use raft_play_files::save::{Overwrite, SaveError};
 use raft_play_grading::__private::grade::marks;
-use raft_play_grading::__private::grade::marks::{Mark, Outcome, Points, Sheet};
-use raft_play_labs::__private::lab::situation::{Mistake, StartError};
-use raft_play_labs::__private::lab::stages::{REVISION, STAGES, Situation, Stage, stage_of};
+use raft_play_grading::__private::grade::marks::{ItemMark, MarkOutcome, MarkSheet, PointTotals};
+use raft_play_labs::__private::lab::situation::{FailedRun, LabStartError};
+use raft_play_labs::__private::lab::stages::{LabSituation, LabStage, REVISION, STAGES, stage_of};
 use raft_play_labs::__private::lab::{SEEDS, random};
 use raft_play_labs::__private::programs::{check_starts, last_words};
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
@@ -27,8 +27,8 @@ use raft_play_system::shell::{SHELL, with_python};
 use raft_simulator::playground::{ProgramSource, StepRule};
 use serde_json::json;
 
+use self::reported_mistakes::{FailureNovelty, ReportedMistakes};
 pub use self::starters::Language;
-use self::told::{News, Told};
 use super::fuzz::failure::{EXPLAINED_MAX, explanation};
 use super::{Format, GradeFormat};
 use crate::error::CliError;
@@ -98,7 +98,7 @@ pub(super) fn stage(text: &str) -> Result<usize, String> {
 }
 
 /// A test that the program failed.
-struct Failure {
+struct TestFailure {
     /// What a correct program does.
     expected: String,
     /// The mistake, in a sentence.
@@ -114,7 +114,7 @@ struct Failure {
     commands: PathBuf,
 }
 
-impl Failure {
+impl TestFailure {
     fn lines(&self) -> Vec<String> {
         let printed = self.printed.iter().map(|line| format!("| {line}"));
         [self.sentence.clone()]
@@ -127,12 +127,12 @@ impl Failure {
 }
 
 /// The result of a stage.
-struct Tested {
+struct TestedStage {
     number: usize,
     revision: u8,
-    sheet: Sheet,
+    sheet: MarkSheet,
     /// The first failure.
-    failure: Option<Failure>,
+    failure: Option<TestFailure>,
 }
 
 /// Lists the stages, or tests a program in one or all of them.
@@ -167,11 +167,11 @@ pub(super) fn lab(args: &LabArgs, added: &AddedLabArgs, out: &mut impl Write) ->
     } else {
         GradeFormat::Text
     });
-    let mut tester = Tester {
+    let mut tester = ProgramTester {
         args,
         revision: added.revision.unwrap_or(REVISION),
         interrupted: Arc::default(),
-        told: Told::default(),
+        reported: ReportedMistakes::default(),
         // A student needs one mistake at a time, but points need all tests.
         goes_on: args.stage == Some(ALL) || ![GradeFormat::Text, GradeFormat::Json].contains(&format),
         out: if format == GradeFormat::Text {
@@ -201,7 +201,7 @@ pub(super) fn lab(args: &LabArgs, added: &AddedLabArgs, out: &mut impl Write) ->
         writeln!(
             tester.out,
             "points: {}",
-            Points::of(stages.iter().flat_map(|stage| &stage.sheet.marks))
+            PointTotals::of(stages.iter().flat_map(|stage| &stage.sheet.marks))
         )?;
     }
     if has_passed && *numbers.end() < STAGES.len() {
@@ -227,7 +227,7 @@ pub(super) fn lab(args: &LabArgs, added: &AddedLabArgs, out: &mut impl Write) ->
 }
 
 /// Writes the results for other programs.
-fn report(stages: Vec<Tested>, format: GradeFormat, out: &mut impl Write) -> io::Result<()> {
+fn report(stages: Vec<TestedStage>, format: GradeFormat, out: &mut impl Write) -> io::Result<()> {
     if format == GradeFormat::Json {
         return stages
             .iter()
@@ -238,7 +238,7 @@ fn report(stages: Vec<Tested>, format: GradeFormat, out: &mut impl Write) -> io:
 }
 
 /// Writes the results for a grader.
-fn report_marks(sheets: Vec<Sheet>, format: GradeFormat, out: &mut impl Write) -> io::Result<()> {
+fn report_marks(sheets: Vec<MarkSheet>, format: GradeFormat, out: &mut impl Write) -> io::Result<()> {
     match format {
         GradeFormat::Text | GradeFormat::Json => Ok(()),
         GradeFormat::Gradescope => marks::write_gradescope(&sheets, None, out),
@@ -249,7 +249,7 @@ fn report_marks(sheets: Vec<Sheet>, format: GradeFormat, out: &mut impl Write) -
                     .map(str::to_owned)
                     .to_vec(),
             ];
-            for Sheet { name, marks } in sheets {
+            for MarkSheet { name, marks } in sheets {
                 rows.extend(marks.iter().map(|mark| {
                     vec![
                         name.clone(),
@@ -265,11 +265,11 @@ fn report_marks(sheets: Vec<Sheet>, format: GradeFormat, out: &mut impl Write) -
     }
 }
 
-fn json_of(stage: &Tested) -> serde_json::Value {
+fn json_of(stage: &TestedStage) -> serde_json::Value {
     let failure = stage.failure.as_ref();
     let marks = &stage.sheet.marks;
     let tests = marks.iter().map(
-        |mark| json!({"test": mark.name, "passed": mark.outcome == Outcome::Passed, "output": mark.output}),
+        |mark| json!({"test": mark.name, "passed": mark.outcome == MarkOutcome::Passed, "output": mark.output}),
     );
     json!({
         "stage": stage.number,
@@ -282,26 +282,26 @@ fn json_of(stage: &Tested) -> serde_json::Value {
         "rule": failure.map(|failure| &failure.rule),
         "seed": failure.map(|failure| failure.seed),
         "commands": failure.map(|failure| &failure.commands),
-        "points": marks.iter().filter(|mark| mark.outcome == Outcome::Passed).count(),
+        "points": marks.iter().filter(|mark| mark.outcome == MarkOutcome::Passed).count(),
         "points_possible": marks.len(),
         "tests": tests.collect::<Vec<_>>(),
     })
 }
 
 /// Tests a program, and tells the user how it goes.
-struct Tester<'a> {
+struct ProgramTester<'a> {
     args: &'a LabArgs,
     revision: u8,
     interrupted: Arc<AtomicBool>,
     /// True if a stage continues after a mistake.
     goes_on: bool,
-    told: Told,
+    reported: ReportedMistakes,
     out: Box<dyn Write + 'a>,
 }
 
-impl Tester<'_> {
+impl ProgramTester<'_> {
     /// Returns the tests of a stage. `None` means the random runs.
-    fn tests<'s>(&self, stage: &'s Stage) -> impl Iterator<Item = Option<&'s Situation>> + use<'s> {
+    fn tests<'s>(&self, stage: &'s LabStage) -> impl Iterator<Item = Option<&'s LabSituation>> + use<'s> {
         let revision = self.revision;
         let situations = stage.situations.iter();
         situations
@@ -311,7 +311,7 @@ impl Tester<'_> {
     }
 
     /// Returns the marks of a stage if no test is run, for this reason.
-    fn sheet(&self, number: usize, reason: &str) -> Sheet {
+    fn sheet(&self, number: usize, reason: &str) -> MarkSheet {
         let stage = &STAGES[number - 1];
         let random = || {
             format!(
@@ -319,19 +319,19 @@ impl Tester<'_> {
                 stage.random_runs
             )
         };
-        let marks = self.tests(stage).map(|situation| Mark {
+        let marks = self.tests(stage).map(|situation| ItemMark {
             name: situation.map_or_else(random, |situation| situation.expected.to_owned()),
-            points: Score::whole(1),
-            outcome: Outcome::Failed,
+            points: PointScore::whole(1),
+            outcome: MarkOutcome::Failed,
             output: reason.to_owned(),
         });
-        Sheet {
+        MarkSheet {
             name: format!("Stage {number}: {}", stage.title),
             marks: marks.collect(),
         }
     }
 
-    fn stage(&mut self, number: usize, stage: &Stage) -> Result<Tested, CliError> {
+    fn stage(&mut self, number: usize, stage: &LabStage) -> Result<TestedStage, CliError> {
         let mut sheet = self.sheet(number, "Not run, because of an earlier mistake");
         writeln!(
             self.out,
@@ -362,12 +362,12 @@ impl Tester<'_> {
                     mark.output = failure.lines().join("\n");
                     first.get_or_insert(failure);
                 } else {
-                    (mark.outcome, mark.output) = (Outcome::Passed, String::new());
+                    (mark.outcome, mark.output) = (MarkOutcome::Passed, String::new());
                 }
             }
         }
         writeln!(self.out)?;
-        Ok(Tested {
+        Ok(TestedStage {
             number,
             revision: self.revision,
             sheet,
@@ -378,11 +378,11 @@ impl Tester<'_> {
     /// Runs a situation with all seeds, or the random runs. Says so if the program passes.
     fn mistake(
         &mut self,
-        (number, stage): (usize, &Stage),
-        situation: Option<&Situation>,
+        (number, stage): (usize, &LabStage),
+        situation: Option<&LabSituation>,
         programs: &Programs,
         name: &str,
-    ) -> Result<Option<Mistake>, CliError> {
+    ) -> Result<Option<FailedRun>, CliError> {
         let (first, mut wrong_steps) = (self.args.seed, Vec::new());
         if situation.is_none() {
             writeln!(
@@ -412,13 +412,16 @@ impl Tester<'_> {
                 )?;
             }
             wrong_steps.retain(|step| applies(number, step.rule));
-            if let Some(step) = wrong_steps.iter().find(|step| self.told.add_warning(step.rule)) {
+            if let Some(step) = wrong_steps
+                .iter()
+                .find(|step| self.reported.add_warning(step.rule))
+            {
                 writeln!(self.out, "      but a later stage can fail: {step}")?;
             }
         }
         mistake.transpose().map_err(|error| match error {
-            StartError::Programs(reason) => CliError::Usage(reason),
-            StartError::World(error) => error.into(),
+            LabStartError::Programs(reason) => CliError::Usage(reason),
+            LabStartError::World(error) => error.into(),
         })
     }
 
@@ -428,15 +431,15 @@ impl Tester<'_> {
         &mut self,
         (stage, file): (usize, &str),
         (expected, rule): (&str, &str),
-        mut mistake: Mistake,
+        mut mistake: FailedRun,
         programs: &Programs,
-    ) -> Result<Failure, CliError> {
+    ) -> Result<TestFailure, CliError> {
         check_starts(programs)?;
         mistake.wrong_steps.retain(|step| applies(stage, step.rule));
         mistake.wrong_steps.truncate(EXPLAINED_MAX);
 
         let printed = last_words(programs).iter().filter(|_| mistake.is_protocol);
-        let failure = Failure {
+        let failure = TestFailure {
             expected: expected.to_owned(),
             printed: printed
                 .map(|line| neutralised(&line.replace('\t', "    ")))
@@ -453,18 +456,18 @@ impl Tester<'_> {
         let text = text.map_err(|error| SaveError::Unsavable(error.to_string()))?;
         save::write_text(&failure.commands, &text, Overwrite::Replace)?;
 
-        let news = if mistake.is_protocol {
-            self.told.add_protocol(&failure.sentence, stage)
+        let novelty = if mistake.is_protocol {
+            self.reported.add_protocol(&failure.sentence, stage)
         } else {
-            self.told.add_steps(&mistake.wrong_steps, stage)
+            self.reported.add_steps(&mistake.wrong_steps, stage)
         };
-        let lines = match news {
-            News::All => failure.lines(),
-            News::Step(step) => vec![
+        let lines = match novelty {
+            FailureNovelty::All => failure.lines(),
+            FailureNovelty::Step(step) => vec![
                 format!("Also wrong, at {} s: {step}", step.at),
                 format!("{}: {}.", step.rule.section(), step.rule.sentence()),
             ],
-            News::Nothing(earlier) => {
+            FailureNovelty::Nothing(earlier) => {
                 writeln!(
                     self.out,
                     "FAIL  {expected} (repeats a mistake of stage {earlier})"

@@ -5,7 +5,7 @@ use std::process::ExitCode;
 use clap::Args;
 use raft_play_screen::state::opening::Opening;
 
-use super::screen::{Look, show_opening};
+use super::screen::{AppearanceArgs, show_opening};
 use crate::error::CliError;
 
 pub(crate) const EXAMPLES: &str = "\
@@ -24,7 +24,7 @@ pub struct LearnArgs {
     #[arg(value_name = "CHAPTER")]
     place: Option<String>,
     #[command(flatten)]
-    look: Look,
+    look: AppearanceArgs,
 }
 
 pub(super) fn learn(args: &LearnArgs) -> Result<ExitCode, CliError> {

@@ -41,7 +41,7 @@ const FRAME: Duration = Duration::from_millis(200);
 
 /// Importance of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Tone {
+enum NoteTone {
     Faint,
     Normal,
     Strong,
@@ -49,7 +49,7 @@ enum Tone {
 }
 
 /// Returns the notes as lines. `now` is in milliseconds since 1970.
-fn lines(shared: &Shared, now: u64) -> Vec<(Tone, String)> {
+fn lines(shared: &Shared, now: u64) -> Vec<(NoteTone, String)> {
     let notes = &shared.notes;
     let (scene, scenes) = notes.place;
     let (note, count) = notes.note;
@@ -65,9 +65,9 @@ fn lines(shared: &Shared, now: u64) -> Vec<(Tone, String)> {
         None => format!("0:00{planned}. The clock starts with the first PgDn"),
     };
     let mut lines = vec![
-        (Tone::Strong, format!("{time}   {}", notes.lecture)),
+        (NoteTone::Strong, format!("{time}   {}", notes.lecture)),
         (
-            Tone::Faint,
+            NoteTone::Faint,
             format!(
                 "Scene {scene} of {scenes}: {}. Note {note} of {count}",
                 notes.scene
@@ -78,29 +78,37 @@ fn lines(shared: &Shared, now: u64) -> Vec<(Tone, String)> {
     match (elapsed, ends) {
         (Some(elapsed), Some(ends)) if elapsed > ends => {
             lines.push((
-                Tone::Warning,
+                NoteTone::Warning,
                 format!("{} behind the plan", clock(elapsed - ends)),
             ));
         }
-        (_, Some(ends)) => lines.push((Tone::Faint, format!("This scene ends at {}", clock(ends)))),
+        (_, Some(ends)) => lines.push((NoteTone::Faint, format!("This scene ends at {}", clock(ends)))),
         (_, None) => {}
     }
     lines.extend([
-        (Tone::Normal, String::new()),
-        (Tone::Faint, "The audience reads".to_owned()),
-        (Tone::Strong, notes.shown.clone()),
-        (Tone::Normal, String::new()),
+        (NoteTone::Normal, String::new()),
+        (NoteTone::Faint, "The audience reads".to_owned()),
+        (NoteTone::Strong, notes.shown.clone()),
+        (NoteTone::Normal, String::new()),
     ]);
-    lines.extend(notes.say.iter().map(|point| (Tone::Normal, format!("• {point}"))));
+    lines.extend(
+        notes
+            .say
+            .iter()
+            .map(|point| (NoteTone::Normal, format!("• {point}"))),
+    );
     if !notes.say.is_empty() {
-        lines.push((Tone::Normal, String::new()));
+        lines.push((NoteTone::Normal, String::new()));
     }
     let next = if notes.is_playing {
         "Time is running. PgDn"
     } else {
         "PgDn"
     };
-    lines.extend([(Tone::Faint, next.to_owned()), (Tone::Strong, notes.next.clone())]);
+    lines.extend([
+        (NoteTone::Faint, next.to_owned()),
+        (NoteTone::Strong, notes.next.clone()),
+    ]);
     lines
 }
 
@@ -162,21 +170,21 @@ fn draw(found: &Found, hint: &str, theme: &Theme, area: Rect, buffer: &mut ratat
     let lines = match found {
         Found::Lecture(shared) => lines(shared, now_ms()),
         Found::Nothing => vec![
-            (Tone::Strong, "Waiting for a lecture".to_owned()),
+            (NoteTone::Strong, "Waiting for a lecture".to_owned()),
             (
-                Tone::Normal,
+                NoteTone::Normal,
                 "Start one in another terminal: raft-play --lecture raft-basics".to_owned(),
             ),
         ],
-        Found::Problem(problem) => vec![(Tone::Warning, problem.clone())],
+        Found::Problem(problem) => vec![(NoteTone::Warning, problem.clone())],
     };
     let mut row = 0;
     for (tone, line) in &lines {
         let style: Style = match tone {
-            Tone::Faint => theme.faint,
-            Tone::Normal => theme.base,
-            Tone::Strong => theme.strong,
-            Tone::Warning => theme.warn,
+            NoteTone::Faint => theme.faint,
+            NoteTone::Normal => theme.base,
+            NoteTone::Strong => theme.strong,
+            NoteTone::Warning => theme.warn,
         };
         for part in wrap(line, area.width.saturating_sub(2)) {
             if row + 1 < area.height {

@@ -2,33 +2,33 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::{Export, playing};
+use raft_play_files::__private::{ExportKind, playing};
 use raft_play_files::save::Shelf;
 use raft_play_files::save::document::path_named;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 
 use super::command_line::{CommandLine, Subcommand};
 use crate::error::CliError;
 
-pub(super) fn check(played: &'static Played, line: &CommandLine) -> Result<(), CliError> {
+pub(super) fn check(vtable: &'static MachineVtable, line: &CommandLine) -> Result<(), CliError> {
     check_formats(line)?;
-    check_collisions(played, line)
+    check_collisions(vtable, line)
 }
 
 /// Warns or fails if the name of an output promises another format.
 fn check_formats(line: &CommandLine) -> Result<(), CliError> {
     let exports = match &line.subcommand {
         Some(Subcommand::Run { args, .. }) => vec![
-            (&args.lamport, Export::Picture),
-            (&args.save, Export::Text),
-            (&args.history, Export::Text),
+            (&args.lamport, ExportKind::Picture),
+            (&args.save, ExportKind::Text),
+            (&args.history, ExportKind::Text),
         ],
-        Some(Subcommand::Possible(args)) => vec![(&args.save, Export::Text)],
-        Some(Subcommand::CheckHistory { args, .. }) => vec![(&args.picture, Export::Picture)],
+        Some(Subcommand::Possible(args)) => vec![(&args.save, ExportKind::Text)],
+        Some(Subcommand::CheckHistory { args, .. }) => vec![(&args.picture, ExportKind::Picture)],
         Some(Subcommand::Experiment { args, .. }) => {
-            vec![(&args.svg, Export::Picture), (&args.csv, Export::Table)]
+            vec![(&args.svg, ExportKind::Picture), (&args.csv, ExportKind::Table)]
         }
-        Some(Subcommand::Quiz(args)) => vec![(&args.sheet, Export::Sheet)],
+        Some(Subcommand::Quiz(args)) => vec![(&args.sheet, ExportKind::Sheet)],
         Some(_) | None => Vec::new(),
     };
     exports
@@ -36,7 +36,7 @@ fn check_formats(line: &CommandLine) -> Result<(), CliError> {
         .try_for_each(|(path, export)| path.iter().try_for_each(|path| check_format(path, export)))
 }
 
-pub(super) fn check_format(path: &Path, export: Export) -> Result<(), CliError> {
+pub(super) fn check_format(path: &Path, export: ExportKind) -> Result<(), CliError> {
     if let Some(warning) = export.warning(path) {
         super::warn(&format!("{}: {warning}", path.display()));
     }
@@ -46,8 +46,8 @@ pub(super) fn check_format(path: &Path, export: Export) -> Result<(), CliError> 
 }
 
 /// Returns an error if an output of the command is also another of its files.
-fn check_collisions(played: &'static Played, line: &CommandLine) -> Result<(), CliError> {
-    let save = |name: &Option<String>| playing(Shelf::here(), played).file_of(name.as_deref()?);
+fn check_collisions(vtable: &'static MachineVtable, line: &CommandLine) -> Result<(), CliError> {
+    let save = |name: &Option<String>| playing(Shelf::here(), vtable).file_of(name.as_deref()?);
     let document = |name: &Option<String>| path_named(name.as_deref()?, Path::is_file);
     let (inputs, outputs) = match &line.subcommand {
         None => {

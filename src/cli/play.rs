@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args as _, Command, FromArgMatches as _};
-use raft_simulator::__private::{Played, caught, note_if_caught};
+use raft_simulator::__private::{MachineVtable, caught, note_if_caught};
 use raft_simulator::fuzz::{Random, Workload};
 
 use super::command_line::{CommandLine, Subcommand};
@@ -50,7 +50,7 @@ pub fn play_with<M: Workload>(arguments: &[OsString]) -> ExitCode {
     let program = arguments.first().map_or(Path::new("PROGRAM"), Path::new);
     let example =
         |number| M::sample_command(0, number).unwrap_or_else(|| M::command(&mut Random::new(number, 0)));
-    let played = Played::of::<M>(shell_word(program), example);
+    let vtable = MachineVtable::of::<M>(shell_word(program), example);
 
     // The simulator names such a panic with its entry. Shrinking would print it hundreds of times.
     let speak = panic::take_hook();
@@ -61,7 +61,7 @@ pub fn play_with<M: Workload>(arguments: &[OsString]) -> ExitCode {
     }));
 
     let matches = command().get_matches_from(arguments);
-    match check_machine(played).and_then(|()| perform::<M>(played, &matches)) {
+    match check_machine(vtable).and_then(|()| perform::<M>(vtable, &matches)) {
         Ok(code) => code,
         Err(error) if error.is_broken_pipe() => ExitCode::SUCCESS,
         Err(error) => {
@@ -98,21 +98,21 @@ fn command() -> Command {
 }
 
 /// Finds what would else show only later, or never: the fuzzer would skip a wrong example.
-fn check_machine(played: &Played) -> Result<(), CliError> {
+fn check_machine(vtable: &MachineVtable) -> Result<(), CliError> {
     let wrong = |problem: String| CliError::Usage(format!("the state machine can't be played: {problem}"));
-    if played.name.is_none() {
+    if vtable.name.is_none() {
         return Err(wrong(
             "it needs a name for its saves. Implement `Inspect::machine_name`".to_owned(),
         ));
     }
 
-    let check = |number| played.check_command(&(played.example)(number));
+    let check = |number| vtable.check_command(&(vtable.example)(number));
     let checked = caught(|| (1..=EXAMPLES_CHECKED).try_for_each(check));
     let checked = checked.map_err(|panic| wrong(panic.to_string()))?;
     checked.map_err(|error| wrong(format!("its example {error}")))
 }
 
-fn perform<M: Workload>(played: &'static Played, matches: &ArgMatches) -> Result<ExitCode, CliError> {
+fn perform<M: Workload>(vtable: &'static MachineVtable, matches: &ArgMatches) -> Result<ExitCode, CliError> {
     let (name, own) = matches.subcommand().unwrap_or(("", matches));
     let is_given = |id: &str| own.value_source(id) == Some(ValueSource::CommandLine);
     if let Some(option) = own
@@ -127,19 +127,23 @@ fn perform<M: Workload>(played: &'static Played, matches: &ArgMatches) -> Result
     }
 
     let line = CommandLine::from_arg_matches(matches).map_err(|error| CliError::Usage(error.to_string()))?;
-    outputs::check(played, &line)?;
+    outputs::check(vtable, &line)?;
 
     let (out, complaints) = (io::stdout(), io::stderr());
     match &line.subcommand {
-        Some(Subcommand::Run { written, args, added }) => run::run::<M>(
-            played,
+        Some(Subcommand::Run {
+            explicit: written,
+            args,
+            added,
+        }) => run::run::<M>(
+            vtable,
             args,
             (added, *written),
             &mut out.lock(),
             &mut complaints.lock(),
         ),
-        Some(Subcommand::Fuzz { args, broken }) => fuzz::fuzz::<M>(played, args, &broken.0, &mut out.lock()),
+        Some(Subcommand::Fuzz { args, broken }) => fuzz::fuzz::<M>(vtable, args, &broken.0, &mut out.lock()),
         Some(_) => unreachable!("`command` has no other subcommands"),
-        None => line.open::<M>(played),
+        None => line.open::<M>(vtable),
     }
 }

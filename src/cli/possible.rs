@@ -8,14 +8,14 @@ use std::process::ExitCode;
 
 use clap::Args;
 use raft_play_files::__private::typed::{
-    Asked, asked_of, labels_of, remarks_on, scene_of, with_labels, with_names,
+    ParsedQuestion, asked_of, labels_of, remarks_on, scene_of, with_labels, with_names,
 };
-use raft_play_files::__private::{Labels, labelled, labels_in};
+use raft_play_files::__private::{LogLabels, labelled, labels_in};
 use raft_play_files::possible::{Answer, Question, State, Verdict, ask, ask_of_logs};
 use raft_play_files::save::{BYTES_MAX, Overwrite, SavedRun, Shelf};
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 
-use self::opening::{Cluster, open_cluster, refuse_task};
+use self::opening::{AskedCluster, open_cluster, refuse_task};
 use super::progress::ProgressLine;
 use super::{Format, start};
 use crate::error::CliError;
@@ -77,16 +77,16 @@ impl PossibleArgs {
 
 pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let (shelf, name) = (
-        start::shelf(Played::key_value(), BYTES_MAX >> 20),
+        start::shelf(MachineVtable::key_value(), BYTES_MAX >> 20),
         args.save_name(),
     );
     let subject = match (&args.logs, &name) {
-        (Some(logs), _) => Cluster::Logs(logs.parse().map_err(CliError::Usage)?),
+        (Some(logs), _) => AskedCluster::Logs(logs.parse().map_err(CliError::Usage)?),
         (None, name) => open_cluster(&shelf, name.as_deref().unwrap_or_default())?,
     };
     let (state, run) = match subject {
-        Cluster::Logs(state) => (state, None),
-        Cluster::Saved(run) => {
+        AskedCluster::Logs(state) => (state, None),
+        AskedCluster::Saved(run) => {
             let labels = labels_in(&run).cloned().unwrap_or_default();
             (with_labels(State::default(), labels), Some(*run))
         }
@@ -96,11 +96,11 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
         Some(run) => labels_in(run).cloned().unwrap_or_default(),
         None => labels_of(&state),
     };
-    let asked = question_of(args, &state).map_err(CliError::Usage)?;
-    let question = asked.question;
+    let parsed = question_of(args, &state).map_err(CliError::Usage)?;
+    let question = parsed.question;
 
     let mut remarks = if is_typed { remarks_on(&state) } else { Vec::new() };
-    remarks.extend(asked.remark().map(str::to_owned));
+    remarks.extend(parsed.remark().map(str::to_owned));
 
     let mut line = ProgressLine::new(true);
     let mut goes_on = || {
@@ -127,12 +127,12 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
     let mut answer = answer.map_err(CliError::Usage)?;
     match args.format {
         Format::Json => {
-            if !asked.is_understood {
+            if !parsed.is_understood {
                 // The table's verdict is about the logs, and not about this question.
                 answer.answer = Verdict::Unknown;
             }
             let question = state.named(&question.sentence());
-            let json = serde_json::to_string(&Json {
+            let json = serde_json::to_string(&PossibleReport {
                 answer: &answer,
                 question,
                 cluster_size,
@@ -159,14 +159,14 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
     if let Some(path) = &args.save {
         save_run(&answer, question, labels, (path, &shelf))?;
     }
-    Ok(ExitCode::from(if asked.is_understood { 0 } else { 2 }))
+    Ok(ExitCode::from(if parsed.is_understood { 0 } else { 2 }))
 }
 
 /// Saves the run that proves an answer, with the names and the first index of the typed logs.
 fn save_run(
     answer: &Answer,
     question: Question,
-    labels: Labels,
+    labels: LogLabels,
     (path, shelf): (&Path, &Shelf),
 ) -> Result<(), CliError> {
     let Some(save) = scene_of(answer, question, &labels.shown_names()) else {
@@ -178,14 +178,14 @@ fn save_run(
     };
 
     // Labels need a newer format, so a save has them only if they say something.
-    let labels = Some(labels).filter(|labels| *labels != Labels::default());
+    let labels = Some(labels).filter(|labels| *labels != LogLabels::default());
     shelf.write_run(path, &labelled(save.into(), labels), Overwrite::Replace)?;
     Ok(())
 }
 
-fn question_of(args: &PossibleArgs, state: &State) -> Result<Asked, String> {
+fn question_of(args: &PossibleArgs, state: &State) -> Result<ParsedQuestion, String> {
     let words = &args.words[usize::from(args.logs.is_none() && args.load.is_none())..];
-    let mut asked = match (args.all, words) {
+    let mut parsed = match (args.all, words) {
         (true, []) => asked_of(state, "all")?,
         (true, _) => {
             return Err("--all answers all questions. Leave out either it or the question".to_owned());
@@ -193,14 +193,14 @@ fn question_of(args: &PossibleArgs, state: &State) -> Result<Asked, String> {
         (false, words) => asked_of(state, &words.join(" "))?,
     };
     if args.stay_down {
-        asked.question = asked.question.while_down()?;
+        parsed.question = parsed.question.while_down()?;
     }
-    Ok(asked)
+    Ok(parsed)
 }
 
 /// An answer with the question that was understood.
 #[derive(serde::Serialize)]
-struct Json<'a> {
+struct PossibleReport<'a> {
     #[serde(flatten)]
     answer: &'a Answer,
     question: String,

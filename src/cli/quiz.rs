@@ -51,7 +51,7 @@ pub struct QuizArgs {
     page: String,
     #[cfg(feature = "tui")]
     #[command(flatten)]
-    look: super::screen::Look,
+    look: super::screen::AppearanceArgs,
 }
 
 pub(super) fn random_seed() -> u64 {

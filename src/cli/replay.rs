@@ -8,10 +8,10 @@ use std::sync::{Arc, LazyLock};
 
 use raft_consensus::types::VirtualTime;
 use raft_play_labs::__private::output;
-use raft_play_labs::__private::replay::{Dispute, Logs, Run, Suspicion, read_all};
+use raft_play_labs::__private::replay::{DoubtfulViolation, LoggedRun, ParsedLogs, RunDispute, read_all};
 use raft_play_labs::replay::Mapping;
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::check::Property;
 use raft_simulator::playground::{
     Cause, HostKind, ProgramSource, RecordedPrint, RecordedServers, RecordedStep, Recording, Unknown, Weight,
@@ -20,9 +20,9 @@ use regex::{Captures, Regex};
 use serde::Serialize;
 
 use super::Format;
-use super::report::Report;
+use super::report::RunReport;
 use super::run::{print_line, terminal_columns};
-use super::start::{self, Begun, Source};
+use super::start::{self, StartedCluster, WorldSource};
 use crate::error::CliError;
 use crate::words::{counted, shell_word};
 
@@ -96,7 +96,7 @@ pub(super) fn replay(args: &ReplayArgs, out: &mut impl Write) -> Result<ExitCode
 
 /// Shows what was read. `again` is the command, and `notes` come first on the screen.
 pub(super) fn present(
-    mut logs: Logs,
+    mut logs: ParsedLogs,
     (args, again): (&ReplayArgs, &str),
     notes: &[String],
     out: &mut impl Write,
@@ -106,7 +106,7 @@ pub(super) fn present(
         .zip(std::mem::take(&mut logs.runs))
         .filter(|(number, _)| args.run.is_none_or(|run| run == *number));
     let runs: Vec<_> = runs
-        .map(|(number, run)| Reading::of((number, count), run, &logs))
+        .map(|(number, run)| ReplayReport::of((number, count), run, &logs))
         .collect::<Result<_, _>>()?;
     if runs.is_empty() {
         return Err(CliError::Usage(format!(
@@ -130,11 +130,11 @@ pub(super) fn present(
 
 /// A run, and what could not be read or checked.
 #[derive(Serialize)]
-struct Reading<'a> {
+struct ReplayReport<'a> {
     #[serde(skip)]
     recording: Arc<Recording>,
     #[serde(skip)]
-    servers: Replayed,
+    servers: ReplayedCluster,
     #[serde(skip)]
     goes_on: bool,
     /// From 1.
@@ -153,28 +153,28 @@ struct Reading<'a> {
     partial_checks: Vec<Property>,
     compared_with_figure_2: bool,
     /// The run ends before it.
-    suspicion: Option<Suspicion>,
+    suspicion: Option<DoubtfulViolation>,
     /// Why the files leave open which events belong to the run, if that affects the verdict.
     #[serde(skip)]
-    dispute: Option<Dispute>,
+    dispute: Option<RunDispute>,
     /// True if the text log of a library says too little for "no violation" to mean something.
     #[serde(skip)]
     is_thin: bool,
 }
 
-impl<'a> Reading<'a> {
-    fn of((run, runs): (usize, usize), mut read: Run, logs: &'a Logs) -> Result<Self, CliError> {
+impl<'a> ReplayReport<'a> {
+    fn of((run, runs): (usize, usize), mut read: LoggedRun, logs: &'a ParsedLogs) -> Result<Self, CliError> {
         let events = read.recording.steps.len();
         let with_term = read.recording.steps.iter().filter(|step| !step.unknown.term);
         let is_thin = read.is_text && with_term.count() < TERMS_MIN;
         let suspicion = end_at_suspicion(&mut read)?;
         // A run that goes on past a stray title lacks no event, so it can't hide a violation.
         let dispute = read.dispute.take().filter(|dispute| match dispute {
-            Dispute::Boundaries { .. } => true,
-            Dispute::StrayTitle { .. } => suspicion.is_some(),
+            RunDispute::Boundaries { .. } => true,
+            RunDispute::StrayTitle { .. } => suspicion.is_some(),
         });
 
-        let Run {
+        let LoggedRun {
             title,
             recording,
             names,
@@ -236,9 +236,9 @@ impl<'a> Reading<'a> {
             disabled_checks: checks(0..1),
             partial_checks: checks(1..recording.steps.len()),
             compared_with_figure_2: recording.is_complete || is_compared,
-            servers: Replayed {
+            servers: ReplayedCluster {
                 fails_at,
-                ..Replayed::new(&recording, prints)
+                ..ReplayedCluster::new(&recording, prints)
             },
             recording,
             goes_on,
@@ -282,9 +282,9 @@ impl<'a> Reading<'a> {
             .iter()
             .map(|name| name.escape_debug().to_string())
             .collect();
-        let quotes = self.suspicion.iter().flat_map(|suspicion| &suspicion.lines);
-        let mut remarks: Vec<_> = quotes
-            .map(|quote| format!("line {}: {}", quote.line, quote.text))
+        let quoted_lines = self.suspicion.iter().flat_map(|suspicion| &suspicion.lines);
+        let mut remarks: Vec<_> = quoted_lines
+            .map(|line| format!("line {}: {}", line.line, line.text))
             .collect();
         remarks.extend(
             self.suspicion
@@ -332,7 +332,7 @@ impl<'a> Reading<'a> {
 }
 
 /// If the first violation in a run is not certain, ends the run before it, and tells the suspicion there.
-fn end_at_suspicion(run: &mut Run) -> Result<Option<Suspicion>, CliError> {
+fn end_at_suspicion(run: &mut LoggedRun) -> Result<Option<DoubtfulViolation>, CliError> {
     if !run.is_text && run.dispute.is_none() {
         return Ok(None);
     }
@@ -341,7 +341,7 @@ fn end_at_suspicion(run: &mut Run) -> Result<Option<Suspicion>, CliError> {
         steps: run.recording.steps.clone(),
         ..run.recording
     };
-    let servers = Replayed::new(&Arc::new(copy), Vec::new());
+    let servers = ReplayedCluster::new(&Arc::new(copy), Vec::new());
     let mut world = servers.begin()?.world;
     world.keep_no_records();
     world.run_until(servers.end);
@@ -353,7 +353,7 @@ fn end_at_suspicion(run: &mut Run) -> Result<Option<Suspicion>, CliError> {
         return Ok(None);
     };
 
-    let Suspicion { step, detail, .. } = &suspicion;
+    let DoubtfulViolation { step, detail, .. } = &suspicion;
     run.recording.steps.truncate(*step);
     run.prints.retain(|print| print.after < *step);
     run.prints.push(RecordedPrint::new(
@@ -366,11 +366,11 @@ fn end_at_suspicion(run: &mut Run) -> Result<Option<Suspicion>, CliError> {
 }
 
 /// The servers of a log, ready to be played.
-pub(super) struct Replayed {
+pub(super) struct ReplayedCluster {
     pub(super) source: Arc<dyn ProgramSource>,
     count: u64,
     end: VirtualTime,
-    /// See [`Run::fails_at`].
+    /// See [`LoggedRun::fails_at`].
     #[cfg_attr(
         not(feature = "tui"),
         expect(dead_code, reason = "only the screen stops there")
@@ -378,7 +378,7 @@ pub(super) struct Replayed {
     pub(super) fails_at: Option<VirtualTime>,
 }
 
-impl Replayed {
+impl ReplayedCluster {
     pub(super) fn new(recording: &Arc<Recording>, prints: Vec<RecordedPrint>) -> Self {
         let ends = (
             recording.steps.last().map(|step| step.at),
@@ -392,10 +392,10 @@ impl Replayed {
         }
     }
 
-    fn begin(&self) -> Result<Begun<KeyValue>, CliError> {
-        let source = Source::fresh(self.count, 0);
+    fn begin(&self) -> Result<StartedCluster<KeyValue>, CliError> {
+        let source = WorldSource::fresh(self.count, 0);
         start::begin(
-            Played::key_value(),
+            MachineVtable::key_value(),
             source,
             Some(&*self.source),
             HostKind::Inline,
@@ -417,33 +417,33 @@ impl Replayed {
 /// Plays a run up to its first violation. Returns true if there is none.
 fn print(
     args: &ReplayArgs,
-    reading: &Reading<'_>,
+    replay_report: &ReplayReport<'_>,
     format: Format,
     out: &mut impl Write,
 ) -> Result<bool, CliError> {
     #[derive(Serialize)]
     struct Whole<'a> {
         #[serde(flatten)]
-        report: Report,
+        report: RunReport,
         #[serde(flatten)]
-        reading: &'a Reading<'a>,
+        reading: &'a ReplayReport<'a>,
         verdict: &'static str,
     }
-    let Begun {
+    let StartedCluster {
         mut world,
         mut narrator,
         ..
-    } = reading.servers.begin()?;
-    let end = reading.servers.end;
+    } = replay_report.servers.begin()?;
+    let end = replay_report.servers.end;
     let least = if args.all { Weight::Routine } else { Weight::Step };
     let columns = terminal_columns();
-    match (format, reading.heading()) {
+    match (format, replay_report.heading()) {
         (Format::Json, _) => world.keep_no_records(),
         (Format::Text, Some(heading)) => writeln!(out, "{heading}")?,
         (Format::Text, None) => {}
     }
     loop {
-        if reading.goes_on {
+        if replay_report.goes_on {
             world.go_on();
         }
         let is_over = world.next_event_at().is_none_or(|at| at > end) || !world.step();
@@ -452,8 +452,8 @@ fn print(
                 .tell(&record)
                 .filter(|line| line.weight >= least && format == Format::Text)
             {
-                if !reading.names.is_empty() {
-                    line.long = reading.named(&line.long);
+                if !replay_report.names.is_empty() {
+                    line.long = replay_report.named(&line.long);
                 }
                 print_line(out, &line, columns)?;
             }
@@ -463,13 +463,13 @@ fn print(
         }
     }
     let verdict = match world.violations() {
-        [] if reading.uncertainty().is_some() => "unknown",
+        [] if replay_report.uncertainty().is_some() => "unknown",
         [] => "no violation",
         _ => "violation",
     };
     if format == Format::Json {
         let snapshot = world.snapshot();
-        let report = Report::of::<KeyValue>(
+        let report = RunReport::of::<KeyValue>(
             &snapshot,
             (world.violations(), world.wrong_steps()),
             world.requests(),
@@ -478,7 +478,7 @@ fn print(
             &mut *out,
             &Whole {
                 report,
-                reading,
+                reading: replay_report,
                 verdict,
             },
         )
@@ -489,14 +489,21 @@ fn print(
             counted(world.violations().len(), "violated guarantee"),
             counted(world.wrong_steps().len(), "wrong step"),
         ];
-        let found = &found[..if reading.compared_with_figure_2 { 2 } else { 1 }];
-        let found = match reading.uncertainty().filter(|_| world.violations().is_empty()) {
+        let found = &found[..if replay_report.compared_with_figure_2 {
+            2
+        } else {
+            1
+        }];
+        let found = match replay_report
+            .uncertainty()
+            .filter(|_| world.violations().is_empty())
+        {
             Some(reason) => format!("unknown, because {reason}"),
             None => found.join(", "),
         };
         writeln!(out, "{:>9}  end: {found}", world.now())?;
         let later = (world.now() < end).then(|| "not checked: the events after the violation".to_owned());
-        for remark in reading.remarks().into_iter().chain(later) {
+        for remark in replay_report.remarks().into_iter().chain(later) {
             writeln!(out, "           {remark}")?;
         }
     }
@@ -504,10 +511,14 @@ fn print(
 }
 
 #[cfg(feature = "tui")]
-fn show((again, seed): (&str, u64), runs: &[Reading<'_>], notes: &[String]) -> Result<ExitCode, CliError> {
+fn show(
+    (again, seed): (&str, u64),
+    runs: &[ReplayReport<'_>],
+    notes: &[String],
+) -> Result<ExitCode, CliError> {
     use clap::Parser as _;
 
-    let is_wrong = |run: &&Reading<'_>| {
+    let is_wrong = |run: &&ReplayReport<'_>| {
         runs.len() > 1 && run.servers.first_violation().is_ok_and(|(_, is_wrong)| is_wrong)
     };
     let run = runs.iter().find(is_wrong).unwrap_or(&runs[0]);
@@ -542,6 +553,6 @@ fn show((again, seed): (&str, u64), runs: &[Reading<'_>], notes: &[String]) -> R
 }
 
 #[cfg(not(feature = "tui"))]
-fn show(_: (&str, u64), _: &[Reading<'_>], _: &[String]) -> Result<ExitCode, CliError> {
+fn show(_: (&str, u64), _: &[ReplayReport<'_>], _: &[String]) -> Result<ExitCode, CliError> {
     Err(CliError::NoScreen)
 }

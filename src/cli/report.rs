@@ -2,33 +2,33 @@
 
 use raft_consensus::types::{NodeId, Payload, VirtualTime};
 use raft_server::machine::{Inspect, readable};
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 use raft_simulator::check::Violation;
-use raft_simulator::playground::{Condition, NodeView, Requests, RoleView, Snapshot, World, WrongStep};
+use raft_simulator::playground::{ClusterView, Condition, NodeView, Requests, RoleView, World, WrongStep};
 use serde::Serialize;
 
 /// The result of a run.
 #[derive(Debug, Serialize)]
-pub(super) struct Report {
+pub(super) struct RunReport {
     time_s: f64,
     seed: u64,
     leader: Option<u64>,
     /// The term of the leader. Without a leader, the highest term.
     term: u64,
     commit: u64,
-    violations: Vec<Broken>,
+    violations: Vec<ViolationReport>,
     /// Steps of programs that break a rule of Figure 2. Only runs with programs have them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     wrong_steps: Vec<WrongStepReport>,
     trace_hash: String,
     nodes: Vec<NodeReport>,
     messages_delivered: u64,
-    clients: Clients,
+    clients: ClientCounts,
 }
 
 /// The numbers of client requests. `asked` is the sum of the others.
 #[derive(Debug, Serialize)]
-struct Clients {
+struct ClientCounts {
     asked: u64,
     /// Requests with a result, and refused requests, which had no effect.
     answered: u64,
@@ -40,7 +40,7 @@ struct Clients {
 
 /// A violated safety property.
 #[derive(Debug, Serialize)]
-struct Broken {
+struct ViolationReport {
     property: &'static str,
     detail: String,
     nodes: Vec<u64>,
@@ -76,29 +76,29 @@ struct NodeReport {
     log: Vec<(u64, Option<String>)>,
 }
 
-impl Report {
+impl RunReport {
     /// Creates the report of a run. `M` is the type of the state machine.
     pub(super) fn of<M: Inspect>(
-        snapshot: &Snapshot,
+        cluster: &ClusterView,
         (violations, wrong_steps): (&[Violation], &[WrongStep]),
         requests: Requests,
     ) -> Self {
-        let leader = snapshot.leaders().first().copied();
+        let leader = cluster.leaders().first().copied();
         Self {
-            time_s: seconds(snapshot.now),
-            seed: snapshot.seed,
+            time_s: seconds(cluster.now),
+            seed: cluster.seed,
             leader: leader.map(|node| node.id.number()),
             term: leader.map_or_else(
-                || highest(snapshot, |node| node.term.number()),
+                || highest(cluster, |node| node.term.number()),
                 |node| node.term.number(),
             ),
-            commit: highest(snapshot, |node| node.commit.number()),
-            violations: violations.iter().map(Broken::of).collect(),
+            commit: highest(cluster, |node| node.commit.number()),
+            violations: violations.iter().map(ViolationReport::of).collect(),
             wrong_steps: wrong_steps.iter().map(WrongStepReport::of).collect(),
-            trace_hash: hash_text(snapshot.trace_hash),
-            nodes: snapshot.nodes.iter().map(NodeReport::of::<M>).collect(),
-            messages_delivered: snapshot.delivered,
-            clients: Clients {
+            trace_hash: hash_text(cluster.trace_hash),
+            nodes: cluster.nodes.iter().map(NodeReport::of::<M>).collect(),
+            messages_delivered: cluster.delivered,
+            clients: ClientCounts {
                 asked: requests.asked,
                 answered: requests.answered,
                 unknown: requests.unknown,
@@ -108,7 +108,7 @@ impl Report {
     }
 
     /// Adds a lecturer's own names. All other fields refer to servers by their IDs.
-    pub(super) fn with_names(mut self, names: &Names) -> Self {
+    pub(super) fn with_names(mut self, names: &ServerNames) -> Self {
         for node in self.nodes.iter_mut().filter(|_| !names.is_empty()) {
             node.name = Some(names.of(NodeId::new(node.id)).to_string());
         }
@@ -137,10 +137,10 @@ impl WrongStepReport {
 }
 
 /// Returns the report of a cluster as one line.
-pub(super) fn json_of<M: Inspect + Default>(world: &mut World<M>, names: &Names) -> String {
-    let snapshot = world.snapshot();
-    let report = Report::of::<M>(
-        &snapshot,
+pub(super) fn json_of<M: Inspect + Default>(world: &mut World<M>, names: &ServerNames) -> String {
+    let cluster = world.snapshot();
+    let report = RunReport::of::<M>(
+        &cluster,
         (world.violations(), world.wrong_steps()),
         world.requests(),
     );
@@ -152,11 +152,11 @@ pub(super) fn hash_text(hash: u128) -> String {
     format!("{hash:032x}")
 }
 
-fn highest(snapshot: &Snapshot, of: impl Fn(&NodeView) -> u64) -> u64 {
-    snapshot.nodes.iter().map(of).max().unwrap_or(0)
+fn highest(cluster: &ClusterView, of: impl Fn(&NodeView) -> u64) -> u64 {
+    cluster.nodes.iter().map(of).max().unwrap_or(0)
 }
 
-impl Broken {
+impl ViolationReport {
     fn of(violation: &Violation) -> Self {
         Self {
             property: violation.property.name(),

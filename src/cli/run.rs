@@ -2,12 +2,12 @@
 
 mod line;
 mod long_notes;
+mod output;
 mod plan;
 mod playing;
 #[cfg(feature = "tui")]
 mod recorded;
 mod story;
-mod teller;
 
 use std::io::{self, IsTerminal, Write};
 use std::path::{Path, PathBuf};
@@ -17,22 +17,24 @@ use std::time::Duration;
 use linearizability::{History, json_text, ron_text};
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::played_by;
-use raft_play_files::__private::player::Player;
+use raft_play_files::__private::player::CommandPlayer;
 use raft_play_files::save::{Overwrite, Shelf};
 use raft_play_files::{possible, save};
 use raft_play_labs::programs::NamedProgram;
 use raft_server::machine::Inspect;
-use raft_simulator::__private::{Names, Played, diagram_of, error_with_names, history_in};
+use raft_simulator::__private::{MachineVtable, ServerNames, diagram_of, error_with_names, history_in};
 use raft_simulator::check::Property;
 use raft_simulator::playground::{Spacetime, TimedCommand, World};
 
 pub(super) use self::line::{print_line, terminal_columns};
-use self::plan::{Plan, options, without_files};
-use self::playing::Run;
-use self::teller::Teller;
+use self::output::RunOutput;
+use self::plan::{RunPlan, options, without_files};
+use self::playing::HeadlessRun;
 use super::progress::ProgressLine;
 use super::report::{hash_text, json_of};
-use super::start::{self, Begun, OpenArgs, RuleArgs, Scene, Source, Start, Written};
+use super::start::{
+    self, ExplicitOptions, OpenArgs, RuleArgs, RunStart, SceneTexts, StartedCluster, WorldSource,
+};
 use super::values::{self, Expectation};
 use super::{Format, Host};
 use crate::error::CliError;
@@ -141,9 +143,9 @@ pub(crate) struct AddedRunArgs {
 
 /// Runs the clusters of a start and prints the output. The exit code depends on the expected result.
 pub(super) fn run<M: Inspect + Default>(
-    played: &'static Played,
+    vtable: &'static MachineVtable,
     args: &RunArgs,
-    (added, written): (&AddedRunArgs, Written),
+    (added, explicit): (&AddedRunArgs, ExplicitOptions),
     out: &mut impl Write,
     complaints: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
@@ -152,11 +154,11 @@ pub(super) fn run<M: Inspect + Default>(
             "--story prints text. Leave out --format json".to_owned(),
         ));
     }
-    let shelf = start::shelf(played, args.save_limit);
-    let mut start = Start::read(&shelf, options(args, added, written))??;
+    let shelf = start::shelf(vtable, args.save_limit);
+    let mut start = RunStart::read(&shelf, options(args, added, explicit))??;
     start.script_first_lines(&shelf)?;
     #[cfg(feature = "tui")]
-    if let start::Subject::Recording(path) = &start.subject {
+    if let start::RunSubject::Recording(path) = &start.subject {
         return recorded::run(path, args, added, out);
     }
 
@@ -166,9 +168,11 @@ pub(super) fn run<M: Inspect + Default>(
     }
 
     let count = clusters.len();
-    let mut outcome = Outcome::default();
+    let mut outcome = RunOutcome::default();
     for (cluster, number) in clusters.into_iter().zip(1..) {
-        if let (Source::Save(save, _), true) = (&cluster.source, count > 1 && args.format == Format::Text) {
+        if let (WorldSource::Save(save, _), true) =
+            (&cluster.source, count > 1 && args.format == Format::Text)
+        {
             let gap = if number > 1 { "\n" } else { "" };
             writeln!(out, "{gap}{}", save.title.as_deref().unwrap_or_default())?;
         }
@@ -178,7 +182,7 @@ pub(super) fn run<M: Inspect + Default>(
         } else {
             &without_files(args)
         };
-        let plan = Plan::of::<M>(cluster, &shelf, args, written, complaints)?;
+        let plan = RunPlan::of::<M>(cluster, &shelf, args, explicit, complaints)?;
         let own = run_cluster::<M>(plan, &shelf, args, added, out, complaints)?;
         outcome.has_failed |= own.has_failed;
         outcome.violated.extend(own.violated);
@@ -194,27 +198,27 @@ pub(super) fn run<M: Inspect + Default>(
 
 /// The result of a run.
 #[derive(Default)]
-struct Outcome {
+struct RunOutcome {
     /// True if a command or the servers' files have failed.
     has_failed: bool,
     violated: Vec<Property>,
 }
 
 fn run_cluster<M: Inspect + Default>(
-    plan: Plan,
+    plan: RunPlan,
     shelf: &Shelf,
     args: &RunArgs,
     added: &AddedRunArgs,
     out: &mut impl Write,
     complaints: &mut impl Write,
-) -> Result<Outcome, CliError> {
-    let played = played_by(shelf);
+) -> Result<RunOutcome, CliError> {
+    let vtable = played_by(shelf);
     #[cfg(feature = "tui")]
     if let Some(path) = &args.record {
-        record::<M>(played, path, &plan, args)?;
+        record::<M>(vtable, path, &plan, args)?;
     }
 
-    let Plan {
+    let RunPlan {
         cluster,
         commands,
         statuses,
@@ -227,13 +231,13 @@ fn run_cluster<M: Inspect + Default>(
         interrupted,
     } = plan;
     let mut past = args.save.as_ref().and_then(|_| cluster.past_until(end));
-    let Begun {
+    let StartedCluster {
         mut world,
         narrator,
         scene,
         then,
     } = start::begin::<M>(
-        played,
+        vtable,
         cluster.source,
         programs.clone().into_source().as_deref(),
         args.host.into(),
@@ -252,10 +256,10 @@ fn run_cluster<M: Inspect + Default>(
     }
     let diagram = args.lamport.as_ref().map(|_| {
         let (from, to) = args.stretch.unwrap_or((world.now(), end));
-        diagram_of::<M>(&world.snapshot(), from, to.min(end), played, scene.names())
+        diagram_of::<M>(&world.snapshot(), from, to.min(end), vtable, scene.names())
     });
-    let mut run = Run {
-        teller: Teller::new(args, added, narrator, diagram, out),
+    let mut run = HeadlessRun {
+        output: RunOutput::new(args, added, narrator, diagram, out),
         scripted: commands
             .iter()
             .filter(|timed| start::is_scheduled(timed, &then))
@@ -267,13 +271,13 @@ fn run_cluster<M: Inspect + Default>(
         programs,
         line: ProgressLine::new(args.format == Format::Json || !io::stdout().is_terminal()),
     };
-    run.teller.tell_earlier_violations(&world)?;
+    run.output.tell_earlier_violations(&world)?;
 
     // If the save contains commands for a later time, they are written to the new save. Commands of
     // the script are not.
     let still: Vec<TimedCommand> = then.iter().filter(|timed| timed.at > end).cloned().collect();
     let due = commands.partition_point(|timed| timed.at <= end);
-    let to_the_end = Player::to(end, events).stopping_at_violations(stops_at_violations);
+    let to_the_end = CommandPlayer::to(end, events).stopping_at_violations(stops_at_violations);
     let ran = run
         .print_statuses(&mut world, &statuses, &commands, &scene, &path)
         .and_then(|()| run.play(&mut world, to_the_end, &commands[..due], &path))
@@ -284,7 +288,7 @@ fn run_cluster<M: Inspect + Default>(
         });
 
     // The last rows can explain why a command has failed.
-    run.teller.finish()?;
+    run.output.finish()?;
     drop(run.line);
 
     let names = scene.names();
@@ -292,14 +296,14 @@ fn run_cluster<M: Inspect + Default>(
     if let (Err(CliError::Command { path, at, source }), false) = (&ran, names.is_empty()) {
         let reason = error_with_names(source, &names);
         writeln!(complaints, "{}: the command at {at}: {reason}", path.display())?;
-        return Ok(Outcome {
+        return Ok(RunOutcome {
             has_failed: true,
             violated: Vec::new(),
         });
     }
     ran?;
 
-    if let (Some(path), Some(diagram)) = (&args.lamport, run.teller.diagram) {
+    if let (Some(path), Some(diagram)) = (&args.lamport, run.output.diagram) {
         let title = scene.title.clone();
         let title = title.unwrap_or_else(|| format!("Seed {seed}"));
         write_diagram(path, diagram, &title, complaints)?;
@@ -317,7 +321,7 @@ fn run_cluster<M: Inspect + Default>(
 }
 
 /// Tells a person how to see more than heartbeats of a scene that waits for their actions.
-fn point_to_slides(scene: &Scene, name: &str, complaints: &mut impl Write) -> io::Result<()> {
+fn point_to_slides(scene: &SceneTexts, name: &str, complaints: &mut impl Write) -> io::Result<()> {
     let mut slides = scene.notes.iter().filter_map(|note| note.lecture.as_deref());
     if io::stderr().is_terminal() && slides.any(|slide| !slide.commands.is_empty()) {
         let name = shell_word(name);
@@ -332,7 +336,7 @@ fn point_to_slides(scene: &Scene, name: &str, complaints: &mut impl Write) -> io
 /// Prints what is amiss with the start of a run. Returns true if Raft can't reach it.
 fn warn_of_start<M: Inspect + Default>(
     world: &mut World<M>,
-    scene: &Scene,
+    scene: &SceneTexts,
     name: &str,
     complaints: &mut impl Write,
 ) -> Result<bool, CliError> {
@@ -354,11 +358,11 @@ fn warn_of_start<M: Inspect + Default>(
 /// Writes the client history and the result, and returns its outcome.
 fn finish<M: Inspect + Default>(
     mut world: World<M>,
-    names: &Names,
+    names: &ServerNames,
     args: &RunArgs,
     out: &mut impl Write,
     complaints: &mut impl Write,
-) -> Result<Outcome, CliError> {
+) -> Result<RunOutcome, CliError> {
     if let (Some(path), Some(history)) = (&args.history, history_in(&world)) {
         write_history(path, &history, complaints)?;
     }
@@ -371,7 +375,7 @@ fn finish<M: Inspect + Default>(
     for failure in &failures {
         writeln!(complaints, "{failure}")?;
     }
-    Ok(Outcome {
+    Ok(RunOutcome {
         has_failed: !failures.is_empty(),
         violated: world
             .violations()
@@ -384,9 +388,9 @@ fn finish<M: Inspect + Default>(
 /// Records the run, or a part of it, in presenter mode.
 #[cfg(feature = "tui")]
 fn record<M: Inspect + Default>(
-    played: &'static Played,
+    vtable: &'static MachineVtable,
     path: &Path,
-    plan: &Plan,
+    plan: &RunPlan,
     args: &RunArgs,
 ) -> Result<(), CliError> {
     use raft_play_screen::cluster::session::Session;
@@ -395,10 +399,10 @@ fn record<M: Inspect + Default>(
     use raft_play_screen::state::action::Size;
     use raft_play_screen::state::view::View;
     let format = animation::Format::of(path).map_err(CliError::Usage)?;
-    let (begun, end) = (plan.cluster.copy::<M>(played, None)?, plan.end);
-    let (from, to) = args.stretch.unwrap_or((begun.world.now(), end));
-    let mut world = NarratedWorld::new(begun.world, begun.narrator).followed_by(plan.commands.clone());
-    raft_play_screen::__private::label(&mut world, begun.scene.labels);
+    let (started, end) = (plan.cluster.copy::<M>(vtable, None)?, plan.end);
+    let (from, to) = args.stretch.unwrap_or((started.world.now(), end));
+    let mut world = NarratedWorld::new(started.world, started.narrator).followed_by(plan.commands.clone());
+    raft_play_screen::__private::label(&mut world, started.scene.labels);
     let shot = Shot {
         from,
         to: to.min(end),
@@ -457,13 +461,17 @@ fn write_history(path: &Path, history: &History, complaints: &mut impl Write) ->
     Ok(())
 }
 
-fn sum_up<M: Inspect + Default>(world: &mut World<M>, names: &Names, out: &mut impl Write) -> io::Result<()> {
-    let snapshot = world.snapshot();
-    let leader = match snapshot.leaders().first() {
+fn sum_up<M: Inspect + Default>(
+    world: &mut World<M>,
+    names: &ServerNames,
+    out: &mut impl Write,
+) -> io::Result<()> {
+    let cluster = world.snapshot();
+    let leader = match cluster.leaders().first() {
         Some(leader) => format!("{} leads term {}", names.of(leader.id), leader.term),
         None => "no leader".to_owned(),
     };
-    let commit = snapshot
+    let commit = cluster
         .nodes
         .iter()
         .map(|node| node.commit)
@@ -473,7 +481,7 @@ fn sum_up<M: Inspect + Default>(world: &mut World<M>, names: &Names, out: &mut i
     writeln!(
         out,
         "{:>9}  end: {leader}, committed up to {commit}, trace {hash}",
-        snapshot.now
+        cluster.now
     )?;
     match world.wrong_steps().len() {
         0 => Ok(()),

@@ -32,21 +32,21 @@ use raft_play_screen::store::observed::ObservedDesk;
 use raft_play_screen::store::open::OpenError;
 use raft_play_screen::store::simulated::Desk;
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{HostKind, ProgramSource as _};
 
-use self::first::First;
-use super::config::{self, Config};
-use super::replay::Replayed;
+use self::first::FirstScreen;
+use super::config::{self, ScreenConfig};
+use super::replay::ReplayedCluster;
 use super::report::json_of;
-use super::start::{self, Subject};
+use super::start::{self, RunSubject};
 use super::{Motion, ScreenArgs, Theme};
 use crate::error::CliError;
 use crate::words::shell_word;
 
 /// How the screen looks, for commands with few options.
 #[derive(Clone, Debug, Args)]
-pub struct Look {
+pub struct AppearanceArgs {
     /// Colours. The environment variable `NO_COLOR` selects mono
     #[arg(long, value_name = "T")]
     theme: Option<Theme>,
@@ -65,12 +65,12 @@ pub struct Look {
 pub(super) fn show_observed(
     world: ObservedWorld,
     is_live: bool,
-    look: &Look,
+    appearance: &AppearanceArgs,
     farewell: String,
 ) -> Result<ExitCode, CliError> {
-    let config = config::read(look.config.as_deref())?;
+    let config = config::read(appearance.config.as_deref())?;
     let options = ScreenOptions {
-        mouse: mouse(look.no_mouse, &config),
+        mouse: mouse(appearance.no_mouse, &config),
         log: None,
         headless: String::new(),
     };
@@ -79,15 +79,15 @@ pub(super) fn show_observed(
             numerator: 1,
             denominator: 1,
         }),
-        theme: theme(look.theme.or(config.theme)),
-        ascii: look.ascii || config.ascii || !shows_unicode(|name| std::env::var(name).ok()),
+        theme: theme(appearance.theme.or(config.theme)),
+        ascii: appearance.ascii || config.ascii || !shows_unicode(|name| std::env::var(name).ok()),
         motion: motion(config.motion),
         ..Start::default()
     };
     keymap::install(config.keys);
     let end = world.known_until();
     let desk = ObservedDesk {
-        store: start::shelf(Played::key_value(), BYTES_MAX >> 20),
+        store: start::shelf(MachineVtable::key_value(), BYTES_MAX >> 20),
         farewell,
     };
     let mut app = observing(world, desk, start);
@@ -110,7 +110,7 @@ fn show_recording(path: &Path, args: &ScreenArgs) -> Result<ExitCode, CliError> 
         let headless = format!("raft-play run {}", shell_word(path));
         return Err(ScreenError::NoTerminal { missing, headless }.into());
     }
-    let look = Look {
+    let appearance = AppearanceArgs {
         theme: args.theme,
         ascii: args.ascii,
         no_mouse: args.no_mouse,
@@ -122,17 +122,17 @@ fn show_recording(path: &Path, args: &ScreenArgs) -> Result<ExitCode, CliError> 
     };
     let world = ObservedWorld::recorded(recording::read(path).map_err(wrong)?);
     let farewell = format!("To see it again: raft-play --load {}", shell_word(path));
-    show_observed(world, false, &look, farewell)
+    show_observed(world, false, &appearance, farewell)
 }
 
 /// Runs the screen or the prompt until the user quits.
 pub(super) fn screen<M: Inspect + Default>(
     shelf: Shelf,
     args: &ScreenArgs,
-    start: start::Start,
+    start: start::RunStart,
     is_prompt: bool,
 ) -> Result<ExitCode, CliError> {
-    if let Subject::Recording(path) = &start.subject {
+    if let RunSubject::Recording(path) = &start.subject {
         if is_prompt || !start.first_lines.is_empty() {
             return Err(CliError::Usage(format!(
                 "a recording takes no commands. This prints it: raft-play run {}",
@@ -144,13 +144,13 @@ pub(super) fn screen<M: Inspect + Default>(
     let replayed = args
         .replay
         .as_ref()
-        .map(|recording| Replayed::new(recording, Vec::new()));
+        .map(|recording| ReplayedCluster::new(recording, Vec::new()));
 
     let usual_nodes = config::read(args.config.as_deref())?.nodes;
     let file_warnings = start.file_warnings.clone();
-    let mut first = First {
+    let mut first = FirstScreen {
         is_prompt,
-        ..First::of::<M>(start, &shelf, args, usual_nodes)?
+        ..FirstScreen::of::<M>(start, &shelf, args, usual_nodes)?
     };
     if !is_prompt {
         // The full screen covers standard error.
@@ -165,16 +165,16 @@ pub(super) fn screen<M: Inspect + Default>(
 }
 
 /// Returns the store for saves, with the limit of the options or of the configuration.
-pub(super) fn shelf_for(played: &'static Played, args: &ScreenArgs) -> Result<Shelf, CliError> {
+pub(super) fn shelf_for(vtable: &'static MachineVtable, args: &ScreenArgs) -> Result<Shelf, CliError> {
     let config = config::read(args.config.as_deref())?;
     Ok(start::shelf(
-        played,
+        vtable,
         args.save_limit.unwrap_or(config.save_limit()),
     ))
 }
 
 /// Shows the log of another implementation, up to its first violation.
-pub(super) fn show_replay(args: &ScreenArgs, replayed: &Replayed) -> Result<ExitCode, CliError> {
+pub(super) fn show_replay(args: &ScreenArgs, replayed: &ReplayedCluster) -> Result<ExitCode, CliError> {
     show_with(args, Opening::New(args.nodes, args.seed), Some(replayed))
 }
 
@@ -184,20 +184,24 @@ pub(super) fn show(save: impl Into<SavedRun>) -> Result<ExitCode, CliError> {
 }
 
 /// Shows something for a subcommand.
-pub(super) fn show_opening(look: &Look, opening: Opening) -> Result<ExitCode, CliError> {
+pub(super) fn show_opening(appearance: &AppearanceArgs, opening: Opening) -> Result<ExitCode, CliError> {
     let args = ScreenArgs {
-        theme: look.theme,
-        ascii: look.ascii,
-        no_mouse: look.no_mouse,
-        config: look.config.clone(),
+        theme: appearance.theme,
+        ascii: appearance.ascii,
+        no_mouse: appearance.no_mouse,
+        config: appearance.config.clone(),
         ..ScreenArgs::default()
     };
     show_with(&args, opening, None)
 }
 
-fn show_with(args: &ScreenArgs, opening: Opening, replayed: Option<&Replayed>) -> Result<ExitCode, CliError> {
+fn show_with(
+    args: &ScreenArgs,
+    opening: Opening,
+    replayed: Option<&ReplayedCluster>,
+) -> Result<ExitCode, CliError> {
     screen_of::<KeyValue>(
-        shelf_for(Played::key_value(), args)?,
+        shelf_for(MachineVtable::key_value(), args)?,
         args,
         opening.into(),
         replayed,
@@ -207,8 +211,8 @@ fn show_with(args: &ScreenArgs, opening: Opening, replayed: Option<&Replayed>) -
 fn screen_of<M: Inspect + Default>(
     shelf: Shelf,
     args: &ScreenArgs,
-    mut first: First,
-    replayed: Option<&Replayed>,
+    mut first: FirstScreen,
+    replayed: Option<&ReplayedCluster>,
 ) -> Result<ExitCode, CliError> {
     let config = config::read(args.config.as_deref())?;
     let options = ScreenOptions {
@@ -238,7 +242,7 @@ fn screen_of<M: Inspect + Default>(
 
     let script = first.rehearse::<M>(&shelf, args)?;
     let is_lecture = matches!(first.opening, Opening::Lecture(..));
-    let place = first.place()?;
+    let place = first.slide_address()?;
     keymap::install(config.keys);
     // Declared before the cluster, so that the folder is deleted after its files are closed.
     let temporary = args.data_dir.is_none().then(tempfile::tempdir);
@@ -332,7 +336,7 @@ fn check_opening<M: Inspect + Default>(
 }
 
 /// Returns a desk on which nothing is open yet.
-fn desk(args: &ScreenArgs, shelf: Shelf, replayed: Option<&Replayed>) -> Desk<Shelf> {
+fn desk(args: &ScreenArgs, shelf: Shelf, replayed: Option<&ReplayedCluster>) -> Desk<Shelf> {
     Desk {
         student: args.student.clone(),
         programs: match replayed {
@@ -352,7 +356,7 @@ fn refused(error: OpenError) -> CliError {
 }
 
 /// Returns the start options that do not depend on the cluster.
-fn start_of(args: &ScreenArgs, config: &Config) -> Result<Start, CliError> {
+fn start_of(args: &ScreenArgs, config: &ScreenConfig) -> Result<Start, CliError> {
     let pace = config.speed.as_deref().unwrap_or("auto");
     let pace = parse_speed(args.speed.as_deref().unwrap_or(pace)).map_err(CliError::Usage)?;
     Ok(Start {
@@ -368,7 +372,7 @@ fn start_of(args: &ScreenArgs, config: &Config) -> Result<Start, CliError> {
     })
 }
 
-fn mouse(is_off: bool, config: &Config) -> Mouse {
+fn mouse(is_off: bool, config: &ScreenConfig) -> Mouse {
     if is_off || config.mouse == Some(false) {
         Mouse::Left
     } else {
@@ -377,7 +381,7 @@ fn mouse(is_off: bool, config: &Config) -> Mouse {
 }
 
 /// Returns the command that comes closest without a screen.
-fn headless(args: &ScreenArgs, first: &First, shelf: &Shelf) -> String {
+fn headless(args: &ScreenArgs, first: &FirstScreen, shelf: &Shelf) -> String {
     let programs = programs_of(&args.programs).options();
     if let Some(options) = &first.options {
         return format!("{} run {options}{programs} --for 10s", played_by(shelf).program);

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use clap::parser::ValueSource;
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, Id, ValueEnum};
-use raft_play_files::__private::lessons::Place;
+use raft_play_files::__private::slides::SlideAddress;
 use raft_play_labs::programs::NamedProgram;
 use raft_simulator::playground::Recording;
 
-use super::start::{OpenArgs, Options, RuleArgs};
+use super::start::{OpenArgs, RuleArgs, StartArgs};
 use super::values;
 
 // The headings of the options in the help.
@@ -155,8 +155,8 @@ impl FromArgMatches for FileArg {
 
 impl ScreenArgs {
     /// Returns what the command line says about the start.
-    pub(super) fn options<'a>(&'a self, added: &AddedScreenArgs, file: &'a FileArg) -> Options<'a> {
-        Options {
+    pub(super) fn options<'a>(&'a self, added: &AddedScreenArgs, file: &'a FileArg) -> StartArgs<'a> {
+        StartArgs {
             file: file.file.as_deref(),
             open: OpenArgs {
                 load: self.load.clone(),
@@ -171,7 +171,7 @@ impl ScreenArgs {
             rules: added.rules.clone(),
             commands: self.commands.as_deref(),
             data_dir: self.data_dir.as_deref(),
-            from: self.from.map(|numbers| Place {
+            from: self.from.map(|numbers| SlideAddress {
                 numbers,
                 is_played: file.is_from_answer,
             }),

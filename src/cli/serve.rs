@@ -12,9 +12,9 @@ use clap::Args;
 use raft_consensus::types::NodeId;
 use raft_play_service::__private::http_client::server_address;
 use raft_play_service::__private::serve::join::Cluster;
-use raft_play_service::__private::serve::stored::{ELECTION_TIMEOUTS_MS, Stored};
+use raft_play_service::__private::serve::stored::{ELECTION_TIMEOUTS_MS, StoredOptions};
 use raft_play_service::__private::serve::{
-    HTTP_PORT, LISTEN_PORT, RunError, check, checked_address, demo, join, output, read_token, recovery,
+    HTTP_PORT, LISTEN_PORT, ServerRunError, check, checked_address, demo, join, output, read_token, recovery,
     running, with_free_port,
 };
 use raft_play_system::signals;
@@ -157,7 +157,7 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
             signal.exit();
         }
     })?;
-    let out = &mut output::Optional(out);
+    let out = &mut output::BestEffortOutput(out);
     if let Some(servers) = args.demo {
         return Ok(demo::run(servers, args.data_dir.as_deref(), &is_over, out)?);
     }
@@ -188,7 +188,7 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
         return Err(CliError::Usage("--data-dir is missing".to_owned()));
     };
     let directory = &folder;
-    let _log = output::Log::start(args.log)?;
+    let _log = output::StderrLog::start(args.log)?;
     if args.recover {
         let updated = |stored| {
             let mut stored = with_options(args, stored)?;
@@ -207,11 +207,11 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
         )?;
     }
 
-    let once = running::Once {
+    let one_time = running::OneTimeOptions {
         restore: args.restore.as_deref(),
         temporary: args.temporary,
     };
-    Ok(running::run(&stored, once, directory, &is_over, out)?)
+    Ok(running::run(&stored, one_time, directory, &is_over, out)?)
 }
 
 /// Returns the stored options of the server, updated with those of the command line. `cluster` is the one
@@ -219,10 +219,10 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
 fn options(
     args: &ServeArgs,
     directory: &Path,
-    cluster: Result<Option<Cluster>, RunError>,
+    cluster: Result<Option<Cluster>, ServerRunError>,
     is_over: &AtomicBool,
-) -> Result<Stored, CliError> {
-    let before = Stored::read(directory)?;
+) -> Result<StoredOptions, CliError> {
+    let before = StoredOptions::read(directory)?;
     if let (Some(before), Ok(Some(cluster))) = (&before, &cluster) {
         cluster.check_folder(before, directory)?;
     }
@@ -260,7 +260,7 @@ fn options(
             } else {
                 0
             };
-            Stored::founder(id, args.cluster.unwrap_or(random), &args.peers)
+            StoredOptions::founder(id, args.cluster.unwrap_or(random), &args.peers)
         }
         (Some(before), _) if args.join.is_some() && before.has_joined() => before,
         (_, _) => {
@@ -273,18 +273,18 @@ fn options(
                 )));
             };
             let draft = with_options(args, cluster.draft())?;
-            let checked = check(&draft)?;
-            cluster.check(&draft, &checked)?;
+            let credentials = check(&draft)?;
+            cluster.check(&draft, &credentials)?;
             // Otherwise the port follows from the new ID.
             if args.listen.is_some() || args.address.is_some() {
-                cluster.check_address(member, &draft, checked.token.as_deref())?;
+                cluster.check_address(member, &draft, credentials.token.as_deref())?;
             }
-            Stored {
+            StoredOptions {
                 trust_network: draft.trust_network,
                 private_reads: draft.private_reads,
                 store_limit: draft.store_limit,
                 election_timeout_ms: draft.election_timeout_ms,
-                ..cluster.join(member, checked.token.as_deref(), directory, is_over)?
+                ..cluster.join(member, credentials.token.as_deref(), directory, is_over)?
             }
         }
     };
@@ -293,7 +293,7 @@ fn options(
 
 /// Updates the options of a server with those of the command line, and fills in the default
 /// addresses.
-fn with_options(args: &ServeArgs, mut stored: Stored) -> io::Result<Stored> {
+fn with_options(args: &ServeArgs, mut stored: StoredOptions) -> io::Result<StoredOptions> {
     let own = |port: u16| format!("127.0.0.1:{}", u64::from(port) + stored.id.number());
     let (listen, http) = (own(LISTEN_PORT), own(HTTP_PORT));
     let chosen = |given: &Option<String>, before: Option<String>| given.clone().or(before);

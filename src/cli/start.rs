@@ -2,9 +2,9 @@
 //!
 //! | step | module |
 //! |---|---|
-//! | the [`Options`] of a command | `args` |
-//! | a [`Start`]: what they name, without contradictions | this one, `subject`, `kind` |
-//! | its [`Cluster`]s: each a state, and the commands that follow | `cluster`, `slides` |
+//! | the [`StartArgs`] of a command | `args` |
+//! | a [`RunStart`]: what they name, without contradictions | this one, `subject`, `kind` |
+//! | its [`PreparedCluster`]s: each a state, and the commands that follow | `cluster`, `slides` |
 //! | a `Schedule`: those commands with exact moments | `script` |
 //! | a running world | `world`, `labels` |
 
@@ -19,20 +19,22 @@ mod world;
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::lessons::{Head, Loss, Origin, Place, PlainScript};
 use raft_play_files::__private::played_by;
+use raft_play_files::__private::slides::{
+    ClusterOrigin, ClusterSetup, ContentLoss, PlainScript, SlideAddress,
+};
 use raft_play_files::homework::{Solution, TaskText};
 use raft_play_files::save::Shelf;
 use raft_play_files::save::scalar::neutralised;
 
-pub(super) use self::args::Options;
-pub(crate) use self::args::{OpenArgs, RuleArgs, Written};
-pub(super) use self::cluster::Cluster;
+pub(super) use self::args::StartArgs;
+pub(crate) use self::args::{ExplicitOptions, OpenArgs, RuleArgs};
+pub(super) use self::cluster::PreparedCluster;
 use self::script::ScriptText;
-pub(super) use self::script::{Commands, Form, is_scheduled};
-use self::subject::{Named, named, warning_about, warning_about_lecture};
-pub(super) use self::subject::{Reader, Subject};
-pub(super) use self::world::{Begun, Scene, Source, begin, save, shelf};
+pub(super) use self::script::{ScriptCommands, ScriptForm, is_scheduled};
+use self::subject::{NameMeaning, named, warning_about, warning_about_lecture};
+pub(super) use self::subject::{RunSubject, SuggestedCommand};
+pub(super) use self::world::{SceneTexts, StartedCluster, WorldSource, begin, save, shelf};
 use crate::error::CliError;
 
 /// Default number of servers.
@@ -45,14 +47,14 @@ const SEED: u64 = 1;
     not(feature = "tui"),
     expect(dead_code, reason = "only the screen reads some fields")
 )]
-pub(super) struct Start {
-    pub(super) subject: Subject,
+pub(super) struct RunStart {
+    pub(super) subject: RunSubject,
     pub(super) nodes: Option<u64>,
     pub(super) seed: Option<u64>,
     pub(super) rules: RuleArgs,
     /// True after the line `figure-2 off`.
     is_whole_raft: bool,
-    pub(super) commands: Option<Commands>,
+    pub(super) commands: Option<ScriptCommands>,
     /// True if a plain script was given, even one that only begins a cluster.
     pub(super) has_lines: bool,
     /// The file of the script, and true if its first lines name the subject.
@@ -63,7 +65,7 @@ pub(super) struct Start {
     student: Option<String>,
     data_dir: Option<PathBuf>,
     /// The first slide to show.
-    pub(super) from: Option<Place>,
+    pub(super) from: Option<SlideAddress>,
     /// The lines of `--do`, unless they have become a part of `commands`.
     pub(super) first_lines: Vec<String>,
     /// The warnings about its files, which are on standard error already.
@@ -72,9 +74,12 @@ pub(super) struct Start {
     pub(super) remarks: Vec<String>,
 }
 
-impl Start {
+impl RunStart {
     /// Finds what the options name. The inner error is a file that another command reads.
-    pub(super) fn read(shelf: &Shelf, options: Options<'_>) -> Result<Result<Self, Reader>, CliError> {
+    pub(super) fn read(
+        shelf: &Shelf,
+        options: StartArgs<'_>,
+    ) -> Result<Result<Self, SuggestedCommand>, CliError> {
         let mut subjects = subjects_in(&options.open)?;
         let mut script = options.commands.map(ScriptText::read).transpose()?;
         let (mut is_solution, mut is_named) = (false, false);
@@ -85,11 +90,11 @@ impl Start {
         for name in options.file.into_iter().chain(options.open.load.as_deref()) {
             let found = named(shelf, name)?;
             file_warnings.extend(warning_about(shelf, name, &found));
-            is_solution |= matches!(found, Named::Solution(_));
+            is_solution |= matches!(found, NameMeaning::Solution(_));
             match found {
-                Named::Other(reader) => return Ok(Err(reader)),
-                Named::Subject(subject) => subjects.push((format!("`{}`", neutralised(name)), subject)),
-                Named::Script(text) | Named::Solution(text) => {
+                NameMeaning::Other(suggestion) => return Ok(Err(suggestion)),
+                NameMeaning::Subject(subject) => subjects.push((format!("`{}`", neutralised(name)), subject)),
+                NameMeaning::Script(text) | NameMeaning::Solution(text) => {
                     if let Some(other) = script.replace(text) {
                         let (name, other) = (neutralised(name), other.path.display());
                         return Err(CliError::Usage(format!(
@@ -102,7 +107,7 @@ impl Start {
         }
 
         let mut start = Self {
-            subject: Subject::New,
+            subject: RunSubject::New,
             nodes: options.nodes,
             seed: options.seed,
             rules: options.rules,
@@ -126,7 +131,7 @@ impl Start {
         };
         let has_task = subjects
             .iter()
-            .any(|(_, subject)| matches!(subject, Subject::Task(_)));
+            .any(|(_, subject)| matches!(subject, RunSubject::Task(_)));
         match script {
             Some(text) if is_solution || has_task && kind::is_ron(&text.text) => {
                 start.solve(text, &mut subjects)?;
@@ -136,9 +141,9 @@ impl Start {
         }
 
         // A script that the screen has recorded names its cluster only in a comment.
-        if let Some(Commands {
+        if let Some(ScriptCommands {
             path,
-            form: Form::Timed(written),
+            form: ScriptForm::Timed(written),
         }) = &start.commands
             && is_named
             && written.script.trace.is_some()
@@ -171,13 +176,13 @@ impl Start {
 
         let has_own_run = matches!(
             self.subject,
-            Subject::Slides(_) | Subject::Code(_) | Subject::Recording(_)
+            RunSubject::Slides(_) | RunSubject::Code(_) | RunSubject::Recording(_)
         );
-        let commands = self.commands.get_or_insert_with(|| Commands {
+        let commands = self.commands.get_or_insert_with(|| ScriptCommands {
             path: "--do".into(),
-            form: Form::Plain(PlainScript::default()),
+            form: ScriptForm::Plain(PlainScript::default()),
         });
-        let (Form::Plain(plain), false) = (&mut commands.form, has_own_run) else {
+        let (ScriptForm::Plain(plain), false) = (&mut commands.form, has_own_run) else {
             return Err(CliError::Usage(
                 "this run is planned or recorded, so no command can come before it. Leave out --do"
                     .to_owned(),
@@ -201,10 +206,10 @@ impl Start {
         // The first lines of a script must not be said twice.
         let subject = match &self.subject {
             _ if self.is_begun_by_script => None,
-            Subject::New => self.nodes.map(|nodes| format!("--nodes {nodes}")),
-            Subject::Logs(state) => Some(format!("--logs \"{state:#}\"")),
-            Subject::Save(name) => Some(shell_word(name)),
-            Subject::Task(text) => Some(format!("--task {}", shell_word(text.name()))),
+            RunSubject::New => self.nodes.map(|nodes| format!("--nodes {nodes}")),
+            RunSubject::Logs(state) => Some(format!("--logs \"{state:#}\"")),
+            RunSubject::Save(name) => Some(shell_word(name)),
+            RunSubject::Task(text) => Some(format!("--task {}", shell_word(text.name()))),
             _ => Some("SAVE".to_owned()),
         };
         let seed = self.seed.map(|seed| format!("--seed {seed}"));
@@ -221,7 +226,7 @@ impl Start {
     }
 
     /// Takes the commands of a solution. Without another subject, it begins with the task that it names.
-    fn solve(&mut self, text: ScriptText, subjects: &mut Subjects) -> Result<(), CliError> {
+    fn solve(&mut self, text: ScriptText, subjects: &mut NamedSubjects) -> Result<(), CliError> {
         let written = text.timed()?;
         if let (Some(name), true) = (&written.script.task, subjects.is_empty()) {
             let beside = text.path.with_file_name(name).display().to_string();
@@ -232,36 +237,36 @@ impl Start {
                     "{path} is a solution. Name its task with --task: {error}"
                 ))
             })?;
-            subjects.push((text.path.display().to_string(), Subject::Task(task)));
+            subjects.push((text.path.display().to_string(), RunSubject::Task(task)));
         }
 
         if written.script.task.is_some() {
             self.solution = Some(Solution::parse(&text.text, &text.path)?);
         }
-        self.commands = Some(Commands {
+        self.commands = Some(ScriptCommands {
             path: text.path,
-            form: Form::Recorded(written),
+            form: ScriptForm::Recorded(written),
         });
         Ok(())
     }
 
     /// Takes the commands of a script, and what its first lines say. An option overrides its seed.
-    fn follow(&mut self, mut commands: Commands, subjects: &mut Subjects) -> Result<(), CliError> {
-        let Form::Plain(plain) = &mut commands.form else {
+    fn follow(&mut self, mut commands: ScriptCommands, subjects: &mut NamedSubjects) -> Result<(), CliError> {
+        let ScriptForm::Plain(plain) = &mut commands.form else {
             self.commands = Some(commands);
             return Ok(());
         };
 
         let about_files = plain
             .findings
-            .extract_if(.., |it| it.loss == Some(Loss::OtherFile));
+            .extract_if(.., |it| it.loss == Some(ContentLoss::OtherFile));
         self.file_warnings.extend(about_files.map(|it| it.text));
 
-        let Head {
+        let ClusterSetup {
             origin,
             seed,
             is_figure_2,
-        } = std::mem::take(&mut plain.head);
+        } = std::mem::take(&mut plain.setup);
         (self.has_lines, self.is_begun_by_script) = (true, origin.is_some());
         self.seed = self.seed.or(seed);
         self.rules.is_figure_2 |= is_figure_2 == Some(true);
@@ -269,17 +274,17 @@ impl Start {
 
         let source = format!("the script {}", commands.path.display());
         match origin {
-            Some(Origin::Nodes(own)) => {
+            Some(ClusterOrigin::Nodes(own)) => {
                 if let Some(nodes) = self.nodes.replace(own).filter(|nodes| *nodes != own) {
                     return Err(CliError::Usage(format!(
                         "{source} has {own} servers. Leave out --nodes {nodes}"
                     )));
                 }
-                subjects.push((source, Subject::New));
+                subjects.push((source, RunSubject::New));
             }
-            Some(Origin::Logs(state)) => subjects.push((source, Subject::Logs(state))),
-            Some(Origin::Scene(name)) => subjects.push((source, Subject::Scene(name))),
-            Some(Origin::File(_, run)) => subjects.push((source, Subject::Loaded(run))),
+            Some(ClusterOrigin::Logs(state)) => subjects.push((source, RunSubject::Logs(state))),
+            Some(ClusterOrigin::Scene(name)) => subjects.push((source, RunSubject::Scene(name))),
+            Some(ClusterOrigin::File(_, run)) => subjects.push((source, RunSubject::Loaded(run))),
             None => {}
         }
 
@@ -287,7 +292,7 @@ impl Start {
         Ok(())
     }
 
-    fn choose(&mut self, subjects: Subjects) -> Result<(), CliError> {
+    fn choose(&mut self, subjects: NamedSubjects) -> Result<(), CliError> {
         let mut subjects = subjects.into_iter();
         let Some((source, subject)) = subjects.next() else {
             return Ok(());
@@ -298,7 +303,7 @@ impl Start {
                 "{source} and {other} each begin a cluster. Keep only one"
             )));
         }
-        if self.nodes.is_some() && !matches!(subject, Subject::New) {
+        if self.nodes.is_some() && !matches!(subject, RunSubject::New) {
             return Err(CliError::Usage(format!(
                 "{source} already sets the number of servers. Leave out --nodes"
             )));
@@ -310,40 +315,40 @@ impl Start {
     /// Refuses the combinations that have no meaning.
     fn check(&self, saves: &Shelf, has_programs: bool) -> Result<(), CliError> {
         let is_for_any_machine = match self.subject {
-            Subject::New | Subject::Save(_) | Subject::Loaded(_) | Subject::Recording(_) => true,
-            Subject::Logs(_)
-            | Subject::Scene(_)
-            | Subject::Task(_)
-            | Subject::Slides(_)
-            | Subject::Code(_) => false,
+            RunSubject::New | RunSubject::Save(_) | RunSubject::Loaded(_) | RunSubject::Recording(_) => true,
+            RunSubject::Logs(_)
+            | RunSubject::Scene(_)
+            | RunSubject::Task(_)
+            | RunSubject::Slides(_)
+            | RunSubject::Code(_) => false,
         };
 
         let problem = match self.subject {
             _ if played_by(saves).is_own() && !is_for_any_machine => {
                 "only raft-play itself opens typed logs, included scenes, tasks, lectures and share codes"
             }
-            Subject::New if has_programs && self.data_dir.is_some() => {
+            RunSubject::New if has_programs && self.data_dir.is_some() => {
                 "your program keeps its own state. Leave out --data-dir or --program"
             }
-            Subject::New if has_programs && !self.rules.is_empty() => {
+            RunSubject::New if has_programs && !self.rules.is_empty() => {
                 "your program follows its own rules. Leave out --figure-2 and --break, or --program"
             }
-            Subject::New => return Ok(()),
+            RunSubject::New => return Ok(()),
             _ if has_programs => {
                 "your program can only begin with an empty log. Leave out --program, or the other start"
             }
-            Subject::Task(_) if self.changes_cluster() => {
+            RunSubject::Task(_) if self.changes_cluster() => {
                 "a task is graded with its own seed and rules. Leave out --seed, --figure-2 and --break"
             }
-            Subject::Slides(_) if !self.is_plain() => {
+            RunSubject::Slides(_) if !self.is_plain() => {
                 "a lecture has its own clusters and commands. Leave out --seed, --figure-2, --break \
                  and --commands"
             }
-            Subject::Code(_) if !self.is_plain() => {
+            RunSubject::Code(_) if !self.is_plain() => {
                 "a share code repeats its own run. To add --seed, --figure-2, --break or --commands, save it first: \
                  raft-play run CODE --save FILE.ron"
             }
-            Subject::Recording(_) if !self.is_plain() => {
+            RunSubject::Recording(_) if !self.is_plain() => {
                 "a recording of real servers can't be changed. Leave out --seed, --figure-2, --break and --commands"
             }
             _ => return Ok(()),
@@ -353,25 +358,25 @@ impl Start {
 }
 
 /// Subjects, each with the words that name it in an error.
-type Subjects = Vec<(String, Subject)>;
+type NamedSubjects = Vec<(String, RunSubject)>;
 
 /// Returns the subjects of the options that take only one kind.
-fn subjects_in(open: &OpenArgs) -> Result<Subjects, CliError> {
+fn subjects_in(open: &OpenArgs) -> Result<NamedSubjects, CliError> {
     let mut subjects = Vec::new();
     if let Some(logs) = &open.logs {
         subjects.push((
             "--logs".to_owned(),
-            Subject::Logs(logs.parse().map_err(CliError::Usage)?),
+            RunSubject::Logs(logs.parse().map_err(CliError::Usage)?),
         ));
     }
     if let Some(task) = &open.task {
-        subjects.push(("--task".to_owned(), Subject::Task(TaskText::named(task)?)));
+        subjects.push(("--task".to_owned(), RunSubject::Task(TaskText::named(task)?)));
     }
     if let Some(lecture) = &open.lecture {
-        subjects.push(("--lecture".to_owned(), Subject::Slides(lecture.clone())));
+        subjects.push(("--lecture".to_owned(), RunSubject::Slides(lecture.clone())));
     }
     if let Some(code) = &open.share {
-        subjects.push(("--share".to_owned(), Subject::Code(code.clone())));
+        subjects.push(("--share".to_owned(), RunSubject::Code(code.clone())));
     }
     Ok(subjects)
 }

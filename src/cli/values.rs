@@ -21,12 +21,12 @@ use crate::experiment;
 /// An option for which shells suggest names. Other values, such as paths, are accepted too if
 /// `parser` accepts them.
 #[derive(Clone)]
-pub(super) struct Suggesting<P> {
+pub(super) struct SuggestingParser<P> {
     pub(super) names: fn() -> Vec<&'static str>,
     pub(super) parser: P,
 }
 
-impl<P: TypedValueParser> TypedValueParser for Suggesting<P> {
+impl<P: TypedValueParser> TypedValueParser for SuggestingParser<P> {
     type Value = P::Value;
 
     fn parse_ref(
@@ -56,7 +56,7 @@ pub(super) fn tasks() -> Vec<&'static str> {
 /// Returns the names of the built-in lectures.
 #[cfg(feature = "tui")]
 pub(super) fn lectures() -> Vec<&'static str> {
-    raft_play_files::__private::lessons::lecture_names().collect()
+    raft_play_files::__private::slides::lecture_names().collect()
 }
 
 #[cfg(not(feature = "tui"))]
@@ -70,23 +70,23 @@ pub(super) fn rules() -> Vec<&'static str> {
 }
 
 /// Parses a save: a path, or one of [`scenes`].
-pub(super) fn save_name() -> Suggesting<StringValueParser> {
+pub(super) fn save_name() -> SuggestingParser<StringValueParser> {
     let (names, parser) = (scenes as fn() -> _, StringValueParser::new());
-    Suggesting { names, parser }
+    SuggestingParser { names, parser }
 }
 
 /// Parses anything that opens on the screen: a path, or the name of something included.
-pub(super) fn file_name() -> Suggesting<StringValueParser> {
-    Suggesting {
+pub(super) fn file_name() -> SuggestingParser<StringValueParser> {
+    SuggestingParser {
         names: || [scenes(), tasks(), lectures()].concat(),
         parser: StringValueParser::new(),
     }
 }
 
 /// Parses a task: a path, or one of [`tasks`].
-pub(super) fn task_name() -> Suggesting<StringValueParser> {
+pub(super) fn task_name() -> SuggestingParser<StringValueParser> {
     let (names, parser) = (tasks as fn() -> _, StringValueParser::new());
-    Suggesting { names, parser }
+    SuggestingParser { names, parser }
 }
 
 /// Returns the names of the built-in experiments.
@@ -95,9 +95,9 @@ pub(super) fn experiments() -> Vec<&'static str> {
 }
 
 /// Parses an experiment: a path, or one of [`experiments`].
-pub(super) fn experiment_name() -> Suggesting<StringValueParser> {
+pub(super) fn experiment_name() -> SuggestingParser<StringValueParser> {
     let (names, parser) = (experiments as fn() -> _, StringValueParser::new());
-    Suggesting { names, parser }
+    SuggestingParser { names, parser }
 }
 
 /// Parses the name of a student.
@@ -109,9 +109,9 @@ pub(super) fn student(text: &str) -> Result<String, String> {
 }
 
 /// Parses a lecture: a path, names of scenes, or one of [`lectures`].
-pub(super) fn lecture_name() -> Suggesting<StringValueParser> {
+pub(super) fn lecture_name() -> SuggestingParser<StringValueParser> {
     let (names, parser) = (lectures as fn() -> _, StringValueParser::new());
-    Suggesting { names, parser }
+    SuggestingParser { names, parser }
 }
 
 /// Parses a scene of a lecture and its note, such as `3.2`. Without a note, it is the first one. The released
@@ -126,26 +126,26 @@ pub(super) fn lecture_place(text: &str) -> Result<(usize, usize), String> {
     })
 }
 
-type Parse<T> = fn(&str) -> Result<T, String>;
+type ParseValueFn<T> = fn(&str) -> Result<T, String>;
 
 /// Parses the name of a rule.
-pub(super) fn rule_name() -> Suggesting<Parse<Rule>> {
-    let (names, parser) = (rules as fn() -> _, rule_named as Parse<Rule>);
-    Suggesting { names, parser }
+pub(super) fn rule_name() -> SuggestingParser<ParseValueFn<Rule>> {
+    let (names, parser) = (rules as fn() -> _, rule_named as ParseValueFn<Rule>);
+    SuggestingParser { names, parser }
 }
 
 /// Parses the name of any rule. A part of a released rule gives that rule.
-pub(super) fn any_rule_name() -> Suggesting<Parse<Rule>> {
-    Suggesting {
+pub(super) fn any_rule_name() -> SuggestingParser<ParseValueFn<Rule>> {
+    SuggestingParser {
         names: rules,
         parser: |text| any_rule_named(text).map(AnyRule::whole),
     }
 }
 
 /// Like [`any_rule_name`], without losing the part.
-pub(super) fn any_rule() -> Suggesting<Parse<AnyRule>> {
-    let (names, parser) = (rules as fn() -> _, any_rule_named as Parse<AnyRule>);
-    Suggesting { names, parser }
+pub(super) fn any_rule() -> SuggestingParser<ParseValueFn<AnyRule>> {
+    let (names, parser) = (rules as fn() -> _, any_rule_named as ParseValueFn<AnyRule>);
+    SuggestingParser { names, parser }
 }
 
 /// The expected result of a run.

@@ -14,9 +14,9 @@ use raft_play_screen::hosts::event_loop::ScreenError;
 use raft_play_screen::hosts::terminal;
 use raft_play_service::__private::http_client::{agent_with, server_address, url_of};
 
-use super::screen::{Look, show_observed};
+use super::screen::{AppearanceArgs, show_observed};
 use crate::error::CliError;
-use crate::watch::collector::{self, Collector};
+use crate::watch::collector::{self, ObservationCollector};
 use crate::watch::covers_cluster;
 use crate::words::shell_word;
 
@@ -47,7 +47,7 @@ pub struct WatchArgs {
     #[arg(long, value_name = "FILE")]
     token_file: Option<PathBuf>,
     #[command(flatten)]
-    look: Look,
+    look: AppearanceArgs,
 }
 
 pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
@@ -91,7 +91,8 @@ pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
         let file = File::create_new(path).map_err(unwritable)?;
         Recorder::new(file).map_err(unwritable)
     });
-    let collector = Collector::start(&first, silent, args.token_file.clone(), recorder.transpose()?)?;
+    let collector =
+        ObservationCollector::start(&first, silent, args.token_file.clone(), recorder.transpose()?)?;
     let mut collector = collector;
     let mut observations = Vec::new();
     let begun = Instant::now();
@@ -99,7 +100,7 @@ pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
         thread::sleep(Duration::from_millis(20));
         observations.extend(collector.receive().0);
     }
-    let requests = collector.requests();
+    let sender = collector.sender();
     let world = ObservedWorld::live(Box::new(collector), observations);
     let farewell = match &args.record {
         Some(path) => format!(
@@ -112,7 +113,7 @@ pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
         ),
     };
     let shown = show_observed(world, true, &args.look, farewell);
-    for end in requests.end() {
+    for end in sender.end() {
         // The terminal can be closed.
         let _ = writeln!(io::stdout(), "{end}");
     }

@@ -14,7 +14,7 @@ use raft_play_service::__private::http_server;
 use raft_play_service::__private::network::own_address;
 use tokio::sync::{mpsc, watch};
 
-use self::site::Site;
+use self::site::StaticSite;
 use crate::error::CliError;
 
 pub(crate) const EXAMPLES: &str = "\
@@ -62,8 +62,8 @@ pub(super) fn serve(args: &WebArgs, out: &mut impl Write) -> Result<ExitCode, Cl
 }
 
 /// Returns the page, and the manual if it lies beside the program, as in an archive.
-fn site() -> io::Result<Site> {
-    let mut site = Site::of_page()?;
+fn site() -> io::Result<StaticSite> {
+    let mut site = StaticSite::of_page()?;
     let Ok(program) = std::env::current_exe() else {
         return Ok(site);
     };

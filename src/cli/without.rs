@@ -9,7 +9,7 @@ use raft_consensus::__private::AnyRule;
 use raft_play_files::__private::language::any_rule_named;
 use raft_play_files::__private::{all_stories, rule_of, story_of};
 use raft_play_files::save::{BYTES_MAX, Overwrite};
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use serde_json::json;
 
 use super::{Format, start};
@@ -36,13 +36,13 @@ pub(crate) struct WithoutArgs {
     save: Option<PathBuf>,
     #[cfg(feature = "tui")]
     #[command(flatten)]
-    look: super::screen::Look,
+    look: super::screen::AppearanceArgs,
 }
 
 pub(super) fn without(args: &WithoutArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let prints = args.format.is_some() || args.save.is_some() || !std::io::stdout().is_terminal();
     if let Some(path) = &args.save {
-        super::outputs::check_format(path, raft_play_files::__private::Export::Text)?;
+        super::outputs::check_format(path, raft_play_files::__private::ExportKind::Text)?;
     }
     let stories = match (args.rule, prints) {
         #[cfg(feature = "tui")]
@@ -59,7 +59,11 @@ pub(super) fn without(args: &WithoutArgs, out: &mut impl Write) -> Result<ExitCo
         let (rule, harm) = (rule_of(story), story.harm.words());
         if let Some(path) = &args.save {
             let scene = story.scene().map_err(CliError::Usage)?;
-            start::shelf(Played::key_value(), BYTES_MAX >> 20).write_run(path, &scene, Overwrite::Replace)?;
+            start::shelf(MachineVtable::key_value(), BYTES_MAX >> 20).write_run(
+                path,
+                &scene,
+                Overwrite::Replace,
+            )?;
         }
         match (args.format, args.rule) {
             (Some(Format::Json), _) => {

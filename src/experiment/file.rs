@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{Order, Orders, locate_orders};
+use raft_play_files::__private::language::{StoredCommand, StoredCommands, locate_orders};
 use raft_play_files::__private::{StartCondition, start_after};
 use raft_play_files::lesson::{CommandKind, ConditionError};
 use raft_play_files::save;
@@ -36,12 +36,12 @@ const CASES_MAX: usize = 100;
 
 /// A time, or the bounds of a random time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Moment {
+pub(super) struct TimeRange {
     pub(super) from: VirtualTime,
     pub(super) to: VirtualTime,
 }
 
-impl<'de> Deserialize<'de> for Moment {
+impl<'de> Deserialize<'de> for TimeRange {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let raw = Box::<RawValue>::deserialize(deserializer)?;
         let text = raw.trim().get_ron();
@@ -72,13 +72,14 @@ pub(super) fn duration<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Dur
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename = "TimedCommand")]
 pub(super) struct PlannedCommand {
-    pub(super) at: Moment,
+    pub(super) at: TimeRange,
     #[serde(rename = "do")]
-    pub(super) command: Order,
+    pub(super) command: StoredCommand,
 }
 
 #[derive(Deserialize)]
-struct Head {
+#[serde(rename = "Head")]
+struct ExperimentHeader {
     #[serde(default)]
     version: Option<u64>,
 }
@@ -181,7 +182,7 @@ struct ValueFile<'a> {
     start: Option<&'a RawValue>,
     /// Commands at the beginning.
     #[serde(default, rename = "do")]
-    commands: Orders,
+    commands: StoredCommands,
     /// Maximum number of trials.
     #[serde(default)]
     trials: Option<u32>,
@@ -207,7 +208,7 @@ impl Experiment {
     ///
     /// If the text is not a valid experiment, or if a starting state is impossible.
     pub fn parse(text: &str, name: &str) -> Result<Self, DocumentError> {
-        if let Ok(Head { version }) = save::ron_options().from_str(text) {
+        if let Ok(ExperimentHeader { version }) = save::ron_options().from_str(text) {
             KIND.check_version(version, name)?;
         }
         let file = save::ron_options()

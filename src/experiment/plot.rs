@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use clap::builder::styling::{Ansi256Color, Color, Style};
 
-use super::scale::{Scale, short};
+use super::scale::{AxisScale, short};
 use crate::experiment::{CaseResult, Results};
 
 /// Width of the labels of the vertical axis.
@@ -37,7 +37,7 @@ pub(crate) fn style(case: usize, is_coloured: bool) -> Style {
 
 /// A character of the plot: its dots, and the last curve in it.
 #[derive(Clone, Copy, Default)]
-struct Cell {
+struct PlotCell {
     dots: u8,
     case: usize,
     letter: Option<char>,
@@ -46,9 +46,9 @@ struct Cell {
 /// Draws the share of the trials with at most a value, for each case. `columns` is the width of the
 /// terminal.
 pub(crate) fn plot(results: &Results, unit: &str, columns: usize, is_coloured: bool) -> String {
-    let scale = Scale::of(results);
+    let scale = AxisScale::of(results);
     let width = columns.saturating_sub(LEFT + 4).clamp(WIDTH.0, WIDTH.1);
-    let mut cells = vec![vec![Cell::default(); width]; HEIGHT];
+    let mut cells = vec![vec![PlotCell::default(); width]; HEIGHT];
     for (place, case) in results.cases.iter().enumerate() {
         draw(place, case, &scale, &mut cells);
     }
@@ -78,7 +78,7 @@ pub(crate) fn plot(results: &Results, unit: &str, columns: usize, is_coloured: b
 }
 
 /// Draws a curve, with its letter where it is free.
-fn draw(place: usize, case: &CaseResult, scale: &Scale, cells: &mut [Vec<Cell>]) {
+fn draw(place: usize, case: &CaseResult, scale: &AxisScale, cells: &mut [Vec<PlotCell>]) {
     let width = cells[0].len();
     let (columns, rows) = (width * DOTS.0, HEIGHT * DOTS.1);
     let mut before = 0;
@@ -120,7 +120,7 @@ fn dot(x: usize, y: usize) -> u8 {
     BITS[y][x]
 }
 
-fn axis(scale: &Scale, unit: &str, width: usize) -> String {
+fn axis(scale: &AxisScale, unit: &str, width: usize) -> String {
     let (mut line, mut labels) = (vec!['─'; width], vec![' '; width + 12]);
     let mut free_from = 0;
     for tick in scale.ticks() {

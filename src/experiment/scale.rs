@@ -7,13 +7,13 @@ const LOGARITHMIC_FROM: f64 = 20.0;
 
 /// A linear or logarithmic axis.
 #[derive(Clone, Copy, Debug, PartialEq)]
-pub(crate) struct Scale {
+pub(crate) struct AxisScale {
     min: f64,
     max: f64,
     is_logarithmic: bool,
 }
 
-impl Scale {
+impl AxisScale {
     /// Returns an axis that contains all results.
     pub(crate) fn of(results: &Results) -> Self {
         let samples = results.cases.iter().flat_map(CaseResult::samples);
@@ -87,14 +87,14 @@ mod tests {
 
     #[test]
     fn ticks_are_round_numbers_on_the_axis() {
-        let linear = Scale {
+        let linear = AxisScale {
             min: 0.0,
             max: 100.0,
             is_logarithmic: false,
         };
         assert_eq!(linear.ticks(), [0.0, 20.0, 40.0, 60.0, 80.0, 100.0]);
         assert!((linear.place(25.0) - 0.25).abs() < 1e-9);
-        let logarithmic = Scale {
+        let logarithmic = AxisScale {
             min: 90.0,
             max: 2_000.0,
             is_logarithmic: true,

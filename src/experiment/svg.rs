@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use html_escape::encode_text;
 
-use super::scale::{Scale, short};
+use super::scale::{AxisScale, short};
 use crate::experiment::{CaseResult, Experiment, Results};
 
 const LEFT: f64 = 64.0;
@@ -21,7 +21,7 @@ const DASHES: [&str; 4] = ["", "7 3", "2 2", "9 3 2 3"];
 
 /// Draws the share of the trials with at most a value, for each case.
 pub(crate) fn svg(experiment: &Experiment, results: &Results) -> String {
-    let scale = Scale::of(results);
+    let scale = AxisScale::of(results);
     let (width, height) = (LEFT + WIDTH + NAMES, TOP + HEIGHT + 56.0);
     let title = encode_text(&experiment.title);
     let mut out = format!(
@@ -91,7 +91,7 @@ fn meaning(experiment: &Experiment) -> String {
 }
 
 /// Returns the steps of a curve. It ends below 100 % if some trials reached their time limit.
-fn curve(result: &CaseResult, scale: &Scale) -> String {
+fn curve(result: &CaseResult, scale: &AxisScale) -> String {
     let mut values: Vec<f64> = result.complete().collect();
     values.sort_by(f64::total_cmp);
     let count = result.samples().len();

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use raft_consensus::types::{Term, VirtualTime};
-use raft_play_files::__private::language::{Rehearsal, Wait};
-use raft_play_files::__private::player::{Player, Simulation as _, Stop};
+use raft_play_files::__private::language::{Rehearsal, WaitCommand};
+use raft_play_files::__private::player::{CommandPlayer, PlayerCluster as _, StopReason};
 use raft_play_files::lesson::Condition;
 use raft_play_files::save::Save;
 use raft_simulator::playground::{CommandError, HostKind, ImageError, RequestOutcome, TimedCommand, World};
@@ -137,7 +137,11 @@ impl Experiment {
 }
 
 impl Trial {
-    fn play(&mut self, player: Player, mut watch: impl FnMut(&mut Rehearsal)) -> Result<Stop, TrialError> {
+    fn play(
+        &mut self,
+        player: CommandPlayer,
+        mut watch: impl FnMut(&mut Rehearsal),
+    ) -> Result<StopReason, TrialError> {
         let stop = self.rehearsal.play_while(player, |rehearsal, _| {
             watch(rehearsal);
             true
@@ -152,22 +156,22 @@ impl Trial {
             return Err(TrialError::Late { at: late.at, end });
         }
 
-        match self.play(Player::giving(commands), |_| {})? {
-            Stop::Refused(TimedCommand { at, .. }, source) => Err(TrialError::Command { at, source }),
-            Stop::Goal | Stop::Limit | Stop::Interrupted | Stop::Violation => Ok(()),
+        match self.play(CommandPlayer::giving(commands), |_| {})? {
+            StopReason::Refused(TimedCommand { at, .. }, source) => Err(TrialError::Command { at, source }),
+            StopReason::Goal | StopReason::Limit | StopReason::Interrupted | StopReason::Violation => Ok(()),
         }
     }
 
     /// Runs to the end, and calls `watch` after each event.
     fn run_to_end(&mut self, watch: impl FnMut(&mut Rehearsal)) -> Result<(), TrialError> {
-        self.play(Player::through(self.end), watch).map(drop)
+        self.play(CommandPlayer::through(self.end), watch).map(drop)
     }
 
     /// Returns the time at which a condition is met, or `None` if that is not before the end.
     fn run_until(&mut self, condition: &Condition) -> Result<Option<VirtualTime>, TrialError> {
-        let player = self.rehearsal.player_for(&Wait::Until(condition.clone()));
+        let player = self.rehearsal.player_for(&WaitCommand::Until(condition.clone()));
         let stop = self.play(player.up_to(self.end), |_| {})?;
-        Ok((stop == Stop::Goal).then(|| self.rehearsal.now()))
+        Ok((stop == StopReason::Goal).then(|| self.rehearsal.now()))
     }
 
     /// Returns the share of the remaining time during which a condition is met, in percent.

@@ -14,7 +14,7 @@ use crate::cli::IgnoredArgs;
 use crate::cli::command_line::Subcommand;
 #[cfg(feature = "serve")]
 use crate::cli::serve;
-use crate::cli::start::{RuleArgs, Written};
+use crate::cli::start::{ExplicitOptions, RuleArgs};
 #[cfg(all(feature = "serve", feature = "tui"))]
 use crate::cli::watch;
 #[cfg(feature = "web")]
@@ -145,7 +145,7 @@ fn subcommand_of(task: Task) -> Subcommand {
         Task::Possible(args) => Subcommand::Possible(args),
         Task::Quiz(args) => Subcommand::Quiz(args),
         Task::Run(args) => Subcommand::Run {
-            written: Written {
+            explicit: ExplicitOptions {
                 // In that release, a save kept its own seed.
                 has_seed: args.save_to_load.is_none() && args.seed != 1,
                 has_duration: args.duration != Duration::from_secs(10),

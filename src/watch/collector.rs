@@ -20,7 +20,7 @@ use raft_play_service::__private::serve::read_token;
 use raft_server::{JournalPage, unix_time};
 use raft_simulator::playground::Command;
 
-use super::requests::Requests;
+use super::requests::RequestSender;
 use crate::error::CliError;
 
 /// Time between two questions to a server.
@@ -45,9 +45,9 @@ const REPORT_MAX: u64 = 64 << 20;
 const UNKNOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// News for the thread that puts them in order.
-pub(crate) enum News {
+pub(crate) enum MergerInput {
     /// A server has answered, or could not be reached.
-    Report(NodeId, Box<Result<Answer, String>>),
+    Report(NodeId, Box<Result<PollResponse, String>>),
     /// The user has given a command, or the cluster did not carry it out, at this time.
     Command(u64, Observed),
     /// A server that the user has named did not answer at first, but does now.
@@ -55,7 +55,7 @@ pub(crate) enum News {
 }
 
 /// The answer of a server, with the times of question and answer by the clock of this computer.
-pub(crate) struct Answer {
+pub(crate) struct PollResponse {
     /// The address at which the server answered.
     url: String,
     report: Report,
@@ -64,13 +64,13 @@ pub(crate) struct Answer {
 }
 
 /// The screen's connection with a running cluster.
-pub(crate) struct Collector {
+pub(crate) struct ObservationCollector {
     observations: Receiver<(Vec<Observation>, VirtualTime)>,
-    requests: Requests,
+    sender: RequestSender,
     messages: Receiver<String>,
 }
 
-impl Collector {
+impl ObservationCollector {
     /// Starts to watch the cluster of the servers that have just answered. `silent` are the
     /// addresses of those that have not.
     pub(crate) fn start(
@@ -79,20 +79,20 @@ impl Collector {
         token: Option<PathBuf>,
         recorder: Option<Recorder<File>>,
     ) -> Result<Self, CliError> {
-        let (news, received) = unbounded();
+        let (input, received) = unbounded();
         let (observations, observed) = unbounded();
         let (messages, told) = unbounded();
         let addresses = first.iter().map(|(url, report)| (report.journal.id, url.clone()));
         let addresses: BTreeMap<NodeId, String> = addresses.collect();
         let secret = token.as_deref().map(read_token).transpose()?;
-        let requests = Requests::start(token, news.clone(), messages.clone())?;
+        let sender = RequestSender::start(token, input.clone(), messages.clone())?;
         for url in silent {
-            let (news, secret) = (news.clone(), secret.clone());
+            let (input, secret) = (input.clone(), secret.clone());
             thread::Builder::new()
                 .name("watch-silent".to_owned())
-                .spawn(move || find(&url, secret.as_deref(), &news))?;
+                .spawn(move || find(&url, secret.as_deref(), &input))?;
         }
-        let mut merger = Merger {
+        let mut merger = ObservationMerger {
             begun: unix_time(),
             given: addresses,
             secret,
@@ -101,11 +101,11 @@ impl Collector {
             unknown: BTreeMap::new(),
             others: Vec::new(),
             passed_on: VirtualTime::default(),
-            news: news.clone(),
+            input: input.clone(),
             observations,
             recorder,
             messages,
-            requests: requests.clone(),
+            sender: sender.clone(),
             have_clocks_differed: false,
         };
         for (_, report) in first {
@@ -116,18 +116,18 @@ impl Collector {
             .spawn(move || merger.run(&received))?;
         Ok(Self {
             observations: observed,
-            requests,
+            sender,
             messages: told,
         })
     }
 
     /// Returns what carries out the user's commands.
-    pub(crate) fn requests(&self) -> Requests {
-        self.requests.clone()
+    pub(crate) fn sender(&self) -> RequestSender {
+        self.sender.clone()
     }
 }
 
-impl LiveCluster for Collector {
+impl LiveCluster for ObservationCollector {
     fn receive(&mut self) -> (Vec<Observation>, VirtualTime) {
         let (mut all, mut until) = (Vec::new(), VirtualTime::default());
         for (observations, complete) in self.observations.try_iter() {
@@ -138,7 +138,7 @@ impl LiveCluster for Collector {
     }
 
     fn request(&mut self, command: &Command) -> Result<(), String> {
-        self.requests.send(command)
+        self.sender.send(command)
     }
 
     fn drain_answers(&mut self) -> Vec<String> {
@@ -157,12 +157,12 @@ pub(crate) fn ask(agent: &ureq::Agent, url: &str, (after, calls): (u64, u64)) ->
 }
 
 /// Waits until a server answers for the first time.
-fn find(url: &str, secret: Option<&str>, news: &Sender<News>) {
+fn find(url: &str, secret: Option<&str>, input: &Sender<MergerInput>) {
     let agent = agent_with(PATIENCE, secret);
     loop {
         thread::sleep(PAUSE);
         if let Ok(report) = ask(&agent, url, (0, 0)) {
-            drop(news.send(News::Found(url.to_owned(), Box::new(report))));
+            drop(input.send(MergerInput::Found(url.to_owned(), Box::new(report))));
             return;
         }
     }
@@ -175,7 +175,7 @@ fn poll(
     secret: Option<&str>,
     mut urls: Vec<String>,
     addresses: &Receiver<Vec<String>>,
-    news: &Sender<News>,
+    input: &Sender<MergerInput>,
 ) {
     let agent = agent_with(PATIENCE, secret);
     let (mut url, mut after) = (urls[0].clone(), (0, 0));
@@ -198,13 +198,13 @@ fn poll(
             let next = place.map_or(0, |place| (place + 1) % urls.len());
             url.clone_from(&urls[next]);
         }
-        let answer = report.map(|report| Answer {
+        let response = report.map(|report| PollResponse {
             url: url.clone(),
             report,
             asked,
             answered,
         });
-        if news.send(News::Report(id, Box::new(answer))).is_err() {
+        if input.send(MergerInput::Report(id, Box::new(response))).is_err() {
             return;
         }
         thread::sleep(pause);
@@ -212,7 +212,7 @@ fn poll(
 }
 
 /// Known state of a server.
-struct Watched {
+struct WatchedServer {
     /// Tells its thread where the server can be.
     addresses: Sender<Vec<String>>,
     /// Its possible addresses: that of the user comes first, then those that servers have reported,
@@ -235,13 +235,13 @@ struct Watched {
 }
 
 /// Puts the observations of all servers in order.
-struct Merger {
+struct ObservationMerger {
     /// Beginning of the recording, in nanoseconds since 1970.
     begun: u64,
     /// Addresses that the user gave. They are tried first.
     given: BTreeMap<NodeId, String>,
     secret: Option<String>,
-    servers: BTreeMap<NodeId, Watched>,
+    servers: BTreeMap<NodeId, WatchedServer>,
     /// Members of the latest known configuration.
     members: BTreeSet<NodeId>,
     /// Members whose address no server knows, with the time since when. `None` if the story says so.
@@ -250,27 +250,27 @@ struct Merger {
     others: Vec<Observation>,
     /// Everything up to this time was passed on.
     passed_on: VirtualTime,
-    news: Sender<News>,
+    input: Sender<MergerInput>,
     observations: Sender<(Vec<Observation>, VirtualTime)>,
     recorder: Option<Recorder<File>>,
     messages: Sender<String>,
-    requests: Requests,
+    sender: RequestSender,
     have_clocks_differed: bool,
 }
 
-impl Merger {
-    fn run(mut self, received: &Receiver<News>) {
+impl ObservationMerger {
+    fn run(mut self, received: &Receiver<MergerInput>) {
         loop {
             match received.recv_timeout(INTERVAL) {
-                Ok(News::Report(id, answer)) => match *answer {
-                    Ok(answer) => self.on_answer(id, answer),
+                Ok(MergerInput::Report(id, response)) => match *response {
+                    Ok(response) => self.on_answer(id, response),
                     Err(reason) => self.on_failure(id, &reason),
                 },
-                Ok(News::Command(at, what)) => {
+                Ok(MergerInput::Command(at, what)) => {
                     let at = self.time(at, (0, 0));
                     self.others.push(Observation { at, what });
                 }
-                Ok(News::Found(url, report)) => {
+                Ok(MergerInput::Found(url, report)) => {
                     self.given.insert(report.journal.id, url);
                     self.meet(&report.journal);
                 }
@@ -311,13 +311,13 @@ impl Merger {
                 self.note_other_clock();
             }
             let (addresses, read) = unbounded();
-            let (id, news, first) = (*id, self.news.clone(), urls.clone());
+            let (id, input, first) = (*id, self.input.clone(), urls.clone());
             let secret = self.secret.clone();
             let polling = thread::Builder::new()
                 .name(format!("watch-{}", id.number()))
-                .spawn(move || poll(id, secret.as_deref(), first, &read, &news));
+                .spawn(move || poll(id, secret.as_deref(), first, &read, &input));
             if polling.is_ok() {
-                let watched = Watched {
+                let watched = WatchedServer {
                     addresses,
                     urls,
                     url: String::new(),
@@ -379,13 +379,13 @@ impl Merger {
         VirtualTime::from_nanos(here.saturating_sub(self.begun)).max(self.passed_on)
     }
 
-    fn on_answer(&mut self, id: NodeId, answer: Answer) {
-        let Answer {
+    fn on_answer(&mut self, id: NodeId, response: PollResponse) {
+        let PollResponse {
             url,
             report: Report { journal, calls, .. },
             asked,
             answered,
-        } = answer;
+        } = response;
         self.meet(&journal);
         self.look_for_members();
         let Some(server) = self.servers.get(&id) else {
@@ -429,7 +429,7 @@ impl Merger {
         if let Some(server) = self.servers.get_mut(&id) {
             // Without a secret, a server refuses changes from other computers.
             if server.url != url && (self.given.contains_key(&id) || is_on_this_computer(&url)) {
-                self.requests.may_ask(id, url.clone());
+                self.sender.may_ask(id, url.clone());
             }
             server.url = url;
             server.waiting.extend(news);

@@ -17,8 +17,8 @@ use raft_server::unix_time;
 use raft_simulator::playground::Command;
 use ureq::http::StatusCode;
 
-use super::added::Added;
-use super::collector::{News, is_on_this_computer};
+use super::added_server::AddedServer;
+use super::collector::{MergerInput, is_on_this_computer};
 use crate::error::CliError;
 
 /// Maximum time for a request. Without a majority, a write waits.
@@ -145,8 +145,8 @@ fn escaped(key: &str) -> String {
     utf8_percent_encode(key, RESERVED).to_string()
 }
 
-/// An errand for the thread that sends the requests.
-enum Errand {
+/// A task for the thread that sends the requests.
+enum SenderTask {
     Command(Command, UserRequest),
     /// A server that can be asked.
     Address(NodeId, String),
@@ -156,28 +156,28 @@ enum Errand {
 
 /// Sends requests on a thread of its own, so that the screen never waits.
 #[derive(Clone)]
-pub(crate) struct Requests(Sender<Errand>);
+pub(crate) struct RequestSender(Sender<SenderTask>);
 
-impl Requests {
+impl RequestSender {
     pub(crate) fn start(
         token: Option<PathBuf>,
-        news: Sender<News>,
+        input: Sender<MergerInput>,
         messages: Sender<String>,
     ) -> Result<Self, CliError> {
         let secret = token.as_deref().map(read_token).transpose()?;
-        let (sender, errands) = unbounded();
-        let clerk = Clerk {
+        let (sender, tasks) = unbounded();
+        let worker = RequestWorker {
             servers: Vec::new(),
             token,
             secret,
-            news,
+            input,
             messages,
             added: Vec::new(),
             agent: agent(PATIENCE),
         };
         thread::Builder::new()
             .name("requests".to_owned())
-            .spawn(move || clerk.run(&errands))?;
+            .spawn(move || worker.run(&tasks))?;
         Ok(Self(sender))
     }
 
@@ -188,41 +188,41 @@ impl Requests {
     /// Returns a message for the user if real servers can't do this.
     pub(crate) fn send(&self, command: &Command) -> Result<(), String> {
         let request = UserRequest::of(command)?;
-        drop(self.0.send(Errand::Command(command.clone(), request)));
+        drop(self.0.send(SenderTask::Command(command.clone(), request)));
         Ok(())
     }
 
     /// Adds a server that can be asked.
     pub(crate) fn may_ask(&self, id: NodeId, url: String) {
-        drop(self.0.send(Errand::Address(id, url)));
+        drop(self.0.send(SenderTask::Address(id, url)));
     }
 
     /// Lets the servers that the user has added leave the cluster. Returns a message about each, when
     /// it has stopped.
     pub(crate) fn end(&self) -> Receiver<String> {
         let (sender, ends) = unbounded();
-        drop(self.0.send(Errand::End(sender)));
+        drop(self.0.send(SenderTask::End(sender)));
         ends
     }
 }
 
 /// The thread that sends the requests.
-struct Clerk {
+struct RequestWorker {
     /// The servers to ask. If one can't be reached, the next one gets the request.
     servers: Vec<(NodeId, String)>,
     token: Option<PathBuf>,
     secret: Option<String>,
-    news: Sender<News>,
+    input: Sender<MergerInput>,
     messages: Sender<String>,
-    added: Vec<Added>,
+    added: Vec<AddedServer>,
     agent: ureq::Agent,
 }
 
-impl Clerk {
-    fn run(mut self, errands: &Receiver<Errand>) {
+impl RequestWorker {
+    fn run(mut self, tasks: &Receiver<SenderTask>) {
         loop {
-            match errands.recv_timeout(LOOK) {
-                Ok(Errand::Address(id, url)) => {
+            match tasks.recv_timeout(LOOK) {
+                Ok(SenderTask::Address(id, url)) => {
                     self.servers.retain(|(known, _)| *known != id);
                     // Without a secret, only servers on this computer accept changes.
                     let place = if is_on_this_computer(&url) {
@@ -232,13 +232,13 @@ impl Clerk {
                     };
                     self.servers.insert(place, (id, url));
                 }
-                Ok(Errand::Command(command, request)) => {
+                Ok(SenderTask::Command(command, request)) => {
                     if let Some(message) = self.carry_out(command, &request) {
                         drop(self.messages.send(message));
                     }
                 }
-                Ok(Errand::End(ends)) => {
-                    self.added.iter_mut().for_each(Added::begin_end);
+                Ok(SenderTask::End(ends)) => {
+                    self.added.iter_mut().for_each(AddedServer::begin_end);
                     for added in self.added.drain(..) {
                         drop(ends.send(added.wait()));
                     }
@@ -275,7 +275,7 @@ impl Clerk {
         let (command, target) = self.addressed(command);
         // The story must tell this before its effects.
         self.tell(Observed::Commanded(command.clone()));
-        let (what, Failure { verb, reason }) = match request {
+        let (what, RequestFailure { verb, reason }) = match request {
             UserRequest::Http(request) => (&*request.what, self.ask(target, request)?),
             UserRequest::AddServer => match self.add_server() {
                 Ok(()) => {
@@ -285,7 +285,7 @@ impl Clerk {
                 }
                 Err(error) => (
                     "the new server",
-                    Failure::new("was not started", error.to_string()),
+                    RequestFailure::new("was not started", error.to_string()),
                 ),
             },
         };
@@ -300,7 +300,7 @@ impl Clerk {
     }
 
     fn tell(&self, what: Observed) {
-        drop(self.news.send(News::Command(unix_time(), what)));
+        drop(self.input.send(MergerInput::Command(unix_time(), what)));
     }
 
     /// Returns the command with the server that gets it, for the story.
@@ -331,8 +331,8 @@ impl Clerk {
     }
 
     /// Returns `None` if the request was carried out.
-    fn ask(&self, target: Option<NodeId>, request: &HttpRequest) -> Option<Failure> {
-        let mut failure = Failure::new("was not sent", "no server can be reached");
+    fn ask(&self, target: Option<NodeId>, request: &HttpRequest) -> Option<RequestFailure> {
+        let mut failure = RequestFailure::new("was not sent", "no server can be reached");
         let is_target = |(id, _): &&(NodeId, String)| Some(*id) == target;
         let others = self.servers.iter().filter(|server| !is_target(server));
         for (_, url) in self.servers.iter().filter(is_target).chain(others) {
@@ -349,19 +349,19 @@ impl Clerk {
         let mut urls = self.servers.iter().map(|(_, url)| url);
         let url = urls.find(|url| super::collector::ask(&agent, url, (0, 0)).is_ok());
         let url = url.ok_or_else(|| std::io::Error::other("no server can be reached"))?;
-        self.added.push(Added::start(url, self.token.as_deref())?);
+        self.added.push(AddedServer::start(url, self.token.as_deref())?);
         Ok(())
     }
 }
 
 /// The outcome of a request that was not carried out, as parts of a sentence.
-struct Failure {
+struct RequestFailure {
     /// Such as `was refused`.
     verb: &'static str,
     reason: String,
 }
 
-impl Failure {
+impl RequestFailure {
     fn new(verb: &'static str, reason: impl Into<String>) -> Self {
         let reason = reason.into();
         Self { verb, reason }
@@ -378,9 +378,9 @@ fn send(
     url: &str,
     token: Option<&str>,
     request: &HttpRequest,
-) -> Result<Option<Failure>, Failure> {
+) -> Result<Option<RequestFailure>, RequestFailure> {
     const UNKNOWN: &str = "has an unknown result";
-    let unsent = |reason: String| Failure::new("was not sent", format!("{url}: {reason}"));
+    let unsent = |reason: String| RequestFailure::new("was not sent", format!("{url}: {reason}"));
     let mut builder = ureq::http::Request::builder()
         .method(request.method)
         .uri(format!("{url}/{}", request.path));
@@ -395,7 +395,7 @@ fn send(
         // The server may have the request, so it must not be repeated.
         Err(ureq::Error::Timeout(_)) => {
             let reason = format!("no answer for {} s", PATIENCE.as_secs());
-            return Ok(Some(Failure::new(UNKNOWN, reason)));
+            return Ok(Some(RequestFailure::new(UNKNOWN, reason)));
         }
         Err(error) => return Err(unsent(reason_of(&error))),
     };
@@ -410,7 +410,7 @@ fn send(
         "was refused"
     };
     let reason = refusal_in(&text).unwrap_or_else(|| format!("status {status}"));
-    let failure = Failure::new(verb, reason);
+    let failure = RequestFailure::new(verb, reason);
     if status == StatusCode::FORBIDDEN {
         return Err(failure);
     }

@@ -46,12 +46,12 @@ fn an_edited_scene_is_saved_with_its_title_and_notes() {
     screen.does("save edited");
 
     let mut screen = Screen::load(folder.path(), "edited");
-    let scene = screen.0.scene();
+    let input = screen.0.scene();
     assert_eq!(
-        (scene.view.title.as_deref(), scene.view.notes.steps.len()),
+        (input.view.title.as_deref(), input.view.notes.steps.len()),
         (Some("Mine"), 2)
     );
-    assert_eq!(scene.snapshot.nodes[1].log, scene.snapshot.nodes[0].log);
+    assert_eq!(input.snapshot.nodes[1].log, input.snapshot.nodes[0].log);
     assert!(!screen.does("1100").0.scene().snapshot.nodes[0].is_up());
 }
 

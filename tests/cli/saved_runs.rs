@@ -53,14 +53,14 @@ const ACTIONS: &[&str] = &[
 
 /// Returns everything that the user can see of the run.
 fn seen(screen: &Screen) -> String {
-    let scene = screen.0.scene();
-    let story: Vec<&str> = scene.story.iter().map(|line| line.long.as_str()).collect();
-    let journey = scene.journey;
+    let input = screen.0.scene();
+    let story: Vec<&str> = input.story.iter().map(|line| line.long.as_str()).collect();
+    let journey = input.journey;
     format!(
         "{:#?}",
         (
             screen.hash(),
-            scene.snapshot.now,
+            input.snapshot.now,
             &journey.branches,
             journey.branch,
             &journey.bookmarks,
@@ -71,8 +71,8 @@ fn seen(screen: &Screen) -> String {
 }
 
 fn servers(screen: &Screen) -> String {
-    let snapshot = screen.0.scene().snapshot;
-    let nodes = snapshot.nodes.iter().map(|node| {
+    let cluster = screen.0.scene().snapshot;
+    let nodes = cluster.nodes.iter().map(|node| {
         (
             node.condition,
             node.term,
@@ -84,9 +84,9 @@ fn servers(screen: &Screen) -> String {
     format!(
         "{:?}",
         (
-            snapshot.now,
-            &snapshot.partition,
-            snapshot.current_leader().map(|node| node.id),
+            cluster.now,
+            &cluster.partition,
+            cluster.current_leader().map(|node| node.id),
             nodes.collect::<Vec<_>>()
         )
     )

@@ -178,8 +178,9 @@ use raft_play::ui::theme::{Theme as _, ascii as _, to_ascii as _};
 #[cfg(feature = "screen")]
 use raft_play::ui::view::{
     Banner as _, Host as _, LinkChoice as _, Motion as _, Notes as _, OpenDialog as _, OpenRow as _,
-    Overlay as _, Pace as _, Palette as _, PaletteRow as _, Pane as _, PartitionDraft as _, SaveDialog as _,
-    Scene as _, Selection as _, Speed as _, Tab as _, ThemeName as _, Toast as _, View as _, is_routine as _,
+    Overlay as _, Pace as _, Palette as _, PaletteRow as _, Pane as _, PaneInput as _, PartitionDraft as _,
+    SaveDialog as _, Selection as _, Speed as _, Tab as _, ThemeName as _, Toast as _, View as _,
+    is_routine as _,
 };
 #[cfg(feature = "screen")]
 use raft_play::ui::work::{Progress as _, Watcher as _, Work as _};

@@ -392,7 +392,7 @@ fn limits() {
         ),
         (
             "Lectures in Markdown",
-            "crates/files/src/teaching/lessons.rs crates/files/src/teaching/lessons/picture.rs \
+            "crates/files/src/teaching/slides.rs crates/files/src/teaching/slides/picture.rs \
              crates/files/src/rehearsal.rs crates/files/src/language/wait.rs",
         ),
         (

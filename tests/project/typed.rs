@@ -86,15 +86,15 @@ fn started(folder: &Path, before: &str) -> Screen {
 
 /// Describes everything that a command can change.
 fn state(screen: &Screen, folder: &Path) -> String {
-    let scene = screen.0.scene();
+    let input = screen.0.scene();
     // The palette explains `reset` and `move`, which mean something else in other programs.
-    let toast = scene.view.toast.clone();
+    let toast = input.view.toast.clone();
     let view = View {
         last_key: None,
         toast: toast.filter(|toast| !toast.text.starts_with("That ")),
-        ..scene.view.clone()
+        ..input.view.clone()
     };
-    let state = (screen.hash(), scene.journey, view, screen.0.has_request());
+    let state = (screen.hash(), input.journey, view, screen.0.has_request());
     let name = folder.file_name().unwrap().to_str().unwrap();
     format!("{state:?}").replace(name, "")
 }

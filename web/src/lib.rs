@@ -36,7 +36,7 @@
 //!                            Returns true while something is dragged
 //! lab.resize(columns, rows)  the size of the text screen
 //! lab.types()                true if keys type text now: a phone shows its keyboard
-//! lab.takeRequest()          a request to the page as JSON, see `Request`. Call it after each `tick`,
+//! lab.takeRequest()          a request to the page as JSON, see `PageRequest`. Call it after each `tick`,
 //!                            `command`, `key` and `pointer`, until it returns `undefined`
 //! ```
 //!
@@ -54,10 +54,10 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use paint::Painter;
+use paint::PagePainter;
 use raft_consensus::__private::AnyRule;
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::__private::lessons::{self, is_lesson, unpack_lesson};
+use raft_play_files::__private::slides::{SlideAddress, is_lesson, unpack_lesson};
 use raft_play_files::__private::usual_count;
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::quiz;
@@ -82,7 +82,7 @@ use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
 use ratatui::backend::{Backend as _, TestBackend};
 use serde::{Deserialize, Serialize};
-use store::{BrowserSlots, BrowserStore, Requests, Uploads};
+use store::{BrowserSlots, BrowserStore, PageRequests, UploadedFiles};
 use wasm_bindgen::prelude::*;
 
 /// How the page starts the lab.
@@ -139,7 +139,7 @@ enum Theme {
 /// A request of the lab to the page.
 #[derive(Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "lowercase")]
-enum Request {
+enum PageRequest {
     /// Copy a link to this page with `#share=` and this code.
     Copy {
         /// The share code.
@@ -188,12 +188,12 @@ const NODES: u64 = 5;
 pub struct Lab {
     app: App<NarratedWorld<KeyValue>>,
     terminal: Terminal<TestBackend>,
-    painter: Painter,
+    painter: PagePainter,
     help: Vec<KeyHint>,
     theme: Theme,
     last_tick: Option<Duration>,
-    requests: Requests,
-    uploads: Uploads,
+    requests: PageRequests,
+    uploads: UploadedFiles,
 }
 
 #[wasm_bindgen]
@@ -206,7 +206,7 @@ impl Lab {
         let options: Options = serde_json::from_str(options).map_err(|error| error.to_string())?;
         let opening = options.opening()?;
         let place = options.place(&opening);
-        let (requests, uploads) = (Requests::default(), Uploads::default());
+        let (requests, uploads) = (PageRequests::default(), UploadedFiles::default());
         uploads.borrow_mut().extend(options.files);
         let store = BrowserStore {
             requests: Rc::clone(&requests),
@@ -242,7 +242,7 @@ impl Lab {
         let mut lab = Self {
             app,
             terminal: terminal.map_err(|error| error.to_string())?,
-            painter: Painter::default(),
+            painter: PagePainter::default(),
             help: keymap::help(),
             theme: options.theme,
             last_tick: None,
@@ -515,7 +515,7 @@ impl Lab {
     pub fn take_request(&mut self) -> Option<String> {
         if let Some(navigation) = self.app.take_navigation() {
             let left = navigation.left.and_then(|run| run.text(BYTES_MAX).ok());
-            return Some(json(&Request::Navigate {
+            return Some(json(&PageRequest::Navigate {
                 address: navigation.address,
                 left,
             }));
@@ -523,8 +523,8 @@ impl Lab {
         if let Some(request) = self.requests.borrow_mut().pop_front() {
             let exported = take_export(&mut self.app);
             return Some(json(&match request {
-                Request::Download { name, text } if exported.as_ref() == Some(&name) => {
-                    Request::Export { name, text }
+                PageRequest::Download { name, text } if exported.as_ref() == Some(&name) => {
+                    PageRequest::Export { name, text }
                 }
                 request => request,
             }));
@@ -532,7 +532,7 @@ impl Lab {
         match self.app.take_request()? {
             AppRequest::Copy(code) => {
                 let is_lesson = unpack_lesson(&code).is_some();
-                Some(json(&Request::Copy { code, is_lesson }))
+                Some(json(&PageRequest::Copy { code, is_lesson }))
             }
             AppRequest::Repaint => {
                 self.repaint();
@@ -549,14 +549,14 @@ const SIDE_MAX: u16 = 500;
 
 impl Options {
     /// Returns the slide to go to, if the opening does not name it already.
-    fn place(&self, opening: &Opening) -> Option<lessons::Place> {
+    fn place(&self, opening: &Opening) -> Option<SlideAddress> {
         let is_needed = match opening {
             Opening::Lecture(..) => self.played,
             Opening::Code(_) => true,
             _ => false,
         };
         let numbers = self.from.filter(|_| is_needed)?;
-        Some(lessons::Place {
+        Some(SlideAddress {
             numbers,
             is_played: self.played,
         })
@@ -625,7 +625,7 @@ pub fn rules() -> String {
 /// The names of the lectures that come with the program.
 #[wasm_bindgen(js_name = lectureNames)]
 pub fn lecture_names() -> Vec<String> {
-    raft_play_files::__private::lessons::lecture_names()
+    raft_play_files::__private::slides::lecture_names()
         .map(str::to_owned)
         .collect()
 }

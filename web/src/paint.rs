@@ -8,12 +8,12 @@ use serde::Serialize;
 
 /// Changes that the page has to paint.
 #[derive(Debug, Default, Serialize)]
-pub struct Changes {
+pub struct PaintChanges {
     /// Looks that occur for the first time, as CSS declarations. They are numbered in this order,
     /// over all calls.
     looks: Vec<String>,
     /// The changed rows: the number of the row, then its runs.
-    rows: Vec<(usize, Vec<Run>)>,
+    rows: Vec<(usize, Vec<CellRun>)>,
     /// The cell of the cursor (column, row), if text is being typed.
     pub cursor: Option<(u16, u16)>,
     /// The latest line of the story, for screen readers.
@@ -22,28 +22,28 @@ pub struct Changes {
 
 /// Cells with the same look: the number of the look, the number of columns, and the text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-struct Run(usize, u32, String);
+struct CellRun(usize, u32, String);
 
 /// Remembers what the page shows.
 #[derive(Debug, Default)]
-pub struct Painter {
+pub struct PagePainter {
     looks: BTreeMap<String, usize>,
-    rows: Vec<Vec<Run>>,
+    rows: Vec<Vec<CellRun>>,
 }
 
-impl Painter {
+impl PagePainter {
     /// Forgets the rows: the page is empty.
     pub fn clear(&mut self) {
         self.rows.clear();
     }
 
     /// Returns what differs from the last call.
-    pub fn changes(&mut self, buffer: &Buffer, ink: Ink<'_>) -> Changes {
-        let mut changes = Changes::default();
+    pub fn changes(&mut self, buffer: &Buffer, ink: Ink<'_>) -> PaintChanges {
+        let mut changes = PaintChanges::default();
         for (number, row) in picture::styled(buffer, ink).into_iter().enumerate() {
-            let runs: Vec<Run> = row
+            let runs: Vec<CellRun> = row
                 .into_iter()
-                .map(|run| Run(self.look(run.css, &mut changes.looks), run.columns, run.text))
+                .map(|run| CellRun(self.look(run.css, &mut changes.looks), run.columns, run.text))
                 .collect();
             if self.rows.get(number) == Some(&runs) {
                 continue;
@@ -79,10 +79,10 @@ mod tests {
         };
         let mut buffer = Buffer::empty(Rect::new(0, 0, 4, 2));
         buffer.set_string(0, 0, "ab", Modifier::BOLD);
-        let mut painter = Painter::default();
+        let mut painter = PagePainter::default();
         let first = painter.changes(&buffer, ink);
         assert_eq!((first.looks.len(), first.rows.len()), (2, 2));
-        assert_eq!(first.rows[0].1[0], Run(0, 2, "ab".to_owned()));
+        assert_eq!(first.rows[0].1[0], CellRun(0, 2, "ab".to_owned()));
         assert!(painter.changes(&buffer, ink).rows.is_empty());
         buffer.set_string(0, 1, "new", Style::new());
         let second = painter.changes(&buffer, ink);

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use raft_play_files::__private::description_of;
-use raft_play_files::__private::lessons::{PictureError, data_in, is_lesson};
+use raft_play_files::__private::slides::{PictureError, data_in, is_lesson};
 use raft_play_files::digest::digest;
 use raft_play_files::homework::{self, TaskText};
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
@@ -17,7 +17,7 @@ use raft_play_screen::store::history::Slots;
 use raft_play_screen::store::library::{Overwrite, Refusal};
 use raft_play_screen::store::simulated::Store;
 
-use crate::Request;
+use crate::PageRequest;
 use crate::browser;
 
 /// The browser's storage belongs to all pages of a site. Our names begin with this.
@@ -33,17 +33,17 @@ const CHOOSE: &str = "file";
 const EXTENSION: &str = "ron";
 
 /// Requests to the page, oldest first.
-pub type Requests = Rc<RefCell<VecDeque<Request>>>;
+pub type PageRequests = Rc<RefCell<VecDeque<PageRequest>>>;
 
 /// The files that the user dropped on the page or chose in the file dialog: their texts by name. The text of
 /// a picture is an address that contains it.
-pub type Uploads = Rc<RefCell<BTreeMap<String, String>>>;
+pub type UploadedFiles = Rc<RefCell<BTreeMap<String, String>>>;
 
 /// The store of a page.
 #[derive(Debug, Default)]
 pub struct BrowserStore {
-    pub requests: Requests,
-    pub uploads: Uploads,
+    pub requests: PageRequests,
+    pub uploads: UploadedFiles,
 }
 
 impl BrowserStore {
@@ -165,13 +165,13 @@ impl Store for BrowserStore {
 
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
         let notes = Box::new(notes.clone());
-        self.requests.borrow_mut().push_back(Request::Speak { notes });
+        self.requests.borrow_mut().push_back(PageRequest::Speak { notes });
         Ok(())
     }
 
     fn check_ready(&self, name: &str) -> Result<(), String> {
         if name == CHOOSE {
-            self.requests.borrow_mut().push_back(Request::Open);
+            self.requests.borrow_mut().push_back(PageRequest::Open);
             return Err("Choose a file. It opens at once.".to_owned());
         }
         Ok(())
@@ -238,7 +238,7 @@ impl Store for BrowserStore {
             .unwrap_or_default()
             .to_string_lossy()
             .into_owned();
-        self.requests.borrow_mut().push_back(Request::Download {
+        self.requests.borrow_mut().push_back(PageRequest::Download {
             name: name.clone(),
             text: text.to_owned(),
         });
@@ -364,7 +364,7 @@ mod tests {
 
         store.save("mine.ron", &save, Overwrite::No).unwrap();
         let request = store.requests.borrow_mut().pop_front();
-        let Some(Request::Download { name, text }) = request else {
+        let Some(PageRequest::Download { name, text }) = request else {
             panic!("no download: {request:?}");
         };
         assert_eq!(name, "mine.ron");

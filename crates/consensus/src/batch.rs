@@ -14,7 +14,7 @@ use crate::types::{
 
 /// Results of the inputs since the last flush.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Batch {
+pub(super) struct PendingOutput {
     /// The server's own clock at the current input.
     pub(super) now: LocalTime,
     is_metadata_changed: bool,
@@ -32,7 +32,7 @@ pub(super) struct Batch {
     pub(super) received: Vec<InstallSnapshot>,
     /// Chunks of this server's snapshot that the host must read, with the followers that need them.
     pub(super) unread: Vec<(NodeId, Range<u64>)>,
-    drafts: Vec<Draft>,
+    unsent_messages: Vec<UnsentMessage>,
     /// True if a round of heartbeats has started. Each follower that gets no other message then
     /// gets a heartbeat.
     pub(super) is_round_begun: bool,
@@ -57,7 +57,7 @@ pub(super) enum SnapshotOrigin {
 
 /// A message that was not sent yet, with the state that must be durable first.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Draft {
+struct UnsentMessage {
     envelope: Envelope,
     requirement: DurabilityRequirement,
 }
@@ -80,10 +80,10 @@ impl Raft {
         self.batch.is_round_begun = false;
         self.batch.awaiting_commit.clear();
         out.write = self.flush_write();
-        let mut drafts = std::mem::take(&mut self.batch.drafts);
+        let mut unsent_messages = std::mem::take(&mut self.batch.unsent_messages);
         out.messages
-            .extend(drafts.drain(..).map(|draft| self.hold(draft)));
-        self.batch.drafts = drafts;
+            .extend(unsent_messages.drain(..).map(|unsent| self.hold(unsent)));
+        self.batch.unsent_messages = unsent_messages;
         out.election = self.batch.election.take();
         out.heartbeat = self.batch.heartbeat.take();
         out.commit = self.batch.commit.take();
@@ -130,9 +130,9 @@ impl Raft {
     }
 
     /// Wraps a message so that it can't be sent before the state that it depends on is durable.
-    fn hold(&self, draft: Draft) -> PendingSend<Envelope> {
+    fn hold(&self, unsent: UnsentMessage) -> PendingSend<Envelope> {
         let durability = &self.state.volatile.durability;
-        let waits_for = match draft.requirement {
+        let waits_for = match unsent.requirement {
             DurabilityRequirement::Nothing => WriteSequence::default(),
             DurabilityRequirement::Metadata => durability.metadata,
             DurabilityRequirement::Log(through) => {
@@ -146,7 +146,7 @@ impl Raft {
             self.settings.id,
             self.settings.incarnation,
             waits_for,
-            draft.envelope,
+            unsent.envelope,
         )
     }
 
@@ -229,7 +229,7 @@ impl Raft {
             term: self.term(),
             message,
         };
-        self.batch.drafts.push(Draft {
+        self.batch.unsent_messages.push(UnsentMessage {
             envelope,
             requirement,
         });

@@ -1,6 +1,6 @@
 //! The server: it takes inputs, passes them to their handlers, and returns the results.
 
-use crate::batch::{Batch, DurabilityRequirement};
+use crate::batch::{DurabilityRequirement, PendingOutput};
 use crate::event::{Event, IgnoreReason, IgnoredInput, Observer, RoleName, emit};
 use crate::extensions::safeguards::Safeguards;
 use crate::io::{Input, Output, TimerChange};
@@ -18,7 +18,7 @@ use crate::types::{Gossip, LocalTime, Message, MessageKind, NodeId, Term};
 pub struct Raft {
     pub(super) settings: Settings,
     pub(super) state: State,
-    pub(super) batch: Batch,
+    pub(super) batch: PendingOutput,
     /// True if the host stores the chunks of a snapshot that a leader sends. Otherwise they are
     /// kept in the state.
     pub(super) host_stores_chunks: bool,
@@ -53,7 +53,7 @@ impl Raft {
         Ok(Self {
             settings,
             state,
-            batch: Batch::default(),
+            batch: PendingOutput::default(),
             host_stores_chunks: false,
             is_restoring: false,
             disconnected_leader: None,

@@ -2,10 +2,10 @@
 //!
 //! The screen, lessons, `run`, grading, experiments, counterexamples, levels and the lab all use it. So a
 //! condition stops at the same event everywhere. Callers differ only in named options, and in what they do
-//! about a [`Stop`].
+//! about a [`StopReason`].
 
-mod agenda;
 mod goal;
+mod schedule;
 mod simulation;
 #[cfg(test)]
 mod tests;
@@ -16,17 +16,17 @@ use std::time::Duration;
 use raft_consensus::types::{NodeId, Term, VirtualTime};
 use raft_simulator::playground::{CommandError, TimedCommand};
 
-pub use self::agenda::Agenda;
-use self::goal::Goal;
-pub use self::simulation::Simulation;
+use self::goal::PlayerGoal;
+pub use self::schedule::CommandSchedule;
+pub use self::simulation::PlayerCluster;
 use crate::language::condition::{Condition, Watch};
-use crate::language::{WAIT_MAX, Wait};
+use crate::language::{WAIT_MAX, WaitCommand};
 
 /// Commands that are still to be given, and the goal after them. It can be interrupted after each step.
 #[derive(Clone, Debug)]
-pub struct Player {
+pub struct CommandPlayer {
     commands: VecDeque<TimedCommand>,
-    goal: Goal,
+    goal: PlayerGoal,
     /// Nothing happens after this time.
     limit: Option<VirtualTime>,
     stops_at_violations: bool,
@@ -34,38 +34,38 @@ pub struct Player {
 
 /// A step that the player has just taken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Step<'a> {
+pub enum PlayerStep<'a> {
     /// The cluster has executed an event.
     Event,
     /// The cluster has accepted this command.
     Command(&'a TimedCommand),
 }
 
-/// The reason why [`Player::play`] has returned. A further call goes on from there.
+/// The reason why [`CommandPlayer::play`] has returned. A further call goes on from there.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Stop {
+pub enum StopReason {
     /// All commands are given, and the goal is reached.
     Goal,
     /// Nothing more happens up to the limit. Time stays at the last step.
     Limit,
     /// The caller has asked for it.
     Interrupted,
-    /// A guarantee is violated. See [`Player::stopping_at_violations`].
+    /// A guarantee is violated. See [`CommandPlayer::stopping_at_violations`].
     Violation,
     /// The cluster has refused this command, which has no effect.
     Refused(TimedCommand, CommandError),
 }
 
 /// The next thing to do.
-enum Next {
+enum NextPlayerStep {
     Event,
     Command,
     /// No event comes before this time.
     Time(VirtualTime),
 }
 
-impl Player {
-    const fn new(goal: Goal) -> Self {
+impl CommandPlayer {
+    const fn new(goal: PlayerGoal) -> Self {
         Self {
             commands: VecDeque::new(),
             goal,
@@ -76,7 +76,7 @@ impl Player {
 
     /// Plays all events before `time` and the first `events` at `time`, and moves time there.
     pub const fn to(time: VirtualTime, events: u32) -> Self {
-        Self::new(Goal::Moment(time, events))
+        Self::new(PlayerGoal::Moment(time, events))
     }
 
     /// Plays all events up to and including `time`, and moves time there.
@@ -86,7 +86,7 @@ impl Player {
 
     /// Plays a number of events.
     pub const fn events(count: u64) -> Self {
-        Self::new(Goal::Events(count))
+        Self::new(PlayerGoal::Events(count))
     }
 
     /// Plays until the caller or the limit stops it.
@@ -108,17 +108,22 @@ impl Player {
     }
 
     /// Does what a line with `until` or `wait` says. See [`until`](Self::until) for the other arguments.
-    pub fn waiting(wait: &Wait, leader: Option<(Term, NodeId)>, skipped: usize, now: VirtualTime) -> Self {
+    pub fn waiting(
+        wait: &WaitCommand,
+        leader: Option<(Term, NodeId)>,
+        skipped: usize,
+        now: VirtualTime,
+    ) -> Self {
         match wait {
-            Wait::Until(condition) => Self::until(condition.clone(), leader, skipped, now),
-            Wait::For(time) => Self::to(now.after(*time), 0),
-            Wait::Events(count) => Self::events((*count).into()),
+            WaitCommand::Until(condition) => Self::until(condition.clone(), leader, skipped, now),
+            WaitCommand::For(time) => Self::to(now.after(*time), 0),
+            WaitCommand::Events(count) => Self::events((*count).into()),
         }
     }
 
     /// Plays a note of a scene: for at least `time`, and until its condition is met. It must be created before
     /// the note's commands are given, because the condition can be about what they change.
-    pub fn for_note(until: Option<Condition>, time: Duration, cluster: &mut impl Simulation) -> Self {
+    pub fn for_note(until: Option<Condition>, time: Duration, cluster: &mut impl PlayerCluster) -> Self {
         let mut watch = until.map(Watch::new);
         if let Some(watch) = &mut watch {
             watch.is_met(&cluster.snapshot(), &[]);
@@ -129,7 +134,7 @@ impl Player {
     }
 
     fn watching(watch: Option<Watch>, earliest: VirtualTime, skipped: usize, now: VirtualTime) -> Self {
-        let goal = Goal::condition(watch, earliest, skipped);
+        let goal = PlayerGoal::condition(watch, earliest, skipped);
         let limit = now.after(WAIT_MAX).max(goal.time().unwrap_or_default());
         Self::new(goal).up_to(limit)
     }
@@ -179,46 +184,46 @@ impl Player {
 
     /// True if the goal is reached.
     pub const fn is_done(&self) -> bool {
-        matches!(self.goal, Goal::Reached)
+        matches!(self.goal, PlayerGoal::Reached)
     }
 
     /// Checks the goal again, because the cluster may have been changed from outside.
-    pub fn check(&mut self, cluster: &mut impl Simulation) -> bool {
+    pub fn check(&mut self, cluster: &mut impl PlayerCluster) -> bool {
         self.goal.forget_check();
         self.is_at_goal(cluster)
     }
 
-    fn is_at_goal(&mut self, cluster: &mut impl Simulation) -> bool {
+    fn is_at_goal(&mut self, cluster: &mut impl PlayerCluster) -> bool {
         self.commands.is_empty() && self.goal.is_reached(cluster)
     }
 
     /// Plays without interruption.
-    pub fn play(&mut self, cluster: &mut impl Simulation) -> Stop {
+    pub fn play(&mut self, cluster: &mut impl PlayerCluster) -> StopReason {
         self.play_while(cluster, |_, _| true)
     }
 
     /// Plays as long as `goes_on` returns true. It is called after each step.
-    pub fn play_while<S: Simulation>(
+    pub fn play_while<S: PlayerCluster>(
         &mut self,
         cluster: &mut S,
-        mut goes_on: impl FnMut(&mut S, Step<'_>) -> bool,
-    ) -> Stop {
+        mut goes_on: impl FnMut(&mut S, PlayerStep<'_>) -> bool,
+    ) -> StopReason {
         let mut may_go_on = true;
         loop {
             // The goal is checked even after an interruption, so that `is_done` is never behind.
             let is_at_goal = self.is_at_goal(cluster);
             if !may_go_on {
-                return Stop::Interrupted;
+                return StopReason::Interrupted;
             }
             if is_at_goal {
-                return Stop::Goal;
+                return StopReason::Goal;
             }
 
             if self.stops_at_violations && cluster.is_halted() {
-                return Stop::Violation;
+                return StopReason::Violation;
             }
             let Some(next) = self.next(cluster) else {
-                return Stop::Limit;
+                return StopReason::Limit;
             };
 
             // This comes last, so that a violation by the final step still shows.
@@ -226,25 +231,25 @@ impl Player {
                 cluster.go_on();
             }
             match next {
-                Next::Event => {
+                NextPlayerStep::Event => {
                     if !cluster.step() {
-                        return Stop::Limit;
+                        return StopReason::Limit;
                     }
                     self.goal.note_event(self.commands.is_empty(), cluster.news());
-                    may_go_on = goes_on(cluster, Step::Event);
+                    may_go_on = goes_on(cluster, PlayerStep::Event);
                 }
-                Next::Command => {
+                NextPlayerStep::Command => {
                     let timed = self.commands.pop_front().expect("a command is next");
                     cluster.move_to(timed.at);
                     if let Err(error) = cluster.command(timed.command.clone()) {
-                        return Stop::Refused(timed, error);
+                        return StopReason::Refused(timed, error);
                     }
-                    may_go_on = goes_on(cluster, Step::Command(&timed));
+                    may_go_on = goes_on(cluster, PlayerStep::Command(&timed));
                 }
-                Next::Time(time) => {
+                NextPlayerStep::Time(time) => {
                     cluster.move_to(time);
                     if !self.goal.note_time(cluster.now()) {
-                        return Stop::Limit;
+                        return StopReason::Limit;
                     }
                 }
             }
@@ -252,7 +257,7 @@ impl Player {
     }
 
     /// Returns `None` if nothing more happens up to the limit.
-    fn next(&self, cluster: &impl Simulation) -> Option<Next> {
+    fn next(&self, cluster: &impl PlayerCluster) -> Option<NextPlayerStep> {
         let moment = self.commands.front().map(|next| (next.at, next.after));
         let moment = moment.or_else(|| self.goal.moment(cluster.now()));
         let is_in_time = |at: VirtualTime| self.limit.is_none_or(|limit| at <= limit);
@@ -260,12 +265,12 @@ impl Player {
         let has_event = moment.is_none_or(|(at, after)| cluster.is_due_before(at, after));
         match moment {
             Some((at, _)) if !has_event && self.commands.is_empty() => {
-                is_in_time(at).then_some(Next::Time(at))
+                is_in_time(at).then_some(NextPlayerStep::Time(at))
             }
-            Some((at, _)) if !has_event => is_in_time(at).then_some(Next::Command),
+            Some((at, _)) if !has_event => is_in_time(at).then_some(NextPlayerStep::Command),
             // This is the usual case of a long run, so it does not look at the queue a second time.
-            Some(_) if self.limit.is_none() => Some(Next::Event),
-            Some(_) | None => is_in_time(cluster.next_event_at()?).then_some(Next::Event),
+            Some(_) if self.limit.is_none() => Some(NextPlayerStep::Event),
+            Some(_) | None => is_in_time(cluster.next_event_at()?).then_some(NextPlayerStep::Event),
         }
     }
 }

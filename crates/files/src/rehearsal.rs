@@ -3,33 +3,38 @@
 //! Runs are deterministic. So the result, a list of released commands with their moments, gives the same
 //! run on every screen.
 
+mod change_level;
 mod effect;
 mod facts;
-mod news;
 
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, Term, VirtualTime};
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::__private::{Names, Played};
-use raft_simulator::playground::{Checkpoint, Command, CommandError, Record, Snapshot, TimedCommand, World};
+use raft_simulator::__private::{MachineVtable, ServerNames};
+use raft_simulator::playground::{
+    Checkpoint, ClusterView, Command, CommandError, Record, TimedCommand, World,
+};
 
 pub(crate) use self::effect::takes_time;
-pub use self::effect::{Need, awaits_elections, comes_first, end_of_effect, misses_leader, usual_effect};
+pub use self::effect::{
+    CommandPrerequisite, awaits_elections, comes_first, end_of_effect, misses_leader, usual_effect,
+};
 pub use self::facts::why_unmet;
-use crate::language::condition::{Condition, News, Watch, latest_leader};
+use crate::language::condition::{ChangeLevel, Condition, Watch, latest_leader};
 use crate::language::{
-    Cluster, Naming, Order, OrderError, TimedOrder, WAIT_MAX, Wait, commands_of, spelling_of,
+    NameResolver, ParseContext, StoredCommand, StoredCommandError, TimedStoredCommand, WAIT_MAX, WaitCommand,
+    commands_of, spelling_of,
 };
 use crate::lesson::{CommandKind, LectureNote};
-use crate::player::{Agenda, Player, Simulation, Step, Stop};
+use crate::player::{CommandPlayer, CommandSchedule, PlayerCluster, PlayerStep, StopReason};
 
 /// Maximum number of events that are played in advance. Five idle servers have 11,000 in a minute.
 pub(crate) const EVENTS_MAX: u64 = 500_000;
 
 /// A stretch of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Run {
+pub struct RunSegment {
     /// The commands, in order.
     pub commands: Vec<TimedCommand>,
     /// The time at its end.
@@ -44,7 +49,7 @@ pub struct Run {
 
 /// Why a rehearsal can't do what a file asks for.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum Mishap {
+pub enum RehearsalError {
     /// The line means nothing in this cluster.
     #[error("{0}")]
     Unreadable(String),
@@ -73,9 +78,9 @@ pub enum Mishap {
 /// A cluster that is played in advance. Violations do not stop it.
 pub struct Rehearsal<M = KeyValue> {
     world: World<M>,
-    names: Names,
-    played: &'static Played,
-    progress: Progress,
+    names: ServerNames,
+    machine_vtable: &'static MachineVtable,
+    progress: RehearsalProgress,
     /// The records of the last command or event.
     records: Vec<Record>,
     /// The number of events that may still be executed.
@@ -86,8 +91,8 @@ pub struct Rehearsal<M = KeyValue> {
 
 /// The state of a rehearsal besides its world.
 #[derive(Clone, Default)]
-struct Progress {
-    agenda: Agenda,
+struct RehearsalProgress {
+    schedule: CommandSchedule,
     /// All commands so far.
     given: Vec<TimedCommand>,
     /// The number of commands that a claim such as `you crash` is not about.
@@ -97,18 +102,18 @@ struct Progress {
 }
 
 /// A moment to which a rehearsal can return.
-pub(crate) struct Mark(Checkpoint, Progress);
+pub(crate) struct RehearsalCheckpoint(Checkpoint, RehearsalProgress);
 
 impl<M: Inspect + Default> Rehearsal<M> {
     /// Begins with a cluster, and the commands that are scheduled for it.
-    pub fn new(world: World<M>, agenda: &[TimedCommand]) -> Self {
+    pub fn new(world: World<M>, scheduled: &[TimedCommand]) -> Self {
         Self {
             world,
-            names: Names::default(),
-            played: Played::key_value(),
-            progress: Progress {
-                agenda: Agenda::new(agenda.iter().cloned()),
-                ..Progress::default()
+            names: ServerNames::default(),
+            machine_vtable: MachineVtable::key_value(),
+            progress: RehearsalProgress {
+                schedule: CommandSchedule::new(scheduled.iter().cloned()),
+                ..RehearsalProgress::default()
             },
             records: Vec::new(),
             budget: EVENTS_MAX,
@@ -133,19 +138,22 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// Lets this state machine check typed proposals. It must be `M`, and the default is the key-value store.
     #[must_use]
-    pub fn playing(self, played: &'static Played) -> Self {
-        Self { played, ..self }
+    pub fn playing(self, vtable: &'static MachineVtable) -> Self {
+        Self {
+            machine_vtable: vtable,
+            ..self
+        }
     }
 
     /// Lets commands use these names for the servers. They must be the typed ones, not the shown ones.
     #[must_use]
-    pub fn named(self, names: Names) -> Self {
+    pub fn named(self, names: ServerNames) -> Self {
         Self { names, ..self }
     }
 
     /// Returns the commands that these orders mean at their moments. Commands that the cluster refuses are
     /// among them, so that the real run says so.
-    pub fn resolve(self, orders: &[TimedOrder]) -> Result<Vec<TimedCommand>, OrderError> {
+    pub fn resolve(self, orders: &[TimedStoredCommand]) -> Result<Vec<TimedCommand>, StoredCommandError> {
         self.resolve_where(orders, |_, _, _| true)
     }
 
@@ -153,16 +161,21 @@ impl<M: Inspect + Default> Rehearsal<M> {
     /// gets an order, its commands, and the number of commands before.
     pub(crate) fn resolve_where(
         mut self,
-        orders: &[TimedOrder],
-        mut allows: impl FnMut(&TimedOrder, &[Command], usize) -> bool,
-    ) -> Result<Vec<TimedCommand>, OrderError> {
+        orders: &[TimedStoredCommand],
+        mut allows: impl FnMut(&TimedStoredCommand, &[Command], usize) -> bool,
+    ) -> Result<Vec<TimedCommand>, StoredCommandError> {
         let last_typed = orders.iter().rposition(|timed| timed.released().is_none());
         let (played, rest) = orders.split_at(last_typed.map_or(0, |last| last + 1));
 
         let mut resolved = Vec::new();
-        for timed @ &TimedOrder { at, after, ref order } in played {
-            self.run_into(at, after).map_err(|mishap| order.error(mishap))?;
-            let commands = self.meaning(order)?;
+        for timed @ &TimedStoredCommand {
+            at,
+            after,
+            ref stored,
+        } in played
+        {
+            self.run_into(at, after).map_err(|error| stored.error(error))?;
+            let commands = self.meaning(stored)?;
             if !allows(timed, &commands, resolved.len()) {
                 continue;
             }
@@ -172,63 +185,63 @@ impl<M: Inspect + Default> Rehearsal<M> {
                 resolved.push(TimedCommand { at, after, command });
             }
         }
-        resolved.extend(rest.iter().filter_map(TimedOrder::released));
+        resolved.extend(rest.iter().filter_map(TimedStoredCommand::released));
         Ok(resolved)
     }
 
     /// Returns the commands that an order means now.
-    pub(crate) fn meaning(&mut self, order: &Order) -> Result<Vec<Command>, OrderError> {
-        match order.released() {
+    pub(crate) fn meaning(&mut self, stored: &StoredCommand) -> Result<Vec<Command>, StoredCommandError> {
+        match stored.released() {
             Some(command) => Ok(vec![command.clone()]),
-            None => self.read(&order.text()).map_err(|mishap| order.error(mishap)),
+            None => self.read(&stored.text()).map_err(|error| stored.error(error)),
         }
     }
 
     /// Returns the commands that a typed line means now.
-    pub(crate) fn read(&mut self, line: &str) -> Result<Vec<Command>, Mishap> {
-        self.with_cluster(|cluster| match commands_of(line, cluster) {
-            Err(_) if misses_leader(line, cluster.snapshot) => Err(Mishap::NoLeader),
-            commands => commands.map_err(Mishap::Unreadable),
+    pub(crate) fn read(&mut self, line: &str) -> Result<Vec<Command>, RehearsalError> {
+        self.with_cluster(|context| match commands_of(line, context) {
+            Err(_) if misses_leader(line, context.cluster) => Err(RehearsalError::NoLeader),
+            commands => commands.map_err(RehearsalError::Unreadable),
         })
     }
 
     /// Returns the names of the servers for sentences.
-    pub(crate) fn shown_names(&self) -> Names {
-        Naming::in_file(&self.names).shown()
+    pub(crate) fn shown_names(&self) -> ServerNames {
+        NameResolver::in_file(&self.names).shown()
     }
 
     /// Returns the line that a person would type for a command now.
     pub(crate) fn spell(&mut self, command: &Command) -> String {
-        self.with_cluster(|cluster| spelling_of(command, cluster))
+        self.with_cluster(|context| spelling_of(command, context))
     }
 
     /// Describes the cluster in a few words, with the highest commit index. Many blocks change only that.
     pub(crate) fn summary(&mut self) -> String {
-        let snapshot = self.world.snapshot();
-        let summary = facts::summary(&snapshot, &self.shown_names());
-        match snapshot.nodes.iter().map(|node| node.commit.number()).max() {
+        let cluster = self.world.snapshot();
+        let summary = facts::summary(&cluster, &self.shown_names());
+        match cluster.nodes.iter().map(|node| node.commit.number()).max() {
             Some(commit @ 1..) => format!("{summary}, {commit} committed"),
             Some(0) | None => summary,
         }
     }
 
     /// Lends the cluster of this moment to the parser.
-    pub(crate) fn with_cluster<T>(&mut self, work: impl FnOnce(&Cluster<'_>) -> T) -> T {
-        work(&Cluster {
-            snapshot: &self.world.snapshot(),
+    pub(crate) fn with_cluster<T>(&mut self, work: impl FnOnce(&ParseContext<'_>) -> T) -> T {
+        work(&ParseContext {
+            cluster: &self.world.snapshot(),
             selected: None,
             disks: &raft_simulator::__private::own_disks(&self.world),
-            names: Naming::in_file(&self.names),
-            played: self.played,
+            names: NameResolver::in_file(&self.names),
+            machine_vtable: self.machine_vtable,
         })
     }
 
     /// Executes a command now.
-    pub(crate) fn give(&mut self, command: Command) -> Result<(), Mishap> {
+    pub(crate) fn give(&mut self, command: Command) -> Result<(), RehearsalError> {
         self.go_on();
         self.command(command).map_err(|error| match error {
-            CommandError::NoLeader => Mishap::NoLeader,
-            error => Mishap::Refused(self.shown_names().apply(&error.to_string())),
+            CommandError::NoLeader => RehearsalError::NoLeader,
+            error => RehearsalError::Refused(self.shown_names().apply(&error.to_string())),
         })
     }
 
@@ -249,8 +262,8 @@ impl<M: Inspect + Default> Rehearsal<M> {
     }
 
     /// Returns a player for a line with `until` or `wait`.
-    pub fn player_for(&self, wait: &Wait) -> Player {
-        Player::waiting(wait, self.progress.leader, self.progress.skipped, self.now())
+    pub fn player_for(&self, wait: &WaitCommand) -> CommandPlayer {
+        CommandPlayer::waiting(wait, self.progress.leader, self.progress.skipped, self.now())
     }
 
     /// Returns a watch that knows the latest leader, even if a command has stopped it.
@@ -264,15 +277,15 @@ impl<M: Inspect + Default> Rehearsal<M> {
     }
 
     /// Lets time run.
-    pub(crate) fn wait(&mut self, wait: &Wait) -> Result<(), Mishap> {
-        if self.world.is_manual() && *wait != Wait::For(Duration::ZERO) {
-            return Err(Mishap::Manual);
+    pub(crate) fn wait(&mut self, wait: &WaitCommand) -> Result<(), RehearsalError> {
+        if self.world.is_manual() && *wait != WaitCommand::For(Duration::ZERO) {
+            return Err(RehearsalError::Manual);
         }
 
         let player = self.player_for(wait);
         match wait {
-            Wait::Until(condition) => self.reach(player, Some(condition)),
-            Wait::For(_) | Wait::Events(_) => self.play(player).map(drop),
+            WaitCommand::Until(condition) => self.reach(player, Some(condition)),
+            WaitCommand::For(_) | WaitCommand::Events(_) => self.play(player).map(drop),
         }
     }
 
@@ -281,55 +294,55 @@ impl<M: Inspect + Default> Rehearsal<M> {
         &mut self,
         note: &LectureNote,
         commands: impl FnOnce(&mut Self) -> Result<(), E>,
-    ) -> Result<Result<(), Mishap>, E> {
+    ) -> Result<Result<(), RehearsalError>, E> {
         let time = Duration::from_millis(note.for_ms.unwrap_or_default().into());
-        let player = Player::for_note(note.until.clone(), time, self);
+        let player = CommandPlayer::for_note(note.until.clone(), time, self);
         commands(self)?;
         Ok(self.reach(player, note.until.as_ref()))
     }
 
     /// Plays up to a goal with this condition, and says why if it is out of reach.
-    fn reach(&mut self, player: Player, condition: Option<&Condition>) -> Result<(), Mishap> {
+    fn reach(&mut self, player: CommandPlayer, condition: Option<&Condition>) -> Result<(), RehearsalError> {
         let time = player.time();
-        if self.play(player)? == Stop::Goal {
+        if self.play(player)? == StopReason::Goal {
             return Ok(());
         }
         if self.world.is_manual() && Some(self.now()) < time {
-            return Err(Mishap::Manual);
+            return Err(RehearsalError::Manual);
         }
 
         Err(why_unmet(condition, &self.world.snapshot(), &self.shown_names()))
     }
 
     /// Plays within the budget of events.
-    pub fn play(&mut self, player: Player) -> Result<Stop, Mishap> {
+    pub fn play(&mut self, player: CommandPlayer) -> Result<StopReason, RehearsalError> {
         self.play_while(player, |_, _| true)
     }
 
-    /// Like [`Player::play_while`], within the budget of events.
+    /// Like [`CommandPlayer::play_while`], within the budget of events.
     pub fn play_while(
         &mut self,
-        mut player: Player,
-        mut goes_on: impl FnMut(&mut Self, Step<'_>) -> bool,
-    ) -> Result<Stop, Mishap> {
+        mut player: CommandPlayer,
+        mut goes_on: impl FnMut(&mut Self, PlayerStep<'_>) -> bool,
+    ) -> Result<StopReason, RehearsalError> {
         let mut is_exhausted = false;
         let stop = player.play_while(self, |this, step| {
-            if step == Step::Event {
+            if step == PlayerStep::Event {
                 is_exhausted = this.budget == 0;
                 this.budget = this.budget.saturating_sub(1);
             }
             !is_exhausted && goes_on(this, step)
         });
         if is_exhausted {
-            Err(Mishap::TooLong)
+            Err(RehearsalError::TooLong)
         } else {
             Ok(stop)
         }
     }
 
     /// Executes all events before `time` and the first `events` at `time`, and moves time there.
-    pub(crate) fn run_into(&mut self, time: VirtualTime, events: u32) -> Result<(), Mishap> {
-        self.play(Player::to(time, events)).map(drop)
+    pub(crate) fn run_into(&mut self, time: VirtualTime, events: u32) -> Result<(), RehearsalError> {
+        self.play(CommandPlayer::to(time, events)).map(drop)
     }
 
     /// Returns the time, and the number of events and scheduled commands that were executed at it.
@@ -342,7 +355,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
         &mut self.world
     }
 
-    pub(crate) fn snapshot(&mut self) -> Snapshot {
+    pub(crate) fn snapshot(&mut self) -> ClusterView {
         self.world.snapshot()
     }
 
@@ -351,8 +364,8 @@ impl<M: Inspect + Default> Rehearsal<M> {
     }
 
     /// Returns the scheduled commands that are still to come.
-    pub(crate) fn agenda(&self) -> Vec<TimedCommand> {
-        self.progress.agenda.commands().cloned().collect()
+    pub(crate) fn scheduled_commands(&self) -> Vec<TimedCommand> {
+        self.progress.schedule.commands().cloned().collect()
     }
 
     /// Returns the number of commands so far.
@@ -370,8 +383,8 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// Returns the run up to now, without its first `skipped` commands. It contains the scheduled commands,
     /// so it must be played on a save without them.
-    pub(crate) fn run_after(&self, skipped: usize) -> Run {
-        Run {
+    pub(crate) fn run_after(&self, skipped: usize) -> RunSegment {
+        RunSegment {
             commands: self.progress.given[skipped..].to_vec(),
             until: self.world.now(),
             events: self.world.carried_out(),
@@ -381,32 +394,35 @@ impl<M: Inspect + Default> Rehearsal<M> {
     }
 
     /// Returns `None` while the state can't be copied, because a disk has just failed.
-    pub(crate) fn mark(&mut self) -> Option<Mark> {
-        Some(Mark(self.world.checkpoint().ok()?, self.progress.clone()))
+    pub(crate) fn mark(&mut self) -> Option<RehearsalCheckpoint> {
+        Some(RehearsalCheckpoint(
+            self.world.checkpoint().ok()?,
+            self.progress.clone(),
+        ))
     }
 
-    pub(crate) fn return_to(&mut self, Mark(checkpoint, progress): &Mark) {
+    pub(crate) fn return_to(&mut self, RehearsalCheckpoint(checkpoint, progress): &RehearsalCheckpoint) {
         let returned = self.world.return_to(checkpoint);
         returned.expect("a world without programs and files can return to its checkpoint");
         self.progress = progress.clone();
     }
 }
 
-impl<M: Inspect + Default> Simulation for Rehearsal<M> {
+impl<M: Inspect + Default> PlayerCluster for Rehearsal<M> {
     fn now(&self) -> VirtualTime {
         self.world.now()
     }
 
     fn carried_out(&self) -> u32 {
-        self.progress.agenda.carried_out(&self.world)
+        self.progress.schedule.carried_out(&self.world)
     }
 
     fn next_event_at(&self) -> Option<VirtualTime> {
-        self.progress.agenda.next_event_at(&self.world)
+        self.progress.schedule.next_event_at(&self.world)
     }
 
     fn step(&mut self) -> bool {
-        if let Some(scheduled) = self.progress.agenda.take_due(&mut self.world) {
+        if let Some(scheduled) = self.progress.schedule.take_due(&mut self.world) {
             // The commands before it may have made it impossible. `check` reports one that never works.
             drop(self.command(scheduled.command));
             return true;
@@ -418,7 +434,7 @@ impl<M: Inspect + Default> Simulation for Rehearsal<M> {
     }
 
     fn move_to(&mut self, time: VirtualTime) {
-        Simulation::move_to(&mut self.world, time);
+        PlayerCluster::move_to(&mut self.world, time);
     }
 
     fn command(&mut self, command: Command) -> Result<(), CommandError> {
@@ -443,7 +459,7 @@ impl<M: Inspect + Default> Simulation for Rehearsal<M> {
         self.world.go_on();
     }
 
-    fn snapshot(&mut self) -> Snapshot {
+    fn snapshot(&mut self) -> ClusterView {
         self.world.snapshot()
     }
 
@@ -451,10 +467,14 @@ impl<M: Inspect + Default> Simulation for Rehearsal<M> {
         &self.progress.given
     }
 
-    fn news(&self) -> News {
+    fn news(&self) -> ChangeLevel {
         if !self.skips_messages {
-            return News::Anything;
+            return ChangeLevel::Anything;
         }
-        self.records.iter().map(news::of).max().unwrap_or(News::Message)
+        self.records
+            .iter()
+            .map(change_level::of)
+            .max()
+            .unwrap_or(ChangeLevel::Message)
     }
 }

@@ -1,7 +1,12 @@
-//! Names of the first release. Each is exported from the module that had it.
+//! Names of earlier releases. Each is exported from the module that had it.
 
 // The tests and the page of earlier releases import it from this crate.
 pub use raft_consensus::__private::AnyRule;
+
+/// Earlier name of [`crate::__private::slides`], which the tests and the page of earlier releases import.
+pub mod lessons {
+    pub use crate::teaching::slides::{SlideAddress as Place, *};
+}
 
 /// Earlier name of [`crate::save::DocumentError`].
 #[deprecated = "use `save::DocumentError`"]

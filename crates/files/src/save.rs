@@ -85,7 +85,7 @@ mod typed;
 use std::sync::Arc;
 
 use raft_play_syntax::{past, position};
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{COUNT_MAX, Command, CommandError, NODES_MAX, TimedCommand, WorldImage};
 use ron::error::SpannedError;
 use ron::value::RawValue;
@@ -94,10 +94,10 @@ use serde::de::DeserializeOwned;
 pub use self::document::DocumentError;
 pub use self::error::{SaveError, SyntaxError};
 pub use self::fingerprint::Fingerprint;
-use self::format::{Head, PastFile, SaveFile};
-use self::from_file::Located;
-use self::locate::{Place, locate};
-use self::overview::Overview;
+use self::format::{PastFile, SaveFile, SaveHeader};
+use self::from_file::LocatedProblem;
+use self::locate::{SaveLocation, locate};
+use self::overview::SaveOverview;
 pub use self::past::{Past, SavedRun};
 use self::run::parse_run;
 use self::scalar::neutralised;
@@ -164,17 +164,17 @@ impl SavedRun {
     ///
     /// Those of [`parse`].
     pub fn parse(text: &str, name: &str) -> Result<Self, SaveError> {
-        parse_run(text, name, Played::key_value())
+        parse_run(text, name, MachineVtable::key_value())
     }
 
     /// Like [`parse_run`], without a limit for the length.
-    fn parse_any(text: &str, name: &str, played: &'static Played) -> Result<Self, SaveError> {
+    fn parse_any(text: &str, name: &str, vtable: &'static MachineVtable) -> Result<Self, SaveError> {
         let mut file = file_of(text, name)?;
-        let past = take_past(&mut file, text, name, played)?;
+        let past = take_past(&mut file, text, name, vtable)?;
         let labels = file.labels.clone().or_else(|| file.nodes.labels());
         // In released saves, `S1` and `1` mean the first server, whatever the field `labels` calls the others.
         file.labels.take_if(|labels| labels.hide_usual_names());
-        let save = save_of(file, text, name, played)?;
+        let save = save_of(file, text, name, vtable)?;
 
         let (past, pose) = past.unzip();
         Ok(Self {
@@ -182,7 +182,7 @@ impl SavedRun {
             past,
             pose: pose.unwrap_or_default(),
             labels,
-            played,
+            machine_vtable: vtable,
         })
     }
 
@@ -194,14 +194,14 @@ impl SavedRun {
     pub fn text(&self, most: u64) -> Result<String, SaveError> {
         let file = self.file()?;
         let past = self.past.as_ref().map(|past| (past, &self.pose.joined));
-        let overview = Overview::new(&file, past).comment(&self.save);
+        let overview = SaveOverview::new(&file, past).comment(&self.save);
         checked_text(&file, Some(&overview), most)
     }
 
     fn file(&self) -> Result<SaveFile, SaveError> {
-        let mut file = to_file::file_of(&self.save, self.played);
+        let mut file = to_file::file_of(&self.save, self.machine_vtable);
         if let Some(past) = &self.past {
-            let written = PastFile::of(past, &self.pose, self.played)?;
+            let written = PastFile::of(past, &self.pose, self.machine_vtable)?;
             file.version = file.version.max(Some(written.version(past)));
             file.past = Some(written);
         }
@@ -218,12 +218,12 @@ fn take_past(
     file: &mut SaveFile,
     text: &str,
     name: &str,
-    played: &Played,
+    vtable: &MachineVtable,
 ) -> Result<Option<(Past, past::Pose)>, SaveError> {
     let Some(past) = file.past.take() else {
         return Ok(None);
     };
-    past.into_past(played)
+    past.into_past(vtable)
         .map(Some)
         .map_err(|problem| SaveError::Scene {
             name: name.to_owned(),
@@ -239,20 +239,20 @@ fn file_of(text: &str, name: &str) -> Result<SaveFile, SaveError> {
         place: String::new(),
         problem: problem.to_owned(),
     };
-    let head = head_of(text, name).map_err(|error| match error {
+    let header = head_of(text, name).map_err(|error| match error {
         SaveError::Syntax(_) if text.contains("```raft") => without_nodes(
             "this is a lecture, not a save. `raft-play --lecture` presents it, and `raft-play check` plays it",
         ),
         error => error,
     })?;
-    let has_nodes = head.nodes.is_some();
+    let has_nodes = header.nodes.is_some();
     if let Some(other) = other_kind(text).filter(|_| !has_nodes) {
         return Err(without_nodes(other));
     }
     let file = match typed::read(text) {
         Ok(file) => file,
         Err(error) => {
-            migrated(&head, text, name)?.ok_or_else(|| SyntaxError::of(&error, text, name, EXAMPLE))?
+            migrated(&header, text, name)?.ok_or_else(|| SyntaxError::of(&error, text, name, EXAMPLE))?
         }
     };
     check_numbers(text).map_err(|(at, problem)| {
@@ -273,8 +273,8 @@ fn file_of(text: &str, name: &str) -> Result<SaveFile, SaveError> {
 
 /// Reads a text as version 1. Returns `None` if it has another version. Scenes of both releases state
 /// version 1 or none, so only their form tells.
-fn migrated(head: &Head, text: &str, name: &str) -> Result<Option<SaveFile>, SaveError> {
-    if head.version.is_some_and(|version| version > 1) {
+fn migrated(header: &SaveHeader, text: &str, name: &str) -> Result<Option<SaveFile>, SaveError> {
+    if header.version.is_some_and(|version| version > 1) {
         return Ok(None);
     }
     let read = |text: String| {
@@ -284,7 +284,7 @@ fn migrated(head: &Head, text: &str, name: &str) -> Result<Option<SaveFile>, Sav
     let text = migration::save_1::migrate(text).ok_or_else(|| "a part has the wrong form".to_owned());
     match text.and_then(read) {
         // The reader of today's version would blame the first line that differs between the versions.
-        Err(problem) if head.version.is_some() && head.trace.is_some() => Err(SaveError::Scene {
+        Err(problem) if header.version.is_some() && header.trace.is_some() => Err(SaveError::Scene {
             name: name.to_owned(),
             place: String::new(),
             problem: format!("this save of version 1 is damaged: {problem}"),
@@ -340,42 +340,40 @@ fn number_of(word: &str) -> Option<u64> {
 
 /// Whether the cluster of a save must be started once, to see that it is possible.
 #[derive(Clone, Copy)]
-enum TestStart {
+enum StartValidation {
     Needed,
     /// It has started with another seed. A seed only draws times, and a start costs as much as a short run.
     Done,
 }
 
 /// Creates a save from its structure. Errors contain the position in the text.
-fn save_of(file: SaveFile, text: &str, name: &str, played: &Played) -> Result<Save, SaveError> {
-    build_save(file, text, name, played, TestStart::Needed)
+fn save_of(file: SaveFile, text: &str, name: &str, vtable: &MachineVtable) -> Result<Save, SaveError> {
+    build_save(file, text, name, vtable, StartValidation::Needed)
 }
 
 fn build_save(
     file: SaveFile,
     text: &str,
     name: &str,
-    played: &Played,
-    test_start: TestStart,
+    vtable: &MachineVtable,
+    validation: StartValidation,
 ) -> Result<Save, SaveError> {
     let refused = |problem: String| SaveError::Scene {
         name: name.to_owned(),
         place: String::new(),
         problem,
     };
-    played
+    vtable
         .check_name(file.machine.as_deref())
         .map_err(|error| refused(error.to_string()))?;
 
-    let mut written = typed::Written::of(&file);
-    written
-        .name_servers()
-        .map_err(|(place, error)| SaveError::Scene {
-            name: name.to_owned(),
-            place: place_in(text, Some(Place::Element("notes", place))),
-            problem: error.to_string(),
-        })?;
-    if played.is_own() && written.is_typed() {
+    let mut parts = typed::TypedSaveParts::of(&file);
+    parts.name_servers().map_err(|(place, error)| SaveError::Scene {
+        name: name.to_owned(),
+        place: place_in(text, Some(SaveLocation::Element("notes", place))),
+        problem: error.to_string(),
+    })?;
+    if vtable.is_own() && parts.is_typed() {
         return Err(refused(
             "only raft-play itself reads typed commands in a save. Use a script".to_owned(),
         ));
@@ -384,21 +382,22 @@ fn build_save(
     let title = file.title.as_deref().map(neutralised);
     let solution = file.solution.clone();
     let is_continued = file.trace.is_some();
-    let image = from_file::image_of(file).map_err(|Located { place, problem }| SaveError::Scene {
-        name: name.to_owned(),
-        place: place_in(text, place),
-        problem: problem.0,
-    })?;
-    let objection = match test_start {
-        TestStart::Needed => (played.try_image)(image.clone()).map(Some),
-        TestStart::Done => Ok(None),
+    let image =
+        from_file::image_of(file).map_err(|LocatedProblem { location, problem }| SaveError::Scene {
+            name: name.to_owned(),
+            place: place_in(text, location),
+            problem: problem.0,
+        })?;
+    let objection = match validation {
+        StartValidation::Needed => (vtable.try_image)(image.clone()).map(Some),
+        StartValidation::Done => Ok(None),
     };
     let objection = objection.map_err(|source| SaveError::Image {
         name: name.to_owned(),
-        place: place_in(text, source.node().map(Place::Node)),
+        place: place_in(text, source.node().map(SaveLocation::Node)),
         source: Box::new(source),
     })?;
-    let (notes, then) = written.resolve(&image).map_err(|error| SaveError::Scene {
+    let (notes, then) = parts.resolve(&image).map_err(|error| SaveError::Scene {
         name: name.to_owned(),
         place: format!("line {}: ", error.line),
         problem: error.problem,
@@ -410,14 +409,14 @@ fn build_save(
     {
         return Err(SaveError::Scene {
             name: name.to_owned(),
-            place: place_in(text, Some(Place::Element("notes", place))),
+            place: place_in(text, Some(SaveLocation::Element("notes", place))),
             problem,
         });
     }
     if let Some(first) = then.first().filter(|first| first.at < image.now) {
         return Err(SaveError::Scene {
             name: name.to_owned(),
-            place: place_in(text, Some(Place::Field("then"))),
+            place: place_in(text, Some(SaveLocation::Field("then"))),
             problem: format!(
                 "the save is at {} s, but `then` contains a command for {} s. Delete it",
                 image.now, first.at
@@ -481,7 +480,7 @@ impl Template {
     pub fn parse(text: &str, name: &str) -> Result<Self, SaveError> {
         check_length(text.len() as u64, name, BYTES_MAX)?;
         let file = file_of(text, name)?;
-        save_of(file.clone(), text, name, Played::key_value())?;
+        save_of(file.clone(), text, name, MachineVtable::key_value())?;
         Ok(Self {
             file: Arc::new(file),
             name: name.to_owned(),
@@ -540,7 +539,13 @@ impl Template {
             seed,
             ..(*self.file).clone()
         };
-        build_save(file, "", &self.name, Played::key_value(), TestStart::Done)
+        build_save(
+            file,
+            "",
+            &self.name,
+            MachineVtable::key_value(),
+            StartValidation::Done,
+        )
     }
 }
 
@@ -559,19 +564,19 @@ pub fn render(save: &Save) -> String {
 ///
 /// Describes the part that exceeds the limits of the format.
 pub fn text_of(save: &Save, most: u64) -> Result<String, SaveError> {
-    text_for(save, most, Played::key_value())
+    text_for(save, most, MachineVtable::key_value())
 }
 
 /// Like [`text_of`], for a save of this state machine.
-fn text_for(save: &Save, most: u64, played: &Played) -> Result<String, SaveError> {
-    let file = to_file::file_of(save, played);
-    let overview = Overview::new(&file, None).comment(save);
+fn text_for(save: &Save, most: u64, vtable: &MachineVtable) -> Result<String, SaveError> {
+    let file = to_file::file_of(save, vtable);
+    let overview = SaveOverview::new(&file, None).comment(save);
     checked_text(&file, Some(&overview), most)
 }
 
 /// Like [`text_for`], without comments. Hashes in released solutions depend on this text.
-pub(crate) fn bare_text(save: &Save, most: u64, played: &Played) -> Result<String, SaveError> {
-    checked_text(&to_file::file_of(save, played), None, most)
+pub(crate) fn bare_text(save: &Save, most: u64, vtable: &MachineVtable) -> Result<String, SaveError> {
+    checked_text(&to_file::file_of(save, vtable), None, most)
 }
 
 /// Returns a text that a reader with a limit of `most` bytes can read.
@@ -601,19 +606,19 @@ fn other_kind(text: &str) -> Option<&'static str> {
         ),
     ];
     let mut kinds = kinds.into_iter();
-    let (_, kind) = kinds.find(|(field, _)| locate(text, Place::Field(field)).is_some())?;
+    let (_, kind) = kinds.find(|(field, _)| locate(text, SaveLocation::Field(field)).is_some())?;
     Some(kind)
 }
 
 /// Reads and checks the version, before the rest is read.
-fn head_of(text: &str, name: &str) -> Result<Head, SaveError> {
-    let head: Head = from_ron(text).map_err(|error| SyntaxError::of(&error, text, name, EXAMPLE))?;
-    match head.version {
+fn head_of(text: &str, name: &str) -> Result<SaveHeader, SaveError> {
+    let header: SaveHeader = from_ron(text).map_err(|error| SyntaxError::of(&error, text, name, EXAMPLE))?;
+    match header.version {
         Some(found) if found > SAVE_VERSION => Err(SaveError::Version {
             name: name.to_owned(),
             found,
         }),
-        Some(_) | None => Ok(head),
+        Some(_) | None => Ok(header),
     }
 }
 
@@ -632,13 +637,13 @@ fn check_length(bytes: u64, name: &str, most: u64) -> Result<(), SaveError> {
 /// it is not found.
 #[doc(hidden)]
 pub fn place_of(text: &str, field: &'static str) -> String {
-    place_in(text, Some(Place::Field(field)))
+    place_in(text, Some(SaveLocation::Field(field)))
 }
 
 /// Returns the position of a part for an error message, `line 3, column 5: `, or an empty text if
 /// it is not found.
-pub(crate) fn place_in(text: &str, place: Option<Place>) -> String {
-    let found = place.and_then(|place| locate(text, place));
+pub(crate) fn place_in(text: &str, location: Option<SaveLocation>) -> String {
+    let found = location.and_then(|location| locate(text, location));
     found.map_or_else(String::new, |(line, column)| {
         format!("line {line}, column {column}: ")
     })

@@ -5,12 +5,12 @@ pub mod course;
 pub(crate) mod drill;
 pub mod homework;
 pub mod lecture;
-pub(crate) mod lessons;
 pub(crate) mod lookup;
 #[doc(hidden)]
 pub mod possible;
 #[doc(hidden)]
 pub mod quiz;
 pub(crate) mod search;
+pub(crate) mod slides;
 #[doc(hidden)]
 pub mod without;

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::time::Duration;
 
-use raft_play_files::__private::lessons::check_scene;
+use raft_play_files::__private::slides::check_scene;
 use raft_play_files::save::{self, Save, topic};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{HostKind, World};

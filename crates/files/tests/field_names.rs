@@ -1,6 +1,6 @@
 //! Scenes and the drill's cases accept each other's field names.
 
-use raft_play_files::__private::drill::Case;
+use raft_play_files::__private::drill::DrillCase;
 use raft_play_files::save::parse;
 
 fn with_message(message: &str) -> String {
@@ -145,12 +145,12 @@ fn the_drill_takes_the_names_of_a_scene() {
         ],
     ] {
         assert_eq!(
-            Case::parse(other.0, other.1).unwrap(),
-            Case::parse(own.0, own.1).unwrap()
+            DrillCase::parse(other.0, other.1).unwrap(),
+            DrillCase::parse(own.0, own.1).unwrap()
         );
     }
 
-    let error = |own, message| Case::parse(own, message).unwrap_err().to_string();
+    let error = |own, message| DrillCase::parse(own, message).unwrap_err().to_string();
     assert!(error("S3 follower term=3 currentTerm=4 log=1", "timeout").contains("given twice"));
     assert!(error(follower, "VoteGranted from=S1 to=S2 term=3").contains("`to` must be"));
 }

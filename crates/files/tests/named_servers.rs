@@ -1,30 +1,32 @@
 //! A lecturer's names for the servers in lessons and saves.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::language::{Headword, Line, Vocabulary};
-use raft_play_files::__private::lessons::{Beginning, First, Lesson, Surroundings, write_lesson};
+use raft_play_files::__private::language::{CanonicalLine, CommandName, CommandVocabulary};
+use raft_play_files::__private::slides::{
+    CompileEnvironment, CompiledLecture, FirstSlideMoment, SlideSetup, write_lesson,
+};
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{self, Past, SavedRun};
-use raft_simulator::__private::Played;
-use raft_simulator::playground::{Command, Snapshot};
+use raft_simulator::__private::MachineVtable;
+use raft_simulator::playground::{ClusterView, Command};
 
 /// Has no files and no commands for the view.
 struct NoScreen;
 
-impl Surroundings for NoScreen {
-    fn line_of(&self, typed: &str) -> Result<Line, String> {
-        let mut vocabulary = Vocabulary::of_verbs(Played::key_value());
-        let others = ["logs", "seed", "until", "wait"].map(|name| Headword {
+impl CompileEnvironment for NoScreen {
+    fn line_of(&self, typed: &str) -> Result<CanonicalLine, String> {
+        let mut vocabulary = CommandVocabulary::of_verbs(MachineVtable::key_value());
+        let others = ["logs", "seed", "until", "wait"].map(|name| CommandName {
             name,
             aliases: &[],
             takes_text: true,
             has_prefixes: false,
         });
-        vocabulary.headwords.extend(others);
+        vocabulary.command_names.extend(others);
         vocabulary.read(typed).map_err(|error| error.to_string())
     }
 
-    fn check_view(&self, line: &str, _: &Snapshot) -> Result<(), String> {
+    fn check_view(&self, line: &str, _: &ClusterView) -> Result<(), String> {
         Err(format!("no screen can do `{line}`"))
     }
 
@@ -34,10 +36,10 @@ impl Surroundings for NoScreen {
 }
 
 /// Returns the run before the first slide of a lesson.
-fn beginning_of(text: &str) -> Beginning {
-    let mut lesson = Lesson::read(text, "lesson.md", &NoScreen);
-    assert_eq!(lesson.mistakes().next(), None, "{text}");
-    lesson.parts.remove(0).beginning.unwrap()
+fn beginning_of(text: &str) -> SlideSetup {
+    let mut lecture = CompiledLecture::read(text, "lesson.md", &NoScreen);
+    assert_eq!(lecture.mistakes().next(), None, "{text}");
+    lecture.parts.remove(0).setup.unwrap()
 }
 
 #[test]
@@ -51,12 +53,17 @@ fn a_written_lesson_has_the_names_and_plays_the_same_run() {
             "logs {first}: 1 / {second}: 1 / {third}: 1\nelect {second}\nuntil {second} leads\n\
              write {second} owner=S1\nuntil entry owner=S1 at {third}"
         );
-        let Beginning { start, run, .. } = beginning_of(&format!("```raft\n{block}\n```\nEnd"));
+        let SlideSetup { start, run, .. } = beginning_of(&format!("```raft\n{block}\n```\nEnd"));
 
         let mut past = Past::new(Some(Begun::Save(Box::new(start.save.clone()))));
         past.extend(run.commands.clone(), run.until, run.events);
         past.bookmarks.push(("End".to_owned(), past.shown));
-        let written = write_lesson(&past, start.labels.as_ref(), "lesson.md", First::Bookmark);
+        let written = write_lesson(
+            &past,
+            start.labels.as_ref(),
+            "lesson.md",
+            FirstSlideMoment::Bookmark,
+        );
 
         let text = written.unwrap().text;
         assert!(

@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_consensus::types::{LogIndex, NodeId, SessionId, VirtualTime};
 use raft_play_files::save::{Origin, Save, Shelf, shipped_names};
 use raft_server::machine::KeyValue;
-use raft_simulator::playground::{Command, Condition, HostKind, NodeView, RoleView, Snapshot, World};
+use raft_simulator::playground::{ClusterView, Command, Condition, HostKind, NodeView, RoleView, World};
 
 /// Returns a store that only contains the built-in saves.
 fn shipped() -> Shelf {
@@ -22,14 +22,14 @@ fn id(number: u64) -> NodeId {
     NodeId::new(number)
 }
 
-fn run(world: &mut World<KeyValue>, millis: u64) -> Snapshot {
+fn run(world: &mut World<KeyValue>, millis: u64) -> ClusterView {
     world.run_until(world.now().after(Duration::from_millis(millis)));
     assert_eq!(world.violations(), []);
     world.snapshot()
 }
 
-fn leaders(snapshot: &Snapshot) -> Vec<(u64, u64)> {
-    let leaders = snapshot.leaders().into_iter();
+fn leaders(cluster: &ClusterView) -> Vec<(u64, u64)> {
+    let leaders = cluster.leaders().into_iter();
     leaders
         .map(|node| (node.id.number(), node.term.number()))
         .collect()
@@ -46,8 +46,8 @@ fn values(node: &NodeView) -> Vec<String> {
         .collect()
 }
 
-fn node(snapshot: &Snapshot, number: u64) -> &NodeView {
-    snapshot.node(id(number)).expect("it is one of the nodes")
+fn node(cluster: &ClusterView, number: u64) -> &NodeView {
+    cluster.node(id(number)).expect("it is one of the nodes")
 }
 
 fn propose(world: &mut World<KeyValue>, to: u64, command: &str) {
@@ -89,9 +89,9 @@ fn five_nodes_elect_a_leader_commit_and_outlive_it() {
         panic!("one leader, not {elected:?}")
     };
     propose(&mut world, leader, "x=1");
-    let snapshot = run(&mut world, 200);
+    let cluster = run(&mut world, 200);
     assert!(
-        snapshot
+        cluster
             .nodes
             .iter()
             .all(|node| node.contents == [("x".to_owned(), "1".to_owned())])
@@ -103,9 +103,9 @@ fn five_nodes_elect_a_leader_commit_and_outlive_it() {
     };
     assert!(next != leader && later > term);
     world.command(Command::Restart(id(leader))).unwrap();
-    let snapshot = run(&mut world, 500);
+    let cluster = run(&mut world, 500);
     assert_eq!(
-        node(&snapshot, leader).role,
+        node(&cluster, leader).role,
         RoleView::Follower {
             leader: Some(id(next))
         }
@@ -170,15 +170,15 @@ fn one_node_leads_as_soon_as_its_vote_is_on_its_disk_and_finds_its_commit_index_
 fn the_vote_is_split_two_to_two_and_a_later_term_has_a_leader() {
     let mut world = opened("split-vote");
     world.run_until(VirtualTime::default().after(Duration::from_millis(195)));
-    let snapshot = world.snapshot();
-    let votes: Vec<u64> = snapshot
+    let cluster = world.snapshot();
+    let votes: Vec<u64> = cluster
         .nodes
         .iter()
         .map(|node| node.vote.map_or(0, NodeId::number))
         .collect();
     assert_eq!(votes, [1, 2, 1, 2]);
     for (candidate, others) in [(1, [1, 3]), (2, [2, 4])] {
-        let RoleView::Candidate { granted, .. } = &node(&snapshot, candidate).role else {
+        let RoleView::Candidate { granted, .. } = &node(&cluster, candidate).role else {
             panic!("S{candidate} stands for election")
         };
         assert_eq!(granted, &BTreeSet::from(others.map(id)));
@@ -227,8 +227,8 @@ fn the_leader_of_figure_7_brings_every_log_in_line() {
             world.now() < VirtualTime::default().after(Duration::from_millis(400)),
             "no leader"
         );
-        let snapshot = world.snapshot();
-        if let RoleView::Candidate { granted, refused } = &node(&snapshot, 1).role {
+        let cluster = world.snapshot();
+        if let RoleView::Candidate { granted, refused } = &node(&cluster, 1).role {
             voters = Some((granted.clone(), refused.clone()));
         }
     }
@@ -268,10 +268,10 @@ fn the_leader_of_figure_7_brings_every_log_in_line() {
 fn a_command_that_is_sent_twice_takes_effect_twice_and_in_a_session_once() {
     let mut world = opened("duplicate-command");
     world.command(Command::Crash(id(2))).unwrap();
-    let snapshot = run(&mut world, 2_000);
-    let x = |snapshot: &Snapshot| node(snapshot, 1).contents.clone();
+    let cluster = run(&mut world, 2_000);
+    let x = |cluster: &ClusterView| node(cluster, 1).contents.clone();
     let is = |value: &str| vec![("x".to_owned(), value.to_owned())];
-    assert_eq!(x(&snapshot), is("a"), "the next leader has it");
+    assert_eq!(x(&cluster), is("a"), "the next leader has it");
     world.command(Command::Retry { to: None }).unwrap();
     assert_eq!(x(&run(&mut world, 500)), is("aa"), "applied twice");
     let timeout_ms = Command::SESSION_TIMEOUT_MS;

@@ -124,8 +124,8 @@ impl Stage {
     }
 
     fn show(&mut self) -> String {
-        let snapshot = self.world.snapshot();
-        let lines = snapshot.nodes.iter().map(shown);
+        let cluster = self.world.snapshot();
+        let lines = cluster.nodes.iter().map(shown);
         lines.fold(String::new(), |text, line| text + &line + "\n")
     }
 }

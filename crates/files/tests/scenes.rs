@@ -80,16 +80,16 @@ impl Play {
 
     fn expect(&mut self, condition: &str) {
         let condition: Condition = condition.parse().unwrap_or_else(|error| panic!("{error}"));
-        let snapshot = self.world.snapshot();
+        let cluster = self.world.snapshot();
         let mut watch = Watch::new(condition);
         assert!(
-            watch.is_met(&snapshot, &self.commands),
+            watch.is_met(&cluster, &self.commands),
             "{}: not `{}` at {:?}; broken: {:?}; leaders: {:?}",
             self.name,
             watch.condition(),
-            snapshot.now,
-            snapshot.broken,
-            snapshot
+            cluster.now,
+            cluster.broken,
+            cluster
                 .leaders()
                 .iter()
                 .map(|node| (node.id, node.term))

@@ -8,7 +8,7 @@ use raft_play_files::__private::{machine_of, parse_run, played_by, playing, with
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{self, Origin, Overwrite, Past, SavedRun, Shelf};
 use raft_server::machine::{Machine, Typed};
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{HostKind, World};
 use serde::{Deserialize, Serialize};
 
@@ -25,8 +25,8 @@ impl Machine for Sum {
     }
 }
 
-static SUM: LazyLock<&Played> =
-    LazyLock::new(|| Played::of::<Typed<Sum>>("sum".to_owned(), |number| number.to_string()));
+static SUM: LazyLock<&MachineVtable> =
+    LazyLock::new(|| MachineVtable::of::<Typed<Sum>>("sum".to_owned(), |number| number.to_string()));
 
 /// Returns a run of the key-value store. Its past begins with a save, which also names its state machine.
 fn new_run() -> SavedRun {
@@ -59,7 +59,10 @@ fn a_save_is_read_only_for_its_state_machine() {
 fn each_state_machine_has_its_own_automatic_saves_and_list() {
     let folder = tempfile::tempdir().unwrap();
     let (own, usual) = shelves(folder.path());
-    assert_eq!((played_by(&own), played_by(&usual)), (*SUM, Played::key_value()));
+    assert_eq!(
+        (played_by(&own), played_by(&usual)),
+        (*SUM, MachineVtable::key_value())
+    );
 
     let own_path = own.write_last(&new_run().save).unwrap();
     let usual_path = usual.write_last(&new_run().save).unwrap();
@@ -106,11 +109,11 @@ fn each_state_machine_checks_its_own_typed_proposals() {
 
 #[test]
 fn another_state_machine_gets_no_synonym_of_the_key_value_store() {
-    use raft_play_files::__private::language::{LookupError, verb_in};
+    use raft_play_files::__private::language::{CommandLookupError, verb_in};
 
     let name = |line| verb_in(line, *SUM).map(|(verb, _)| verb.name);
     for line in ["set x 1", "put x 1", "get x", "del x", "add 6", "x = 5", "incr x"] {
-        assert_eq!(name(line), Err(LookupError::OtherMachine(line.to_owned())));
+        assert_eq!(name(line), Err(CommandLookupError::OtherMachine(line.to_owned())));
     }
     assert_eq!(name("add a server"), Ok("join"));
     assert_eq!(name("set loss 10"), Ok("loss"));

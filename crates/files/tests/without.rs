@@ -8,10 +8,10 @@ use raft_play_files::save::{Save, SavedRun};
 use raft_play_files::without::{Harm, Story};
 use raft_server::machine::KeyValue;
 use raft_server::node::ClientAnswer;
-use raft_simulator::playground::{Command, HostKind, NodeView, Snapshot, TraceEvent, World};
+use raft_simulator::playground::{ClusterView, Command, HostKind, NodeView, TraceEvent, World};
 
 struct End {
-    seen: Snapshot,
+    seen: ClusterView,
     answers: Vec<ClientAnswer>,
     /// True if nothing was violated since the rule is kept.
     is_sound: bool,

@@ -28,17 +28,17 @@ use serde::Deserialize;
 use tempfile::TempDir;
 
 pub use self::error::GoLabError;
-use self::folders::Folders;
-use self::run::{End, Ran};
-use self::solution::{Copied, Solution};
-use self::toolchain::Toolchain;
+use self::folders::LabFolders;
+use self::run::{TestEnd, TestRun};
+use self::solution::{CopiedSolution, GoSolution};
+use self::toolchain::GoToolchain;
 
 /// A solution that is built.
-pub struct Lab<'a> {
+pub struct BuiltLab<'a> {
     folder: TempDir,
-    toolchain: Toolchain,
-    copy: Copied,
-    folders: Folders,
+    toolchain: GoToolchain,
+    copy: CopiedSolution,
+    folders: LabFolders,
     interrupted: &'a AtomicBool,
 }
 
@@ -60,16 +60,16 @@ pub struct Probe {
     known: String,
 }
 
-impl<'a> Lab<'a> {
+impl<'a> BuiltLab<'a> {
     /// Builds the tests of the solution in or below a folder.
     pub fn build(folder: &Path, interrupted: &'a AtomicBool) -> Result<Self, GoLabError> {
         if cfg!(windows) {
             return Err(GoLabError::Windows);
         }
-        let solution = Solution::find(folder)?;
+        let solution = GoSolution::find(folder)?;
         let folder = tempfile::tempdir().map_err(GoLabError::Temporary)?;
-        let toolchain = Toolchain::patched(folder.path(), &solution.folder())?;
-        let folders = Folders::of(solution.home(), &solution.folder());
+        let toolchain = GoToolchain::patched(folder.path(), &solution.folder())?;
+        let folders = LabFolders::of(solution.home(), &solution.folder());
         let copy = solution.copy_to(&folder.path().join("src"))?;
         let lab = Self {
             folder,
@@ -79,14 +79,14 @@ impl<'a> Lab<'a> {
             interrupted,
         };
 
-        if let Some(doubt) = &lab.toolchain.doubt {
+        if let Some(unsupported) = &lab.toolchain.unsupported {
             lab.toolchain
                 .compile_library(&lab.copy.package)
-                .map_err(|_| doubt.error())?;
+                .map_err(|_| unsupported.error())?;
         }
         lab.toolchain.compile(&lab.copy.package, &lab.tests(), "")?;
-        match &lab.toolchain.doubt {
-            Some(doubt) if !lab.follows_seed()? => Err(doubt.error()),
+        match &lab.toolchain.unsupported {
+            Some(unsupported) if !lab.follows_seed()? => Err(unsupported.error()),
             Some(_) | None => Ok(lab),
         }
     }
@@ -95,12 +95,13 @@ impl<'a> Lab<'a> {
     fn follows_seed(&self) -> Result<bool, GoLabError> {
         let mut runs = Vec::new();
         for seed in [1, 2, 2, 2] {
-            let ran = self.execute("-test.run=^$", seed, &[("RAFT_PLAY_MODE", "self-test")])?;
-            if ran.end != End::Passed {
+            let test_run = self.execute("-test.run=^$", seed, &[("RAFT_PLAY_MODE", "self-test")])?;
+            if test_run.end != TestEnd::Passed {
                 return Ok(false);
             }
             runs.push(
-                ran.output
+                test_run
+                    .output
                     .lines()
                     .into_iter()
                     .map(|line| (line.at, line.text))
@@ -121,30 +122,36 @@ impl<'a> Lab<'a> {
 
     /// Returns the names of the tests that match a pattern of `go test -run`.
     pub fn list(&self, pattern: &str) -> Result<Vec<String>, GoLabError> {
-        let ran = self.execute(&format!("-test.list={pattern}"), 0, &[])?;
-        if ran.end != End::Passed {
-            return Err(GoLabError::List(failure::sentence(&ran)));
+        let run = self.execute(&format!("-test.list={pattern}"), 0, &[])?;
+        if run.end != TestEnd::Passed {
+            return Err(GoLabError::List(failure::sentence(&run)));
         }
-        let lines = ran.output.lines().into_iter().map(|print| print.text);
+        let lines = run.output.lines().into_iter().map(|print| print.text);
         let is_test = |line: &String| line.starts_with("Test") && !line.contains(' ');
         Ok(lines.filter(is_test).collect())
     }
 
     /// Runs a test with a seed. With a probe, it checks Figure 2.
-    pub fn test(&self, test: &str, seed: u64, probe: Option<&Probe>) -> Result<Ran, GoLabError> {
+    pub fn test(&self, test: &str, seed: u64, probe: Option<&Probe>) -> Result<TestRun, GoLabError> {
         self.run_as(if self.is_raft() { "test" } else { "service" }, test, seed, probe)
     }
 
     /// Repeats the run of [`test`](Self::test), with a log. Without a probe, it has no states.
-    pub fn log(&self, test: &str, seed: u64, probe: Option<&Probe>) -> Result<Ran, GoLabError> {
-        let ran = self.run_as("log", test, seed, probe)?;
-        if ran.output.has_unknown_snapshot() {
+    pub fn log(&self, test: &str, seed: u64, probe: Option<&Probe>) -> Result<TestRun, GoLabError> {
+        let run = self.run_as("log", test, seed, probe)?;
+        if run.output.has_unknown_snapshot() {
             return self.run_as("log without entries", test, seed, probe);
         }
-        Ok(ran)
+        Ok(run)
     }
 
-    fn run_as(&self, mode: &str, test: &str, seed: u64, probe: Option<&Probe>) -> Result<Ran, GoLabError> {
+    fn run_as(
+        &self,
+        mode: &str,
+        test: &str,
+        seed: u64,
+        probe: Option<&Probe>,
+    ) -> Result<TestRun, GoLabError> {
         let known = probe.map_or("", |probe| &probe.known);
         let variables = [("RAFT_PLAY_MODE", mode), ("RAFT_PLAY_KNOWN", known)];
         self.execute(&format!("-test.run=^{test}$"), seed, &variables)
@@ -162,9 +169,9 @@ impl<'a> Lab<'a> {
             ("RAFT_PLAY_MAP", &hints.join(" ")),
             ("RAFT_PLAY_UNSAVED", if is_unsaved { "yes" } else { "" }),
         ];
-        let ran = self.execute("-test.run=^$", 0, &variables)?;
-        let probe = serde_json::from_str::<Probe>(&ran.output.json());
-        let probe = probe.map_err(|_| GoLabError::Probe(failure::sentence(&ran)))?;
+        let run = self.execute("-test.run=^$", 0, &variables)?;
+        let probe = serde_json::from_str::<Probe>(&run.output.json());
+        let probe = probe.map_err(|_| GoLabError::Probe(failure::sentence(&run)))?;
         if probe.question.is_empty() {
             Ok(probe)
         } else {

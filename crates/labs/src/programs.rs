@@ -24,10 +24,10 @@ use raft_play_system::signals;
 use raft_play_system::signals::Signal;
 use raft_simulator::playground::{Program, ProgramSource};
 
-pub(crate) use self::fields::Checked;
+pub(crate) use self::fields::CheckedObject;
 use self::history::{ForwardProgram, RewindableProgram};
 pub(crate) use self::message::{read_log, read_message};
-use self::process::Launcher;
+use self::process::ProgramLauncher;
 
 /// A program that the user named: `python3 raft.py` for all servers, or `3=./mine` for one.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -163,7 +163,7 @@ impl ProgramSource for Programs {
             return Err("a program needs at least one other server. Use --nodes 2 or more".to_owned());
         }
         let started = chosen.into_iter().map(|(id, program)| {
-            let launcher = Launcher::new(id, program.words.clone(), self);
+            let launcher = ProgramLauncher::new(id, program.words.clone(), self);
             let program: Box<dyn Program> = match self.time_travel {
                 TimeTravel::Possible => Box::new(RewindableProgram::start(launcher)?),
                 TimeTravel::Impossible => Box::new(ForwardProgram::start(launcher)?),

@@ -22,16 +22,16 @@
 //!   first.
 
 use super::history::Moment;
-use super::list::{List, call_of};
-use super::memo::{Memo, Place, SearchState, Taken};
+use super::list::{EventList, call_of};
+use super::memo::{LastOperation, SearchState, VisitNumber, VisitedStates};
 use super::model::{Certainty, Model};
-use super::outlook::{Class, Goal, classes, goals};
+use super::outlook::{OperationClass, StateDependentAnswer, classes, goals};
 use super::search::{Call, Limits};
-use super::unknown_sets::{UnknownSets, Used};
+use super::unknown_sets::{OperationSetId, UnknownOperationSets};
 
 /// Result of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum End {
+pub(super) enum SearchEnd {
     /// An order that explains every answer.
     Order(Vec<usize>),
     /// No order exists. All were tried.
@@ -56,7 +56,7 @@ pub(super) enum AvoidWaste {
 const ORDERS: usize = 8;
 
 /// State of a search.
-pub(super) struct DepthFirst<'a, M: Model> {
+pub(super) struct DepthFirstSearch<'a, M: Model> {
     model: &'a mut M,
     limits: Limits,
     /// Number of next answers for which the search checks if they are still reachable.
@@ -69,36 +69,36 @@ pub(super) struct DepthFirst<'a, M: Model> {
     known: Vec<(usize, &'a M::Step)>,
     /// Position of each of these operations in a set of open operations.
     slots: Vec<u32>,
-    classes: Vec<Class<'a, M::Step>>,
+    classes: Vec<OperationClass<'a, M::Step>>,
     /// For each answer, the next one from there that depends on the value.
-    goals: Vec<Option<Goal>>,
+    goals: Vec<Option<StateDependentAnswer>>,
     /// For each answer, the number of earlier answers of operations that reset the value.
     resets: Vec<usize>,
-    list: List,
-    memo: Memo<M::State>,
-    unknown_sets: UnknownSets,
+    list: EventList,
+    memo: VisitedStates<M::State>,
+    sets: UnknownOperationSets,
     /// For each operation in `known`, whether it was selected.
     is_placed: Vec<bool>,
     /// Set of selected operations that were answered after the first one that was not selected.
     open: Vec<u64>,
     now: SearchState<M::State>,
-    place: Place,
-    taken: Vec<Frame<M::State>>,
-    best: Place,
+    visit: VisitNumber,
+    taken: Vec<StackFrame<M::State>>,
+    best: VisitNumber,
 }
 
 /// A selected operation, with the state to restore when it is undone.
-struct Frame<S> {
-    taken: Taken,
+struct StackFrame<S> {
+    taken: LastOperation,
     before: SearchState<S>,
-    place: Place,
+    visit: VisitNumber,
     /// Next candidate after undoing it, or `None` if nothing else is necessary.
-    next: Option<Candidate>,
+    next: Option<NextOperation>,
 }
 
 /// The next operation to try.
 #[derive(Clone, Copy, Debug)]
-enum Candidate {
+enum NextOperation {
     /// A node of the list. Only a call that keeps the next answer reachable is tried.
     Promising(u32),
     /// A node of the list. Only a call that does not keep it reachable is tried.
@@ -107,7 +107,7 @@ enum Candidate {
     Unknown(u32),
 }
 
-impl<'a, M: Model> DepthFirst<'a, M> {
+impl<'a, M: Model> DepthFirstSearch<'a, M> {
     /// Creates a search that starts with a value.
     pub(super) fn new(
         model: &'a mut M,
@@ -127,7 +127,7 @@ impl<'a, M: Model> DepthFirst<'a, M> {
         }
         known.sort_unstable();
         let answers: Vec<Moment> = known.iter().map(|(answered, _)| *answered).collect();
-        let (list, slots, open) = List::of(&known, calls);
+        let (list, slots, open) = EventList::of(&known, calls);
         let known: Vec<_> = known.into_iter().map(|(_, at)| (at, &calls[at].step)).collect();
         let (goals, resets) = goals(model, &known, calls, &unknown, &answers);
         let steps: Vec<_> = known.iter().map(|(_, step)| *step).collect();
@@ -139,7 +139,7 @@ impl<'a, M: Model> DepthFirst<'a, M> {
         for step in steps.iter().take(lookahead) {
             model.in_sight(step);
         }
-        let memo = Memo::starting_at(state, open);
+        let memo = VisitedStates::starting_at(state, open);
         Self {
             model,
             limits,
@@ -156,41 +156,41 @@ impl<'a, M: Model> DepthFirst<'a, M> {
             resets,
             list,
             memo,
-            unknown_sets: UnknownSets::new(),
+            sets: UnknownOperationSets::new(),
             now: SearchState {
                 answered: 0,
                 state,
-                used: Used::NONE,
+                used: OperationSetId::NONE,
             },
-            place: Place::START,
+            visit: VisitNumber::START,
             taken: Vec::new(),
-            best: Place::START,
+            best: VisitNumber::START,
         }
     }
 
     /// Searches for an order. Stops after `patience` steps without progress.
-    pub(super) fn run(&mut self, patience: u64) -> End {
-        let mut next = Candidate::Promising(self.list.first());
+    pub(super) fn run(&mut self, patience: u64) -> SearchEnd {
+        let mut next = NextOperation::Promising(self.list.first());
         loop {
             if self.now.answered as usize == self.known.len() {
-                return End::Order(self.order_to(self.place));
+                return SearchEnd::Order(self.order_to(self.visit));
             }
             if self.steps > self.limits.steps {
-                return End::OutOfSteps;
+                return SearchEnd::OutOfSteps;
             }
-            if self.memo.bytes() + self.unknown_sets.bytes() > self.limits.bytes {
-                return End::OutOfMemory;
+            if self.memo.bytes() + self.sets.bytes() > self.limits.bytes {
+                return SearchEnd::OutOfMemory;
             }
             if self.steps - self.steps_to_best > patience {
-                return End::OutOfPatience;
+                return SearchEnd::OutOfPatience;
             }
             if self.advance(next) {
-                next = Candidate::Promising(self.list.first());
+                next = NextOperation::Promising(self.list.first());
                 continue;
             }
             match self.undo() {
                 Some(other) => next = other,
-                None => return End::Exhausted,
+                None => return SearchEnd::Exhausted,
             }
         }
     }
@@ -206,51 +206,51 @@ impl<'a, M: Model> DepthFirst<'a, M> {
     pub(super) fn orders(&self) -> Vec<Vec<usize>> {
         let answered = self.memo.answered(self.best);
         let others = self.memo.places_at(answered, ORDERS);
-        let others = others.into_iter().filter(|place| *place != self.best);
-        let places = std::iter::once(self.best).chain(others).take(ORDERS);
-        places.map(|place| self.order_to(place)).collect()
+        let others = others.into_iter().filter(|visit| *visit != self.best);
+        let visits = std::iter::once(self.best).chain(others).take(ORDERS);
+        visits.map(|visit| self.order_to(visit)).collect()
     }
 
     /// Selects the next possible operation, starting with a candidate. Returns false if there is
     /// none.
-    fn advance(&mut self, mut candidate: Candidate) -> bool {
-        if let Candidate::Promising(first) = candidate
+    fn advance(&mut self, mut candidate: NextOperation) -> bool {
+        if let NextOperation::Promising(first) = candidate
             && first == self.list.first()
             && let Some(idle) = self.idle()
         {
             let state = self.after_known(idle);
-            return state.is_some_and(|state| self.select(Taken::Known(idle), state, None));
+            return state.is_some_and(|state| self.select(LastOperation::Known(idle), state, None));
         }
         loop {
             let (taken, state, next) = match candidate {
-                Candidate::Unknown(0) => return false,
-                Candidate::Unknown(above) => {
+                NextOperation::Unknown(0) => return false,
+                NextOperation::Unknown(above) => {
                     let class = above - 1;
                     (
-                        Taken::Unknown(class),
+                        LastOperation::Unknown(class),
                         self.after_class(class),
-                        Candidate::Unknown(class),
+                        NextOperation::Unknown(class),
                     )
                 }
-                Candidate::Promising(node) => {
+                NextOperation::Promising(node) => {
                     let Some(operation) = call_of(node) else {
-                        candidate = Candidate::Other(self.list.first());
+                        candidate = NextOperation::Other(self.list.first());
                         continue;
                     };
                     let state = self.after_known(operation);
                     let state = state.filter(|state| self.is_promising(*state));
-                    let next = Candidate::Promising(self.list.after(node));
-                    (Taken::Known(operation), state, next)
+                    let next = NextOperation::Promising(self.list.after(node));
+                    (LastOperation::Known(operation), state, next)
                 }
-                Candidate::Other(node) => {
+                NextOperation::Other(node) => {
                     let Some(operation) = call_of(node) else {
-                        candidate = Candidate::Unknown(self.last_class());
+                        candidate = NextOperation::Unknown(self.last_class());
                         continue;
                     };
                     let state = self.after_known(operation);
                     let state = state.filter(|state| !self.is_promising(*state));
-                    let next = Candidate::Other(self.list.after(node));
-                    (Taken::Known(operation), state, next)
+                    let next = NextOperation::Other(self.list.after(node));
+                    (LastOperation::Known(operation), state, next)
                 }
             };
             if let Some(state) = state
@@ -280,7 +280,7 @@ impl<'a, M: Model> DepthFirst<'a, M> {
     }
 
     /// Returns the next unexplained answer that depends on the value.
-    fn next_goal(&self) -> Option<Goal> {
+    fn next_goal(&self) -> Option<StateDependentAnswer> {
         let mut at = self.now.answered as usize;
         while let Some(Some(goal)) = self.goals.get(at) {
             if !self.is_placed[goal.operation as usize] {
@@ -314,8 +314,8 @@ impl<'a, M: Model> DepthFirst<'a, M> {
     /// Returns the value after one more operation of a class. Returns `None` if none is left that
     /// was already called, or if selecting it is useless.
     fn after_class(&mut self, class: u32) -> Option<M::State> {
-        let Class { step, members } = &self.classes[class as usize];
-        let used = self.unknown_sets.count(self.now.used, class) as usize;
+        let OperationClass { step, members } = &self.classes[class as usize];
+        let used = self.sets.count(self.now.used, class) as usize;
         members
             .get(used)
             .filter(|(callable, _)| *callable <= self.now.answered)?;
@@ -326,7 +326,7 @@ impl<'a, M: Model> DepthFirst<'a, M> {
         }
         // If the previous operation has no influence on this one, it was unnecessary.
         let last = self.taken.last();
-        let before = last.filter(|frame| matches!(frame.taken, Taken::Unknown(_)));
+        let before = last.filter(|frame| matches!(frame.taken, LastOperation::Unknown(_)));
         let is_vain =
             before.is_some_and(|frame| self.model.after_unknown(frame.before.state, step) == Some(state));
         (!is_vain).then_some(state)
@@ -334,44 +334,44 @@ impl<'a, M: Model> DepthFirst<'a, M> {
 
     /// Selects an operation. Returns false if this leads to a search state that was already
     /// visited, or from which a later answer is unreachable.
-    fn select(&mut self, taken: Taken, state: M::State, next: Option<Candidate>) -> bool {
+    fn select(&mut self, taken: LastOperation, state: M::State, next: Option<NextOperation>) -> bool {
         let before = self.now;
         match taken {
-            Taken::Known(operation) => self.lift(operation),
-            Taken::Unknown(class) => self.now.used = self.unknown_sets.with(self.now.used, class),
+            LastOperation::Known(operation) => self.lift(operation),
+            LastOperation::Unknown(class) => self.now.used = self.sets.with(self.now.used, class),
         }
         let (step, sure) = step_of(&self.known, &self.classes, taken);
         self.model.took(step, sure);
         self.now.state = self.model.settled(state);
         let is_lost = self.is_lost();
-        let way = (self.place, taken);
+        let way = (self.visit, taken);
         let visited = (!is_lost)
-            .then(|| self.memo.visit(&self.unknown_sets, self.now, &self.open, way))
+            .then(|| self.memo.visit(&self.sets, self.now, &self.open, way))
             .flatten();
-        let Some(place) = visited else {
+        let Some(visit) = visited else {
             self.restore(taken, before);
             return false;
         };
-        self.taken.push(Frame {
+        self.taken.push(StackFrame {
             taken,
             before,
-            place: self.place,
+            visit: self.visit,
             next,
         });
-        self.place = place;
+        self.visit = visit;
         if self.memo.answered(self.best) < self.now.answered {
-            self.best = place;
+            self.best = visit;
             self.steps_to_best = self.steps;
         }
         true
     }
 
     /// Undoes selections up to the last one with an alternative, and returns the alternative.
-    fn undo(&mut self) -> Option<Candidate> {
+    fn undo(&mut self) -> Option<NextOperation> {
         loop {
             let frame = self.taken.pop()?;
             self.restore(frame.taken, frame.before);
-            self.place = frame.place;
+            self.visit = frame.visit;
             if frame.next.is_some() {
                 return frame.next;
             }
@@ -406,10 +406,10 @@ impl<'a, M: Model> DepthFirst<'a, M> {
         (self.is_placed.get(at) == Some(&false)).then(|| self.known[at].1)
     }
 
-    fn restore(&mut self, taken: Taken, before: SearchState<M::State>) {
+    fn restore(&mut self, taken: LastOperation, before: SearchState<M::State>) {
         let (step, sure) = step_of(&self.known, &self.classes, taken);
         self.model.took_back(step, sure);
-        if let Taken::Known(operation) = taken {
+        if let LastOperation::Known(operation) = taken {
             while self.now.answered > before.answered {
                 self.now.answered -= 1;
                 if let Some(step) = self.farthest() {
@@ -434,7 +434,7 @@ impl<'a, M: Model> DepthFirst<'a, M> {
 
     /// True if a later answer that depends on the value is unreachable.
     fn is_lost(&self) -> bool {
-        let is_out_of_reach = |goal: Goal| {
+        let is_out_of_reach = |goal: StateDependentAnswer| {
             let step = self.known[goal.operation as usize].1;
             let have_come = self.resets[self.now.answered as usize];
             let is_straight = goal.resets.is_some_and(|may_come| may_come <= have_come);
@@ -443,12 +443,12 @@ impl<'a, M: Model> DepthFirst<'a, M> {
         self.model.strands(self.now.state) || self.next_goal().is_some_and(is_out_of_reach)
     }
 
-    fn order_to(&self, place: Place) -> Vec<usize> {
+    fn order_to(&self, visit: VisitNumber) -> Vec<usize> {
         let mut used = vec![0; self.classes.len()];
-        let way = self.memo.way_to(place).into_iter();
+        let way = self.memo.way_to(visit).into_iter();
         let call = |taken| match taken {
-            Taken::Known(operation) => self.known[operation as usize].0,
-            Taken::Unknown(class) => {
+            LastOperation::Known(operation) => self.known[operation as usize].0,
+            LastOperation::Unknown(class) => {
                 used[class as usize] += 1;
                 self.classes[class as usize].members[used[class as usize] - 1].1
             }
@@ -457,9 +457,13 @@ impl<'a, M: Model> DepthFirst<'a, M> {
     }
 }
 
-fn step_of<'a, S>(known: &[(usize, &'a S)], classes: &[Class<'a, S>], taken: Taken) -> (&'a S, Certainty) {
+fn step_of<'a, S>(
+    known: &[(usize, &'a S)],
+    classes: &[OperationClass<'a, S>],
+    taken: LastOperation,
+) -> (&'a S, Certainty) {
     match taken {
-        Taken::Known(operation) => (known[operation as usize].1, Certainty::Yes),
-        Taken::Unknown(class) => (classes[class as usize].step, Certainty::No),
+        LastOperation::Known(operation) => (known[operation as usize].1, Certainty::Yes),
+        LastOperation::Unknown(class) => (classes[class as usize].step, Certainty::No),
     }
 }

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use super::key_value::{Step, SwapAnswer, Value};
+use super::key_value::{KeyState, KeyStep, SwapAnswer};
 use super::model::Certainty;
 
 /// Number of texts up to which each one is checked. For more, the answer is "yes", which only costs
@@ -32,10 +32,10 @@ pub(super) struct FutureNeeds {
 impl FutureNeeds {
     /// Counts the steps. Returns `None` if this takes too long, or if there are deletes, after
     /// which a value can begin anew at any time.
-    pub(super) fn of(texts: usize, known: &[&Step<'_>], unknown: &[&Step<'_>]) -> Option<Self> {
+    pub(super) fn of(texts: usize, known: &[&KeyStep<'_>], unknown: &[&KeyStep<'_>]) -> Option<Self> {
         let all = || known.iter().chain(unknown);
         let work: usize = all().map(|step| begun_by(step).len()).sum();
-        let has_deletes = all().any(|step| matches!(step, Step::Goes(_)));
+        let has_deletes = all().any(|step| matches!(step, KeyStep::Goes(_)));
         if has_deletes || work > 16 * (known.len() + unknown.len()) {
             return None;
         }
@@ -63,33 +63,33 @@ impl FutureNeeds {
 
     /// True if some text is needed, no future step begins it, and the value is not a beginning of
     /// it.
-    pub(super) fn strands(&self, value: Value) -> bool {
+    pub(super) fn strands(&self, value: KeyState) -> bool {
         let (Some(lowest), Some(highest)) = (self.orphans.first(), self.orphans.last()) else {
             return false;
         };
         match value {
-            Value::Begun { first, end, .. } => *lowest < first || *highest >= end,
-            Value::Nothing | Value::Anything => false,
-            Value::Unseen => true,
+            KeyState::Begun { first, end, .. } => *lowest < first || *highest >= end,
+            KeyState::Nothing | KeyState::Anything => false,
+            KeyState::Unseen => true,
         }
     }
 
     /// Records that a step was selected (`by` is -1) or undone (`by` is 1).
-    pub(super) fn note(&mut self, step: &Step<'_>, sure: Certainty, by: i32) {
+    pub(super) fn note(&mut self, step: &KeyStep<'_>, sure: Certainty, by: i32) {
         self.count(step, sure, by);
         begun_by(step).for_each(|text| self.update_orphan(text));
     }
 
     /// Records that a step entered the range of the next answers (`by` is 1) or left it (`by` is
     /// -1).
-    pub(super) fn sight(&mut self, step: &Step<'_>, by: i32) {
+    pub(super) fn sight(&mut self, step: &KeyStep<'_>, by: i32) {
         if let Some(text) = needed_by(step) {
             self.due[text] = self.due[text].wrapping_add_signed(by);
             self.update_orphan(text);
         }
     }
 
-    fn count(&mut self, step: &Step<'_>, sure: Certainty, by: i32) {
+    fn count(&mut self, step: &KeyStep<'_>, sure: Certainty, by: i32) {
         let change = |count: &mut u32| *count = count.wrapping_add_signed(by);
         let needs = match sure {
             Certainty::Yes => &mut self.needs,
@@ -112,34 +112,34 @@ impl FutureNeeds {
 }
 
 /// Returns the text that the value must equal before or after a step.
-pub(super) fn needed_by(step: &Step<'_>) -> Option<usize> {
+pub(super) fn needed_by(step: &KeyStep<'_>) -> Option<usize> {
     let value = match *step {
-        Step::Was(value) | Step::Grows(_, Some(value)) => value,
-        Step::Swaps { expected, told, .. } => match told {
+        KeyStep::Was(value) | KeyStep::Grows(_, Some(value)) => value,
+        KeyStep::Swaps { expected, told, .. } => match told {
             SwapAnswer::Done | SwapAnswer::Nothing => expected,
             SwapAnswer::Was(value) => value,
             SwapAnswer::Mismatch => return None,
         },
-        Step::Becomes(_) | Step::Grows(_, None) | Step::Goes(_) | Step::Never => return None,
+        KeyStep::Becomes(_) | KeyStep::Grows(_, None) | KeyStep::Goes(_) | KeyStep::Never => return None,
     };
     match value {
-        Value::Begun { first, .. } => Some(first),
-        Value::Nothing | Value::Unseen | Value::Anything => None,
+        KeyState::Begun { first, .. } => Some(first),
+        KeyState::Nothing | KeyState::Unseen | KeyState::Anything => None,
     }
 }
 
 /// Returns the texts of which the value is a beginning after a step, whatever it was before.
-fn begun_by(step: &Step<'_>) -> Range<usize> {
+fn begun_by(step: &KeyStep<'_>) -> Range<usize> {
     let value = match *step {
-        Step::Becomes(value) => value,
-        Step::Swaps { new, told, .. } => match told {
+        KeyStep::Becomes(value) => value,
+        KeyStep::Swaps { new, told, .. } => match told {
             SwapAnswer::Done | SwapAnswer::Nothing => new,
             SwapAnswer::Mismatch | SwapAnswer::Was(_) => return 0..0,
         },
-        Step::Was(_) | Step::Grows(..) | Step::Goes(_) | Step::Never => return 0..0,
+        KeyStep::Was(_) | KeyStep::Grows(..) | KeyStep::Goes(_) | KeyStep::Never => return 0..0,
     };
     match value {
-        Value::Begun { first, end, .. } => first..end,
-        Value::Nothing | Value::Unseen | Value::Anything => 0..0,
+        KeyState::Begun { first, end, .. } => first..end,
+        KeyState::Nothing | KeyState::Unseen | KeyState::Anything => 0..0,
     }
 }

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::history::{History, Moment, Operation};
-use super::key_value::Key;
-use super::replay::Value;
-use super::search::{Decision, Finding, Limits, Stuck, decide, search};
+use super::key_value::SingleKeyModel;
+use super::replay::KnownValue;
+use super::search::{Finding, Limits, SearchDecision, Stuck, decide, search};
 
 /// Result of checking a history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -87,14 +87,14 @@ impl Report {
 
 /// Knowledge of the time before some operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Before {
+pub(super) enum EarlierState {
     /// The operations are at the beginning of the history, so the initial value is known.
     Nothing,
     /// Earlier operations are left out, so the value is unknown.
     Anything,
 }
 
-impl Before {
+impl EarlierState {
     /// Returns what is known before a stretch. `None` is the beginning of the history.
     pub(super) fn of(begin: Option<Moment>) -> Self {
         begin.map_or(Self::Nothing, |_| Self::Anything)
@@ -116,7 +116,7 @@ pub fn judge(history: &History, limits: Limits) -> Report {
     report.unknown = history.operations.iter().filter(is_unknown).count();
     for (key, places) in keys {
         let known = places.iter().map(|at| (*at, true)).collect::<Vec<_>>();
-        let before = Before::Nothing;
+        let before = EarlierState::Nothing;
         match judge_key(history, key, &known, before, limits) {
             Finding::Order(_) => {}
             Finding::None(stuck) => report
@@ -141,10 +141,10 @@ pub(super) fn judge_key(
     history: &History,
     key: &str,
     operations: &[(usize, bool)],
-    before: Before,
+    before: EarlierState,
     limits: Limits,
 ) -> Finding {
-    let (mut model, calls) = Key::of(history, key, &taken_for(history, operations), before);
+    let (mut model, calls) = SingleKeyModel::of(history, key, &taken_for(history, operations), before);
     let place = |at: usize| operations[at].0;
     let back = |order: Vec<usize>| order.into_iter().map(place).collect();
     match search(&mut model, &calls, limits) {
@@ -162,14 +162,14 @@ pub(super) fn has_order(
     history: &History,
     key: &str,
     operations: &[(usize, bool)],
-    before: Before,
+    before: EarlierState,
     limits: Limits,
 ) -> Option<bool> {
-    let (mut model, calls) = Key::of(history, key, &taken_for(history, operations), before);
+    let (mut model, calls) = SingleKeyModel::of(history, key, &taken_for(history, operations), before);
     match decide(&mut model, &calls, limits) {
-        Decision::Order(_) => Some(true),
-        Decision::None(_) => Some(false),
-        Decision::OutOfMemory | Decision::OutOfSteps => None,
+        SearchDecision::Order(_) => Some(true),
+        SearchDecision::None(_) => Some(false),
+        SearchDecision::OutOfMemory | SearchDecision::OutOfSteps => None,
     }
 }
 
@@ -187,7 +187,7 @@ impl Failure {
         history: &History,
         key: &str,
         operations: &[(usize, bool)],
-        before: Before,
+        before: EarlierState,
         stuck: Stuck,
     ) -> Self {
         let Stuck { blamed, orders } = stuck;
@@ -196,13 +196,13 @@ impl Failure {
             .filter_map(|(at, is_known)| is_known.then_some(*at))
             .collect();
         let value_after = |order: &Vec<usize>| {
-            let mut value = Value::at_first(history, key, before);
+            let mut value = KnownValue::at_first(history, key, before);
             for at in order {
                 value.apply(&history.operations[*at], known.contains(at));
             }
             match value {
-                Value::Is(value) => Some(value),
-                Value::Anything => None,
+                KnownValue::Is(value) => Some(value),
+                KnownValue::Anything => None,
             }
         };
         Self {

@@ -11,14 +11,14 @@ use std::ops::Range;
 
 use super::future_needs::{FutureNeeds, needed_by};
 use super::history::{Action, Answer, History, Operation};
-use super::judge::Before;
+use super::judge::EarlierState;
 use super::model::{Certainty, Model, Part};
-use super::pieces::Pieces;
+use super::pieces::SubstringSet;
 use super::search::Call;
 
 /// A value of the key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Value {
+pub(super) enum KeyState {
     /// There is no value.
     Nothing,
     /// The beginning of a relevant text.
@@ -38,17 +38,17 @@ pub(super) enum Value {
 
 /// An operation with its answer.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Step<'a> {
+pub(super) enum KeyStep<'a> {
     /// A read that saw this value.
-    Was(Value),
+    Was(KeyState),
     /// A write of this value.
-    Becomes(Value),
+    Becomes(KeyState),
     /// An append of this text, with the new value if the client knows it.
-    Grows(&'a str, Option<Value>),
+    Grows(&'a str, Option<KeyState>),
     /// A compare-and-set.
     Swaps {
-        expected: Value,
-        new: Value,
+        expected: KeyState,
+        new: KeyState,
         told: SwapAnswer,
     },
     /// A delete, with whether there was a value if the client knows it.
@@ -67,17 +67,17 @@ pub(super) enum SwapAnswer {
     /// The value was not the expected one.
     Mismatch,
     /// The value was this one, and not the expected one.
-    Was(Value),
+    Was(KeyState),
 }
 
 /// Model of a single key.
 #[derive(Debug)]
-pub(super) struct Key<'a> {
+pub(super) struct SingleKeyModel<'a> {
     /// The relevant texts, sorted and without duplicates.
     texts: Vec<&'a str>,
     /// The appended texts that occur in a relevant text that some operation needs.
-    pieces: Pieces,
-    initial: Value,
+    pieces: SubstringSet,
+    initial: KeyState,
     /// True if some answer can distinguish an irrelevant value from no value, or from an expected
     /// one.
     is_unseen_noticed: bool,
@@ -86,15 +86,15 @@ pub(super) struct Key<'a> {
     future_needs: Option<FutureNeeds>,
 }
 
-impl<'a> Key<'a> {
+impl<'a> SingleKeyModel<'a> {
     /// Creates the model and the calls from the operations of a key. The boolean is false for
     /// operations whose answer is ignored.
     pub(super) fn of(
         history: &'a History,
         name: &str,
         operations: &[(&'a Operation, bool)],
-        before: Before,
-    ) -> (Self, Vec<Call<Step<'a>>>) {
+        before: EarlierState,
+    ) -> (Self, Vec<Call<KeyStep<'a>>>) {
         let mut texts: Vec<&str> = operations
             .iter()
             .flat_map(|(operation, is_known)| seen(operation, *is_known))
@@ -103,8 +103,8 @@ impl<'a> Key<'a> {
         texts.dedup();
         let mut key = Self {
             texts,
-            pieces: Pieces::default(),
-            initial: Value::Nothing,
+            pieces: SubstringSet::default(),
+            initial: KeyState::Nothing,
             is_unseen_noticed: operations.iter().any(|(operation, is_known)| {
                 let is_mismatch = operation.answer() == Some(&Answer::Mismatch);
                 let is_deleted =
@@ -114,8 +114,8 @@ impl<'a> Key<'a> {
             future_needs: None,
         };
         key.initial = match before {
-            Before::Nothing => key.value(history.initial_of(name)),
-            Before::Anything => Value::Anything,
+            EarlierState::Nothing => key.value(history.initial_of(name)),
+            EarlierState::Anything => KeyState::Anything,
         };
         let calls = operations.iter().map(|(operation, is_known)| Call {
             called: operation.called,
@@ -126,13 +126,13 @@ impl<'a> Key<'a> {
         (key, calls)
     }
 
-    fn value(&self, text: Option<&str>) -> Value {
-        text.map_or(Value::Nothing, |text| self.begun(0..self.texts.len(), 0, text))
+    fn value(&self, text: Option<&str>) -> KeyState {
+        text.map_or(KeyState::Nothing, |text| self.begun(0..self.texts.len(), 0, text))
     }
 
     /// Returns the value that continues with `rest` after `length` bytes that the texts in `among`
     /// share.
-    fn begun(&self, among: Range<usize>, length: usize, rest: &str) -> Value {
+    fn begun(&self, among: Range<usize>, length: usize, rest: &str) -> KeyState {
         let rest = rest.as_bytes();
         let texts = &self.texts[among.clone()];
         let tail = |text: &&str| text.as_bytes()[length..].cmp(rest) == Ordering::Less;
@@ -140,63 +140,63 @@ impl<'a> Key<'a> {
         let begins = |text: &&str| text.as_bytes()[length..].starts_with(rest);
         let count = texts[skipped..].partition_point(begins);
         if count == 0 {
-            return Value::Unseen;
+            return KeyState::Unseen;
         }
         let first = among.start + skipped;
-        Value::Begun {
+        KeyState::Begun {
             first,
             end: first + count,
             length: length + rest.len(),
         }
     }
 
-    fn grown(&self, value: Value, piece: &str) -> Value {
+    fn grown(&self, value: KeyState, piece: &str) -> KeyState {
         match value {
-            Value::Nothing => self.value(Some(piece)),
-            Value::Begun { first, end, length } => self.begun(first..end, length, piece),
-            Value::Unseen => Value::Unseen,
-            Value::Anything => Value::Anything,
+            KeyState::Nothing => self.value(Some(piece)),
+            KeyState::Begun { first, end, length } => self.begun(first..end, length, piece),
+            KeyState::Unseen => KeyState::Unseen,
+            KeyState::Anything => KeyState::Anything,
         }
     }
 
     /// True if the value can end with `piece`. Irrelevant values can end with anything.
-    fn may_end(&self, value: Value, piece: &str) -> bool {
+    fn may_end(&self, value: KeyState, piece: &str) -> bool {
         match value {
-            Value::Begun { first, length, .. } => {
+            KeyState::Begun { first, length, .. } => {
                 self.texts[first].as_bytes()[..length].ends_with(piece.as_bytes())
             }
-            Value::Nothing => false,
-            Value::Unseen | Value::Anything => true,
+            KeyState::Nothing => false,
+            KeyState::Unseen | KeyState::Anything => true,
         }
     }
 
     /// Returns the value after a step if the value before it is unknown.
-    fn after_anything(&self, step: &Step<'a>) -> Option<Value> {
+    fn after_anything(&self, step: &KeyStep<'a>) -> Option<KeyState> {
         match *step {
-            Step::Was(value) | Step::Becomes(value) => Some(value),
-            Step::Grows(_, None) => Some(Value::Anything),
-            Step::Grows(piece, Some(told)) => self.may_end(told, piece).then_some(told),
-            Step::Swaps { expected, new, told } => match told {
-                SwapAnswer::Nothing | SwapAnswer::Mismatch => Some(Value::Anything),
+            KeyStep::Was(value) | KeyStep::Becomes(value) => Some(value),
+            KeyStep::Grows(_, None) => Some(KeyState::Anything),
+            KeyStep::Grows(piece, Some(told)) => self.may_end(told, piece).then_some(told),
+            KeyStep::Swaps { expected, new, told } => match told {
+                SwapAnswer::Nothing | SwapAnswer::Mismatch => Some(KeyState::Anything),
                 SwapAnswer::Done => Some(new),
                 SwapAnswer::Was(value) => (value != expected).then_some(value),
             },
-            Step::Goes(_) => Some(Value::Nothing),
-            Step::Never => None,
+            KeyStep::Goes(_) => Some(KeyState::Nothing),
+            KeyStep::Never => None,
         }
     }
 
-    fn step(&self, operation: &'a Operation, is_known: bool) -> Step<'a> {
+    fn step(&self, operation: &'a Operation, is_known: bool) -> KeyStep<'a> {
         let answer = operation.answer().filter(|_| is_known);
         let value = |text: &Option<String>| self.value(text.as_deref());
         match (&operation.action, answer) {
-            (Action::Get, Some(Answer::Value(text))) => Step::Was(value(text)),
-            (Action::Set(text), Some(Answer::Done) | None) => Step::Becomes(self.value(Some(text))),
-            (Action::Append(piece), Some(Answer::Done) | None) => Step::Grows(piece, None),
+            (Action::Get, Some(Answer::Value(text))) => KeyStep::Was(value(text)),
+            (Action::Set(text), Some(Answer::Done) | None) => KeyStep::Becomes(self.value(Some(text))),
+            (Action::Append(piece), Some(Answer::Done) | None) => KeyStep::Grows(piece, None),
             (Action::Append(piece), Some(Answer::Value(text @ Some(_)))) => {
-                Step::Grows(piece, Some(value(text)))
+                KeyStep::Grows(piece, Some(value(text)))
             }
-            (Action::CompareAndSet { expected, new }, answer) => Step::Swaps {
+            (Action::CompareAndSet { expected, new }, answer) => KeyStep::Swaps {
                 expected: self.value(Some(expected)),
                 new: self.value(Some(new)),
                 told: match answer {
@@ -206,13 +206,13 @@ impl<'a> Key<'a> {
                     Some(Answer::Value(text)) => SwapAnswer::Was(value(text)),
                 },
             },
-            (Action::Delete, None) => Step::Goes(None),
-            (Action::Delete, Some(Answer::Done)) => Step::Goes(Some(true)),
-            (Action::Delete, Some(Answer::Value(None))) => Step::Goes(Some(false)),
+            (Action::Delete, None) => KeyStep::Goes(None),
+            (Action::Delete, Some(Answer::Done)) => KeyStep::Goes(Some(true)),
+            (Action::Delete, Some(Answer::Value(None))) => KeyStep::Goes(Some(false)),
             (Action::Get, None | Some(Answer::Done | Answer::Mismatch))
             | (Action::Set(_), Some(Answer::Value(_) | Answer::Mismatch))
             | (Action::Append(_), Some(Answer::Value(None) | Answer::Mismatch))
-            | (Action::Delete, Some(Answer::Value(Some(_)) | Answer::Mismatch)) => Step::Never,
+            | (Action::Delete, Some(Answer::Value(Some(_)) | Answer::Mismatch)) => KeyStep::Never,
         }
     }
 }
@@ -231,37 +231,39 @@ fn seen(operation: &Operation, is_known: bool) -> impl Iterator<Item = &str> {
 }
 
 /// Returns the text that a step appends.
-fn piece_of<'a>(step: &Step<'a>) -> Option<&'a str> {
+fn piece_of<'a>(step: &KeyStep<'a>) -> Option<&'a str> {
     match *step {
-        Step::Grows(piece, _) => Some(piece),
-        Step::Was(_) | Step::Becomes(_) | Step::Swaps { .. } | Step::Goes(_) | Step::Never => None,
+        KeyStep::Grows(piece, _) => Some(piece),
+        KeyStep::Was(_) | KeyStep::Becomes(_) | KeyStep::Swaps { .. } | KeyStep::Goes(_) | KeyStep::Never => {
+            None
+        }
     }
 }
 
-impl<'a> Model for Key<'a> {
-    type Step = Step<'a>;
-    type State = Value;
+impl<'a> Model for SingleKeyModel<'a> {
+    type Step = KeyStep<'a>;
+    type State = KeyState;
 
-    fn initial(&self) -> Value {
+    fn initial(&self) -> KeyState {
         self.initial
     }
 
-    fn anything(&self) -> Option<Value> {
-        Some(Value::Anything)
+    fn anything(&self) -> Option<KeyState> {
+        Some(KeyState::Anything)
     }
 
-    fn after(&self, state: Value, step: &Step<'a>) -> Option<Value> {
-        if state == Value::Anything {
+    fn after(&self, state: KeyState, step: &KeyStep<'a>) -> Option<KeyState> {
+        if state == KeyState::Anything {
             return self.after_anything(step);
         }
         match *step {
-            Step::Was(value) => (state == value).then_some(state),
-            Step::Becomes(value) => Some(value),
-            Step::Grows(piece, told) => {
+            KeyStep::Was(value) => (state == value).then_some(state),
+            KeyStep::Becomes(value) => Some(value),
+            KeyStep::Grows(piece, told) => {
                 let grown = self.grown(state, piece);
                 told.is_none_or(|told| told == grown).then_some(grown)
             }
-            Step::Swaps { expected, new, told } => {
+            KeyStep::Swaps { expected, new, told } => {
                 let is_expected = state == expected;
                 let after = if is_expected { new } else { state };
                 let fits = match told {
@@ -272,33 +274,34 @@ impl<'a> Model for Key<'a> {
                 };
                 fits.then_some(after)
             }
-            Step::Goes(told) => {
-                let is_there = state != Value::Nothing;
-                told.is_none_or(|told| told == is_there).then_some(Value::Nothing)
+            KeyStep::Goes(told) => {
+                let is_there = state != KeyState::Nothing;
+                told.is_none_or(|told| told == is_there)
+                    .then_some(KeyState::Nothing)
             }
-            Step::Never => None,
+            KeyStep::Never => None,
         }
     }
 
     /// A step to an irrelevant value is useless if no answer distinguishes that value from others.
-    fn after_unknown(&self, state: Value, step: &Step<'a>) -> Option<Value> {
+    fn after_unknown(&self, state: KeyState, step: &KeyStep<'a>) -> Option<KeyState> {
         let after = self.settled(self.after(state, step)?);
-        (after != Value::Unseen || self.is_unseen_noticed).then_some(after)
+        (after != KeyState::Unseen || self.is_unseen_noticed).then_some(after)
     }
 
-    fn part(&self, step: &Step<'a>) -> Part {
+    fn part(&self, step: &KeyStep<'a>) -> Part {
         match step {
-            Step::Was(_) | Step::Never => Part {
+            KeyStep::Was(_) | KeyStep::Never => Part {
                 changes: false,
                 depends: true,
                 resets: false,
             },
-            Step::Grows(_, told) => Part {
+            KeyStep::Grows(_, told) => Part {
                 changes: true,
                 depends: told.is_some(),
                 resets: false,
             },
-            Step::Swaps { expected, new, told } => {
+            KeyStep::Swaps { expected, new, told } => {
                 let changes = matches!(told, SwapAnswer::Done | SwapAnswer::Nothing) && expected != new;
                 Part {
                     changes,
@@ -306,123 +309,129 @@ impl<'a> Model for Key<'a> {
                     resets: changes,
                 }
             }
-            Step::Goes(Some(false)) => Part {
+            KeyStep::Goes(Some(false)) => Part {
                 changes: false,
                 depends: false,
                 resets: false,
             },
-            Step::Becomes(_) | Step::Goes(_) => Part::LEADS_ANYWHERE,
+            KeyStep::Becomes(_) | KeyStep::Goes(_) => Part::LEADS_ANYWHERE,
         }
     }
 
     /// Without a reset a value only grows.
-    fn leads_to(&self, state: Value, goal: &Step<'a>) -> bool {
+    fn leads_to(&self, state: KeyState, goal: &KeyStep<'a>) -> bool {
         let wanted = match *goal {
-            Step::Was(value) | Step::Grows(_, Some(value)) => value,
-            Step::Swaps { expected, told, .. } => match told {
+            KeyStep::Was(value) | KeyStep::Grows(_, Some(value)) => value,
+            KeyStep::Swaps { expected, told, .. } => match told {
                 SwapAnswer::Was(value) => value,
                 SwapAnswer::Done => expected,
                 SwapAnswer::Nothing | SwapAnswer::Mismatch => return true,
             },
-            Step::Never => return false,
-            Step::Becomes(_) | Step::Grows(_, None) | Step::Goes(_) => return true,
+            KeyStep::Never => return false,
+            KeyStep::Becomes(_) | KeyStep::Grows(_, None) | KeyStep::Goes(_) => return true,
         };
         match (state, wanted) {
-            (Value::Nothing | Value::Anything, _) | (Value::Unseen, Value::Unseen) => true,
+            (KeyState::Nothing | KeyState::Anything, _) | (KeyState::Unseen, KeyState::Unseen) => true,
             (
-                Value::Begun { first, end, length },
-                Value::Begun {
+                KeyState::Begun { first, end, length },
+                KeyState::Begun {
                     first: wanted,
                     length: wanted_length,
                     ..
                 },
             ) => (first..end).contains(&wanted) && length <= wanted_length,
-            (Value::Begun { .. } | Value::Unseen, _) => false,
+            (KeyState::Begun { .. } | KeyState::Unseen, _) => false,
         }
     }
 
     /// Replacing one irrelevant value by another can't prevent any answer. A read of an unknown
     /// value reveals it, so it is not idle.
-    fn is_idle(&self, state: Value, step: &Step<'a>) -> bool {
-        if state == Value::Anything {
+    fn is_idle(&self, state: KeyState, step: &KeyStep<'a>) -> bool {
+        if state == KeyState::Anything {
             return !self.part(step).changes && self.after_anything(step) == Some(state);
         }
         match *step {
-            Step::Becomes(value) => {
-                let is_unseen = state == Value::Unseen && self.settled(value) == Value::Unseen;
+            KeyStep::Becomes(value) => {
+                let is_unseen = state == KeyState::Unseen && self.settled(value) == KeyState::Unseen;
                 is_unseen && !self.is_unseen_noticed
             }
-            Step::Grows(piece, None) => {
-                state == Value::Unseen && !self.is_unseen_noticed && !self.pieces.may_hold(piece)
+            KeyStep::Grows(piece, None) => {
+                state == KeyState::Unseen && !self.is_unseen_noticed && !self.pieces.may_hold(piece)
             }
-            Step::Was(_) | Step::Grows(..) | Step::Swaps { .. } | Step::Goes(_) | Step::Never => {
-                !self.part(step).changes && self.after(state, step).is_some()
-            }
+            KeyStep::Was(_)
+            | KeyStep::Grows(..)
+            | KeyStep::Swaps { .. }
+            | KeyStep::Goes(_)
+            | KeyStep::Never => !self.part(step).changes && self.after(state, step).is_some(),
         }
     }
 
     /// True if a step appends a text that some needed value contains, and the result is not such a
     /// value.
-    fn wastes(&self, step: &Step<'a>, after: Value) -> bool {
+    fn wastes(&self, step: &KeyStep<'a>, after: KeyState) -> bool {
         match *step {
-            Step::Grows(piece, _) => after == Value::Unseen && self.pieces.may_hold(piece),
-            Step::Was(_) | Step::Becomes(_) | Step::Swaps { .. } | Step::Goes(_) | Step::Never => false,
+            KeyStep::Grows(piece, _) => after == KeyState::Unseen && self.pieces.may_hold(piece),
+            KeyStep::Was(_)
+            | KeyStep::Becomes(_)
+            | KeyStep::Swaps { .. }
+            | KeyStep::Goes(_)
+            | KeyStep::Never => false,
         }
     }
 
-    fn is_of_use(&self, step: &Step<'a>) -> bool {
-        let is_seen = |value: Value| self.settled(value) != Value::Unseen;
+    fn is_of_use(&self, step: &KeyStep<'a>) -> bool {
+        let is_seen = |value: KeyState| self.settled(value) != KeyState::Unseen;
         self.is_unseen_noticed
             || match *step {
-                Step::Was(_) | Step::Never => false,
-                Step::Becomes(value) => is_seen(value),
-                Step::Swaps { new, .. } => is_seen(new),
-                Step::Grows(piece, _) => self.pieces.may_hold(piece),
-                Step::Goes(_) => true,
+                KeyStep::Was(_) | KeyStep::Never => false,
+                KeyStep::Becomes(value) => is_seen(value),
+                KeyStep::Swaps { new, .. } => is_seen(new),
+                KeyStep::Grows(piece, _) => self.pieces.may_hold(piece),
+                KeyStep::Goes(_) => true,
             }
     }
 
     /// A value that no future step needs is equivalent to an irrelevant one.
-    fn settled(&self, state: Value) -> Value {
-        let (Some(future_needs), Value::Begun { first, end, .. }) = (&self.future_needs, state) else {
+    fn settled(&self, state: KeyState) -> KeyState {
+        let (Some(future_needs), KeyState::Begun { first, end, .. }) = (&self.future_needs, state) else {
             return state;
         };
         if self.is_unseen_noticed || future_needs.may_use(first..end) {
             state
         } else {
-            Value::Unseen
+            KeyState::Unseen
         }
     }
 
-    fn expect(&mut self, known: &[&Step<'a>], unknown: &[&Step<'a>]) {
+    fn expect(&mut self, known: &[&KeyStep<'a>], unknown: &[&KeyStep<'a>]) {
         let all = || known.iter().chain(unknown).copied();
         let mut needed: Vec<usize> = all().filter_map(needed_by).collect();
         needed.sort_unstable();
         needed.dedup();
         let needed: Vec<&str> = needed.into_iter().map(|text| self.texts[text]).collect();
-        self.pieces = Pieces::of(&needed, all().filter_map(piece_of));
+        self.pieces = SubstringSet::of(&needed, all().filter_map(piece_of));
         self.future_needs = FutureNeeds::of(self.texts.len(), known, unknown);
     }
 
-    fn in_sight(&mut self, step: &Step<'a>) {
+    fn in_sight(&mut self, step: &KeyStep<'a>) {
         if let Some(future_needs) = &mut self.future_needs {
             future_needs.sight(step, 1);
         }
     }
 
-    fn out_of_sight(&mut self, step: &Step<'a>) {
+    fn out_of_sight(&mut self, step: &KeyStep<'a>) {
         if let Some(future_needs) = &mut self.future_needs {
             future_needs.sight(step, -1);
         }
     }
 
-    fn took(&mut self, step: &Step<'a>, sure: Certainty) {
+    fn took(&mut self, step: &KeyStep<'a>, sure: Certainty) {
         if let Some(future_needs) = &mut self.future_needs {
             future_needs.note(step, sure, -1);
         }
     }
 
-    fn took_back(&mut self, step: &Step<'a>, sure: Certainty) {
+    fn took_back(&mut self, step: &KeyStep<'a>, sure: Certainty) {
         if let Some(future_needs) = &mut self.future_needs {
             future_needs.note(step, sure, 1);
         }
@@ -430,7 +439,7 @@ impl<'a> Model for Key<'a> {
 
     /// True if a text is needed soon, no future write begins it, and the current value does not
     /// either.
-    fn strands(&self, state: Value) -> bool {
+    fn strands(&self, state: KeyState) -> bool {
         let future_needs = self.future_needs.as_ref();
         future_needs.is_some_and(|future_needs| future_needs.strands(state))
     }

@@ -8,7 +8,7 @@ use super::search::Call;
 ///
 /// The operation with the `n`th answer has the call `2n` and the answer `2n + 1`.
 #[derive(Debug)]
-pub(super) struct List {
+pub(super) struct EventList {
     next: Vec<u32>,
     previous: Vec<u32>,
     first: u32,
@@ -22,7 +22,7 @@ pub(super) fn call_of(node: u32) -> Option<u32> {
     (node != END && node.is_multiple_of(2)).then_some(node / 2)
 }
 
-impl List {
+impl EventList {
     /// Creates the list. Also returns each operation's position in a set of open operations, and
     /// the maximum size of such a set.
     pub(super) fn of<S>(known: &[(Moment, usize)], calls: &[Call<S>]) -> (Self, Vec<u32>, usize) {

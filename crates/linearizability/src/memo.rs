@@ -2,20 +2,20 @@
 
 use std::hash::{Hash, Hasher};
 
-use super::unknown_sets::{UnknownSets, Used};
+use super::unknown_sets::{OperationSetId, UnknownOperationSets};
 
 /// Number of a visited search state, in the order of the visits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Place(u32);
+pub(super) struct VisitNumber(u32);
 
-impl Place {
+impl VisitNumber {
     /// The search state at the beginning.
     pub(super) const START: Self = Self(0);
 }
 
 /// The last operation that was selected before a search state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Taken {
+pub(super) enum LastOperation {
     /// An operation with an answer.
     Known(u32),
     /// An operation with an unknown outcome, of this class.
@@ -27,8 +27,8 @@ pub(super) enum Taken {
 /// They are stored in a few arrays, so that the memory use is known. States are compared
 /// completely, not only by hash, so the result is exact.
 #[derive(Debug)]
-pub(super) struct Memo<S> {
-    places: Vec<Visited<S>>,
+pub(super) struct VisitedStates<S> {
+    places: Vec<VisitedState<S>>,
     /// For each state the set of selected open operations, in `words` words.
     sets: Vec<u64>,
     words: usize,
@@ -45,14 +45,14 @@ pub(super) struct SearchState<S> {
     /// The value.
     pub(super) state: S,
     /// The selected operations with an unknown outcome.
-    pub(super) used: Used,
+    pub(super) used: OperationSetId,
 }
 
 #[derive(Clone, Copy, Debug)]
-struct Visited<S> {
+struct VisitedState<S> {
     search_state: SearchState<S>,
-    from: Place,
-    taken: Taken,
+    from: VisitNumber,
+    taken: LastOperation,
     /// The previous entry with the same answers, operations and value, or [`NOWHERE`].
     same: u32,
 }
@@ -60,7 +60,7 @@ struct Visited<S> {
 const NOWHERE: u32 = u32::MAX;
 const SMALLEST: usize = 64;
 
-impl<S: Copy + Eq + Hash> Memo<S> {
+impl<S: Copy + Eq + Hash> VisitedStates<S> {
     /// Creates a memory that contains only the initial state. At most `open` operations are open at
     /// the same time.
     pub(super) fn starting_at(state: S, open: usize) -> Self {
@@ -76,13 +76,13 @@ impl<S: Copy + Eq + Hash> Memo<S> {
         let search_state = SearchState {
             answered: 0,
             state,
-            used: Used::NONE,
+            used: OperationSetId::NONE,
         };
         memo.put(
             memo.find(&search_state, &none),
             search_state,
             &none,
-            (Place::START, Taken::Known(0)),
+            (VisitNumber::START, LastOperation::Known(0)),
         );
         memo
     }
@@ -96,16 +96,16 @@ impl<S: Copy + Eq + Hash> Memo<S> {
     /// operations of unknown outcome.
     pub(super) fn visit(
         &mut self,
-        unknown_sets: &UnknownSets,
+        sets: &UnknownOperationSets,
         search_state: SearchState<S>,
         set: &[u64],
-        way: (Place, Taken),
-    ) -> Option<Place> {
+        way: (VisitNumber, LastOperation),
+    ) -> Option<VisitNumber> {
         let at = self.find(&search_state, set);
         let mut known = self.table[at];
         while known != NOWHERE {
             let place = &self.places[known as usize];
-            if unknown_sets.is_within(place.search_state.used, search_state.used) {
+            if sets.is_within(place.search_state.used, search_state.used) {
                 return None;
             }
             known = place.same;
@@ -114,8 +114,8 @@ impl<S: Copy + Eq + Hash> Memo<S> {
     }
 
     /// Returns the number of explained answers in a state.
-    pub(super) fn answered(&self, place: Place) -> u32 {
-        self.places[place.0 as usize].search_state.answered
+    pub(super) fn answered(&self, visit: VisitNumber) -> u32 {
+        self.places[visit.0 as usize].search_state.answered
     }
 
     /// Returns the set of selected open operations in a state.
@@ -124,10 +124,10 @@ impl<S: Copy + Eq + Hash> Memo<S> {
     }
 
     /// Returns the operations that were selected before a state, in order.
-    pub(super) fn way_to(&self, place: Place) -> Vec<Taken> {
+    pub(super) fn way_to(&self, visit: VisitNumber) -> Vec<LastOperation> {
         let mut way = Vec::new();
-        let mut at = place;
-        while at != Place::START {
+        let mut at = visit;
+        while at != VisitNumber::START {
             let place = &self.places[at.0 as usize];
             way.push(place.taken);
             at = place.from;
@@ -137,23 +137,23 @@ impl<S: Copy + Eq + Hash> Memo<S> {
     }
 
     /// Returns up to `most` states with this number of explained answers and different values.
-    pub(super) fn places_at(&self, answered: u32, most: usize) -> Vec<Place> {
-        let mut found: Vec<(S, Place)> = Vec::new();
+    pub(super) fn places_at(&self, answered: u32, most: usize) -> Vec<VisitNumber> {
+        let mut found: Vec<(S, VisitNumber)> = Vec::new();
         for (at, place) in (0..).zip(&self.places) {
             if found.len() == most {
                 break;
             }
             let SearchState { state, .. } = place.search_state;
             if place.search_state.answered == answered && found.iter().all(|(known, _)| *known != state) {
-                found.push((state, Place(at)));
+                found.push((state, VisitNumber(at)));
             }
         }
-        found.into_iter().map(|(_, place)| place).collect()
+        found.into_iter().map(|(_, visit)| visit).collect()
     }
 
     /// Returns the memory use in bytes, including reserved memory.
     pub(super) fn bytes(&self) -> usize {
-        self.places.capacity() * size_of::<Visited<S>>()
+        self.places.capacity() * size_of::<VisitedState<S>>()
             + self.sets.capacity() * size_of::<u64>()
             + self.table.capacity() * size_of::<u32>()
     }
@@ -181,13 +181,13 @@ impl<S: Copy + Eq + Hash> Memo<S> {
         at: usize,
         search_state: SearchState<S>,
         set: &[u64],
-        (from, taken): (Place, Taken),
-    ) -> Place {
+        (from, taken): (VisitNumber, LastOperation),
+    ) -> VisitNumber {
         let name = u32::try_from(self.places.len())
             .expect("the memory limit is reached before the numbers are used up");
         let same = std::mem::replace(&mut self.table[at], name);
         self.sets.extend_from_slice(set);
-        self.places.push(Visited {
+        self.places.push(VisitedState {
             search_state,
             from,
             taken,
@@ -197,7 +197,7 @@ impl<S: Copy + Eq + Hash> Memo<S> {
         if 2 * self.keys > self.table.len() {
             self.grow();
         }
-        Place(name)
+        VisitNumber(name)
     }
 
     fn grow(&mut self) {
@@ -212,18 +212,18 @@ impl<S: Copy + Eq + Hash> Memo<S> {
 }
 
 fn hash_of<S: Hash>(search_state: &SearchState<S>, set: &[u64]) -> usize {
-    let mut mixer = Mixer(u64::from(search_state.answered));
-    search_state.state.hash(&mut mixer);
+    let mut hasher = FastHasher(u64::from(search_state.answered));
+    search_state.state.hash(&mut hasher);
     for word in set {
-        mixer.write_u64(*word);
+        hasher.write_u64(*word);
     }
-    usize::try_from(mixer.finish() >> 32).expect("half of a word fits in `usize`")
+    usize::try_from(hasher.finish() >> 32).expect("half of a word fits in `usize`")
 }
 
 /// A fast hash function for a few numbers. It affects only the speed, never the result.
-struct Mixer(u64);
+struct FastHasher(u64);
 
-impl Hasher for Mixer {
+impl Hasher for FastHasher {
     fn write(&mut self, bytes: &[u8]) {
         for chunk in bytes.chunks(8) {
             let mut word = [0; 8];

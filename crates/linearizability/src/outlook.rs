@@ -5,7 +5,7 @@ use super::model::Model;
 use super::search::Call;
 
 /// Equal operations with an unknown outcome.
-pub(super) struct Class<'a, S> {
+pub(super) struct OperationClass<'a, S> {
     /// The operation.
     pub(super) step: &'a S,
     /// The members in the order of their calls: the number of answers before the call, and the
@@ -15,7 +15,7 @@ pub(super) struct Class<'a, S> {
 
 /// An answer that depends on the state.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Goal {
+pub(super) struct StateDependentAnswer {
     /// The operation, numbered by the order of answers.
     pub(super) operation: u32,
     /// Number of other operations that reset the state and were called before this answer. `None`
@@ -28,7 +28,7 @@ pub(super) fn classes<'a, S: Ord>(
     unknown: &[usize],
     calls: &'a [Call<S>],
     answers: &[Moment],
-) -> Vec<Class<'a, S>> {
+) -> Vec<OperationClass<'a, S>> {
     let mut sorted: Vec<usize> = unknown.to_vec();
     sorted.sort_by(|left, right| calls[*left].step.cmp(&calls[*right].step));
     let groups = sorted.chunk_by(|left, right| calls[*left].step == calls[*right].step);
@@ -38,7 +38,7 @@ pub(super) fn classes<'a, S: Ord>(
             let rank = |at: &usize| u32::try_from(callable(at)).expect("there are fewer answers than 2³²");
             let mut members: Vec<_> = group.iter().map(|at| (rank(at), *at)).collect();
             members.sort_unstable();
-            Class {
+            OperationClass {
                 step: &calls[group[0]].step,
                 members,
             }
@@ -57,7 +57,7 @@ pub(super) fn goals<M: Model>(
     calls: &[Call<M::Step>],
     unknown: &[usize],
     answers: &[Moment],
-) -> (Vec<Option<Goal>>, Vec<usize>) {
+) -> (Vec<Option<StateDependentAnswer>>, Vec<usize>) {
     let resets = |step: &M::Step| model.part(step).resets;
     let called_of = |at: &usize| calls[*at].called;
     let resetting = known.iter().filter(|(_, step)| resets(step));
@@ -78,7 +78,7 @@ pub(super) fn goals<M: Model>(
         if part.depends {
             let end = answers[rank];
             let others = called.partition_point(|call| *call <= end) - usize::from(part.resets);
-            next = Some(Goal {
+            next = Some(StateDependentAnswer {
                 operation: u32::try_from(rank).expect("there are fewer answers than 2³²"),
                 resets: first_unknown.is_none_or(|call| call > end).then_some(others),
             });

@@ -7,7 +7,7 @@ use std::fmt::Write as _;
 use html_escape::encode_text;
 
 use super::history::{Action, History, Moment, Operation};
-use super::replay::Value;
+use super::replay::KnownValue;
 use super::shrink::Stretch;
 use super::words;
 
@@ -28,11 +28,11 @@ const LETTER: f64 = 7.4;
 
 /// Returns the stretch as SVG.
 pub fn svg(history: &History, stretch: &Stretch) -> String {
-    Picture::of(history, stretch).draw()
+    HistoryPicture::of(history, stretch).draw()
 }
 
 /// A drawn operation.
-struct Bar {
+struct OperationBar {
     at: usize,
     lane: usize,
     from: f64,
@@ -42,7 +42,7 @@ struct Bar {
     point: Option<(usize, f64)>,
 }
 
-impl Bar {
+impl OperationBar {
     fn is_loose(&self, stretch: &Stretch) -> bool {
         stretch.loose.contains(&self.at)
     }
@@ -51,12 +51,12 @@ impl Bar {
 /// Lane of a bar. An operation with an ignored or unknown outcome has its own lane below the
 /// client's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Lane {
+enum BarLane {
     Client(u64),
     Loose(u64, usize),
 }
 
-impl Lane {
+impl BarLane {
     fn of(history: &History, stretch: &Stretch, at: usize) -> Self {
         let process = history.operations[at].process;
         if stretch.kept.contains(&at) {
@@ -67,18 +67,18 @@ impl Lane {
     }
 }
 
-struct Picture<'a> {
+struct HistoryPicture<'a> {
     history: &'a History,
     stretch: &'a Stretch,
     /// Horizontal position of each time at which a bar begins or ends.
     moments: BTreeMap<Moment, f64>,
-    lanes: Vec<Lane>,
-    bars: Vec<Bar>,
+    lanes: Vec<BarLane>,
+    bars: Vec<OperationBar>,
     width: f64,
     left_out: usize,
 }
 
-impl<'a> Picture<'a> {
+impl<'a> HistoryPicture<'a> {
     fn of(history: &'a History, stretch: &'a Stretch) -> Self {
         let order = &stretch.failure.order;
         let mut drawn: BTreeSet<usize> = stretch.kept.iter().copied().collect();
@@ -89,8 +89,8 @@ impl<'a> Picture<'a> {
         let drawn = by_call.split_off(all.saturating_sub(DRAWN));
         let moments = columns(history, stretch, &drawn);
         let right = moments.values().next_back().copied().unwrap_or(LEFT);
-        let lane = |at: &usize| Lane::of(history, stretch, *at);
-        let mut lanes: Vec<Lane> = drawn.iter().map(lane).collect();
+        let lane = |at: &usize| BarLane::of(history, stretch, *at);
+        let mut lanes: Vec<BarLane> = drawn.iter().map(lane).collect();
         lanes.sort_unstable();
         lanes.dedup();
         let points = points(history, order, &moments);
@@ -100,7 +100,7 @@ impl<'a> Picture<'a> {
                 let operation = &history.operations[*at];
                 let is_known = stretch.kept.contains(at);
                 let until = operation.answered_at().filter(|_| is_known);
-                Bar {
+                OperationBar {
                     at: *at,
                     lane: lanes.binary_search(&lane(at)).unwrap_or_default(),
                     from: moments[&operation.called],
@@ -163,7 +163,7 @@ impl<'a> Picture<'a> {
 
     fn draw_lanes(&self, below: f64, svg: &mut String) {
         for (place, lane) in self.lanes.iter().enumerate() {
-            let (Lane::Client(process) | Lane::Loose(process, _)) = lane;
+            let (BarLane::Client(process) | BarLane::Loose(process, _)) = lane;
             let middle = TOP + LANE * count(place) + LANE / 2.0;
             text(svg, (16.0, middle + 4.0), "", &format!("client {process}"));
             line(
@@ -188,7 +188,7 @@ impl<'a> Picture<'a> {
         }
     }
 
-    fn draw_bar(&self, bar: &Bar, svg: &mut String) {
+    fn draw_bar(&self, bar: &OperationBar, svg: &mut String) {
         let operation = &self.history.operations[bar.at];
         let is_blamed = bar.at == self.stretch.failure.blamed;
         let is_loose = bar.is_loose(self.stretch);
@@ -238,7 +238,7 @@ impl<'a> Picture<'a> {
         let failure = &self.stretch.failure;
         let mut values = self.stretch.values(self.history);
         values.dedup();
-        let told: Vec<String> = values.iter().map(Value::in_words).collect();
+        let told: Vec<String> = values.iter().map(KnownValue::in_words).collect();
         let shown = told.len().saturating_sub(8);
         let begun = if shown > 0 { "… → " } else { "" };
         let key = words::quoted(&failure.key);
@@ -276,10 +276,10 @@ fn columns(history: &History, stretch: &Stretch, drawn: &[usize]) -> BTreeMap<Mo
         }
     }
     // A label extends up to the next bar in its lane.
-    let mut lanes: BTreeMap<Lane, Vec<usize>> = BTreeMap::new();
+    let mut lanes: BTreeMap<BarLane, Vec<usize>> = BTreeMap::new();
     for at in drawn {
         lanes
-            .entry(Lane::of(history, stretch, *at))
+            .entry(BarLane::of(history, stretch, *at))
             .or_default()
             .push(*at);
     }

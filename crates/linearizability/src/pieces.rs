@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 /// Set of the pieces that occur in some texts, by hash. Because of hash collisions it can contain a
 /// piece that does not occur, but it never lacks one that does.
 #[derive(Debug, Default)]
-pub(super) struct Pieces {
+pub(super) struct SubstringSet {
     /// Hash table: the hash of each piece, and whether it occurs. Its length is a power of two, and
     /// at most a quarter is in use. Empty if the search would take too long.
     table: Vec<(u64, bool)>,
@@ -21,7 +21,7 @@ const FREE: u64 = 0;
 /// Base of the rolling hash.
 const BASE: u64 = 0x9e37_79b9_7f4a_7c15;
 
-impl Pieces {
+impl SubstringSet {
     /// Searches for pieces in sorted texts.
     pub(super) fn of<'a>(texts: &[&str], wanted: impl Iterator<Item = &'a str>) -> Self {
         let wanted: Vec<&str> = wanted.filter(|piece| !piece.is_empty()).collect();
@@ -120,7 +120,7 @@ mod tests {
     fn all_pieces_that_occur_are_found() {
         let texts = ["<1>", "<1><22>", "<7>x"];
         let wanted = ["<1>", "<22>", "<7>", "<8>", "1><", "<23>", "x"];
-        let pieces = Pieces::of(&texts, wanted.into_iter());
+        let pieces = SubstringSet::of(&texts, wanted.into_iter());
         for (piece, expected) in [
             ("<1>", true),
             ("<22>", true),

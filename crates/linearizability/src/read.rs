@@ -50,12 +50,12 @@
 
 mod events;
 mod jepsen;
-mod own;
+mod native;
 mod porcupine;
 
 #[cfg(feature = "json")]
-pub use own::json_text;
-pub use own::{HISTORY_VERSION, ron_text};
+pub use native::json_text;
+pub use native::{HISTORY_VERSION, ron_text};
 
 use super::history::History;
 
@@ -130,9 +130,9 @@ pub fn read_listing_skipped(
         .or(text.trim().is_empty().then_some(Form::Ron));
     match form {
         None => Err(ReadError::Unknown),
-        Some(Form::Ron) => own::read_ron(text),
+        Some(Form::Ron) => native::read_ron(text),
         #[cfg(feature = "json")]
-        Some(Form::Json) => own::read_json(text),
+        Some(Form::Json) => native::read_json(text),
         #[cfg(not(feature = "json"))]
         Some(Form::Json) => Err(ReadError::NoJson),
         Some(Form::Jepsen) if text.lines().any(jepsen::is_event) || !text.contains(":process") => {

@@ -1,24 +1,24 @@
 //! Computes the values after an order of operations, in the simplest way.
 
 use super::history::{Action, Answer, History, Operation};
-use super::judge::Before;
+use super::judge::EarlierState;
 use super::words;
 
 /// A value, as far as it is known.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Value {
+pub(super) enum KnownValue {
     /// The value is unknown.
     Anything,
     /// The value is known.
     Is(Option<String>),
 }
 
-impl Value {
+impl KnownValue {
     /// Returns the initial value of a key.
-    pub(super) fn at_first(history: &History, key: &str, before: Before) -> Self {
+    pub(super) fn at_first(history: &History, key: &str, before: EarlierState) -> Self {
         match before {
-            Before::Nothing => Self::Is(history.initial_of(key).map(str::to_owned)),
-            Before::Anything => Self::Anything,
+            EarlierState::Nothing => Self::Is(history.initial_of(key).map(str::to_owned)),
+            EarlierState::Anything => Self::Anything,
         }
     }
 
@@ -41,19 +41,19 @@ impl Value {
 }
 
 /// Returns the value after an operation if the value before it is unknown.
-fn after_anything(action: &Action, answer: Option<&Answer>) -> Value {
+fn after_anything(action: &Action, answer: Option<&Answer>) -> KnownValue {
     match (action, answer) {
         (Action::Set(new), _) | (Action::CompareAndSet { new, .. }, Some(Answer::Done)) => {
-            Value::Is(Some(new.clone()))
+            KnownValue::Is(Some(new.clone()))
         }
-        (Action::Delete, _) => Value::Is(None),
+        (Action::Delete, _) => KnownValue::Is(None),
         (Action::Get | Action::Append(_) | Action::CompareAndSet { .. }, Some(Answer::Value(told))) => {
-            Value::Is(told.clone())
+            KnownValue::Is(told.clone())
         }
         (
             Action::Get | Action::Append(_) | Action::CompareAndSet { .. },
             None | Some(Answer::Done | Answer::Mismatch),
-        ) => Value::Anything,
+        ) => KnownValue::Anything,
     }
 }
 

@@ -15,10 +15,10 @@
 //! - Equal operations with an unknown outcome are used in the order of their calls.
 
 use super::blame;
-use super::depth_first::{AvoidWaste, DepthFirst, End};
+use super::depth_first::{AvoidWaste, DepthFirstSearch, SearchEnd};
 use super::history::Moment;
 use super::model::Model;
-use super::window::{self, Answers};
+use super::window::{self, OrderedAnswers};
 
 /// A call of an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,25 +81,25 @@ where
     M::Step: Clone,
 {
     match decide(model, calls, limits) {
-        Decision::Order(order) => Finding::Order(order),
-        Decision::None(refuted) => Finding::None(blame::locate(model, calls, limits, refuted)),
-        Decision::OutOfMemory => Finding::OutOfMemory,
-        Decision::OutOfSteps => Finding::OutOfSteps,
+        SearchDecision::Order(order) => Finding::Order(order),
+        SearchDecision::None(refutation) => Finding::None(blame::locate(model, calls, limits, refutation)),
+        SearchDecision::OutOfMemory => Finding::OutOfMemory,
+        SearchDecision::OutOfSteps => Finding::OutOfSteps,
     }
 }
 
 /// Result of a search, before the contradiction is located.
 #[derive(Debug)]
-pub(super) enum Decision {
+pub(super) enum SearchDecision {
     Order(Vec<usize>),
-    None(Refuted),
+    None(Refutation),
     OutOfMemory,
     OutOfSteps,
 }
 
 /// Knowledge about a history for which no order exists.
 #[derive(Debug)]
-pub(super) struct Refuted {
+pub(super) struct Refutation {
     /// Minimum number of first answers that can be explained.
     pub(super) placed: usize,
     /// Orders of the operations with these answers.
@@ -123,30 +123,30 @@ const ATTEMPTS: [(AvoidWaste, u64); 3] = [
 const LOOKAHEAD: usize = 256;
 
 /// Decides whether an order exists.
-pub(super) fn decide<M: Model>(model: &mut M, calls: &[Call<M::Step>], limits: Limits) -> Decision
+pub(super) fn decide<M: Model>(model: &mut M, calls: &[Call<M::Step>], limits: Limits) -> SearchDecision
 where
     M::Step: Clone,
 {
     for (avoid_waste, patience) in ATTEMPTS {
         let state = model.initial();
-        let mut search = DepthFirst::new(model, state, calls, LOOKAHEAD, avoid_waste, limits);
+        let mut search = DepthFirstSearch::new(model, state, calls, LOOKAHEAD, avoid_waste, limits);
         let end = search.run(patience);
         let (placed, orders) = match end {
-            End::Order(order) => return Decision::Order(order),
-            End::OutOfMemory => return Decision::OutOfMemory,
-            End::OutOfSteps => return Decision::OutOfSteps,
-            End::Exhausted | End::OutOfPatience => (search.answered(), search.orders()),
+            SearchEnd::Order(order) => return SearchDecision::Order(order),
+            SearchEnd::OutOfMemory => return SearchDecision::OutOfMemory,
+            SearchEnd::OutOfSteps => return SearchDecision::OutOfSteps,
+            SearchEnd::Exhausted | SearchEnd::OutOfPatience => (search.answered(), search.orders()),
         };
-        let answers = Answers::of(calls);
+        let answers = OrderedAnswers::of(calls);
         let contradiction = window::contradiction(model, calls, &answers, placed);
-        let is_refuted = avoid_waste == AvoidWaste::No && end == End::Exhausted;
+        let is_refuted = avoid_waste == AvoidWaste::No && end == SearchEnd::Exhausted;
         if contradiction.is_some() || is_refuted {
-            return Decision::None(Refuted {
+            return SearchDecision::None(Refutation {
                 placed,
                 orders,
                 contradiction,
             });
         }
     }
-    Decision::OutOfSteps
+    SearchDecision::OutOfSteps
 }

@@ -8,8 +8,8 @@
 use std::collections::BTreeSet;
 
 use super::history::{Action, Answer, History, Moment};
-use super::judge::{Before, Failure, has_order, judge_key};
-use super::replay::Value;
+use super::judge::{EarlierState, Failure, has_order, judge_key};
+use super::replay::KnownValue;
 use super::search::{Finding, Limits};
 
 /// A few operations of one key for which no order exists.
@@ -45,23 +45,23 @@ const MOST: usize = 1 << 14;
 /// Shortens a failure to a stretch. Equal failures produce equal stretches. If this takes too long,
 /// the stretch is longer than necessary.
 pub fn shorten(history: &History, failure: &Failure) -> Stretch {
-    let mut shrink = Shrink::of(history, failure);
+    let mut shrinker = HistoryShrinker::of(history, failure);
     // With fewer answers, fewer loose operations are useful.
-    shrink.shorten(Among::Unchanging);
-    shrink.shorten(Among::All);
-    shrink.finish()
+    shrinker.shorten(ShrinkScope::Unchanging);
+    shrinker.shorten(ShrinkScope::All);
+    shrinker.finish()
 }
 
 /// The operations that can be made loose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Among {
+enum ShrinkScope {
     /// Operations that can't change the value.
     Unchanging,
     /// All operations.
     All,
 }
 
-struct Shrink<'a> {
+struct HistoryShrinker<'a> {
     history: &'a History,
     begin: Option<Moment>,
     kept: Vec<usize>,
@@ -70,12 +70,12 @@ struct Shrink<'a> {
     work: usize,
 }
 
-impl<'a> Shrink<'a> {
+impl<'a> HistoryShrinker<'a> {
     /// Begins with the latest operations before the failure, because the contradiction is usually
     /// there. Operations that were called after the impossible answer are irrelevant.
     fn of(history: &'a History, failure: &Failure) -> Self {
         let end = history.operations[failure.blamed].answered_at();
-        let mut shrink = Self {
+        let mut shrinker = Self {
             history,
             begin: None,
             kept: Vec::new(),
@@ -83,8 +83,8 @@ impl<'a> Shrink<'a> {
             failure: failure.clone(),
             work: 0,
         };
-        shrink.select_range(None, end);
-        let moments = shrink
+        shrinker.select_range(None, end);
+        let moments = shrinker
             .kept
             .iter()
             .filter_map(|at| history.operations[*at].answered_at());
@@ -92,17 +92,17 @@ impl<'a> Shrink<'a> {
         answers.sort_unstable();
         let mut count = FIRST;
         while count < answers.len().min(MOST) {
-            shrink.select_range(Some(answers[answers.len() - 1 - count]), end);
-            if shrink.has_order(&shrink.kept, &shrink.loose) == Some(false) {
-                return shrink;
+            shrinker.select_range(Some(answers[answers.len() - 1 - count]), end);
+            if shrinker.has_order(&shrinker.kept, &shrinker.loose) == Some(false) {
+                return shrinker;
             }
             count *= 4;
         }
-        shrink.select_range(None, end);
-        if shrink.has_order(&shrink.kept, &shrink.loose) != Some(false) {
-            shrink.select_range(None, None);
+        shrinker.select_range(None, end);
+        if shrinker.has_order(&shrinker.kept, &shrinker.loose) != Some(false) {
+            shrinker.select_range(None, None);
         }
-        shrink
+        shrinker
     }
 
     /// Keeps the operations that were called after `begin` and answered until `end`. Concurrent
@@ -135,17 +135,17 @@ impl<'a> Shrink<'a> {
             self.history,
             &self.failure.key,
             &operations,
-            Before::of(self.begin),
+            EarlierState::of(self.begin),
             ATTEMPT,
         )
     }
 
     /// Makes as many operations loose as possible, in ever smaller groups.
-    fn shorten(&mut self, among: Among) {
+    fn shorten(&mut self, scope: ShrinkScope) {
         let mut size = self.kept.len().next_power_of_two();
         loop {
             let before = self.kept.len();
-            self.pass(among, size);
+            self.pass(scope, size);
             if size > 1 {
                 size /= 2;
             } else if self.kept.len() == before || self.work > WORK {
@@ -155,10 +155,10 @@ impl<'a> Shrink<'a> {
     }
 
     /// Tries to make each group of `size` operations loose.
-    fn pass(&mut self, among: Among, size: usize) {
+    fn pass(&mut self, scope: ShrinkScope, size: usize) {
         let mut tried = 0;
         while self.work < WORK {
-            let is_meant = |at: &&usize| among == Among::All || !changes(self.history, **at);
+            let is_meant = |at: &&usize| scope == ShrinkScope::All || !changes(self.history, **at);
             let meant = self.kept.iter().filter(is_meant).skip(tried).take(size);
             let run: BTreeSet<usize> = meant.copied().collect();
             if run.is_empty() {
@@ -191,7 +191,7 @@ impl<'a> Shrink<'a> {
     fn finish(mut self) -> Stretch {
         let (history, key) = (self.history, &self.failure.key);
         let operations = taken_for(&self.kept, &self.loose);
-        let before = Before::of(self.begin);
+        let before = EarlierState::of(self.begin);
         if let Finding::None(stuck) = judge_key(history, key, &operations, before, ATTEMPT) {
             self.failure = Failure::of(history, key, &operations, before, stuck);
         }
@@ -207,9 +207,9 @@ impl<'a> Shrink<'a> {
 
 impl Stretch {
     /// Returns the initial value, and the value after each operation of the order.
-    pub(super) fn values(&self, history: &History) -> Vec<Value> {
+    pub(super) fn values(&self, history: &History) -> Vec<KnownValue> {
         let failure = &self.failure;
-        let mut value = Value::at_first(history, &failure.key, Before::of(self.begin));
+        let mut value = KnownValue::at_first(history, &failure.key, EarlierState::of(self.begin));
         let mut values = vec![value.clone()];
         for at in &failure.order {
             value.apply(&history.operations[*at], self.kept.contains(at));

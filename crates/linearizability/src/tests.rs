@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use super::depth_first::{AvoidWaste, DepthFirst, End};
+use super::depth_first::{AvoidWaste, DepthFirstSearch, SearchEnd};
 use super::history::{Action, Answer, History, Operation};
-use super::judge::{Before, judge};
-use super::key_value::{Key, Step, Value};
+use super::judge::{EarlierState, judge};
+use super::key_value::{KeyState, KeyStep, SingleKeyModel};
 use super::model::Model;
 use super::picture::svg;
 use super::replay;
-use super::search::{Call, Decision, Finding, Limits, Stuck, decide, search};
+use super::search::{Call, Finding, Limits, SearchDecision, Stuck, decide, search};
 use super::shrink::shorten;
-use super::window::{Answers, contradiction};
+use super::window::{OrderedAnswers, contradiction};
 
 /// A small random number generator for these tests.
 struct Choices(u64);
@@ -117,26 +117,30 @@ fn with_wrong_answer(mut history: History, seed: u64) -> History {
     history
 }
 
-fn key(history: &History) -> (Key<'_>, Vec<Call<Step<'_>>>) {
+fn key(history: &History) -> (SingleKeyModel<'_>, Vec<Call<KeyStep<'_>>>) {
     let operations: Vec<_> = history
         .operations
         .iter()
         .map(|operation| (operation, operation.answer().is_some()))
         .collect();
-    Key::of(history, "x", &operations, Before::Nothing)
+    SingleKeyModel::of(history, "x", &operations, EarlierState::Nothing)
 }
 
 /// Decides whether an order exists by trying everything, without looking ahead further than the
 /// next answer. Returns `None` if that takes too long.
-fn try_everything<'a>(key: &mut Key<'a>, state: Value, calls: &[Call<Step<'a>>]) -> Option<bool> {
+fn try_everything<'a>(
+    key: &mut SingleKeyModel<'a>,
+    state: KeyState,
+    calls: &[Call<KeyStep<'a>>],
+) -> Option<bool> {
     let limits = Limits {
         bytes: 64 << 20,
         steps: 300_000,
     };
-    match DepthFirst::new(key, state, calls, 0, AvoidWaste::No, limits).run(u64::MAX) {
-        End::Order(_) => Some(true),
-        End::Exhausted => Some(false),
-        End::OutOfPatience | End::OutOfMemory | End::OutOfSteps => None,
+    match DepthFirstSearch::new(key, state, calls, 0, AvoidWaste::No, limits).run(u64::MAX) {
+        SearchEnd::Order(_) => Some(true),
+        SearchEnd::Exhausted => Some(false),
+        SearchEnd::OutOfPatience | SearchEnd::OutOfMemory | SearchEnd::OutOfSteps => None,
     }
 }
 
@@ -145,16 +149,21 @@ fn a_correct_history_has_no_contradiction_in_any_window() {
     for seed in 0..60 {
         let history = history(seed, 30);
         let (mut key, calls) = key(&history);
-        let answers = Answers::of(&calls);
+        let answers = OrderedAnswers::of(&calls);
         for gone in 0..answers.count() {
             for count in (gone..=answers.count()).step_by(3) {
                 let (_, part) = answers.between(gone, count).of(&calls);
-                let state = if gone == 0 { key.initial() } else { Value::Anything };
+                let state = if gone == 0 {
+                    key.initial()
+                } else {
+                    KeyState::Anything
+                };
                 let limits = Limits::default();
-                let mut search = DepthFirst::new(&mut key, state, &part, usize::MAX, AvoidWaste::No, limits);
+                let mut search =
+                    DepthFirstSearch::new(&mut key, state, &part, usize::MAX, AvoidWaste::No, limits);
                 let end = search.run(u64::MAX);
                 assert!(
-                    matches!(end, End::Order(_)),
+                    matches!(end, SearchEnd::Order(_)),
                     "seed {seed}, {gone} to {count}: {part:?}"
                 );
             }
@@ -179,21 +188,21 @@ fn the_search_agrees_with_trying_everything() {
         let Some(expected) = try_everything(&mut key, initial, &calls) else {
             continue;
         };
-        let answers = Answers::of(&calls);
+        let answers = OrderedAnswers::of(&calls);
         let mut has_order = |count: usize| {
             let (_, part) = answers.first(count).of(&calls);
             try_everything(&mut key, initial, &part)
         };
         let (mut model, _) = self::key(&told);
         match decide(&mut model, &calls, Limits::default()) {
-            Decision::Order(_) => assert!(expected, "seed {seed}"),
-            Decision::None(refuted) => {
-                assert!(!expected, "seed {seed}: {refuted:?}");
-                assert_ne!(has_order(refuted.placed), Some(false), "seed {seed}");
-                let contradiction = refuted.contradiction.unwrap_or(answers.count());
+            SearchDecision::Order(_) => assert!(expected, "seed {seed}"),
+            SearchDecision::None(refutation) => {
+                assert!(!expected, "seed {seed}: {refutation:?}");
+                assert_ne!(has_order(refutation.placed), Some(false), "seed {seed}");
+                let contradiction = refutation.contradiction.unwrap_or(answers.count());
                 assert_ne!(has_order(contradiction), Some(true), "seed {seed}");
             }
-            Decision::OutOfMemory | Decision::OutOfSteps => panic!("seed {seed}"),
+            SearchDecision::OutOfMemory | SearchDecision::OutOfSteps => panic!("seed {seed}"),
         }
         (yes, no) = (yes + u32::from(expected), no + u32::from(!expected));
         if let Finding::None(Stuck { blamed, .. }) = search(&mut model, &calls, Limits::default()) {
@@ -216,13 +225,14 @@ fn a_late_contradiction_is_found_in_a_window() {
     for seed in 0..40 {
         let told = with_wrong_answer(history(seed, 200), seed);
         let (mut key, calls) = key(&told);
-        let answers = Answers::of(&calls);
+        let answers = OrderedAnswers::of(&calls);
         let state = key.initial();
-        let mut search = DepthFirst::new(&mut key, state, &calls, 64, AvoidWaste::Yes, Limits::default());
+        let mut search =
+            DepthFirstSearch::new(&mut key, state, &calls, 64, AvoidWaste::Yes, Limits::default());
         let end = search.run(20_000);
         let placed = search.answered();
         if let Some(count) = contradiction(&mut key, &calls, &answers, placed) {
-            assert!(!matches!(end, End::Order(_)), "seed {seed}: {count}");
+            assert!(!matches!(end, SearchEnd::Order(_)), "seed {seed}: {count}");
             let (_, part) = answers.first(count).of(&calls);
             assert_ne!(try_everything(&mut key, state, &part), Some(true), "seed {seed}");
             found += u32::from(placed > 32);
@@ -272,7 +282,7 @@ fn a_stretch_from_the_middle_contradicts_itself() {
                 unwritten: value.clone(),
                 ..History::default()
             };
-            let (mut key, calls) = Key::of(&begun, "x", &operations, Before::Nothing);
+            let (mut key, calls) = SingleKeyModel::of(&begun, "x", &operations, EarlierState::Nothing);
             let initial = key.initial();
             assert_ne!(
                 try_everything(&mut key, initial, &calls),

@@ -4,58 +4,58 @@ use std::collections::BTreeMap;
 
 /// Number of a set. Equal sets have equal numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Used(u32);
+pub(super) struct OperationSetId(u32);
 
-impl Used {
+impl OperationSetId {
     /// The empty set.
     pub(super) const NONE: Self = Self(0);
 }
 
 /// Number of selected operations of each class, ordered by class.
-type Counts = Box<[(u32, u32)]>;
+type ClassCounts = Box<[(u32, u32)]>;
 
 /// All sets that occurred in a search. Only the number of operations per class matters, because
 /// equal operations are used in the order of their calls.
 #[derive(Debug)]
-pub(super) struct UnknownSets {
-    sets: Vec<Counts>,
-    names: BTreeMap<Counts, Used>,
+pub(super) struct UnknownOperationSets {
+    sets: Vec<ClassCounts>,
+    names: BTreeMap<ClassCounts, OperationSetId>,
     bytes: usize,
 }
 
-impl UnknownSets {
+impl UnknownOperationSets {
     pub(super) fn new() -> Self {
-        let none = Counts::default();
+        let none = ClassCounts::default();
         Self {
             sets: vec![none.clone()],
-            names: BTreeMap::from([(none, Used::NONE)]),
+            names: BTreeMap::from([(none, OperationSetId::NONE)]),
             bytes: 0,
         }
     }
 
     /// Returns the number of operations of a class in a set.
-    pub(super) fn count(&self, used: Used, class: u32) -> u32 {
+    pub(super) fn count(&self, used: OperationSetId, class: u32) -> u32 {
         let counts = self.of(used);
         let at = counts.binary_search_by_key(&class, |(class, _)| *class);
         at.map_or(0, |at| counts[at].1)
     }
 
     /// Returns the set with one more operation of a class.
-    pub(super) fn with(&mut self, used: Used, class: u32) -> Used {
+    pub(super) fn with(&mut self, used: OperationSetId, class: u32) -> OperationSetId {
         let mut counts = self.of(used).to_vec();
         match counts.binary_search_by_key(&class, |(class, _)| *class) {
             Ok(at) => counts[at].1 += 1,
             Err(at) => counts.insert(at, (class, 1)),
         }
-        let counts = Counts::from(counts);
+        let counts = ClassCounts::from(counts);
         if let Some(name) = self.names.get(&counts) {
             return *name;
         }
-        let name = Used(
+        let name = OperationSetId(
             u32::try_from(self.sets.len())
                 .expect("the memory limit is reached before the numbers are used up"),
         );
-        self.bytes += 2 * (size_of_val(&*counts) + size_of::<Counts>() + 32);
+        self.bytes += 2 * (size_of_val(&*counts) + size_of::<ClassCounts>() + 32);
         self.sets.push(counts.clone());
         self.names.insert(counts, name);
         name
@@ -63,7 +63,7 @@ impl UnknownSets {
 
     /// True if the first set is part of the second. Then everything that can follow the second can
     /// also follow the first.
-    pub(super) fn is_within(&self, first: Used, second: Used) -> bool {
+    pub(super) fn is_within(&self, first: OperationSetId, second: OperationSetId) -> bool {
         let mut others = self.of(second).iter();
         first == second
             || self.of(first).iter().all(|(class, count)| {
@@ -77,7 +77,7 @@ impl UnknownSets {
         self.bytes
     }
 
-    fn of(&self, used: Used) -> &[(u32, u32)] {
+    fn of(&self, used: OperationSetId) -> &[(u32, u32)] {
         &self.sets[used.0 as usize]
     }
 }
@@ -88,26 +88,22 @@ mod tests {
 
     #[test]
     fn sets_are_compared_by_how_many_of_each_class() {
-        let mut unknown_sets = UnknownSets::new();
-        let one = unknown_sets.with(Used::NONE, 7);
-        let two = unknown_sets.with(one, 7);
-        let other = unknown_sets.with(one, 3);
-        let both = unknown_sets.with(two, 3);
+        let mut sets = UnknownOperationSets::new();
+        let one = sets.with(OperationSetId::NONE, 7);
+        let two = sets.with(one, 7);
+        let other = sets.with(one, 3);
+        let both = sets.with(two, 3);
         assert_eq!(
-            unknown_sets.with(other, 7),
+            sets.with(other, 7),
             both,
             "the order of insertion does not matter"
         );
         assert_eq!(
-            (
-                unknown_sets.count(both, 7),
-                unknown_sets.count(both, 3),
-                unknown_sets.count(both, 1)
-            ),
+            (sets.count(both, 7), sets.count(both, 3), sets.count(both, 1)),
             (2, 1, 0)
         );
         for (first, second, expected) in [
-            (Used::NONE, both, true),
+            (OperationSetId::NONE, both, true),
             (one, two, true),
             (two, one, false),
             (other, both, true),
@@ -115,11 +111,7 @@ mod tests {
             (other, two, false),
             (both, both, true),
         ] {
-            assert_eq!(
-                unknown_sets.is_within(first, second),
-                expected,
-                "{first:?} in {second:?}"
-            );
+            assert_eq!(sets.is_within(first, second), expected, "{first:?} in {second:?}");
         }
     }
 }

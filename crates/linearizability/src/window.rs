@@ -9,16 +9,16 @@
 //!
 //! Calls after the end of the window are irrelevant. Answers after its end are ignored.
 
-use super::depth_first::{AvoidWaste, DepthFirst, End};
+use super::depth_first::{AvoidWaste, DepthFirstSearch, SearchEnd};
 use super::history::Moment;
 use super::model::Model;
 use super::search::{Call, Limits};
 
 /// All answers, ordered by time, with their positions among the calls.
 #[derive(Debug)]
-pub(super) struct Answers(Vec<(Moment, usize)>);
+pub(super) struct OrderedAnswers(Vec<(Moment, usize)>);
 
-impl Answers {
+impl OrderedAnswers {
     /// Collects the answers of calls.
     pub(super) fn of<S>(calls: &[Call<S>]) -> Self {
         let calls = calls.iter().enumerate();
@@ -39,16 +39,16 @@ impl Answers {
     }
 
     /// Returns a window with the first `count` answers.
-    pub(super) fn first(&self, count: usize) -> Window {
-        Window {
+    pub(super) fn first(&self, count: usize) -> TimeWindow {
+        TimeWindow {
             begin: None,
             last: count.checked_sub(1).map(|rank| self.0[rank]),
         }
     }
 
     /// Returns a window with the first `count` answers, without the first `gone` ones.
-    pub(super) fn between(&self, gone: usize, count: usize) -> Window {
-        Window {
+    pub(super) fn between(&self, gone: usize, count: usize) -> TimeWindow {
+        TimeWindow {
             begin: gone.checked_sub(1).map(|rank| self.0[rank].0),
             ..self.first(count)
         }
@@ -57,14 +57,14 @@ impl Answers {
 
 /// A time window.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Window {
+pub(super) struct TimeWindow {
     /// Operations that were answered up to this time are left out.
     begin: Option<Moment>,
     /// The last answer in the window, with the position of its call.
     last: Option<(Moment, usize)>,
 }
 
-impl Window {
+impl TimeWindow {
     /// Returns the calls in the window, and the position of each among all calls.
     pub(super) fn of<S: Clone>(self, calls: &[Call<S>]) -> (Vec<usize>, Vec<Call<S>>) {
         let Some(last) = self.last else {
@@ -101,7 +101,7 @@ const LIMITS: Limits = Limits {
 pub(super) fn contradiction<M: Model>(
     model: &mut M,
     calls: &[Call<M::Step>],
-    answers: &Answers,
+    answers: &OrderedAnswers,
     placed: usize,
 ) -> Option<usize>
 where
@@ -114,8 +114,8 @@ where
         let state = if gone > 0 { anything } else { model.initial() };
         let mut is_refuted = |count: usize| {
             let (_, calls) = answers.between(gone, count).of(calls);
-            DepthFirst::new(model, state, &calls, usize::MAX, AvoidWaste::No, LIMITS).run(u64::MAX)
-                == End::Exhausted
+            DepthFirstSearch::new(model, state, &calls, usize::MAX, AvoidWaste::No, LIMITS).run(u64::MAX)
+                == SearchEnd::Exhausted
         };
         let (mut low, mut high) = (placed, (placed + size + 1).min(answers.count()));
         if is_refuted(high) {

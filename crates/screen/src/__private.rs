@@ -10,10 +10,10 @@ pub mod lesson {
 #[cfg(feature = "terminal")]
 use raft_play_files::recording::Observation;
 
-pub use crate::app::dialogue::{Dialogue, Reply, Report};
 pub use crate::app::exports::take_export;
 pub use crate::app::handout::{handout, lecture_on};
-pub use crate::app::pacing::{Mistake, give_first};
+pub use crate::app::line_runner::{LineError, give_first};
+pub use crate::app::repl::{JsonReportFn, Repl, ReplReply};
 pub use crate::app::search::{open_result, results_for, takes_text};
 pub use crate::app::slides::{lay_out_by_host, show_place, slide_html};
 #[cfg(feature = "terminal")]
@@ -25,11 +25,12 @@ pub use crate::app::travel::visit;
 pub use crate::cluster::details::{drain_told, label};
 #[cfg(feature = "terminal")]
 use crate::cluster::observed::ObservedWorld;
-pub use crate::draw::plain::Printout;
+pub use crate::draw::plain::PlainPrintout;
 pub use crate::draw::plain::status::status_of;
-pub use crate::export::handout::Handout;
+pub use crate::export::handout::LectureHandout;
 #[cfg(feature = "terminal")]
 pub use crate::hosts::repl::{PromptOptions, converse};
+pub use crate::released::renamed::Dialogue;
 pub use crate::store::begin::{DataFolder, blank_desk, cluster_at};
 
 /// Like [`ObservedWorld::recorded`], with the notation that `run` prints.

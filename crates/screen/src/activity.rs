@@ -8,10 +8,10 @@
 //!
 //! In all of them, the user's own work is saved, and what a script plays is not.
 
+pub(crate) mod autosave;
 pub(crate) mod context;
 pub(crate) mod course;
 pub(crate) mod free;
-pub(crate) mod keeping;
 pub(crate) mod lecture;
 pub(crate) mod notes;
 pub(crate) mod playback;
@@ -21,34 +21,34 @@ use std::time::Duration;
 
 use raft_play_files::lesson::Guide;
 
-use self::context::Context;
-use self::course::Learning;
-use self::free::Free;
-use self::lecture::Lecturing;
+use self::context::ActivityContext;
+use self::course::CourseActivity;
+use self::free::FreePlay;
+use self::lecture::LectureActivity;
 use self::playback::NextTurn;
-use self::task::Solving;
+use self::task::TaskActivity;
 use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
 use crate::state::opening::Opening;
 use crate::state::view::View;
 
 /// The user's activity.
-pub(crate) enum Activity {
-    Free(Box<Free>),
-    Task(Box<Solving>),
-    Lecture(Box<Lecturing>),
-    Course(Box<Learning>),
-    Quiz(Box<Learning>),
-    Story(Box<Learning>),
+pub(crate) enum UserActivity {
+    Free(Box<FreePlay>),
+    Task(Box<TaskActivity>),
+    Lecture(Box<LectureActivity>),
+    Course(Box<CourseActivity>),
+    Quiz(Box<CourseActivity>),
+    Story(Box<CourseActivity>),
 }
 
-impl Default for Activity {
+impl Default for UserActivity {
     fn default() -> Self {
         Self::Free(Box::default())
     }
 }
 
-impl Activity {
+impl UserActivity {
     /// Returns its name for a page.
     pub(crate) const fn kind(&self) -> &'static str {
         match self {
@@ -62,11 +62,11 @@ impl Activity {
     }
 
     /// Returns the lecture that `PgDn` continues.
-    pub(crate) fn lecture(&self) -> Option<&Lecturing> {
+    pub(crate) fn lecture(&self) -> Option<&LectureActivity> {
         match self {
             Self::Free(free) => free.lecture.as_deref(),
             Self::Lecture(lecture) => Some(lecture),
-            Self::Story(learning) => learning.lecture.as_deref(),
+            Self::Story(course) => course.lecture.as_deref(),
             Self::Task(_) | Self::Course(_) | Self::Quiz(_) => None,
         }
     }
@@ -90,11 +90,9 @@ impl Activity {
     /// Returns the way back to the current position of a script.
     pub(crate) fn position(&self) -> Option<Opening> {
         match self {
-            _ if self.lecture().is_some() => self.lecture().map(Lecturing::position),
+            _ if self.lecture().is_some() => self.lecture().map(LectureActivity::position),
             Self::Free(_) | Self::Lecture(_) | Self::Task(_) => None,
-            Self::Course(learning) | Self::Quiz(learning) | Self::Story(learning) => {
-                Some(learning.position())
-            }
+            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => Some(course.position()),
         }
     }
 
@@ -103,8 +101,8 @@ impl Activity {
         match self {
             Self::Free(_) | Self::Lecture(_) => self.lecture().map(|lecture| lecture.playback.next_turn()),
             Self::Task(_) => None,
-            Self::Course(learning) | Self::Quiz(learning) | Self::Story(learning) => {
-                Some(learning.playback.next_turn())
+            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => {
+                Some(course.playback.next_turn())
             }
         }
     }
@@ -123,12 +121,12 @@ impl Activity {
         match self {
             Self::Free(_) | Self::Task(_) => {}
             Self::Lecture(lecture) => lecture.playback.stop(),
-            Self::Course(learning) | Self::Quiz(learning) | Self::Story(learning) => learning.playback.stop(),
+            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => course.playback.stop(),
         }
     }
 
     /// Goes to the next or the previous note.
-    pub(crate) fn turn<W: Playable>(&mut self, cx: &mut Context<'_, W>, step: Step) {
+    pub(crate) fn turn<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
         if let Self::Free(free) = self
             && free.lecture.is_some()
             && !(step == Step::Forward && free.has_more_of_answer(cx.view))
@@ -142,40 +140,38 @@ impl Activity {
             Self::Free(free) => notes::turn(&mut free.guide, cx, step),
             Self::Task(task) => notes::turn(&mut task.guide, cx, step),
             Self::Lecture(lecture) => lecture.turn(cx, step),
-            Self::Course(learning) | Self::Quiz(learning) | Self::Story(learning) => learning.turn(cx, step),
+            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => course.turn(cx, step),
         }
     }
 
     /// Must be called after each action, and after each tick with its wall time.
-    pub(crate) fn follow<W: Playable>(&mut self, cx: &mut Context<'_, W>, wall: Option<Duration>) {
+    pub(crate) fn follow<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, wall: Option<Duration>) {
         match self {
             Self::Free(free) => free.follow(cx, wall),
             Self::Task(task) => task.follow(cx, wall),
             Self::Lecture(lecture) => lecture.follow(cx, wall),
-            Self::Course(learning) | Self::Quiz(learning) | Self::Story(learning) => learning.follow(cx),
+            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => course.follow(cx),
         }
     }
 
     /// Handles why the cluster's time has stopped. Returns false if the screen must do so.
-    pub(crate) fn handles<W: Playable>(&mut self, cx: &mut Context<'_, W>, ticked: Ticked) -> bool {
+    pub(crate) fn handles<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, ticked: Ticked) -> bool {
         match self {
             Self::Free(_) | Self::Task(_) => false,
             Self::Lecture(lecture) => lecture.playback.handles(cx, ticked),
-            Self::Course(learning) | Self::Quiz(learning) | Self::Story(learning) => {
-                learning.handles(cx, ticked)
-            }
+            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => course.handles(cx, ticked),
         }
     }
 
     /// Must be called after the cluster's time has passed.
-    pub(crate) fn has_run<W: Playable>(&mut self, cx: &mut Context<'_, W>, ticked: Ticked) {
+    pub(crate) fn has_run<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, ticked: Ticked) {
         let is_met = ticked == Ticked::Goal;
         match self {
             Self::Free(free) => free.follow_notes(cx, true),
             Self::Task(task) => notes::follow(&mut task.guide, cx, true),
             Self::Lecture(lecture) => lecture.has_run(cx, is_met),
-            Self::Course(learning) | Self::Quiz(learning) | Self::Story(learning) => {
-                learning.playback.has_run(cx, is_met);
+            Self::Course(course) | Self::Quiz(course) | Self::Story(course) => {
+                course.playback.has_run(cx, is_met);
             }
         }
     }
@@ -190,9 +186,9 @@ impl Activity {
     }
 
     /// Must be called whenever the cluster has changed.
-    pub(crate) fn look(&mut self, snapshot: &raft_simulator::playground::Snapshot) {
+    pub(crate) fn look(&mut self, cluster: &raft_simulator::playground::ClusterView) {
         if let Some(guide) = self.guide() {
-            guide.look(snapshot);
+            guide.look(cluster);
         }
     }
 }

@@ -2,32 +2,32 @@
 //!
 //! [`App`] combines a session (the cluster) with a view (what the user has chosen to see). It
 //! changes only in [`App::update`] and [`App::tick`]. The same world, actions and ticks always
-//! produce the same scenes. Files are accessed only through the traits in `store::files`. `App` never
+//! produce the same pictures. Files are accessed only through the traits in `store::files`. `App` never
 //! accesses the terminal.
 
 use std::collections::BTreeMap;
 
-mod act;
-mod again;
-pub(crate) mod dialogue;
-mod doing;
+mod activity_info;
+mod autosave;
+mod commands;
 pub(crate) mod exports;
-mod hand;
 pub(crate) mod handout;
 mod homework;
-mod keeping;
 mod keys;
 mod lesson;
+pub(crate) mod line_runner;
 mod links;
+mod log_cursor;
+mod messages;
 mod opening;
 mod overlay;
-pub(crate) mod pacing;
 mod panes;
-mod point;
 mod pointer;
 mod possible;
 mod recovery;
+pub(crate) mod repl;
 mod replay;
+mod restart;
 mod saving;
 pub(crate) mod search;
 pub(crate) mod slides;
@@ -38,38 +38,38 @@ mod update;
 mod why;
 
 use raft_play_files::lesson::Step as Note;
-use raft_simulator::__private::{Names, Played};
+use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::{BranchId, Moment};
 use ratatui::layout::Rect;
 
-pub(crate) use self::doing::Doing;
+pub(crate) use self::activity_info::ActivityInfo;
 pub use self::opening::Navigation;
-use self::pointer::Press;
-use crate::activity::Activity;
-use crate::activity::context::{self, Messages};
-use crate::activity::free::Free;
-use crate::activity::keeping::Keeping;
+use self::pointer::PressedTarget;
+use crate::activity::UserActivity;
+use crate::activity::autosave::AutosaveState;
+use crate::activity::context::{self, ToastState};
+use crate::activity::free::FreePlay;
 use crate::activity::notes::with_steps;
 pub use crate::activity::playback::NextTurn;
 use crate::cluster::progress::Watcher;
-use crate::cluster::session::{Playable, Recovery, Session};
+use crate::cluster::session::{PastRecovery, Playable, Session};
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed::Speed;
 use crate::describe::request;
-use crate::describe::why::Explanation;
+use crate::describe::why::RowExplanation;
 use crate::draw::draw_frame;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
-use crate::input::palette::Scope;
+use crate::input::palette::CommandScope;
 use crate::state::action::{Exit, Size};
-use crate::state::explanation::Arrival;
+use crate::state::explanation::ArrivalPreview;
 use crate::state::first_steps::FirstSteps;
-use crate::state::frame::Frame;
+use crate::state::frame::FrameInput;
 use crate::state::overlay::Mode;
 use crate::state::prompt::History;
-use crate::state::search::Search;
+use crate::state::search::SearchSession;
 use crate::state::servers::Servers;
-use crate::state::view::{Host, Motion, OpenRow, Overlay, Pace, Scene, View};
+use crate::state::view::{Host, Motion, OpenRow, Overlay, Pace, PaneInput, View};
 use crate::store::files::Owner;
 pub use crate::store::files::Repeat;
 
@@ -78,19 +78,19 @@ pub struct App<W: Playable> {
     session: Session<W>,
     view: View,
     files: Owner<W>,
-    activity: Activity,
-    trail: opening::Trail,
+    activity: UserActivity,
+    openings: opening::OpeningHistory,
     /// All saves, unfiltered. The open dialog shows those that match its filter.
     shelf: Vec<OpenRow>,
     /// The last search. It counts only while its window is open.
-    search: Option<Search>,
+    search: Option<SearchSession>,
     /// Cached previews of saves, by name. Valid while the open dialog is open.
     previews: BTreeMap<String, Vec<String>>,
     /// The number in the last proposal of `Action::ProposeNext`.
     proposed: u64,
-    messages: Messages,
+    toast_state: ToastState,
     size: Size,
-    pressed: Option<Press>,
+    pressed: Option<PressedTarget>,
     request: Option<AppRequest>,
     /// The most recent share code.
     shared: Option<String>,
@@ -107,16 +107,16 @@ pub struct App<W: Playable> {
     /// The script of that run, which knows what the run must reach.
     repeated: Option<Box<raft_play_files::save::script::Script>>,
     /// Time stands still until the past of an opened save is recovered.
-    recovery: Option<Box<Recovery<W>>>,
-    keys: keys::Keys,
-    keeping: Keeping,
-    saving: Option<saving::Saving>,
+    recovery: Option<Box<PastRecovery<W>>>,
+    keys: keys::PendingKeys,
+    autosave: AutosaveState,
+    background_save: Option<saving::BackgroundSave>,
     /// The window that the palette has replaced. `:export` shows it again.
     covered: Option<Overlay>,
     /// The steps that go with the latest [`Overlay::Because`].
-    arrival: Option<Arrival>,
+    arrival: Option<ArrivalPreview>,
     /// The chain of causes that goes with the latest [`Overlay::Why`], whose line is the chosen step.
-    explanation: Option<Explanation>,
+    explanation: Option<RowExplanation>,
     /// The session's position when the user last chose a step. The explanation ends if that changes.
     asked_at: Option<(BranchId, Moment, Moment)>,
     /// True if a page lays out the slides itself, so that their text is never divided into screenfuls.
@@ -194,19 +194,19 @@ impl<W: Playable> App<W> {
             welcomes: first_steps.is_some(),
             ..View::default()
         };
-        let mut free = Box::<Free>::default();
+        let mut free = Box::<FreePlay>::default();
         free.first_steps = first_steps;
         let mut app = Self {
             session,
             view,
             files,
-            activity: Activity::Free(free),
-            trail: opening::Trail::default(),
+            activity: UserActivity::Free(free),
+            openings: opening::OpeningHistory::default(),
             shelf: Vec::new(),
             search: None,
             previews: BTreeMap::new(),
             proposed: 0,
-            messages: Messages::default(),
+            toast_state: ToastState::default(),
             size: Size {
                 width: 80,
                 height: 24,
@@ -221,9 +221,9 @@ impl<W: Playable> App<W> {
             to_repeat: None,
             repeated: None,
             recovery: None,
-            keys: keys::Keys::default(),
-            keeping: Keeping::default(),
-            saving: None,
+            keys: keys::PendingKeys::default(),
+            autosave: AutosaveState::default(),
+            background_save: None,
             covered: None,
             arrival: None,
             explanation: None,
@@ -235,20 +235,20 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns the activity, and everything that it may use.
-    fn parts(&mut self) -> (&mut Activity, context::Context<'_, W>) {
-        let cx = context::Context {
+    fn parts(&mut self) -> (&mut UserActivity, context::ActivityContext<'_, W>) {
+        let cx = context::ActivityContext {
             session: &mut self.session,
             view: &mut self.view,
             files: self.files.get_mut(),
-            messages: &mut self.messages,
-            keeping: &mut self.keeping,
+            toast_state: &mut self.toast_state,
+            autosave: &mut self.autosave,
             recovery: &mut self.recovery,
             proposed: &mut self.proposed,
         };
         (&mut self.activity, cx)
     }
 
-    fn cx(&mut self) -> context::Context<'_, W> {
+    fn cx(&mut self) -> context::ActivityContext<'_, W> {
         self.parts().1
     }
 
@@ -265,8 +265,8 @@ impl<W: Playable> App<W> {
         self.view.last_leader = self.view.followed_leader(self.session.snapshot());
         self.view.stopped_last = self.stopped_last();
         self.follow_explanation();
-        self.view.requests = match self.session.glimpse() {
-            Some(glimpse) => glimpse.requests.clone(),
+        self.view.requests = match self.session.moment_preview() {
+            Some(moment_preview) => moment_preview.requests.clone(),
             None => self.session.requests(request::SHOWN),
         };
         self.view.welcomes &= self.has_first_steps() && self.session.commands().is_empty();
@@ -275,21 +275,21 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns the cluster, its story and the view.
-    pub fn scene(&self) -> Scene<'_> {
-        Frame::of(&self.session, &self.view).scene
+    pub fn scene(&self) -> PaneInput<'_> {
+        FrameInput::of(&self.session, &self.view).pane_input
     }
 
     /// Returns everything that a picture needs.
-    pub(crate) fn frame(&self) -> Frame<'_> {
+    pub(crate) fn frame(&self) -> FrameInput<'_> {
         let explains_message = matches!(self.view.overlay, Some(Overlay::Because(_)));
-        Frame {
+        FrameInput {
             slide: self.shown_slide(),
             search: self.search(),
             arrival: self.arrival.as_ref().filter(|_| explains_message),
             explanation: self.open_explanation(),
             is_unsaved: self.unsaved().is_some(),
             offers_name: self.offers_name(),
-            ..Frame::shown(&self.session, &self.view)
+            ..FrameInput::shown(&self.session, &self.view)
         }
     }
 
@@ -300,7 +300,7 @@ impl<W: Playable> App<W> {
 
     /// Returns true if the notes are the hints for a user's first cluster.
     pub fn has_first_steps(&self) -> bool {
-        matches!(&self.activity, Activity::Free(free) if free.first_steps.is_some())
+        matches!(&self.activity, UserActivity::Free(free) if free.first_steps.is_some())
     }
 
     /// Returns what `PgDn` does next. `None` if no lecture runs.
@@ -345,12 +345,12 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns the state machine of the cluster.
-    fn played(&self) -> &'static Played {
-        self.session.story().played()
+    fn machine_vtable(&self) -> &'static MachineVtable {
+        self.session.story().machine_vtable()
     }
 
     /// Returns the names of the servers.
-    fn names(&self) -> &Names {
+    fn names(&self) -> &ServerNames {
         self.session.story().names()
     }
 
@@ -359,13 +359,13 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns everything that a typed command can refer to.
-    pub(crate) fn scope(&self) -> Scope<'_> {
-        let snapshot = self.session.snapshot();
-        Scope {
+    pub(crate) fn scope(&self) -> CommandScope<'_> {
+        let cluster = self.session.snapshot();
+        CommandScope {
             names: self.names(),
-            played: self.played(),
-            snapshot,
-            selected: self.view.selected(snapshot),
+            machine_vtable: self.machine_vtable(),
+            cluster,
+            selected: self.view.selected(cluster),
             journey: self.session.journey(),
             host: self.view.host,
             servers: self.view.servers,
@@ -374,20 +374,20 @@ impl<W: Playable> App<W> {
 
     /// Returns all keys of the main screen.
     pub fn keys(&self) -> Vec<KeyHint> {
-        keymap::help_in(self.view.servers, self.played())
+        keymap::help_in(self.view.servers, self.machine_vtable())
     }
 
     /// Starts the journal of events and messages to the user, see
     /// [`drain_journal`](Self::drain_journal).
     pub fn keep_journal(&mut self) {
-        self.messages.journal = Some(Vec::new());
+        self.toast_state.journal = Some(Vec::new());
         self.session.keep_journal();
     }
 
     /// Returns the journal lines since the last call. Empty if no journal is kept.
     pub fn drain_journal(&mut self) -> Vec<String> {
         self.cx().note_story();
-        self.messages
+        self.toast_state
             .journal
             .as_mut()
             .map_or_else(Vec::new, std::mem::take)
@@ -395,7 +395,7 @@ impl<W: Playable> App<W> {
 
     /// Shows a problem outside of the cluster, and ends the journal.
     pub fn warn(&mut self, sentence: &str) {
-        self.messages.journal = None;
+        self.toast_state.journal = None;
         self.complain(sentence);
     }
 

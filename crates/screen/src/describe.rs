@@ -1,10 +1,10 @@
 //! The meaning of a moment: what messages say, and what can happen next.
 
 pub(crate) mod beginner;
+pub(crate) mod card_texts;
 pub(crate) mod content;
-pub(crate) mod deciding;
+pub(crate) mod decision;
 pub(crate) mod election;
-pub(crate) mod face;
 pub(crate) mod faults;
 pub(crate) mod groups;
 pub mod message;

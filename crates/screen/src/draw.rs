@@ -28,7 +28,7 @@ mod logs;
 pub(crate) mod messages;
 pub(crate) mod notes;
 mod open;
-mod over;
+mod overlays;
 mod palette;
 mod pane;
 pub(crate) mod plain;
@@ -37,7 +37,6 @@ mod rules;
 pub(crate) mod search;
 pub(crate) mod slide;
 pub(crate) mod sliders;
-mod small;
 mod state;
 mod status;
 mod story;
@@ -47,6 +46,7 @@ pub mod text;
 pub mod theme;
 mod timeline;
 mod toast;
+mod too_small;
 mod why;
 
 #[cfg(test)]
@@ -59,16 +59,16 @@ use ratatui::Frame as Canvas;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-pub(crate) use self::help::{Help, signs_with};
+pub(crate) use self::help::{HelpContent, signs_with};
 use self::layout::Layout;
-use self::logs::table::Table;
+use self::logs::table::LogTable;
 use self::theme::{Theme, to_ascii};
 use crate::input::keymap::KeyHint;
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::pictures::{draw, hit, indices_in_view, key_at, lines_in_view, writes_in_view};
-use crate::state::frame::Frame;
+use crate::state::frame::FrameInput;
 use crate::state::sliders::Slider;
-use crate::state::view::{LinkChoice, Pane, Scene};
+use crate::state::view::{LinkChoice, Pane, PaneInput};
 
 impl KeyHint {
     /// Returns the hint with arrow keys in words if only ASCII can be drawn.
@@ -108,30 +108,30 @@ pub enum Hit {
 
 /// Returns the name of the key at a position of the key bar. `bar` must be the one that was
 /// drawn.
-pub(crate) fn key_in(frame: &Frame<'_>, bar: &[KeyHint], area: Rect, place: Position) -> Option<String> {
-    let scene = &frame.scene;
+pub(crate) fn key_in(frame: &FrameInput<'_>, bar: &[KeyHint], area: Rect, place: Position) -> Option<String> {
+    let input = &frame.pane_input;
     let layout = Layout::of_frame(area, frame)?;
     let keys = layout.keys;
-    if let (Some(panel), None) = (&scene.view.course, &scene.view.overlay) {
-        return course::key_at(scene, panel, area, place);
+    if let (Some(panel), None) = (&input.view.course, &input.view.overlay) {
+        return course::key_at(input, panel, area, place);
     }
     if layout.is_bare || !keys.contains(place) {
         return None;
     }
-    let theme = Theme::of(scene.view);
+    let theme = Theme::of(input.view);
     let spelled: Vec<KeyHint> = bar.iter().map(|hint| hint.spelled(&theme)).collect();
-    let bar = if scene.view.ascii { &spelled } else { bar };
+    let bar = if input.view.ascii { &spelled } else { bar };
     key_bar::key_at(bar, keys.width, place.x - keys.x)
 }
 
 /// Draws a frame. `keys` are the rows of the help. `bar` are the hints of the key bar, most
 /// important first. The last hint of `bar` is always shown.
-pub(crate) fn draw_frame(frame: &Frame<'_>, keys: &[KeyHint], bar: &[KeyHint], canvas: &mut Canvas<'_>) {
-    let scene = &frame.scene;
-    let theme = Theme::of(scene.view)
-        .for_terms_of(scene.snapshot)
-        .for_names(scene.story.names());
-    if scene.view.ascii {
+pub(crate) fn draw_frame(frame: &FrameInput<'_>, keys: &[KeyHint], bar: &[KeyHint], canvas: &mut Canvas<'_>) {
+    let input = &frame.pane_input;
+    let theme = Theme::of(input.view)
+        .for_terms_of(input.snapshot)
+        .for_names(input.story.names());
+    if input.view.ascii {
         let spelled = |hints: &[KeyHint]| hints.iter().map(|hint| hint.spelled(&theme)).collect::<Vec<_>>();
         draw_in_theme(frame, &spelled(keys), &spelled(bar), &theme, canvas);
         to_ascii(canvas.buffer_mut());
@@ -141,13 +141,13 @@ pub(crate) fn draw_frame(frame: &Frame<'_>, keys: &[KeyHint], bar: &[KeyHint], c
 }
 
 fn draw_in_theme(
-    frame: &Frame<'_>,
+    frame: &FrameInput<'_>,
     keys: &[KeyHint],
     bar: &[KeyHint],
     theme: &Theme,
     canvas: &mut Canvas<'_>,
 ) {
-    let scene = &frame.scene;
+    let input = &frame.pane_input;
     let area = canvas.area();
     let buffer = canvas.buffer_mut();
     buffer.set_style(area, theme.base);
@@ -157,8 +157,8 @@ fn draw_in_theme(
         if frame.is_unsaved {
             layout.header.width -= text::width(header::UNSAVED);
         }
-        match &scene.view.course {
-            Some(panel) => course::draw(scene, panel, theme, area, buffer),
+        match &input.view.course {
+            Some(panel) => course::draw(input, panel, theme, area, buffer),
             None => draw_main(frame, theme, &layout, bar, buffer),
         }
         if let Some((slide, plan)) = frame.slide.zip(plan.as_ref()) {
@@ -170,12 +170,12 @@ fn draw_in_theme(
         if frame.is_unsaved {
             header::draw_unsaved(theme, whole_header, buffer);
         }
-        let cursor = over::draw(frame, theme, &layout, keys, buffer);
+        let cursor = overlays::draw(frame, theme, &layout, keys, buffer);
         // The toast is drawn last, so that nothing covers it.
-        toast::draw(scene, theme, over::free_row(scene, &layout), buffer);
+        toast::draw(input, theme, overlays::free_row(input, &layout), buffer);
         cursor
     } else {
-        small::draw(scene.view.host, theme, area, buffer);
+        too_small::draw(input.view.host, theme, area, buffer);
         None
     };
     if let Some(cursor) = cursor {
@@ -183,52 +183,52 @@ fn draw_in_theme(
     }
 }
 
-fn draw_main(frame: &Frame<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint], buffer: &mut Buffer) {
-    let scene = &frame.scene;
+fn draw_main(frame: &FrameInput<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint], buffer: &mut Buffer) {
+    let input = &frame.pane_input;
     let faults = frame.faults();
     let shows_counts = !(layout.is_bare && frame.slide.is_some_and(|slide| slide.hides_counts));
     if !layout.is_bare {
         header::draw(frame, &faults, theme, layout.header, buffer);
-        timeline::draw(scene, theme, layout.timeline, buffer);
-        key_bar::draw(scene, theme, bar, layout.keys, buffer);
+        timeline::draw(input, theme, layout.timeline, buffer);
+        key_bar::draw(input, theme, bar, layout.keys, buffer);
     }
 
     if let Some(area) = layout.banner {
-        banner::draw(scene, theme, area, buffer);
+        banner::draw(input, theme, area, buffer);
     }
-    if let (Some(area), Some(assignment)) = (layout.task, &scene.view.assignment) {
+    if let (Some(area), Some(assignment)) = (layout.task, &input.view.assignment) {
         task::draw_pane(assignment, theme, area, buffer);
     }
     if let Some(area) = layout.notes {
-        notes::draw(scene, theme, area, buffer);
+        notes::draw(input, theme, area, buffer);
     }
     if let Some(area) = layout.caption {
-        notes::draw_headline(scene, theme, area, buffer);
+        notes::draw_headline(input, theme, area, buffer);
     }
     let mut has_client = false;
     if let Some(area) = layout.cluster {
-        has_client = cluster::draw(scene, &faults, shows_counts, theme, area, buffer);
+        has_client = cluster::draw(input, &faults, shows_counts, theme, area, buffer);
     }
     if let Some(area) = layout.story {
-        story::draw(scene, theme, area, buffer);
+        story::draw(input, theme, area, buffer);
     }
-    if let Some(place) = layout.why {
-        why::draw(frame, place, theme, buffer);
+    if let Some(position) = layout.why {
+        why::draw(frame, position, theme, buffer);
     }
     if let Some(area) = layout.logs {
-        if scene.view.shows_fields {
-            fields::draw(scene, theme, area, buffer);
+        if input.view.shows_fields {
+            fields::draw(input, theme, area, buffer);
         } else if layout.is_large {
             logs::draw(
-                scene,
-                &Table::of(scene, area, true).with_counts(shows_counts),
+                input,
+                &LogTable::of(input, area, true).with_counts(shows_counts),
                 theme,
                 buffer,
             );
         } else {
-            logs::draw_pane(scene, theme, area, buffer);
+            logs::draw_pane(input, theme, area, buffer);
             if !has_client {
-                status::draw_on_edge(scene, theme, pane::edge(area, area.bottom() - 1), buffer);
+                status::draw_on_edge(input, theme, pane::edge(area, area.bottom() - 1), buffer);
             }
         }
     }
@@ -236,13 +236,13 @@ fn draw_main(frame: &Frame<'_>, theme: &Theme, layout: &Layout, bar: &[KeyHint],
         state::draw(frame, theme, area, buffer);
     }
     if let Some(area) = layout.inspector {
-        inspector::draw(scene, theme, area, buffer);
+        inspector::draw(input, theme, area, buffer);
     }
 }
 
 /// Returns the number of pages that the help needs on a screen of this size.
 pub fn help_pages(keys: &[KeyHint], area: Rect) -> usize {
-    let help = Help {
+    let help = HelpContent {
         rows: keys,
         lists_commands: false,
     };
@@ -250,74 +250,75 @@ pub fn help_pages(keys: &[KeyHint], area: Rect) -> usize {
 }
 
 /// Returns the newest log indices that are visible without a fold, on a screen of this size.
-pub(crate) fn visible_indices(frame: &Frame<'_>, area: Rect) -> Option<RangeInclusive<u64>> {
+pub(crate) fn visible_indices(frame: &FrameInput<'_>, area: Rect) -> Option<RangeInclusive<u64>> {
     Some(logs::in_view(&table(
-        &frame.scene,
+        &frame.pane_input,
         &Layout::of_frame(area, frame)?,
     )?))
 }
 
 /// Returns the table of the logs, if they are visible.
-fn table<'a>(scene: &Scene<'a>, layout: &Layout) -> Option<Table<'a>> {
-    let area = layout.logs.filter(|_| !scene.view.shows_fields)?;
+fn table<'a>(input: &PaneInput<'a>, layout: &Layout) -> Option<LogTable<'a>> {
+    let area = layout.logs.filter(|_| !input.view.shows_fields)?;
     let inner = if layout.is_large { area } else { pane::inner(area) };
-    Some(Table::of(scene, inner, true))
+    Some(LogTable::of(input, inner, true))
 }
 
 /// Returns the lines of the story that are visible on a screen of this size, by index.
-pub(crate) fn visible_lines(frame: &Frame<'_>, area: Rect) -> Option<Range<usize>> {
+pub(crate) fn visible_lines(frame: &FrameInput<'_>, area: Rect) -> Option<Range<usize>> {
     let pane = Layout::of_frame(area, frame)?.story?;
-    Some(story::in_view(&frame.scene, pane))
+    Some(story::in_view(&frame.pane_input, pane))
 }
 
 /// Returns the first and the last visible disk record. Records are counted from the start of the
 /// disk's log.
-pub(crate) fn visible_writes(frame: &Frame<'_>, area: Rect) -> Option<(u64, u64)> {
+pub(crate) fn visible_writes(frame: &FrameInput<'_>, area: Rect) -> Option<(u64, u64)> {
     let pane = Layout::of_frame(area, frame)?.inspector?;
-    inspector::writes_in_view(&frame.scene, pane)
+    inspector::writes_in_view(&frame.pane_input, pane)
 }
 
 /// Returns the line of the step at a position of the open chain of causes.
-pub(crate) fn step_at(frame: &Frame<'_>, area: Rect, place: Position) -> Option<usize> {
+pub(crate) fn step_at(frame: &FrameInput<'_>, area: Rect, place: Position) -> Option<usize> {
     let layout = Layout::of_frame(area, frame)?;
-    why::step_at(&frame.scene, frame.explanation?, layout.why?, place)
+    why::step_at(&frame.pane_input, frame.explanation?, layout.why?, place)
 }
 
 /// Returns the row of the Story at a position, unless a window is open.
-pub(crate) fn row_at(frame: &Frame<'_>, area: Rect, place: Position) -> Option<usize> {
-    let scene = &frame.scene;
+pub(crate) fn row_at(frame: &FrameInput<'_>, area: Rect, place: Position) -> Option<usize> {
+    let input = &frame.pane_input;
     let layout = Layout::of_frame(area, frame)?;
-    if let (Some(why::Place::Chain(pane)), Some(explanation)) = (layout.why, frame.explanation) {
-        return story::opened::row_at(scene, explanation, pane, place);
+    if let (Some(why::ExplanationPosition::Chain(pane)), Some(explanation)) = (layout.why, frame.explanation)
+    {
+        return story::opened::row_at(input, explanation, pane, place);
     }
 
-    let is_free = scene.view.overlay.is_none() && scene.view.course.is_none();
+    let is_free = input.view.overlay.is_none() && input.view.course.is_none();
     let pane = layout.story.filter(|_| is_free)?;
-    story::row_at(scene, pane, place)
+    story::row_at(input, pane, place)
 }
 
 /// Returns what a position on a screen of this size shows.
-pub(crate) fn hit_in(frame: &Frame<'_>, area: Rect, place: Position) -> Hit {
-    let scene = &frame.scene;
+pub(crate) fn hit_in(frame: &FrameInput<'_>, area: Rect, place: Position) -> Hit {
+    let input = &frame.pane_input;
     let Some(layout) = Layout::of_frame(area, frame) else {
         return Hit::Nothing;
     };
-    if let Some(hit) = over::hit(scene, &layout, area, place) {
+    if let Some(hit) = overlays::hit(input, &layout, area, place) {
         return hit;
     }
-    if let Some(panel) = &scene.view.course {
-        return course::hit(scene, panel, area, place);
+    if let Some(panel) = &input.view.course {
+        return course::hit(input, panel, area, place);
     }
-    if scene.view.overlay.is_none() && !layout.is_bare && layout.timeline.contains(place) {
-        return timeline::hit(scene, layout.timeline, place);
+    if input.view.overlay.is_none() && !layout.is_bare && layout.timeline.contains(place) {
+        return timeline::hit(input, layout.timeline, place);
     }
     let within = |pane: Option<Rect>| pane.filter(|pane| pane.contains(place));
     if let Some(pane) = within(layout.cluster) {
-        cluster::hit(scene, pane, place)
+        cluster::hit(input, pane, place)
     } else if let Some(pane) = within(layout.story) {
-        story::hit(scene, pane, place)
+        story::hit(input, pane, place)
     } else if within(layout.logs).is_some() {
-        table(scene, &layout).map_or(Hit::Pane(Pane::Logs), |table| logs::hit(&table, place))
+        table(input, &layout).map_or(Hit::Pane(Pane::Logs), |table| logs::hit(&table, place))
     } else if within(layout.inspector).is_some() {
         Hit::Pane(Pane::Inspector)
     } else {

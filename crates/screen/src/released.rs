@@ -15,4 +15,5 @@ pub(crate) mod owner;
 pub(crate) mod palette;
 pub(crate) mod pictures;
 pub(crate) mod prediction;
+pub(crate) mod renamed;
 pub(crate) mod words;

@@ -3,12 +3,12 @@
 //! The application sees only the traits in `files`. A [`Desk`](simulated::Desk) implements them for simulated
 //! clusters, and leaves the bytes to the [`Store`](simulated::Store) of its host.
 
+pub(crate) mod autosaver;
 pub(crate) mod begin;
 pub(crate) mod error;
 pub(crate) mod files;
 pub mod history;
 pub(crate) mod host;
-pub(crate) mod keeper;
 pub(crate) mod lesson;
 mod lookup;
 #[cfg(feature = "terminal")]

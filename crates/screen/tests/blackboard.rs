@@ -233,8 +233,8 @@ fn a_run_begins_again_as_plain_figure_2() {
     steps_to(&mut learner, "A lowers").sees(&["nextIndex for B to 2"]);
 
     learner.command("nodes 3").command("figure-2").run(80);
-    let snapshot = learner.app.scene().snapshot;
-    assert!(snapshot.leaders().len() == 1 && snapshot.nodes.iter().all(|node| node.log.is_empty()));
+    let cluster = learner.app.scene().snapshot;
+    assert!(cluster.leaders().len() == 1 && cluster.nodes.iter().all(|node| node.log.is_empty()));
 }
 
 #[test]

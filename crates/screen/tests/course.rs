@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use raft_play_files::__private::{CourseLesson, Focus, Level};
+use raft_play_files::__private::{CourseLesson, CourseLevel, LogFocus};
 use raft_play_files::course::{Chapter, Course, runs};
 use raft_play_screen::state::course::ParagraphKind;
 use raft_simulator::fuzz::Random;
@@ -61,11 +61,11 @@ fn play_lesson(
     panic!("the lesson does not end:\n{}", learner.screen());
 }
 
-pub(crate) fn levels(course: &Course) -> impl Iterator<Item = (&Chapter, &Level)> {
+pub(crate) fn levels(course: &Course) -> impl Iterator<Item = (&Chapter, &CourseLevel)> {
     course
         .chapters
         .iter()
-        .filter_map(|chapter| Some((chapter, Level::of(chapter)?)))
+        .filter_map(|chapter| Some((chapter, CourseLevel::of(chapter)?)))
 }
 
 /// Makes moves such as `p3 n1 h`.
@@ -154,7 +154,7 @@ fn read_screen(course: &Course, learner: &Learner, read: &mut BTreeSet<String>) 
 /// their number.
 fn check_claims(course: &Course, learner: &Learner) -> usize {
     let panel = learner.panel();
-    let snapshot = learner.app.scene().snapshot;
+    let cluster = learner.app.scene().snapshot;
     let step = &course.chapters[panel.chapter.0 - 1].steps[panel.step.0 - 1];
     let is_shown = |then: &&String| {
         let last = then.lines().last().unwrap_or_default();
@@ -183,9 +183,9 @@ fn check_claims(course: &Course, learner: &Learner) -> usize {
     claims.push(("gets no “ok”".to_owned(), !picture.contains(": ok")));
     claims.push(("got “ok”, but".to_owned(), picture.contains(": ok")));
     claims.push(("promised nothing".to_owned(), !picture.contains(": ok")));
-    for node in &snapshot.nodes {
+    for node in &cluster.nodes {
         let id = node.id;
-        let leads = snapshot.leaders().iter().any(|leader| leader.id == id);
+        let leads = cluster.leaders().iter().any(|leader| leader.id == id);
         claims.extend([
             (format!("{id} is down"), !node.is_up()),
             (format!("{id}, which may never return"), !node.is_up()),
@@ -193,7 +193,7 @@ fn check_claims(course: &Course, learner: &Learner) -> usize {
             (format!("{id} leads"), leads),
             (format!("{id} won"), leads),
             (format!("elected {id}"), leads),
-            (format!("follows {id}"), leads && snapshot.leaders().len() == 1),
+            (format!("follows {id}"), leads && cluster.leaders().len() == 1),
             (
                 format!("{id} refused"),
                 picture.contains(&format!("{id}: refused")) || picture.contains(" > "),
@@ -237,8 +237,8 @@ fn the_first_lesson_takes_about_fifteen_minutes_and_no_step_plays_long() {
                 3 + 8
             };
             total += played + Duration::from_millis(300) * words + Duration::from_secs(thought);
-            let snapshot = learner.app.scene().snapshot;
-            states.push((snapshot.now, snapshot.trace_hash));
+            let cluster = learner.app.scene().snapshot;
+            states.push((cluster.now, cluster.trace_hash));
         };
         play_lesson(lesson, |_| 1, |_| {}, look);
 
@@ -307,7 +307,12 @@ fn a_question_gives_its_rule_and_marks_the_entries_that_will_decide() {
                     step.text
                 );
                 asked = brackets(learner);
-                assert_eq!(asked.len(), Focus::of(step).entries.len(), "{}", learner.screen());
+                assert_eq!(
+                    asked.len(),
+                    LogFocus::of(step).entries.len(),
+                    "{}",
+                    learner.screen()
+                );
                 assert!(!has_result, "{}", learner.screen());
             } else if !step.choices.is_empty() && !brackets(learner).is_empty() {
                 assert_eq!(brackets(learner), asked, "{}", learner.screen());

@@ -22,7 +22,7 @@ fn each_answer_shows_all_its_steps_and_a_missed_kind_comes_again() {
 
             let chosen = (item.right + usize::from(place == missed)) % item.choices.len();
             learner.press(&(chosen + 1).to_string());
-            learner.sees(&[exercise.offers[chosen].mistake.unwrap_or(exercise.lesson)]);
+            learner.sees(&[exercise.choices[chosen].mistake.unwrap_or(exercise.lesson)]);
             for step in &exercise.steps {
                 learner.sees(&[step.question, &step.finding]);
             }

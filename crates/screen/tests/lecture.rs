@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
 
-use raft_play_files::__private::lessons::check_scene;
+use raft_play_files::__private::slides::check_scene;
 use raft_play_files::lecture::{SpeakerNotes, shipped_names};
 use raft_play_files::lesson::{Condition, Watch};
 use raft_play_files::save::{self, Save};
@@ -178,32 +178,32 @@ impl Hall {
 
     fn seen(&self) -> Seen {
         let notes = self.speaker();
-        let snapshot = self.app.scene().snapshot;
-        let now = snapshot.now.to_string();
-        (notes.place.0, notes.note.0, notes.shown, now, snapshot.trace_hash)
+        let cluster = self.app.scene().snapshot;
+        let now = cluster.now.to_string();
+        (notes.place.0, notes.note.0, notes.shown, now, cluster.trace_hash)
     }
 
     /// Checks what must be true at the end of the current scene.
     fn check_end(&self) {
         let scene = self.speaker().scene;
-        let snapshot = self.app.scene().snapshot;
+        let cluster = self.app.scene().snapshot;
         let end = match ENDS.iter().find(|(title, _)| *title == scene) {
             Some((_, end)) => *end,
-            None if snapshot.settings.rules.broken().next().is_some() => return,
+            None if cluster.settings.rules.broken().next().is_some() => return,
             None => "no violation",
         };
 
         let condition: Condition = end.parse().unwrap_or_else(|error| panic!("{error}"));
-        let leaders: Vec<_> = snapshot
+        let leaders: Vec<_> = cluster
             .leaders()
             .iter()
             .map(|node| (node.id, node.term))
             .collect();
         assert!(
-            Watch::new(condition).is_met(snapshot, &[]),
+            Watch::new(condition).is_met(cluster, &[]),
             "{scene} does not end with `{end}`: leaders {leaders:?}, broken {:?}, at {}",
-            snapshot.broken,
-            snapshot.now
+            cluster.broken,
+            cluster.now
         );
     }
 }

@@ -12,7 +12,7 @@ use std::fs;
 use std::path::Path;
 
 use raft_consensus::Rule;
-use raft_play_files::__private::lessons::Lesson;
+use raft_play_files::__private::slides::CompiledLecture;
 use raft_play_files::__private::{all_stories, rule_of};
 use raft_play_files::save::{Overwrite, SavedRun, Shelf};
 use raft_play_files::without::Story;
@@ -28,7 +28,7 @@ const THURSDAY: &str = include_str!("../../../tests/released/lesson-1/thursday.m
 /// The text, the time and the trace of a slide.
 type Seen = (String, u64, u128);
 
-fn read(text: &str) -> Lesson {
+fn read(text: &str) -> CompiledLecture {
     let folder = tempfile::tempdir().unwrap();
     let name = folder.path().join("test.md");
     read_file(&Shelf::new(folder.path(), None), name.to_str().unwrap(), text)
@@ -46,10 +46,10 @@ fn presents_file(path: &Path) -> Learner {
 }
 
 fn seen(teacher: &Learner) -> Seen {
-    let scene = teacher.app.scene();
-    let notes = &scene.view.notes;
+    let input = teacher.app.scene();
+    let notes = &input.view.notes;
     let text = notes.steps[notes.current].shown(notes.is_answered).to_owned();
-    (text, scene.snapshot.now.nanos(), scene.snapshot.trace_hash)
+    (text, input.snapshot.now.nanos(), input.snapshot.trace_hash)
 }
 
 /// Goes to the next slide. The teacher watches its run, or skips it.
@@ -195,9 +195,9 @@ fn a_block_runs_until_its_commands_have_had_their_effect() {
         // If the effect is there, waiting for it lets no time run.
         let text =
             format!("```raft\n{start}\n```\nA\n```raft\n{block}\n```\nB\n```raft\nuntil {effect}\n```");
-        let lesson = read(&text);
-        assert_eq!(lesson.findings, [], "{block}");
-        assert_eq!(lesson.parts[0].slides[1].run, None, "{block}");
+        let lecture = read(&text);
+        assert_eq!(lecture.findings, [], "{block}");
+        assert_eq!(lecture.parts[0].slides[1].run, None, "{block}");
     }
 }
 
@@ -243,8 +243,8 @@ fn a_slide_about_a_copied_entry_shows_it_on_the_disk() {
         let mut teacher = presents(folder.path(), lesson);
         turn(&mut teacher, true);
 
-        let snapshot = teacher.app.scene().snapshot;
-        assert_eq!(snapshot.nodes[1].durable.to_string(), "2", "{goal}");
+        let cluster = teacher.app.scene().snapshot;
+        assert_eq!(cluster.nodes[1].durable.to_string(), "2", "{goal}");
     }
 }
 
@@ -274,9 +274,9 @@ fn all_scenes_and_stories_play_and_fit() {
         .into_iter()
         .map(|story| format!("without {}", rule_of(&story)));
     for line in stories.chain(presentable_scenes().map(|name| format!("open {name}"))) {
-        let lesson = read(&format!("```raft\n{line}\n```"));
+        let lecture = read(&format!("```raft\n{line}\n```"));
         assert_eq!(
-            (&lesson.findings, overflows(&lesson)),
+            (&lecture.findings, overflows(&lecture)),
             (&Vec::new(), Vec::new()),
             "{line}"
         );
@@ -338,7 +338,7 @@ fn a_lesson_takes_the_names_of_its_logs() {
     let folder = tempfile::tempdir().unwrap();
     presents(folder.path(), text).sees(&["Bo ★ leader 2"]);
 
-    let run = read(text).parts.remove(0).beginning.unwrap().run;
+    let run = read(text).parts.remove(0).setup.unwrap().run;
     assert!(format!("{:?}", run.commands[1]).contains("x=Al"));
 }
 
@@ -400,8 +400,11 @@ fn the_included_lesson_can_be_copied() {
     let path = folder.path().join("mine.md");
     teacher.command(&format!("save {}", path.display()));
 
-    let lesson = read(&fs::read_to_string(&path).unwrap());
-    assert_eq!((&lesson.findings, overflows(&lesson)), (&Vec::new(), Vec::new()));
+    let lecture = read(&fs::read_to_string(&path).unwrap());
+    assert_eq!(
+        (&lecture.findings, overflows(&lecture)),
+        (&Vec::new(), Vec::new())
+    );
     assert_eq!(
         slides(&mut presents_file(&path), false),
         slides(&mut teacher, false)

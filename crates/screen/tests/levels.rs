@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use raft_play_files::__private::Level;
+use raft_play_files::__private::CourseLevel;
 use raft_play_files::course::Course;
 use raft_play_screen::state::course::ParagraphKind;
 
@@ -209,7 +209,9 @@ fn the_first_hint_gives_the_idea_and_the_introduction_and_the_second_a_move() {
     let folder = tempfile::tempdir().unwrap();
     let mut learner = Learner::new(folder.path());
     for chapter in &Course::included().chapters {
-        let Some(level) = Level::of(chapter) else { continue };
+        let Some(level) = CourseLevel::of(chapter) else {
+            continue;
+        };
         let introduction = chapter.steps[0].text.replace('*', "");
         let (first, _) = chapter.steps[0]
             .puzzle
@@ -345,9 +347,9 @@ fn a_full_disk_blocks_a_write_for_ever_but_not_with_snapshots() {
         .press("x")
         .command("restart 3")
         .run(200);
-    let snapshot = learner.app.scene().snapshot;
-    assert!(snapshot.now.nanos() > 2_000_000_000 && snapshot.nodes[2].failure.is_some());
-    assert_eq!(snapshot.nodes[0].commit.number(), 16);
+    let cluster = learner.app.scene().snapshot;
+    assert!(cluster.now.nanos() > 2_000_000_000 && cluster.nodes[2].failure.is_some());
+    assert_eq!(cluster.nodes[0].commit.number(), 16);
 }
 
 #[test]

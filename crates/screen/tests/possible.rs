@@ -44,14 +44,14 @@ fn a_yes_opens_a_branch_whose_notes_lead_to_the_goal() {
     learner.command("open last").app.catch_up();
     assert!(learner.app.scene().view.notes.steps.len() > 3);
     watch(&mut learner);
-    let snapshot = learner.app.scene().snapshot;
+    let cluster = learner.app.scene().snapshot;
     assert!(
-        snapshot
+        cluster
             .nodes
             .iter()
             .all(|node| node.log.iter().all(|(_, entry)| entry.term.number() != 1))
     );
-    assert!(snapshot.broken.is_empty());
+    assert!(cluster.broken.is_empty());
 }
 
 #[test]

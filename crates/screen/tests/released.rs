@@ -17,7 +17,7 @@ use raft_play_screen::cluster::simulated::NarratedWorld;
 use raft_play_screen::export::animation::Shot;
 use raft_play_screen::state::action::{Action, Size};
 use raft_play_screen::state::overlay::TaskProgress;
-use raft_play_screen::state::view::{OpenRow, Scene};
+use raft_play_screen::state::view::{OpenRow, PaneInput};
 use raft_play_screen::store::library::{Library, Opened, Overwrite, Refusal};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{Command, HostKind, Settings, World, WorldOptions};
@@ -165,10 +165,10 @@ impl Library<Cluster> for Foreign {
         Err(Refusal::Failed("no film".to_owned()))
     }
 
-    fn export(&mut self, name: &str, scene: &Scene<'_>, size: Size) -> Result<PathBuf, Refusal> {
+    fn export(&mut self, name: &str, input: &PaneInput<'_>, size: Size) -> Result<PathBuf, Refusal> {
         self.note(format_args!(
             "export {name} of {} at {size:?}",
-            scene.snapshot.nodes.len()
+            input.snapshot.nodes.len()
         ));
         Ok(name.into())
     }

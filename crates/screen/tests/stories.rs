@@ -11,11 +11,11 @@ use crate::learner::Learner;
 
 /// Answers the question of a story from the logs and from what the client has got.
 fn observed(harm: Harm, learner: &Learner) -> String {
-    let scene = learner.app.scene();
-    let nodes = &scene.snapshot.nodes;
-    let leaders = scene.snapshot.leaders();
+    let input = learner.app.scene();
+    let nodes = &input.snapshot.nodes;
+    let leaders = input.snapshot.leaders();
     let last = |is_read| {
-        scene
+        input
             .view
             .requests
             .iter()
@@ -118,9 +118,9 @@ fn the_scene_of_a_story_stops_once_and_its_second_branch_is_safe() {
                 stops.extend(learner.app.scene().view.violation.clone());
             }
             // A later moment would give the answer to the next question away.
-            let scene = learner.app.scene();
-            let now = format!("time {} ms", scene.snapshot.now.nanos() / 1_000_000);
-            assert_eq!(now.parse().ok(), scene.view.notes.steps[shown].until, "{rule}");
+            let input = learner.app.scene();
+            let now = format!("time {} ms", input.snapshot.now.nanos() / 1_000_000);
+            assert_eq!(now.parse().ok(), input.view.notes.steps[shown].until, "{rule}");
         }
         assert_eq!(
             stops.len(),

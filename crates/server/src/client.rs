@@ -1,10 +1,10 @@
 //! Client requests to a server in the same process.
 
 pub(crate) mod call;
+mod closure_query;
 pub(crate) mod error;
 pub(crate) mod handle;
 pub(crate) mod queue;
-mod reader;
 mod requester;
 pub(crate) mod session_client;
 mod session_pool;
@@ -25,14 +25,14 @@ use raft_consensus::types::{
 
 use self::error::AskError;
 use self::handle::MachineType;
-use self::queue::Queue;
-use self::requester::{Requester, USUAL_TIMEOUT};
+use self::queue::ClientQueue;
+use self::requester::{ClusterRequester, USUAL_TIMEOUT};
 use self::streams::Stream;
 use self::ticket::{Changed, Done, ReadDone, Ticket};
 use self::waiting::block_on;
 use self::watch::Watch;
-use crate::engine::mailbox::{Reply, Request, ServerMessage};
-use crate::node::{ClientAnswer, Closure, Query};
+use crate::engine::mailbox::{EngineRequest, ReplyChannel, ServerMessage};
+use crate::node::{ClientAnswer, QueryClosure, StateQuery};
 use crate::reporting::journal::JournalPage;
 use crate::reporting::status::{Health, Status};
 use crate::server::Ended;
@@ -47,7 +47,7 @@ use crate::server::Ended;
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(super) id: NodeId,
-    pub(super) mailbox: Queue,
+    pub(super) mailbox: ClientQueue,
     pub(super) watch: Watch,
     pub(super) machine: MachineType,
 }
@@ -64,7 +64,7 @@ impl Client {
     /// [`propose_in`](Self::propose_in) to prevent this.
     pub fn propose_command(&self, command: impl Into<Bytes>) -> Ticket<Done> {
         let (sender, receiver) = oneshot::channel();
-        let message = ServerMessage::Command(command.into(), Reply::Once(sender));
+        let message = ServerMessage::Command(command.into(), ReplyChannel::Once(sender));
         self.mailbox.send(message);
         Ticket::new(receiver, ticket::done)
     }
@@ -72,17 +72,17 @@ impl Client {
     /// Asks this server's copy of the state machine, without asking the leader. The answer can be
     /// old, but it comes even if the cluster has no leader.
     pub fn read_local(&self, query: impl Into<Bytes>) -> Ticket<ReadDone> {
-        self.ask_local(Query::Bytes(query.into()))
+        self.ask_local(StateQuery::Bytes(query.into()))
     }
 
-    fn ask_local(&self, query: Query) -> Ticket<ReadDone> {
+    fn ask_local(&self, query: StateQuery) -> Ticket<ReadDone> {
         let (sender, receiver) = oneshot::channel();
         self.mailbox.send(ServerMessage::ReadLocal(query, sender));
         Ticket::new(receiver, ticket::read)
     }
 
     /// Asks a closure about each state after the entry `seen`, until it has its result.
-    fn await_condition(&self, closure: Arc<Closure>, seen: LogIndex) -> Ticket<ReadDone> {
+    fn await_condition(&self, closure: Arc<QueryClosure>, seen: LogIndex) -> Ticket<ReadDone> {
         let (sender, receiver) = oneshot::channel();
         self.mailbox.send(ServerMessage::Await(closure, seen, sender));
         Ticket::new(receiver, ticket::read)
@@ -115,7 +115,7 @@ impl Client {
     /// measured in cluster time.
     pub fn open_session(&self, timeout: Duration) -> Ticket<SessionId> {
         self.send_request(
-            Request::Client(ClientRequest::OpenSession { timeout }),
+            EngineRequest::Client(ClientRequest::OpenSession { timeout }),
             ticket::opened,
         )
     }
@@ -124,19 +124,22 @@ impl Client {
     /// example because an earlier request closed it.
     pub fn close_session(&self, session: SessionId) -> Ticket<()> {
         self.send_request(
-            Request::Client(ClientRequest::CloseSession(session)),
+            EngineRequest::Client(ClientRequest::CloseSession(session)),
             ticket::closed,
         )
     }
 
     /// Replicates and applies a command of a session. It takes effect at most once.
     pub fn propose_in(&self, guarded: SessionCommand) -> Ticket<Done> {
-        self.send_request(Request::Client(ClientRequest::ProposeIn(guarded)), ticket::done)
+        self.send_request(
+            EngineRequest::Client(ClientRequest::ProposeIn(guarded)),
+            ticket::done,
+        )
     }
 
     /// The same for a command that this server's own state machine has encoded.
     fn propose_verified(&self, guarded: SessionCommand) -> Ticket<Done> {
-        self.send_request(Request::Verified(guarded), ticket::done)
+        self.send_request(EngineRequest::Verified(guarded), ticket::done)
     }
 
     /// Sends a query to the state machine. The read is linearizable: it sees all writes
@@ -148,7 +151,7 @@ impl Client {
 
     /// Like [`read`](Self::read), with a choice of the method.
     pub fn read_by(&self, way: ReadWay, query: impl Into<Bytes>) -> Ticket<ReadDone> {
-        self.send_request(Request::Read(way, query.into()), ticket::read)
+        self.send_request(EngineRequest::Read(way, query.into()), ticket::read)
     }
 
     /// Adds a server to the cluster as a learner, under a new ID. `token` is a random number that
@@ -173,7 +176,7 @@ impl Client {
 
     /// Like [`add_server`](Self::add_server), but repeats the request, for example during an election.
     pub(crate) fn add_server_patiently(&self, token: JoinToken) -> Result<NodeId, AskError> {
-        let requester = Requester::new(vec![self.clone()], USUAL_TIMEOUT);
+        let requester = ClusterRequester::new(vec![self.clone()], USUAL_TIMEOUT);
         loop {
             if let Changed::JoinedBefore(node) = block_on(requester.ask(|server| server.add_learner(token)))?
             {
@@ -210,8 +213,8 @@ impl Client {
     /// answer was lost: the second answer is then [`Changed::Before`].
     pub fn reconfigure(&self, change: MembershipChange) -> Ticket<Changed> {
         let (sender, receiver) = oneshot::channel();
-        let reply = Reply::Change(Box::new(change.clone()), sender);
-        let request = Request::Client(ClientRequest::Reconfigure(change));
+        let reply = ReplyChannel::Change(Box::new(change.clone()), sender);
+        let request = EngineRequest::Client(ClientRequest::Reconfigure(change));
         self.mailbox
             .send(ServerMessage::Request(Box::new(request), reply));
         Ticket::new(receiver, ticket::changed)
@@ -221,7 +224,7 @@ impl Client {
     /// transfer has started. It can still fail, so check [`Status::leader`].
     pub fn transfer_leadership(&self, target: NodeId) -> Ticket<()> {
         self.send_request(
-            Request::Client(ClientRequest::Transfer(target)),
+            EngineRequest::Client(ClientRequest::Transfer(target)),
             ticket::transfer_started,
         )
     }
@@ -232,7 +235,7 @@ impl Client {
     /// Fails with [`AskError::TransferRefused`] if this server is not the leader, or the only
     /// voter.
     pub fn step_down(&self) -> Ticket<()> {
-        self.send_request(Request::StepDown, ticket::transfer_started)
+        self.send_request(EngineRequest::StepDown, ticket::transfer_started)
     }
 
     /// Returns the latest status of the server. Does not wait for it. To wait for a condition, use
@@ -265,12 +268,14 @@ impl Client {
         Stream::open(self.mailbox.clone())
     }
 
-    fn send_request<T>(&self, request: Request, read: fn(&ClientAnswer) -> Option<T>) -> Ticket<T> {
+    fn send_request<T>(&self, request: EngineRequest, read: fn(&ClientAnswer) -> Option<T>) -> Ticket<T> {
         let (sender, receiver) = oneshot::channel();
         // If the server has stopped, the message is dropped with its sender. The ticket then
         // returns an error.
-        self.mailbox
-            .send(ServerMessage::Request(Box::new(request), Reply::Once(sender)));
+        self.mailbox.send(ServerMessage::Request(
+            Box::new(request),
+            ReplyChannel::Once(sender),
+        ));
         Ticket::new(receiver, read)
     }
 }

@@ -12,7 +12,7 @@ pub(crate) mod typed;
 
 pub(crate) use self::answer_file::AnswerFile;
 pub use self::key_value::{KeyValue, KeyValueCommand, KeyValueError};
-pub(crate) use self::sessions::ApplyFailure;
+pub(crate) use self::sessions::ApplyError;
 pub use self::sessions::SessionRefusal;
 #[doc(hidden)]
 pub use self::sessions::{Execution, SerialCheck, Session, SessionTable, Sessions, WINDOW};

@@ -27,7 +27,7 @@ mod work;
 #[cfg(feature = "simulation")]
 pub use self::image::NodeImage;
 pub use self::io::{Applied, ClientAnswer, Effects, NodeError, NodeInput, Sent, StartError};
-pub(crate) use self::query::{Closure, Query};
+pub(crate) use self::query::{QueryClosure, StateQuery};
 pub use self::routes::{KnownRoute, ROUTES_MOST, RouteEvent, RouteRefusal, Routes};
 pub use self::start::{
     PrepareError, Started, first_nodes, inspect, list, prepare, recovered_log, recovered_state,
@@ -46,11 +46,11 @@ use raft_consensus::types::{
 use raft_consensus::{Input, Observer, Output, Raft, Settings, State};
 
 use self::backoff::Backoff;
-use self::budget::Budget;
-use self::cache::Cache;
+use self::budget::MemoryBudget;
+use self::cache::EntryCache;
 use self::gossip::foreign;
-use self::proposals::Proposals;
-use self::snapshot::{Backlog, SnapshotInProgress};
+use self::proposals::OpenProposals;
+use self::snapshot::{PieceBacklog, SnapshotInProgress};
 use self::volume::VolumeState;
 use self::work::MachinePlace;
 use crate::machine::{Execution, SerialCheck, SessionTable, StateMachine};
@@ -107,14 +107,14 @@ pub struct Node<M, S: Store> {
     /// When to take another snapshot, after one could not be written or read.
     snapshot_retry: Backoff,
     /// Pieces of a snapshot from the leader that the host has not written yet.
-    backlog: Backlog,
-    budget: Budget,
+    backlog: PieceBacklog,
+    budget: MemoryBudget,
     /// True if the state machine has refused a snapshot, and the limit is automatic.
     refuses_snapshots: bool,
     /// `None` if all entries of the log are in memory.
-    cache: Option<Cache>,
+    cache: Option<EntryCache>,
     volume: VolumeState,
-    proposals: Proposals,
+    proposals: OpenProposals,
     /// Queries of the reads that are not answered yet.
     queries: BTreeMap<ProposalId, Bytes>,
     /// Reads that can be answered when the state machine has applied this index.

@@ -6,7 +6,7 @@ use raft_consensus::{Event, Observer};
 
 use crate::network::links::LinkError;
 use crate::node::shortage::Shortage;
-use crate::reporting::report::Alert;
+use crate::reporting::report::OperatorAlert;
 
 /// Logs the events of one server.
 #[derive(Clone, Copy, Debug)]
@@ -40,7 +40,7 @@ impl TracingObserver {
     }
 
     /// Logs trouble that only an operator can end.
-    pub(super) fn alert(self, alert: Alert) {
+    pub(super) fn alert(self, alert: OperatorAlert) {
         tracing::error!(node = %self.node, "{alert}");
     }
 
@@ -127,7 +127,7 @@ impl TracingObserver {
     pub(super) fn data_lost(self, _: NodeId, _: LogIndex) {}
 
     #[expect(clippy::unused_self, reason = "the feature `tracing` needs the node")]
-    pub(super) fn alert(self, _: Alert) {}
+    pub(super) fn alert(self, _: OperatorAlert) {}
 
     #[expect(clippy::unused_self, reason = "the feature `tracing` needs the node")]
     pub(super) fn follower_behind(self, _: NodeId, _: u64) {}

@@ -7,8 +7,8 @@ use raft_consensus::types::{
 };
 use raft_consensus::{Compaction, Limits, Protections, RuleSet, Settings};
 
-use crate::engine::clock::{self, Clock};
-use crate::node::budget::Budget;
+use crate::engine::clock::{self, MonotonicClock};
+use crate::node::budget::MemoryBudget;
 use crate::node::{Applying, NodeSettings, ROUTES_MOST, Routes};
 use crate::storage::wal::{Identity, WalOptions};
 use crate::wire::{self, Versions};
@@ -92,7 +92,7 @@ pub struct ServerOptions {
     /// Versions of the protocol between servers. Tests change them to simulate an upgrade.
     pub(super) versions: Versions,
     /// Tests replace the clock to simulate sleep.
-    pub(super) clock: Clock,
+    pub(super) clock: MonotonicClock,
     pub(super) needs_distinct_addresses: bool,
 }
 
@@ -220,11 +220,11 @@ impl ServerOptions {
         }
     }
 
-    pub(super) fn budget(&self) -> Budget {
+    pub(super) fn budget(&self) -> MemoryBudget {
         match (self.memory_limit, self.limits.compaction.weight) {
-            (Some(bytes), _) => Budget::Fixed(bytes),
-            (None, Some(_)) => Budget::Automatic,
-            (None, None) => Budget::WithoutSnapshots,
+            (Some(bytes), _) => MemoryBudget::Fixed(bytes),
+            (None, Some(_)) => MemoryBudget::Automatic,
+            (None, None) => MemoryBudget::WithoutSnapshots,
         }
     }
 

@@ -18,39 +18,39 @@ use raft_consensus::{Log, Persistent};
 
 use crate::client::Client;
 use crate::client::handle::MachineType;
-use crate::client::queue::Queue;
-use crate::client::streams::Streams;
-use crate::client::watch::{EndOfThread, Watch};
-use crate::engine::admission::Admission;
-use crate::engine::apply::Applier;
+use crate::client::queue::ClientQueue;
+use crate::client::streams::OpenStreams;
+use crate::client::watch::{ThreadExitGuard, Watch};
+use crate::engine::admission::WriteAdmission;
+use crate::engine::apply::ApplyThread;
 use crate::engine::deferring::DeferringWal;
-use crate::engine::gauge::Gauge;
-use crate::engine::handover::Handover;
+use crate::engine::gauge::FreeSpaceGauge;
+use crate::engine::handover::HandoverBuffer;
 use crate::engine::log_reads::ReadThread;
 use crate::engine::mailbox::{Mailbox, ServerMessage};
 use crate::engine::open_requests::OpenRequests;
-use crate::engine::reads::Reads;
+use crate::engine::reads::ReadQueue;
 use crate::engine::run::Engine;
-use crate::engine::run::peers::Peers;
+use crate::engine::run::peers::PeerKnowledge;
 use crate::engine::snapshots::SnapshotThread;
-use crate::engine::sync::{FinishedSyncs, Syncer};
-use crate::engine::timers::Timers;
-use crate::identity::addresses::Addresses;
+use crate::engine::sync::{FinishedSyncs, WalSyncer};
+use crate::engine::timers::ServerTimers;
+use crate::identity::addresses::AddressBook;
 use crate::identity::begin::{Begin, BeginError};
-use crate::identity::founding::{self, Founding};
+use crate::identity::founding::{self, FoundingFile};
 use crate::identity::{alarm, owner, starts};
 use crate::machine::{AnswerFile, StateMachine, message_of_panic};
-use crate::network::links::{ClosedLinks, Links, PeerVersions};
+use crate::network::links::{ClosedLinks, IncomingLinks, PeerVersions};
 use crate::network::transport::Transport;
-use crate::node::cache::Cache;
+use crate::node::cache::EntryCache;
 use crate::node::{Effects, Node, StartError};
 use crate::observer::TracingObserver;
 use crate::options::ServerOptions;
-use crate::reporting::journal::Journal;
-use crate::reporting::report::{Reporter, SyncTime, report_end};
+use crate::reporting::journal::ServerJournal;
+use crate::reporting::report::{ChangeReporter, SyncTimeHistogram, report_end};
 use crate::reporting::status::{Health, Status};
 use crate::storage::real::{DirectoryError, RealDisk};
-use crate::storage::space::Volume;
+use crate::storage::space::VolumeProbe;
 use crate::storage::wal::TornTail;
 
 /// Reason why a server did not start.
@@ -127,26 +127,26 @@ pub struct Server {
 }
 
 /// The log store of a server, as its threads need it.
-struct Storage<M, S: GroupSync> {
-    syncer: Syncer<S>,
+struct StorageParts<M, S: GroupSync> {
+    syncer: WalSyncer<S>,
     finished_syncs: FinishedSyncs<S>,
     /// Called with the node when the server has stopped.
     close: fn(Node<M, S>),
     /// The directory for the files beside the log. `None` for a server in memory.
     disk: Option<RealDisk>,
-    volume: Volume,
+    volume: VolumeProbe,
 }
 
-impl<M: StateMachine, S: GroupSync + 'static> Storage<M, S> {
+impl<M: StateMachine, S: GroupSync + 'static> StorageParts<M, S> {
     fn durable(
         options: &ServerOptions,
         disk: Option<RealDisk>,
-        volume: Volume,
+        volume: VolumeProbe,
         close: fn(Node<M, S>),
     ) -> Result<Self, ServerError> {
         let name = format!("raft-sync-{}", options.id.number());
         let (syncer, finished_syncs) =
-            Syncer::with_thread(name, SyncTime::of(options.id)).map_err(ServerError::Thread)?;
+            WalSyncer::with_thread(name, SyncTimeHistogram::of(options.id)).map_err(ServerError::Thread)?;
         Ok(Self {
             syncer,
             finished_syncs,
@@ -157,10 +157,15 @@ impl<M: StateMachine, S: GroupSync + 'static> Storage<M, S> {
     }
 
     /// Reads the files beside the log. The start is recorded last, so that a refused one changes nothing.
-    fn begin(&mut self, node: &mut Node<M, S>, log: TracingObserver) -> io::Result<(Founding, Addresses)> {
+    fn begin(
+        &mut self,
+        node: &mut Node<M, S>,
+        log: TracingObserver,
+    ) -> io::Result<(FoundingFile, AddressBook)> {
         let share = || self.disk.as_ref().and_then(Disk::share);
-        let mut founding = Founding::open(share(), node.settings().cluster, &node.state().persistent.log)?;
-        let addresses = Addresses::open(share(), node.routes_mut(), log)?;
+        let mut founding =
+            FoundingFile::open(share(), node.settings().cluster, &node.state().persistent.log)?;
+        let addresses = AddressBook::open(share(), node.routes_mut(), log)?;
         if let Some(disk) = &mut self.disk {
             node.keep_answers_in(AnswerFile::open(disk.directory())?);
             founding.mark()?;
@@ -172,7 +177,7 @@ impl<M: StateMachine, S: GroupSync + 'static> Storage<M, S> {
 
 impl<M: StateMachine, S: GroupSync> Node<M, S> {
     /// Turns on all that a real server has, and the playground lacks.
-    pub(crate) fn host(&mut self, options: &ServerOptions, cache: Option<Cache>) {
+    pub(crate) fn host(&mut self, options: &ServerOptions, cache: Option<EntryCache>) {
         self.set_applying(options.applying);
         self.set_hosted();
         self.host_machine();
@@ -237,8 +242,8 @@ impl Server {
         let prepared = begin.prepare(disk, options.identity(), options.wal);
         let (disk, genesis) = prepared.map_err(|source| ServerError::begin(directory, source))?;
         let settings = options.node_settings(genesis, starts::next(&disk).map_err(ServerError::Io)?);
-        let volume = Volume::of(directory.into());
-        let storage = Storage::durable(options, disk.share(), volume.clone(), |node| {
+        let volume = VolumeProbe::of(directory.into());
+        let storage = StorageParts::durable(options, disk.share(), volume.clone(), |node| {
             DeferringWal::close(node.into_store());
         })?;
 
@@ -294,7 +299,7 @@ impl Server {
             node,
             effects,
             // The store can be on another volume than the directory.
-            Storage::durable(options, Some(disk), Volume::unknown(), drop)?,
+            StorageParts::durable(options, Some(disk), VolumeProbe::unknown(), drop)?,
             connect,
         )
     }
@@ -323,13 +328,13 @@ impl Server {
             ..Persistent::default()
         };
         let (node, effects) = Node::with_store(settings, MemoryStore, genesis, machine)?;
-        let (syncer, finished_syncs) = Syncer::without_thread();
-        let storage = Storage {
+        let (syncer, finished_syncs) = WalSyncer::without_thread();
+        let storage = StorageParts {
             syncer,
             finished_syncs,
             close: drop,
             disk: None,
-            volume: Volume::unknown(),
+            volume: VolumeProbe::unknown(),
         };
         Self::run(options, node, effects, storage, connect)
     }
@@ -338,7 +343,7 @@ impl Server {
         options: &ServerOptions,
         mut node: Node<M, S>,
         effects: Effects<S>,
-        mut storage: Storage<M, S>,
+        mut storage: StorageParts<M, S>,
         connect: impl FnOnce(Mailbox) -> T,
     ) -> Result<Self, ServerError> {
         let (messages, received) = unbounded();
@@ -357,7 +362,7 @@ impl Server {
             cluster: health.cluster,
             incarnation: node.settings().raft.incarnation,
         };
-        let Storage {
+        let StorageParts {
             syncer,
             finished_syncs,
             close,
@@ -365,18 +370,18 @@ impl Server {
             volume,
         } = storage;
         let name = |work| format!("raft-{work}-{}", options.id.number());
-        let (applier, apply_thread) = Applier::start(name("apply")).map_err(ServerError::Thread)?;
+        let (applier, apply_thread) = ApplyThread::start(name("apply")).map_err(ServerError::Thread)?;
         let (snapshots, snapshot_thread) =
             SnapshotThread::start(name("snapshot"), messages.clone()).map_err(ServerError::Thread)?;
         let reader = node.store().log_reader();
         let started = reader.map(|reader| ReadThread::start(name("read"), reader, messages.clone()));
         let (log_reads, read_thread) = started.transpose().map_err(ServerError::Thread)?.unzip();
-        node.host(options, log_reads.is_some().then(Cache::default));
-        let timers = Timers::new(options);
-        let links = Links::new(&mailbox, options.election_timeout);
+        node.host(options, log_reads.is_some().then(EntryCache::default));
+        let timers = ServerTimers::new(options);
+        let links = IncomingLinks::new(&mailbox, options.election_timeout);
         let watch = Watch::new(Status::of(&node, 0, &links, timers.now()), health.clone());
         let engine = Engine {
-            peers: Peers::new(&node, options, disk),
+            peers: PeerKnowledge::new(&node, options, disk),
             node,
             effects,
             transport: connect(mailbox.clone()),
@@ -387,31 +392,31 @@ impl Server {
             applier,
             snapshots,
             log_reads,
-            gauge: Gauge::new(volume),
+            gauge: FreeSpaceGauge::new(volume),
             now: timers.now(),
             timers,
             founding,
             addresses,
             health,
             observer,
-            journal: Journal::new(observer),
+            journal: ServerJournal::new(observer),
             journal_reads: Vec::new(),
             open_requests: OpenRequests::default(),
             commands: Vec::new(),
-            streams: Streams::default(),
+            streams: OpenStreams::default(),
             links,
             watch: watch.clone(),
-            reporter: Reporter::new(options.id),
-            reads: Reads::new(options.applying),
-            admission: Admission::new(options.election_timeout),
-            handover: Handover::new(options.election_timeout),
+            reporter: ChangeReporter::new(options.id),
+            reads: ReadQueue::new(options.applying),
+            admission: WriteAdmission::new(options.election_timeout),
+            handover: HandoverBuffer::new(options.election_timeout),
             removed: BTreeMap::new(),
             transfer: None,
             is_finishing: false,
         };
         let name = format!("raft-{}", options.id.number());
         let id = options.id;
-        let end = EndOfThread(watch.clone());
+        let end = ThreadExitGuard(watch.clone());
         let work = move || {
             let end = end;
             let ended = catch_unwind(AssertUnwindSafe(|| engine.run()));
@@ -437,7 +442,7 @@ impl Server {
         Ok(Self {
             client: Client {
                 id: options.id,
-                mailbox: Queue::new(messages),
+                mailbox: ClientQueue::new(messages),
                 watch,
                 machine: MachineType::of::<M>(),
             },
@@ -478,7 +483,7 @@ impl Server {
     fn stop(&mut self) -> Ended {
         self.mailbox.send(ServerMessage::Shutdown);
         if let Some(thread) = self.thread.take() {
-            // `EndOfThread` records a panic.
+            // `ThreadExitGuard` records a panic.
             drop(thread.join());
         }
         self.ended().expect("the thread has recorded its end")

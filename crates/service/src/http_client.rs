@@ -47,16 +47,16 @@ pub fn url_of(server: &str) -> String {
 /// The address of a server has neither a port nor a protocol.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the port is missing. A server prints its address, such as {0}:7101")]
-pub struct MissingPort(String);
+pub struct MissingPortError(String);
 
 /// Checks the address of a server on the command line.
-pub fn server_address(text: &str) -> Result<String, MissingPort> {
+pub fn server_address(text: &str) -> Result<String, MissingPortError> {
     let address = text.trim_end_matches('/');
     let port = address.rsplit_once(':').map(|(_, port)| port.parse::<u16>());
     if address.contains("://") || matches!(port, Some(Ok(_))) {
         return Ok(address.to_owned());
     }
-    Err(MissingPort(address.to_owned()))
+    Err(MissingPortError(address.to_owned()))
 }
 
 /// Says in a few words why a server did not answer.

@@ -21,7 +21,7 @@ use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::sync::{Semaphore, watch};
 use tokio_io_timeout::TimeoutWriter;
 
-pub(crate) use self::socket::Socket;
+pub(crate) use self::socket::ClientSocket;
 
 /// The most connections at once.
 const CONNECTIONS_MAX: u16 = 4096;
@@ -69,7 +69,7 @@ pub fn bind(address: impl ToSocketAddrs) -> io::Result<std::net::TcpListener> {
 
 /// Answers requests until `stop` changes. Each connection keeps a copy of `stop` until its open request
 /// is complete. `passed_on` brings connections from other ports. `answer` also learns if the client runs
-/// on this computer. A request with a query has its `Socket` as an extension.
+/// on this computer. A request with a query has its `ClientSocket` as an extension.
 pub async fn serve<A, F, B>(
     listener: TcpListener,
     mut passed_on: UnboundedReceiver<std::net::TcpStream>,
@@ -107,7 +107,7 @@ pub async fn serve<A, F, B>(
         drop(stream.set_nodelay(true));
         let is_local = is_local(&stream).unwrap_or(false);
         let (answer, builder, mut stop) = (answer.clone(), builder.clone(), stop.clone());
-        let mut socket = Socket::new(stream);
+        let mut socket = ClientSocket::new(stream);
         tokio::spawn(async move {
             {
                 let mut limited = TimeoutWriter::new(socket.clone());

@@ -19,8 +19,8 @@ use raft_consensus::types::Address;
 use raft_server::__private::is_wildcard;
 use raft_server::MutualTls;
 
-pub use self::error::{AddressError, RunError, ServeError, SetupError};
-use self::stored::Stored;
+pub use self::error::{AddressError, ServeError, ServerRunError, SetupError};
+use self::stored::StoredOptions;
 
 /// Base port for links between servers. The port of S1 is one higher.
 pub const LISTEN_PORT: u16 = 7100;
@@ -59,13 +59,13 @@ pub fn with_free_port(address: String) -> String {
 }
 
 /// The secret and the certificates of a server.
-pub struct Checked {
+pub struct Credentials {
     pub token: Option<String>,
     tls: Option<MutualTls>,
 }
 
 /// Checks everything about the options that does not depend on other servers.
-pub fn check(stored: &Stored) -> Result<Checked, SetupError> {
+pub fn check(stored: &StoredOptions) -> Result<Credentials, SetupError> {
     let (listen, http) = (
         stored.listen.as_deref().unwrap_or_default(),
         stored.http.as_deref().unwrap_or_default(),
@@ -91,12 +91,12 @@ pub fn check(stored: &Stored) -> Result<Checked, SetupError> {
             source,
         })?;
     }
-    Ok(Checked { token, tls })
+    Ok(Credentials { token, tls })
 }
 
 /// The error about an address on which the server can't listen.
-fn unusable(option: &'static str, address: &str, source: io::Error) -> RunError {
-    RunError::Listen {
+fn unusable(option: &'static str, address: &str, source: io::Error) -> ServerRunError {
+    ServerRunError::Listen {
         option,
         address: address.to_owned(),
         source,

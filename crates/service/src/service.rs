@@ -21,7 +21,7 @@ mod tags;
 mod waiters;
 
 pub(crate) use self::backup::read_backup;
-pub(crate) use self::http::Policy;
+pub(crate) use self::http::ServicePolicy;
 pub use self::http::{Service, ServiceOptions};
 pub use self::metrics::Metrics;
 pub use self::store::{Change, Condition, Outcome, Store, Value};

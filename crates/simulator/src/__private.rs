@@ -3,43 +3,52 @@
 pub use crate::fuzz::brink::brink_under;
 pub use crate::fuzz::coverage::examined_in;
 pub use crate::fuzz::plan::unusual_start;
-pub use crate::playground::caught::{Panic, caught, note_if_caught};
 pub use crate::playground::data_dir::{has_figure_2, stored_nodes_of};
 pub use crate::playground::history::history_in;
-pub use crate::playground::names::frozen::{configuration_with_names, detail_with_names, error_with_names};
-pub use crate::playground::names::{Name, Names, is_name};
-pub use crate::playground::played::{NoCommand, OtherMachine, Played};
-pub use crate::playground::recording::{Fault, with_network};
+pub use crate::playground::machine_vtable::{InvalidCommandError, MachineVtable, WrongMachineError};
+pub use crate::playground::names::released_texts::{
+    configuration_with_names, detail_with_names, error_with_names,
+};
+pub use crate::playground::names::{ServerName, ServerNames, is_name};
+pub use crate::playground::panics::{CaughtPanic, caught, note_if_caught};
+pub use crate::playground::recording::{LoggedMistake, with_network};
 pub use crate::playground::spacetime::diagram_of;
 pub use crate::playground::timeline::send_past;
 pub use crate::playground::world::{
-    Change, Contents, Examined, Finding, Side, begin_world, earlier_and_latest_violations, finding_in,
-    last_change_in, narrator_for, own_disks, played_in, request_ids, restore_world,
+    ExaminationCounts, FindingSide, MachineFinding, StateChange, StateContents, begin_world,
+    earlier_and_latest_violations, finding_in, last_change_in, narrator_for, own_disks, played_in,
+    request_ids, restore_world,
 };
 
 /// The account of a run: what has happened, why, and what is possible now.
 pub mod explain {
     pub use crate::explain::cause::{
-        Cause, Failure, FailureKind, LineId, Misstep, Reason, Silence, Timeout, Violation, harm_of,
+        ElectionFailure, ElectionFailureKind, EventReason, ExplainedViolation, LeaderSilence, LineCause,
+        StoryLineId, TimeoutReasons, UnsafeStep, harm_of,
     };
-    pub use crate::explain::decision::{Check, Checked, Decision};
-    pub use crate::explain::effects::{Effect, Effects};
-    pub use crate::explain::election::{Ballot, Election, Reply};
-    pub use crate::explain::faults::reach::{Reach, Way};
-    pub use crate::explain::faults::{Fault, FaultKind, Faults, is_delayed};
-    pub use crate::explain::meaning::{
-        Answer, Ask, Fact, Lifeline, Meaning, NamedEntry, Purpose, Standing, Stretch,
+    pub use crate::explain::decision::{ConsistencyCheck, ConsistencyResult, ServerDecision};
+    pub use crate::explain::effects::{EffectFinder, ServerEffect};
+    pub use crate::explain::election::{ElectionAttempt, VoteExchange, VoterDecision};
+    pub use crate::explain::faults::reach::{LostDirection, ReachableVoters};
+    pub use crate::explain::faults::{FaultHistory, FaultKind, InjectedFault, is_delayed};
+    pub use crate::explain::line_facts::{
+        AppendPurpose, EntryRange, LifelineRole, LifelineState, LineFacts, NamedEntry, RequestAnswer,
+        RequestContent, StoryEvent,
     };
-    pub use crate::explain::memory::traffic::Mishap;
+    pub use crate::explain::memory::traffic::DeliveryProblem;
     pub use crate::explain::narrator::{
-        account_of, credit_to_script, keep_notation, plain_meaning, tell_command_with_meaning,
-        tell_with_meanings, with_names, without_log_file,
+        credit_to_script, keep_notation, plain_meaning, tell_command_with_meaning, tell_with_meanings,
+        trace_facts_of, with_names, without_log_file,
     };
-    pub use crate::explain::outlook::candidacy::{Bar, Candidacy, Chance, Doubt, Prospect};
-    pub use crate::explain::outlook::commit::{Commit, Holdup, Stage, acknowledged};
-    pub use crate::explain::outlook::situation::{Leaderless, Situation};
-    pub use crate::explain::outlook::wait::{Wait, WaitKind};
-    pub use crate::explain::outlook::{Absence, Account, Outlook};
+    pub use crate::explain::outlook::commit::{
+        CommitProgress, ReplicationHoldup, ReplicationStage, acknowledged,
+    };
+    pub use crate::explain::outlook::forecast::{
+        CampaignObstacle, DecidingFactor, ElectionForecast, Feasibility, VoteProspect,
+    };
+    pub use crate::explain::outlook::situation::{ClusterSituation, NoLeaderReason};
+    pub use crate::explain::outlook::wait::{WaitReason, WaitReasonKind};
+    pub use crate::explain::outlook::{ClusterOutlook, TraceFacts, UnreachableReason};
     pub use crate::explain::words::content::{change_of_members, content_of};
     pub use crate::explain::words::list_of;
     pub use crate::explain::words::naming::by_position;
@@ -47,13 +56,16 @@ pub mod explain {
 
 /// The rows of the Story, and their words.
 pub mod story {
-    pub use crate::explain::story::chronicle::summary::LINES_MAX;
-    pub use crate::explain::story::chronicle::{Chronicle, Told};
-    pub use crate::explain::story::outcome::{
-        Election, EventKind, Outcome, Repair, Request, RequestLines, Status, Winner, verb_and_server,
+    pub use crate::explain::story::history::summary::LINES_MAX;
+    pub use crate::explain::story::history::{NarratedLine, StoryHistory};
+    pub use crate::explain::story::row::StoryRow;
+    pub use crate::explain::story::row_content::{
+        ElectionSummary, ElectionWinner, LogRepair, RequestLines, RequestStatus, RowContent, RowEventKind,
+        TrackedRequest, verb_and_server,
     };
-    pub use crate::explain::story::row::Row;
-    pub use crate::explain::story::rows::Rows;
-    pub use crate::explain::story::sentence::{Piece, Sentence, Tone, of_event, piece, plain, text_of};
+    pub use crate::explain::story::rows::StoryRows;
+    pub use crate::explain::story::sentence::{
+        SentencePart, SentenceTone, StyledSentence, of_event, piece, plain, text_of,
+    };
     pub use crate::playground::spacetime::note_in_diagram;
 }

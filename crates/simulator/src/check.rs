@@ -29,13 +29,13 @@ mod violation;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use self::archive::{Archive, Committed};
-use self::beginning::Beginning;
+use self::archive::{CommittedEntries, EntryArchive};
+use self::beginning::ObservationStart;
 use self::requests::RequestLedger;
-use self::server::Server;
+use self::server::ObservedServer;
 use self::sessions::SessionLedger;
 
-pub(crate) use self::beginning::Loaded;
+pub(crate) use self::beginning::LoadedBounds;
 pub use self::fact::{Ballot, Base, Effect, Fact, Found, Kept, WrongAnswer};
 pub use self::outline::Outline;
 pub use self::violation::{Property, Violation};
@@ -46,7 +46,7 @@ use raft_consensus::types::{
 
 /// A leader's change of the configuration.
 #[derive(Clone, Copy, Debug)]
-struct Change {
+struct ConfigurationChange {
     leader: NodeId,
     term: Term,
     index: LogIndex,
@@ -63,13 +63,13 @@ pub struct Checker {
     /// All configurations that were ever in a log.
     configurations: BTreeMap<LogPosition, Arc<Configuration>>,
     watched: BTreeSet<Property>,
-    servers: NodeMap<Server>,
+    servers: NodeMap<ObservedServer>,
     /// The leader of each term.
     leaders: BTreeMap<Term, NodeId>,
     /// The vote of each server in each term.
     votes: BTreeMap<(Term, NodeId), NodeId>,
-    archive: Archive,
-    committed: Committed,
+    archive: EntryArchive,
+    committed: CommittedEntries,
     /// Hash of the state in each snapshot by its last index, and the first server that had it.
     states: BTreeMap<LogIndex, (u64, NodeId)>,
     /// Highest index that a client knows to be committed, from an acknowledgement or a read.
@@ -84,8 +84,8 @@ pub struct Checker {
     requests: RequestLedger,
     /// The last change of the configuration. It is checked after the step that made it, because
     /// that step can also commit entries.
-    change: Option<Change>,
-    beginning: Beginning,
+    change: Option<ConfigurationChange>,
+    beginning: ObservationStart,
     /// Servers that are programs. Their disks hold bytes of their own, so only their reports are known.
     programs: BTreeSet<NodeId>,
     /// True after the first violation. Later ones can follow from it.
@@ -104,8 +104,8 @@ impl Checker {
             servers: NodeMap::new(),
             leaders: BTreeMap::new(),
             votes: BTreeMap::new(),
-            archive: Archive::default(),
-            committed: Committed::default(),
+            archive: EntryArchive::default(),
+            committed: CommittedEntries::default(),
             states: BTreeMap::new(),
             acknowledged: LogIndex::GENESIS,
             reads: BTreeMap::new(),
@@ -113,7 +113,7 @@ impl Checker {
             ledger: SessionLedger::default(),
             requests: RequestLedger::default(),
             change: None,
-            beginning: Beginning::WithCluster,
+            beginning: ObservationStart::WithCluster,
             programs: BTreeSet::new(),
             has_reported: false,
             found: None,
@@ -164,7 +164,7 @@ impl Checker {
                 log,
             } => self.on_started(node, ballot, base, log),
             Fact::Found(found) => {
-                self.beginning = Beginning::Late;
+                self.beginning = ObservationStart::Late;
                 self.on_found(&found);
             }
             Fact::Stopped { node } => self.server(node).leads = None,
@@ -268,8 +268,8 @@ impl Checker {
 
     /// Returns the state of a server, which is empty if the server is unknown.
     #[inline]
-    fn server(&mut self, node: NodeId) -> &mut Server {
-        self.servers.get_or_insert_with(node, Server::default)
+    fn server(&mut self, node: NodeId) -> &mut ObservedServer {
+        self.servers.get_or_insert_with(node, ObservedServer::default)
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! This module decides all that as data. Panes, levels and the page only choose from it, and word it.
 //!
-//! - `memory` is the one state that is rebuilt from the trace. It holds the `faults`, the mishaps of
+//! - `memory` is the one state that is rebuilt from the trace. It holds the `faults`, the delivery problems of
 //!   messages, and the ballots of each `election`.
 //! - The `narrator` turns each event into a line, with its `meaning`, its `cause` and its `words`. The
 //!   `story` sorts the lines into rows. Levels read the `effects` instead, which need no words.
@@ -16,11 +16,11 @@ mod causes;
 pub(crate) mod decision;
 pub(crate) mod effects;
 pub(crate) mod election;
-mod facts;
 pub(crate) mod faults;
-pub(crate) mod meaning;
+pub(crate) mod line_facts;
 pub(crate) mod memory;
 pub(crate) mod narrator;
 pub(crate) mod outlook;
 pub(crate) mod story;
+mod story_events;
 pub(crate) mod words;

@@ -19,36 +19,41 @@
 
 #[cfg(any(test, feature = "proptest"))]
 pub mod any;
-pub(crate) mod caught;
 mod choice;
 mod clients;
 mod clock;
+mod cluster_view;
 mod command;
 pub(crate) mod data_dir;
-mod draw;
+mod disk_writes;
 pub(crate) mod history;
 mod host;
 mod load;
+pub(crate) mod machine_vtable;
 mod mirror;
 pub(crate) mod names;
 mod network;
-pub(crate) mod played;
+pub(crate) mod panics;
 mod program;
+mod random;
 mod record;
 pub(crate) mod recording;
 mod settings;
-mod snapshot;
 pub(crate) mod spacetime;
 pub(crate) mod timeline;
 mod trace;
 pub(crate) mod world;
-mod written;
 
 pub use self::choice::Choice;
 pub use self::clients::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
 pub use self::clock::Clock;
+pub use self::cluster_view::{
+    ClusterView, Condition, DiskView, MessageId, MessageView, NodeView, PeerView, Place, RoleView,
+    SnapshotView, TimerView, Whereabouts,
+};
 pub use self::command::{Command, CommandError, TimedCommand};
 pub use self::data_dir::{DataDirError, stored_nodes};
+pub use self::disk_writes::{DiskRecords, Fate, WrittenBatch};
 pub use self::host::HostKind;
 pub use self::load::Load;
 pub use self::network::CLUSTER;
@@ -61,10 +66,6 @@ pub use self::recording::{
     Cause, RecordedMessage, RecordedPrint, RecordedServers, RecordedStep, Recording, Unknown,
 };
 pub use self::settings::{DiskFault, DiskSettings, LinkSettings, Settings, Span, Switch};
-pub use self::snapshot::{
-    Condition, DiskView, MessageId, MessageView, NodeView, PeerView, Place, RoleView, Snapshot, SnapshotView,
-    TimerView, Whereabouts,
-};
 pub use self::spacetime::Spacetime;
 pub use self::timeline::{Branch, BranchId, Moment, PORTION, ReturnPoint, Rewind, Timeline};
 pub use self::world::{
@@ -72,7 +73,6 @@ pub use self::world::{
     LastProposal, LinkImage, MessageImage, NODES_MAX, NodeImage, ProcessImage, RequestOutcome, Requests,
     TimerImage, World, WorldError, WorldImage, WorldOptions, WriteImage,
 };
-pub use self::written::{DiskRecords, Fate, WrittenBatch};
 
 pub use raft_server::node::ClientAnswer;
 
@@ -81,4 +81,4 @@ pub use crate::explain::story::{Made, Mark, StoryLine, Weight, Why};
 pub use crate::explain::words::node_names;
 
 #[expect(deprecated, reason = "released names stay")]
-pub use crate::released::{Happening, Told};
+pub use crate::released::{Happening, Snapshot, Told};

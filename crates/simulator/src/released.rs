@@ -1,4 +1,4 @@
-//! Names of the first release. Each is exported from the module that had it.
+//! Names of earlier releases. Each is exported from the module that had it.
 
 /// Earlier name of [`crate::fuzz::LastGoodState`].
 #[deprecated = "use `LastGoodState`"]
@@ -15,3 +15,7 @@ pub type Happening = crate::playground::TraceEvent;
 /// Earlier name of [`crate::playground::RequestOutcome`].
 #[deprecated = "use `RequestOutcome`"]
 pub type Told<'a> = crate::playground::RequestOutcome<'a>;
+
+/// Earlier name of [`crate::playground::ClusterView`]. It is not a snapshot in the sense of Raft.
+#[deprecated = "use `ClusterView`"]
+pub type Snapshot = crate::playground::ClusterView;

@@ -37,12 +37,12 @@ fn a_data_directory_powers_the_cluster_on_again() {
             .expect("it is in use")
             .to_string();
         assert!(error.contains("in use"), "{error}");
-        let snapshot = world.snapshot();
-        (snapshot.nodes[0].term, snapshot.nodes[0].log.clone())
+        let cluster = world.snapshot();
+        (cluster.nodes[0].term, cluster.nodes[0].log.clone())
     };
     let mut world = in_folder(folder.path(), 3).unwrap();
-    let snapshot = world.snapshot();
-    for node in &snapshot.nodes {
+    let cluster = world.snapshot();
+    for node in &cluster.nodes {
         assert_eq!((node.term, &node.log), (term, &log));
         assert_eq!(node.commit.number(), 0, "the commit index is not on the disk");
     }

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::ops::Range;
 
-use raft_simulator::__private::explain::{Outlook, Reason, account_of};
+use raft_simulator::__private::explain::{ClusterOutlook, EventReason, trace_facts_of};
 
 use self::run::{Frame, Run};
 
@@ -53,19 +53,19 @@ fn try_run(seed: u64, court: &mut Court) {
     let (mut run, mut twin) = (Run::new(seed, false), Run::new(seed, true));
     for _ in 0..FRAMES {
         run.advance();
-        let (snapshot, account) = (run.world.snapshot(), account_of(&run.narrator));
-        court.place = format!("seed {seed} at {}", snapshot.now);
+        let (cluster, trace_facts) = (run.world.snapshot(), trace_facts_of(&run.narrator));
+        court.place = format!("seed {seed} at {}", cluster.now);
 
         // Nothing of the twin's extra faults is needed, so its reasons must be the same.
         twin.advance();
-        if twin.world.snapshot().delivered == snapshot.delivered && !twin.is_harmed() {
+        if twin.world.snapshot().delivered == cluster.delivered && !twin.is_harmed() {
             let reasons = (run.reasons(), twin.reasons());
             court.judge("harmless faults", (), &reasons, reasons.0 == reasons.1);
         }
 
         // A world can't be copied between the failure of a disk and the stop of its server.
         let Ok(image) = run.world.image() else { continue };
-        let outlook = Outlook::new(&snapshot, account.as_ref());
+        let outlook = ClusterOutlook::new(&cluster, trace_facts.as_ref());
         let frame = Frame::new(&run, &outlook, image);
         situation::judge(&frame, court);
         elections::judge(&frame, court);
@@ -75,11 +75,11 @@ fn try_run(seed: u64, court: &mut Court) {
     court.place = format!("seed {seed}");
     for reason in twin
         .story
-        .meanings()
+        .line_facts()
         .iter()
         .filter_map(|own| own.cause.reason.as_deref())
     {
-        if let Reason::Violation(violation) = reason {
+        if let EventReason::Violation(violation) = reason {
             court.judge(
                 "harmless rule",
                 (),

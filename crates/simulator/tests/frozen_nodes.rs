@@ -49,8 +49,8 @@ fn a_node_whose_disk_fails_when_it_thaws_is_down_and_its_clients_know() {
     let mut world = Lab::restore(image, HostKind::Inline, None).unwrap();
     world.command(Command::Thaw(S1)).unwrap();
     world.run_until(world.now().after(Duration::from_secs(1)));
-    let snapshot = world.snapshot();
-    let node = snapshot.node(S1).unwrap();
+    let cluster = world.snapshot();
+    let node = cluster.node(S1).unwrap();
     assert_eq!(node.condition, Condition::Down);
     let failure = node.failure.as_deref().unwrap();
     assert!(failure.contains("disk failed"), "{failure}");

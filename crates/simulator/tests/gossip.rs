@@ -20,7 +20,7 @@ use raft_server::machine::KeyValue;
 use raft_server::node::{Node, NodeInput, NodeSettings, RouteEvent, RouteRefusal, Routes};
 use raft_server::storage::simulated::SimulatedDisk;
 use raft_server::storage::wal::{Wal, WalOptions};
-use raft_simulator::playground::{Command, HostKind, Loss, Settings, Snapshot, Switch, TraceEvent};
+use raft_simulator::playground::{ClusterView, Command, HostKind, Loss, Settings, Switch, TraceEvent};
 
 fn run(world: &mut Lab, millis: u64) {
     lab::run(world, millis);
@@ -37,8 +37,8 @@ fn led(nodes: u64, seed: u64) -> Lab {
     world
 }
 
-fn knows(snapshot: &Snapshot, node: NodeId, of: NodeId) -> Option<String> {
-    let routes = &snapshot.node(node).expect("it exists").routes;
+fn knows(cluster: &ClusterView, node: NodeId, of: NodeId) -> Option<String> {
+    let routes = &cluster.node(node).expect("it exists").routes;
     routes.address_of(of).map(ToString::to_string)
 }
 
@@ -88,10 +88,10 @@ fn all_learn_of_a_move_within_a_few_rounds() {
         let moved = id(1 + seed % nodes);
         act(&mut world, Command::Readdress(moved));
         let address = format!("ch-{}.1", moved.number());
-        let has_heard = |snapshot: &Snapshot| {
+        let has_heard = |cluster: &ClusterView| {
             let others = (1..=nodes).map(id).filter(|node| *node != moved);
             others
-                .filter(|node| knows(snapshot, *node, moved) == Some(address.clone()))
+                .filter(|node| knows(cluster, *node, moved) == Some(address.clone()))
                 .count() as u64
         };
         let mut rounds = 0;
@@ -164,8 +164,8 @@ fn without_gossip_nothing_is_different_from_a_world_where_all_know_all() {
     act(&mut world, Command::Join);
     run(&mut world, 2_000);
     assert_eq!(losses(&mut world), BTreeMap::new());
-    let snapshot = world.snapshot();
-    for node in &snapshot.nodes {
+    let cluster = world.snapshot();
+    for node in &cluster.nodes {
         assert_eq!(node.routes.known().len(), 3, "{}", node.id);
     }
 }

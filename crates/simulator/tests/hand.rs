@@ -18,8 +18,8 @@ use raft_simulator::playground::{
 #[track_caller]
 fn wait_for(world: &mut Lab, kind: MessageKind, from: NodeId, to: NodeId) -> MessageView {
     for _ in 0..1_000 {
-        let snapshot = world.snapshot();
-        let found = snapshot.messages.into_iter().find(|message| {
+        let cluster = world.snapshot();
+        let found = cluster.messages.into_iter().find(|message| {
             let envelope = &message.envelope;
             (envelope.message.kind(), envelope.from, envelope.to) == (kind, from, to)
         });
@@ -43,8 +43,8 @@ fn an_append_under_way() -> (Lab, NodeId, NodeId, MessageView) {
 }
 
 fn whereabouts(world: &mut Lab, message: MessageId) -> Option<Whereabouts> {
-    let snapshot = world.snapshot();
-    let found = snapshot.messages.iter().find(|view| view.id == message);
+    let cluster = world.snapshot();
+    let found = cluster.messages.iter().find(|view| view.id == message);
     found.map(|view| view.whereabouts)
 }
 
@@ -191,8 +191,8 @@ fn a_target_that_is_down_or_frozen_does_what_it_does_to_any_message() {
 fn a_duplicate_arrives_right_behind_it_or_is_held_as_well() {
     let (mut world, _, _, append) = an_append_under_way();
     act(&mut world, Command::Duplicate(append.id));
-    let snapshot = world.snapshot();
-    let copy = snapshot.messages.last().expect("the copy is there").clone();
+    let cluster = world.snapshot();
+    let copy = cluster.messages.last().expect("the copy is there").clone();
     assert_eq!((copy.due, copy.whereabouts), (append.due, Whereabouts::OnTheWire));
     act(&mut world, Command::Hold(copy.id));
     act(&mut world, Command::Duplicate(copy.id));
@@ -217,8 +217,8 @@ fn a_vote_that_is_held_elects_nobody() {
     };
     let mut world = lab_with(3, 4, linked(slow));
     for _ in 0..300 {
-        let snapshot = world.snapshot();
-        let votes = snapshot.messages.iter().filter(|message| {
+        let cluster = world.snapshot();
+        let votes = cluster.messages.iter().filter(|message| {
             let is_vote = matches!(message.envelope.message, Message::RequestVoteResponse(_));
             is_vote && message.whereabouts == Whereabouts::OnTheWire
         });

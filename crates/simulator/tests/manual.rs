@@ -29,8 +29,8 @@ fn choose(world: &mut Lab, wanted: impl Fn(&Choice) -> bool) {
 /// Delivers all messages of this kind, one after the other.
 #[track_caller]
 fn deliver_all(world: &mut Lab, kind: MessageKind) {
-    let snapshot = world.snapshot();
-    let messages = snapshot.messages.iter();
+    let cluster = world.snapshot();
+    let messages = cluster.messages.iter();
     let of_kind = messages.filter(|message| message.envelope.message.kind() == kind);
     for message in of_kind {
         act(world, Command::Deliver(message.id));

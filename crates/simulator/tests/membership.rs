@@ -15,8 +15,8 @@ use raft_simulator::playground::{Command, Narrator, Place, Switch};
 
 /// Returns the voters and learners of the current configuration.
 fn members(world: &mut Lab) -> (Vec<u64>, Vec<u64>) {
-    let snapshot = world.snapshot();
-    let configuration = snapshot.configuration().expect("a cluster has a configuration");
+    let cluster = world.snapshot();
+    let configuration = cluster.configuration().expect("a cluster has a configuration");
     let numbers = |ids: &BTreeSet<NodeId>| ids.iter().map(|id| id.number()).collect();
     (numbers(&configuration.voters), numbers(&configuration.learners))
 }
@@ -159,8 +159,8 @@ fn one_node_grows_to_a_cluster_by_joins() {
     }
     act(&mut world, propose(None, "x=1"));
     run(&mut world, 500);
-    let snapshot = world.snapshot();
-    let logs = snapshot.nodes.iter().map(|node| &node.contents);
+    let cluster = world.snapshot();
+    let logs = cluster.nodes.iter().map(|node| &node.contents);
     assert!(
         logs.clone()
             .all(|contents| *contents == [("x".to_owned(), "1".to_owned())])
@@ -199,8 +199,8 @@ fn a_joint_change_waits_for_both_majorities_and_is_then_left_by_itself() {
     act(&mut world, Command::Reconfigure { voters, learners });
     run(&mut world, 400);
     let is_joint = |world: &mut Lab| {
-        let snapshot = world.snapshot();
-        let node = snapshot.node(leader).expect("it is there");
+        let cluster = world.snapshot();
+        let node = cluster.node(leader).expect("it is there");
         node.log.configuration().is_joint()
     };
     assert!(is_joint(&mut world), "the new majority alone does not commit it");

@@ -264,8 +264,8 @@ fn what_clients_are_told_is_true_under_faults() {
     let mut passed = (0, 0, 0);
     for seed in 0..150 {
         let (mut world, answers) = troubled(seed);
-        let snapshot = world.snapshot();
-        let log = &snapshot.nodes[0].log;
+        let cluster = world.snapshot();
+        let log = &cluster.nodes[0].log;
         let commands: Vec<String> = log
             .iter()
             .filter_map(|(_, entry)| entry.payload.command())

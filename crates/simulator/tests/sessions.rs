@@ -10,7 +10,7 @@ use raft_consensus::types::{NodeId, SerialNumber, SessionId};
 use raft_server::machine::SessionRefusal;
 use raft_server::node::ClientAnswer;
 use raft_simulator::check::{Property, Violation};
-use raft_simulator::playground::{Command, LinkSettings, Settings, Snapshot};
+use raft_simulator::playground::{ClusterView, Command, LinkSettings, Settings};
 
 use crate::common::{choices, lab};
 
@@ -144,7 +144,7 @@ fn a_leader_stamps_the_time_once_a_second_while_sessions_are_open() {
 fn time_goes_on_from_the_last_stamp_under_a_new_leader() {
     let (mut world, _) = with_session(3, 60_000);
     run(&mut world, 5_000);
-    let time = |snapshot: &Snapshot| snapshot.nodes.iter().map(|node| node.sessions.time()).max();
+    let time = |cluster: &ClusterView| cluster.nodes.iter().map(|node| node.sessions.time()).max();
     let before = time(&world.snapshot());
     let leader = world.leader().unwrap();
     act(&mut world, Command::Crash(leader));
@@ -154,7 +154,7 @@ fn time_goes_on_from_the_last_stamp_under_a_new_leader() {
 
 /// Runs clients with sessions, which send numbered commands and retry them while servers fail. Each
 /// client appends its marks to its own key, so the state shows how often each command took effect.
-fn troubled(seed: u64, broken: Option<Rule>) -> Result<Snapshot, Violation> {
+fn troubled(seed: u64, broken: Option<Rule>) -> Result<ClusterView, Violation> {
     let mut choices = Choices(seed);
     let link = LinkSettings {
         duplication_ppm: 100_000,
@@ -217,8 +217,8 @@ fn troubled(seed: u64, broken: Option<Rule>) -> Result<Snapshot, Violation> {
 fn each_command_of_a_session_takes_effect_once_under_faults() {
     let mut effects = 0;
     for seed in 0..150 {
-        let snapshot = troubled(seed, None).unwrap_or_else(|violation| panic!("seed {seed}: {violation}"));
-        for node in &snapshot.nodes {
+        let cluster = troubled(seed, None).unwrap_or_else(|violation| panic!("seed {seed}: {violation}"));
+        for node in &cluster.nodes {
             for (key, value) in &node.contents {
                 effects += 1;
                 assert_eq!(value.matches('.').count(), 1, "seed {seed}: {key} is {value}");
@@ -293,8 +293,8 @@ fn sessions_travel_with_a_snapshot() {
     assert_eq!(world.leader(), Some(others[0]), "it leads now");
     act(&mut world, Command::Retry { to: None });
     run(&mut world, 500);
-    let snapshot = world.snapshot();
-    for node in &snapshot.nodes {
+    let cluster = world.snapshot();
+    for node in &cluster.nodes {
         assert_eq!(node.contents, [("x".to_owned(), "a".to_owned())], "{}", node.id);
     }
     assert_eq!(world.violations(), []);

@@ -6,20 +6,21 @@ use lab::{Lab, act, id, isolate, lab, lab_on, lab_with, loaded, run};
 use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_simulator::playground::{
-    Command, Condition, HostKind, LinkSettings, NodeView, Record, RoleView, Settings, Snapshot, Span, Switch,
+    ClusterView, Command, Condition, HostKind, LinkSettings, NodeView, Record, RoleView, Settings, Span,
+    Switch,
 };
 
 fn propose(world: &mut Lab, command: &str) {
     act(world, lab::propose(None, command));
 }
 
-fn leader(snapshot: &Snapshot) -> NodeId {
-    snapshot.leaders().first().expect("somebody leads").id
+fn leader(cluster: &ClusterView) -> NodeId {
+    cluster.leaders().first().expect("somebody leads").id
 }
 
-fn assert_converged(snapshot: &Snapshot) {
-    let first = &snapshot.nodes[0];
-    for node in &snapshot.nodes {
+fn assert_converged(cluster: &ClusterView) {
+    let first = &cluster.nodes[0];
+    for node in &cluster.nodes {
         assert_eq!(
             node.log, first.log,
             "{} and {} have different logs",
@@ -143,8 +144,8 @@ fn a_frozen_leader_is_deposed_and_learns_it_when_it_thaws() {
     let frozen = leader(&world.snapshot());
     act(&mut world, Command::Freeze(frozen));
     run(&mut world, 2_000);
-    let snapshot = world.snapshot();
-    assert_eq!(snapshot.leaders().len(), 2, "the frozen one still believes");
+    let cluster = world.snapshot();
+    assert_eq!(cluster.leaders().len(), 2, "the frozen one still believes");
     act(&mut world, Command::Thaw(frozen));
     run(&mut world, 500);
     let thawed = world.snapshot();
@@ -472,8 +473,8 @@ fn a_lone_node_leads_and_commits_alone() {
     run(&mut world, 1_000);
     propose(&mut world, "x=1");
     run(&mut world, 100);
-    let snapshot = world.snapshot();
-    assert_eq!(snapshot.nodes[0].contents, [("x".to_owned(), "1".to_owned())]);
+    let cluster = world.snapshot();
+    assert_eq!(cluster.nodes[0].contents, [("x".to_owned(), "1".to_owned())]);
 
     assert!(world.now() > VirtualTime::default());
 }
@@ -563,8 +564,8 @@ fn tied_timers_expire_together_at_every_moment() {
         let crashed = leader(&world.snapshot());
         act(&mut world, Command::Crash(crashed));
         act(&mut world, Command::TieTimers(Vec::new()));
-        let snapshot = world.snapshot();
-        let others: Vec<_> = snapshot.nodes.iter().filter(|node| node.id != crashed).collect();
+        let cluster = world.snapshot();
+        let others: Vec<_> = cluster.nodes.iter().filter(|node| node.id != crashed).collect();
         let is_candidate = |node: &&&NodeView| matches!(node.role, RoleView::Candidate { .. });
         assert_eq!(others.iter().filter(is_candidate).count(), 4, "moment {moment}");
     }

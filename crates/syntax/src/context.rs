@@ -4,25 +4,25 @@ use super::{past, skip_blank};
 
 /// The text before a position.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Context<'a> {
+pub(super) struct PrecedingText<'a> {
     /// The last word, number, quoted text or sign. Empty at the beginning.
     pub(super) last: &'a str,
     /// The last bracket without its counterpart, or an empty text.
     pub(super) bracket: &'a str,
     /// The last field between these brackets.
-    pub(super) field: Option<Field<'a>>,
+    pub(super) field: Option<PrecedingField<'a>>,
 }
 
 /// A field before a position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Field<'a> {
+pub(super) struct PrecedingField<'a> {
     /// Its name.
     pub(super) name: &'a str,
     /// The text from its value on.
     pub(super) value: &'a str,
 }
 
-impl<'a> Context<'a> {
+impl<'a> PrecedingText<'a> {
     /// Returns what precedes a position, in bytes.
     pub(super) fn before(text: &'a str, position: usize) -> Self {
         let (mut rest, mut last) = (text, "");
@@ -45,7 +45,7 @@ impl<'a> Context<'a> {
                 ':' => {
                     if let Some((_, field)) = open.last_mut() {
                         let value = skip_blank(rest);
-                        *field = Some(Field { name: last, value });
+                        *field = Some(PrecedingField { name: last, value });
                     }
                 }
                 _ => {}
@@ -105,7 +105,7 @@ mod tests {
     fn the_last_token_and_the_last_field_are_found() {
         let text = r#"(a: 1, /* b: */ c: (d: "x: (", 'y', r"(z" 2.5), "#;
         let before = |part: &str| {
-            let context = Context::before(text, text.find(part).unwrap());
+            let context = PrecedingText::before(text, text.find(part).unwrap());
             let field = context.field.map(|field| field.name);
             (context.last, field)
         };
@@ -114,10 +114,10 @@ mod tests {
         assert_eq!(before("c:"), (",", Some("a")));
         assert_eq!(before("d:"), ("(", None));
         assert_eq!(before("2.5"), ("r\"(z\"", Some("d")));
-        assert_eq!(Context::before(text, text.len()).last, ",");
-        assert_eq!(Context::before(text, text.len()).field.unwrap().name, "c");
-        assert_eq!(Context::before(text, text.len()).bracket, "(");
-        assert_eq!(Context::before("", 0), Context::default());
-        assert_eq!(Context::before(")))", 3).field, None);
+        assert_eq!(PrecedingText::before(text, text.len()).last, ",");
+        assert_eq!(PrecedingText::before(text, text.len()).field.unwrap().name, "c");
+        assert_eq!(PrecedingText::before(text, text.len()).bracket, "(");
+        assert_eq!(PrecedingText::before("", 0), PrecedingText::default());
+        assert_eq!(PrecedingText::before(")))", 3).field, None);
     }
 }

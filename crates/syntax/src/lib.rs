@@ -19,7 +19,7 @@ pub mod __private {
 
 use ron::error::{Error, Position, SpannedError};
 
-use self::context::{Context, is_field, is_in_word};
+use self::context::{PrecedingText, is_field, is_in_word};
 use self::nearest::nearest;
 
 /// A mistake in a text, and its position.
@@ -70,7 +70,7 @@ impl Problem {
         let what = match what {
             Some(what) => what,
             None => match unbalanced(text, start) {
-                Some(Unbalanced::Wrong { open, at, letter }) if is_structural(&error.code) => {
+                Some(BracketProblem::Wrong { open, at, letter }) if is_structural(&error.code) => {
                     (line, column) = position(text, at);
                     let (opened_line, opened_column) = position(text, open);
                     let opened = &text[open..=open];
@@ -79,7 +79,7 @@ impl Problem {
                         closing(opened)
                     )
                 }
-                Some(Unbalanced::Open { open }) if rest.is_empty() => {
+                Some(BracketProblem::Open { open }) if rest.is_empty() => {
                     (line, column) = position(text, text.len());
                     let (opened_line, opened_column) = position(text, open);
                     let opened = &text[open..=open];
@@ -188,7 +188,7 @@ fn explain_text_end(code: &Error, rest: &str) -> Option<String> {
 
 /// Explains a number such as `0,15`, which the parser takes for two values.
 fn explain_decimal_comma(text: &str, start: usize) -> Option<String> {
-    let meant = Context::before(text, start).decimal(&text[start..])?;
+    let meant = PrecedingText::before(text, start).decimal(&text[start..])?;
     Some(format!("decimals follow a point, not a comma; write {meant}"))
 }
 
@@ -313,7 +313,7 @@ fn explain_error(code: &Error, text: &str, start: usize, example: &str) -> Strin
 
 /// Explains two values without a comma between them.
 fn explain_missing_comma(text: &str, start: usize) -> String {
-    let (rest, before) = (&text[start..], Context::before(text, start));
+    let (rest, before) = (&text[start..], PrecedingText::before(text, start));
     if before.bracket == "[" && (rest.starts_with(':') || is_field(rest)) {
         return "a list has no fields; is a `]` missing before this?".to_owned();
     }
@@ -357,7 +357,7 @@ fn explain_point(rest: &str) -> String {
 
 /// Explains another token in the place of a name: that of a field, or a word such as `Leader`.
 fn explain_missing_name(text: &str, start: usize) -> String {
-    let (rest, before) = (&text[start..], Context::before(text, start));
+    let (rest, before) = (&text[start..], PrecedingText::before(text, start));
     if let Some(field) = before.list_without_brackets(rest) {
         return format!(
             "the name of a field belongs here; if `{field}` has several values, write {field}: […]"
@@ -419,7 +419,7 @@ fn brief(text: &str) -> String {
 }
 
 /// A problem with the brackets before an error.
-enum Unbalanced {
+enum BracketProblem {
     /// A closing bracket does not match the open one.
     Wrong { open: usize, at: usize, letter: char },
     /// A bracket is never closed.
@@ -427,7 +427,7 @@ enum Unbalanced {
 }
 
 /// Checks all brackets up to and including the position of the error.
-fn unbalanced(text: &str, error: usize) -> Option<Unbalanced> {
+fn unbalanced(text: &str, error: usize) -> Option<BracketProblem> {
     let (mut open, mut rest) = (Vec::new(), text);
     while let Some(letter) = rest.chars().next() {
         let at = text.len() - rest.len();
@@ -439,7 +439,7 @@ fn unbalanced(text: &str, error: usize) -> Option<Unbalanced> {
             ')' | ']' | '}' => {
                 let before = open.pop()?;
                 if closing(&text[before..=before]) != letter {
-                    return Some(Unbalanced::Wrong {
+                    return Some(BracketProblem::Wrong {
                         open: before,
                         at,
                         letter,
@@ -450,7 +450,7 @@ fn unbalanced(text: &str, error: usize) -> Option<Unbalanced> {
         }
         rest = past(rest, letter);
     }
-    open.pop().map(|open| Unbalanced::Open { open })
+    open.pop().map(|open| BracketProblem::Open { open })
 }
 
 fn closing(open: &str) -> char {

@@ -1,3 +1,3 @@
 //! Items for the other crates of raft-play. This module is no API: it can change in any release.
 
-pub use crate::terminal::Modes;
+pub use crate::terminal::TerminalModes;

@@ -5,12 +5,12 @@ use rustix::termios::{OptionalActions, Termios, tcgetattr, tcsetattr};
 
 /// The modes of standard input. Dropping this restores them. The shells of Windows do that themselves.
 #[derive(Debug)]
-pub struct Modes {
+pub struct TerminalModes {
     #[cfg(unix)]
     saved: Option<Termios>,
 }
 
-impl Modes {
+impl TerminalModes {
     /// Returns the current modes.
     pub fn current() -> Self {
         Self {
@@ -21,7 +21,7 @@ impl Modes {
 }
 
 #[cfg(unix)]
-impl Drop for Modes {
+impl Drop for TerminalModes {
     fn drop(&mut self) {
         if let Some(saved) = &self.saved {
             // This fails only if the terminal is closed.

@@ -3,7 +3,9 @@
 use std::io::Write;
 use std::path::Path;
 
-use raft_play_files::__private::lessons::{Backdrop, LESSON_BYTES_MAX, Lesson, Place};
+use raft_play_files::__private::slides::{
+    ClusterVisibility, CompiledLecture, LESSON_BYTES_MAX, SlideAddress,
+};
 use raft_play_files::save::text::read_text;
 use raft_play_files::save::{Overwrite, SaveError, Shelf, write_text};
 use raft_play_screen::__private::{blank_desk, handout};
@@ -11,7 +13,7 @@ use raft_play_screen::draw::text::{fit, width};
 use raft_play_screen::state::opening::Opening;
 use raft_simulator::playground::HostKind;
 
-use crate::cli::start::{Start, Subject};
+use crate::cli::start::{RunStart, RunSubject};
 use crate::error::CliError;
 
 /// Columns of a slide's text in the list.
@@ -24,13 +26,13 @@ const SOURCE: &str = "lecture.md";
 const MARK: &str = "<!-- Written by raft-play check, which replaces this file. -->";
 
 /// Lists the slides, each with the cluster beside its text. So the author sees if both say the same.
-pub(super) fn list(lesson: &Lesson, out: &mut impl Write) -> Result<(), CliError> {
-    for (part, number) in lesson.parts.iter().zip(1..) {
+pub(super) fn list(lecture: &CompiledLecture, out: &mut impl Write) -> Result<(), CliError> {
+    for (part, number) in lecture.parts.iter().zip(1..) {
         for (slide, place) in part.slides.iter().zip(1..) {
-            let mut at = Place::before((part.number_at(number), place));
-            let is_titled = lesson.is_deck && place == 1 && part.heading.is_some();
+            let mut at = SlideAddress::before((part.number_at(number), place));
+            let is_titled = lecture.is_deck && place == 1 && part.heading.is_some();
             let text = if is_titled { &part.title } else { &slide.note.show };
-            let state = if slide.backdrop == Backdrop::Hidden {
+            let state = if slide.visibility == ClusterVisibility::Hidden {
                 ""
             } else {
                 &slide.state
@@ -64,18 +66,18 @@ fn write_row(place: &str, text: &str, state: &str, out: &mut impl Write) -> Resu
 }
 
 /// The meaning of `--slides`.
-pub(super) struct Export<'a> {
+pub(super) struct SlideExport<'a> {
     opening: Opening,
     folder: &'a Path,
     page: &'a str,
 }
 
-impl<'a> Export<'a> {
-    pub(super) fn of(start: &Start, folder: &'a Path, page: &'a str) -> Result<Self, CliError> {
+impl<'a> SlideExport<'a> {
+    pub(super) fn of(start: &RunStart, folder: &'a Path, page: &'a str) -> Result<Self, CliError> {
         let opening = match start.subject.clone() {
             _ if !start.is_plain() => None,
-            Subject::Slides(name) | Subject::Save(name) => Some(Opening::Lecture(name, (1, 1))),
-            Subject::Code(code) => Some(Opening::Code(code)),
+            RunSubject::Slides(name) | RunSubject::Save(name) => Some(Opening::Lecture(name, (1, 1))),
+            RunSubject::Code(code) => Some(Opening::Code(code)),
             _ => None,
         };
         let problem = "--slides needs a lecture or a scene without other options, as in: \

@@ -9,14 +9,14 @@ use std::time::{Duration, Instant};
 
 use raft_consensus::RuleSet;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::Joined;
-use raft_play_files::__private::player::{Player, Step, Stop};
+use raft_play_files::__private::JoinedCommands;
+use raft_play_files::__private::player::{CommandPlayer, PlayerStep, StopReason};
 use raft_play_files::save;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script};
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Overwrite, Past, Save, SaveError};
 use raft_server::machine::plain;
-use raft_simulator::__private::{Played, brink_under, unusual_start};
+use raft_simulator::__private::{MachineVtable, brink_under, unusual_start};
 use raft_simulator::fuzz;
 use raft_simulator::fuzz::{
     Broken, Failure, LastGoodState, Moment, Options, Plan, Run, Small, Workload, shrink,
@@ -24,7 +24,7 @@ use raft_simulator::fuzz::{
 use raft_simulator::playground::{HostKind, TimedCommand, World, WrongStep};
 
 use super::super::FuzzArgs;
-use super::super::start::{self, Scene, Source};
+use super::super::start::{self, SceneTexts, WorldSource};
 use super::command_line;
 use crate::error::CliError;
 use crate::words::shell_word;
@@ -38,7 +38,7 @@ const REPEATING: Duration = Duration::from_secs(1);
 /// Prints a failure, shrinks it, and writes its files. Stops shrinking when `abandoned` is set.
 /// Returns the commands that lead to it.
 pub(super) fn write_down<M: Workload>(
-    played: &'static Played,
+    vtable: &'static MachineVtable,
     args: &FuzzArgs,
     options: &Options,
     run: &Run,
@@ -56,14 +56,14 @@ pub(super) fn write_down<M: Workload>(
         failure.broken,
         failure.at,
         failure.detail,
-        command_line(played, args, options, seed)
+        command_line(vtable, args, options, seed)
     )?;
-    if played.is_own() && fuzz::run::<M>(seed, options).failure != run.failure {
+    if vtable.is_own() && fuzz::run::<M>(seed, options).failure != run.failure {
         writeln!(out, "  {IRREGULAR}")?;
     }
 
     fs::create_dir_all(&args.out)?;
-    let files = Files::of(played, args, options, seed);
+    let files = FailureFiles::of(vtable, args, options, seed);
     let begun = Instant::now();
     let go_on = || begun.elapsed() < patience && !abandoned.load(Ordering::Relaxed);
     let small = (!patience.is_zero())
@@ -99,8 +99,8 @@ fn write_wrong_steps(steps: &[WrongStep], failure: &str, out: &mut impl Write) -
 }
 
 /// The paths of the files for a failure.
-struct Files {
-    played: &'static Played,
+struct FailureFiles {
+    machine_vtable: &'static MachineVtable,
     commands: PathBuf,
     save: PathBuf,
     start: PathBuf,
@@ -110,16 +110,16 @@ struct Files {
 }
 
 /// The command lines that repeat a run.
-struct Repeat {
+struct RepeatCommands {
     headless: String,
     screen: String,
 }
 
-impl Files {
-    fn of(played: &'static Played, args: &FuzzArgs, options: &Options, seed: u64) -> Self {
+impl FailureFiles {
+    fn of(vtable: &'static MachineVtable, args: &FuzzArgs, options: &Options, seed: u64) -> Self {
         let file = |ending: &str| args.out.join(format!("seed-{seed}{ending}.ron"));
         Self {
-            played,
+            machine_vtable: vtable,
             commands: file(".commands"),
             save: file(""),
             start: file(".start"),
@@ -135,11 +135,11 @@ impl Files {
         failure: &Failure,
         out: &mut impl Write,
     ) -> Result<(), CliError> {
-        let Repeat { headless, screen } = self.write_start::<M>(&run.plan)?;
+        let RepeatCommands { headless, screen } = self.write_start::<M>(&run.plan)?;
         let line = format!("{headless} --for {}", length(VirtualTime::default(), run.end.at));
         write_script(&self.commands, &line, failure, (&run.plan.commands, run.end))?;
         writeln!(out, "  step by step: {line}")?;
-        if self.played.is_own() {
+        if self.machine_vtable.is_own() {
             return self.write_end::<M>(&run.plan, run.end, failure, out);
         }
         writeln!(out, "  on the screen: {screen}")?;
@@ -147,13 +147,13 @@ impl Files {
     }
 
     /// Saves the start of a run, unless options can describe it.
-    fn write_start<M: Workload>(&self, plan: &Plan) -> Result<Repeat, CliError> {
+    fn write_start<M: Workload>(&self, plan: &Plan) -> Result<RepeatCommands, CliError> {
         let programs = self.programs.as_deref().unwrap_or_default();
         let rest = format!("--commands {}{programs}", shell_word(&self.commands));
         let Some(mut world) = unusual_start::<M>(plan, self.rules) else {
             let options = format!("--nodes {} --seed {} {rest}", plan.nodes, plan.seed);
-            return Ok(Repeat {
-                headless: format!("{} run {options}", self.played.program),
+            return Ok(RepeatCommands {
+                headless: format!("{} run {options}", self.machine_vtable.program),
                 screen: format!("raft-play {options}"),
             });
         };
@@ -168,7 +168,7 @@ impl Files {
         save::write(&self.start, &save, Overwrite::Replace)?;
 
         let start = shell_word(&self.start);
-        Ok(Repeat {
+        Ok(RepeatCommands {
             headless: format!("raft-play run {start} {rest}"),
             screen: format!("raft-play --load {start} {rest}"),
         })
@@ -184,7 +184,7 @@ impl Files {
             plan, end, failure, ..
         } = small;
         let expect = expectation(failure);
-        let Repeat { headless, screen } = self.write_start::<M>(plan)?;
+        let RepeatCommands { headless, screen } = self.write_start::<M>(plan)?;
         let line = format!(
             "{headless} --for {}{expect}",
             length(VirtualTime::default(), end.at),
@@ -203,7 +203,7 @@ impl Files {
             writeln!(out, "  on the screen: {screen}")?;
             return Ok(());
         }
-        if self.played.is_own() {
+        if self.machine_vtable.is_own() {
             let plan = Plan {
                 commands: small.commands(),
                 ..plan.clone()
@@ -218,20 +218,20 @@ impl Files {
 
     /// Plays a plan up to its end or a violation. Returns the world, and the commands that it has taken.
     fn play<M: Workload>(&self, plan: &Plan, end: Moment) -> Result<(World<M>, Vec<TimedCommand>), CliError> {
-        let source = Source::fresh(plan.nodes, plan.seed);
-        let mut world = start::begin::<M>(self.played, source, None, HostKind::Inline, None)?.world;
+        let source = WorldSource::fresh(plan.nodes, plan.seed);
+        let mut world = start::begin::<M>(self.machine_vtable, source, None, HostKind::Inline, None)?.world;
 
         let mut given = Vec::new();
-        let player = Player::to(end.at, end.after).after(plan.commands.iter().cloned());
+        let player = CommandPlayer::to(end.at, end.after).after(plan.commands.iter().cloned());
         let mut player = player.stopping_at_violations(true);
-        let mut note = |_: &mut _, step: Step<'_>| {
-            if let Step::Command(timed) = step {
+        let mut note = |_: &mut _, step: PlayerStep<'_>| {
+            if let PlayerStep::Command(timed) = step {
                 given.push(timed.clone());
             }
             true
         };
         // A shortened plan can have commands that are no longer possible.
-        while let Stop::Refused(..) = player.play_while(&mut world, &mut note) {}
+        while let StopReason::Refused(..) = player.play_while(&mut world, &mut note) {}
         Ok((world, given))
     }
 
@@ -261,23 +261,23 @@ impl Files {
         if world.violation().is_none() {
             texts.push(format!("The fuzzer has found this here: {}", failure.detail));
         }
-        let scene = Scene {
+        let scene = SceneTexts {
             title: Some(format!("Seed {seed}: the failure")),
             notes: texts.into_iter().map(Into::into).collect(),
             labels: None,
         };
-        let store = start::shelf(self.played, save::BYTES_MAX >> 20);
+        let store = start::shelf(self.machine_vtable, save::BYTES_MAX >> 20);
         start::save(
             &mut world,
             scene,
-            (Vec::new(), Some(past), Joined::new()),
+            (Vec::new(), Some(past), JoinedCommands::new()),
             (&self.save, &store),
         )?;
 
         writeln!(
             out,
             "  on the screen: {} --load {}",
-            self.played.program,
+            self.machine_vtable.program,
             shell_word(&self.save)
         )?;
         Ok(())

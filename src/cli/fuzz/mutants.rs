@@ -17,7 +17,7 @@ const BASES: u64 = 5;
 const APART: u64 = 1_000_000;
 
 /// The result of one attempt.
-struct Found {
+struct MutantDetection {
     seconds: f64,
     /// The number of seeds and the failed check. `None` if the broken rule was not detected.
     what: Option<(u64, Broken)>,
@@ -33,13 +33,17 @@ pub(super) fn table(campaign: &Campaign, out: &mut impl Write) -> Result<ExitCod
         "rule", "label", "budget"
     )?;
     for &rule in Rule::ALL {
-        let found: Vec<Found> = (0..BASES)
+        let found: Vec<MutantDetection> = (0..BASES)
             .map(|base| notice(campaign, rule, 1 + base * APART))
             .collect();
-        let is_right = |found: &Found| found.what.is_some_and(|(_, broken)| is_of_its_kind(rule, broken));
+        let is_right = |detection: &MutantDetection| {
+            detection
+                .what
+                .is_some_and(|(_, broken)| is_of_its_kind(rule, broken))
+        };
         is_complete &= found.iter().all(is_right);
         write!(out, "{:<38} {:<8} {:>6} ", rule.word(), label(rule), budget(rule))?;
-        for Found { seconds, what } in &found {
+        for MutantDetection { seconds, what } in &found {
             match what {
                 Some((seeds, _)) => write!(out, " {seeds} ({seconds:.1} s)")?,
                 None => write!(out, " not noticed ({seconds:.1} s)")?,
@@ -47,13 +51,13 @@ pub(super) fn table(campaign: &Campaign, out: &mut impl Write) -> Result<ExitCod
         }
         let mut kinds: Vec<String> = found
             .iter()
-            .filter_map(|found| Some(found.what?.1.to_string()))
+            .filter_map(|detection| Some(detection.what?.1.to_string()))
             .collect();
         kinds.sort();
         kinds.dedup();
         writeln!(out, "  {}", kinds.join(", "))?;
         out.flush()?;
-        all.extend(found.into_iter().map(|found| found.seconds));
+        all.extend(found.into_iter().map(|detection| detection.seconds));
     }
     all.sort_by(f64::total_cmp);
     let (median, worst) = (all.get(all.len() / 2), all.last());
@@ -78,7 +82,7 @@ fn label(rule: Rule) -> &'static str {
     }
 }
 
-fn notice(campaign: &Campaign, rule: Rule, first: u64) -> Found {
+fn notice(campaign: &Campaign, rule: Rule, first: u64) -> MutantDetection {
     let campaign = Campaign {
         first,
         end: Some(first + budget(rule)),
@@ -102,7 +106,7 @@ fn notice(campaign: &Campaign, rule: Rule, first: u64) -> Found {
             ControlFlow::Continue(())
         }
     });
-    Found {
+    MutantDetection {
         seconds: begun.elapsed().as_secs_f64(),
         what: earliest,
     }

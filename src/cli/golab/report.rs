@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_labs::__private::golab::run::{End, Ran};
+use raft_play_labs::__private::golab::run::{TestEnd, TestRun};
 use raft_play_labs::__private::golab::{failure, finding, folders};
 use serde_json::json;
 
-use super::{Hints, show_command};
+use super::{SolutionHints, show_command};
 use crate::words::counted;
 
 /// After this many runs that were stopped at a limit, a test gets no more seeds. Each takes long.
@@ -20,13 +20,13 @@ const LISTED_MAX: usize = 10;
 
 /// The runs of a test.
 #[derive(Default)]
-pub(super) struct Tally {
+pub(super) struct TestTally {
     pub(super) runs: usize,
     pub(super) stopped: usize,
     pub(super) simulated: Duration,
-    failures: Findings,
+    failures: FindingsByKind,
     /// The broken rules that explain no failure of their runs.
-    warnings: Findings,
+    warnings: FindingsByKind,
     /// The checks that some run has lost, each with the reason.
     unchecked: BTreeSet<String>,
     /// A file that a failed run has written.
@@ -35,9 +35,9 @@ pub(super) struct Tally {
 
 /// The finding of each seed, for each kind.
 #[derive(Default)]
-struct Findings(BTreeMap<String, BTreeMap<u64, Finding>>);
+struct FindingsByKind(BTreeMap<String, BTreeMap<u64, SeedFinding>>);
 
-struct Finding {
+struct SeedFinding {
     sentence: String,
     details: Vec<String>,
     /// The rules that it tells of.
@@ -45,63 +45,67 @@ struct Finding {
 }
 
 /// The findings of one kind.
-struct Kind<'a> {
+struct FindingGroup<'a> {
     name: &'a str,
     /// The first seed with the fullest explanation, and its finding.
     seed: u64,
-    shown: &'a Finding,
+    shown: &'a SeedFinding,
     seeds: Vec<u64>,
 }
 
-pub(super) struct Report<'a> {
+pub(super) struct GoLabReport<'a> {
     pub(super) folder: &'a Path,
-    pub(super) hints: &'a Hints,
+    pub(super) hints: &'a SolutionHints,
     /// The checks that are off in all runs.
     pub(super) unchecked: Vec<String>,
-    pub(super) tests: Vec<(&'a String, &'a Tally)>,
+    pub(super) tests: Vec<(&'a String, &'a TestTally)>,
 }
 
-impl Findings {
-    fn add(&mut self, kind: String, seed: u64, finding: Finding) {
+impl FindingsByKind {
+    fn add(&mut self, kind: String, seed: u64, finding: SeedFinding) {
         self.0.entry(kind).or_default().insert(seed, finding);
     }
 
     /// Returns the most frequent kind first.
-    fn kinds(&self) -> Vec<Kind<'_>> {
-        let kinds = self.0.iter().filter_map(|(name, seeds)| {
+    fn groups(&self) -> Vec<FindingGroup<'_>> {
+        let groups = self.0.iter().filter_map(|(name, seeds)| {
             let (&seed, shown) = seeds
                 .iter()
                 .min_by_key(|(_, own)| (own.rules.len() < 2, own.details.is_empty()))?;
-            Some(Kind {
+            Some(FindingGroup {
                 name,
                 seed,
                 shown,
                 seeds: seeds.keys().copied().collect(),
             })
         });
-        let mut kinds: Vec<_> = kinds.collect();
-        kinds.sort_by_key(|kind| (std::cmp::Reverse(kind.seeds.len()), kind.seeds[0]));
-        kinds
+        let mut groups: Vec<_> = groups.collect();
+        groups.sort_by_key(|group| (std::cmp::Reverse(group.seeds.len()), group.seeds[0]));
+        groups
     }
 }
 
-impl Tally {
-    pub(super) fn add(&mut self, seed: u64, ran: &Ran) {
+impl TestTally {
+    pub(super) fn add(&mut self, seed: u64, run: &TestRun) {
         self.runs += 1;
-        self.stopped += usize::from(ran.end.is_stopped());
-        self.simulated += ran.output.now.since(VirtualTime::default());
-        self.unchecked.extend(ran.output.unchecked());
+        self.stopped += usize::from(run.end.is_stopped());
+        self.simulated += run.output.now.since(VirtualTime::default());
+        self.unchecked.extend(run.output.unchecked());
 
-        let explanation = finding::explain(ran);
-        let explained: BTreeSet<String> = explanation.harm.iter().flat_map(finding::Broken::rules).collect();
-        for broken in ran.output.broken() {
+        let explanation = finding::explain(run);
+        let explained: BTreeSet<String> = explanation
+            .harm
+            .iter()
+            .flat_map(finding::BrokenRule::rules)
+            .collect();
+        for broken in run.output.broken() {
             if !broken.is_doubtful && !explained.contains(&broken.rule) {
                 let mut details = broken.lines();
                 let sentence = details.remove(0);
                 if let Some(first) = details.first_mut() {
                     *first = first.trim_start().to_owned();
                 }
-                let finding = Finding {
+                let finding = SeedFinding {
                     sentence,
                     details,
                     rules: broken.rules().collect(),
@@ -109,24 +113,24 @@ impl Tally {
                 self.warnings.add(broken.rule, seed, finding);
             }
         }
-        if ran.end == End::Passed {
+        if run.end == TestEnd::Passed {
             return;
         }
 
         // Two mistakes can give the same message, and each needs its own repair.
-        let sentence = failure::sentence(ran);
+        let sentence = failure::sentence(run);
         let kind = format!("{} {}", failure::kind(&sentence), explanation.root());
-        let finding = Finding {
+        let finding = SeedFinding {
             sentence,
             details: explanation.lines,
             rules: explained,
         };
         self.failures.add(kind, seed, finding);
 
-        let written = ran
+        let written = run
             .changed
             .iter()
-            .flat_map(folders::Copy::written)
+            .flat_map(folders::RunFolders::written)
             .map(|(name, _)| name);
         self.written = written.chain(self.written.take()).min();
     }
@@ -136,8 +140,8 @@ impl Tally {
     }
 }
 
-impl Report<'_> {
-    fn unchecked<'t>(&'t self, tally: &'t Tally) -> Vec<&'t str> {
+impl GoLabReport<'_> {
+    fn unchecked<'t>(&'t self, tally: &'t TestTally) -> Vec<&'t str> {
         self.unchecked
             .iter()
             .chain(&tally.unchecked)
@@ -164,8 +168,8 @@ impl Report<'_> {
                 tally.failed(),
                 counted(tally.runs, "seed")
             )?;
-            for kind in tally.failures.kinds() {
-                self.write_kind(name, &kind, out)?;
+            for group in tally.failures.groups() {
+                self.write_kind(name, &group, out)?;
             }
         }
         // This says why a failure has no explanation.
@@ -202,46 +206,46 @@ impl Report<'_> {
 
     /// Tells each broken rule once, with the first test that shows it, unless a failure has told it.
     fn write_warnings(&self, has_failures: bool, out: &mut impl Write) -> io::Result<()> {
-        let failures = self.tests.iter().flat_map(|(_, tally)| tally.failures.kinds());
+        let failures = self.tests.iter().flat_map(|(_, tally)| tally.failures.groups());
         let mut told: BTreeSet<&str> = failures
-            .flat_map(|kind| &kind.shown.rules)
+            .flat_map(|group| &group.shown.rules)
             .map(String::as_str)
             .collect();
 
         // A harm with its causes says more than each of these.
         let mut warnings = Vec::new();
         for (name, tally) in &self.tests {
-            warnings.extend(tally.warnings.kinds().into_iter().map(|kind| (name, kind)));
+            warnings.extend(tally.warnings.groups().into_iter().map(|group| (name, group)));
         }
-        warnings.sort_by_key(|(_, kind)| kind.shown.rules.len() < 2);
+        warnings.sort_by_key(|(_, group)| group.shown.rules.len() < 2);
 
-        for (name, kind) in warnings {
-            let mut causes = kind
+        for (name, group) in warnings {
+            let mut causes = group
                 .shown
                 .rules
                 .iter()
-                .filter(|rule| *rule != kind.name)
+                .filter(|rule| *rule != group.name)
                 .peekable();
             let has_known_causes = causes.peek().is_some() && causes.all(|rule| told.contains(rule.as_str()));
-            if has_known_causes || told.contains(kind.name) {
+            if has_known_causes || told.contains(group.name) {
                 continue;
             }
-            told.extend(kind.shown.rules.iter().map(String::as_str));
+            told.extend(group.shown.rules.iter().map(String::as_str));
 
             if has_failures {
                 writeln!(out, "warn  Also wrong, perhaps unrelated, in {name}")?;
             } else {
                 writeln!(out, "warn  {name} breaks Figure 2 in runs that pass")?;
             }
-            self.write_kind(name, &kind, out)?;
+            self.write_kind(name, &group, out)?;
         }
         Ok(())
     }
 
-    fn write_kind(&self, test: &str, kind: &Kind<'_>, out: &mut impl Write) -> io::Result<()> {
-        let Kind {
+    fn write_kind(&self, test: &str, group: &FindingGroup<'_>, out: &mut impl Write) -> io::Result<()> {
+        let FindingGroup {
             seed, shown, seeds, ..
-        } = kind;
+        } = group;
         writeln!(out, "      {}", shown.sentence)?;
         for line in &shown.details {
             writeln!(out, "        {line}")?;
@@ -264,13 +268,14 @@ impl Report<'_> {
 
     pub(super) fn write_json(&self, out: &mut impl Write) -> io::Result<()> {
         for (name, tally) in &self.tests {
-            let object = |Kind {
+            let object = |FindingGroup {
                               seed, shown, seeds, ..
-                          }: Kind<'_>| {
+                          }: FindingGroup<'_>| {
                 let show = show_command(self.folder, name, seed, self.hints);
                 json!({"message": shown.sentence, "details": shown.details, "seeds": seeds, "show": show})
             };
-            let list = |findings: &Findings| findings.kinds().into_iter().map(object).collect::<Vec<_>>();
+            let list =
+                |findings: &FindingsByKind| findings.groups().into_iter().map(object).collect::<Vec<_>>();
             let line = json!({
                 "test": name,
                 "passed": tally.failed() == 0,

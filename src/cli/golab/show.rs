@@ -7,19 +7,19 @@ use std::process::ExitCode;
 
 use clap::Args;
 use raft_consensus::types::NodeId;
-use raft_play_labs::__private::golab::finding::Explanation;
+use raft_play_labs::__private::golab::finding::FailureExplanation;
 use raft_play_labs::__private::golab::output::Note;
-use raft_play_labs::__private::golab::run::{End, Ran};
-use raft_play_labs::__private::golab::{Lab, failure, finding};
-use raft_play_labs::__private::replay::{Logs, parse_all};
+use raft_play_labs::__private::golab::run::{TestEnd, TestRun};
+use raft_play_labs::__private::golab::{BuiltLab, failure, finding};
+use raft_play_labs::__private::replay::{ParsedLogs, parse_all};
 use raft_play_labs::replay::ReplayError;
-use raft_simulator::__private::{Fault, with_network};
+use raft_simulator::__private::{LoggedMistake, with_network};
 use raft_simulator::playground::{RecordedPrint, node_names};
 
 use super::super::Format;
 use super::super::progress::timed;
 use super::super::replay::{ReplayArgs, present};
-use super::{Hints, show_command, tests};
+use super::{SolutionHints, show_command, tests};
 use crate::error::CliError;
 
 #[derive(Clone, Debug, Args)]
@@ -33,7 +33,7 @@ pub(crate) struct ShowArgs {
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
     #[command(flatten)]
-    hints: Hints,
+    hints: SolutionHints,
     /// Print the events as text, or one JSON object at the end. Without it, the screen opens
     #[arg(long, value_enum)]
     format: Option<Format>,
@@ -42,7 +42,7 @@ pub(crate) struct ShowArgs {
     all: bool,
 }
 
-pub(super) fn show(lab: Lab<'_>, args: &ShowArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn show(lab: BuiltLab<'_>, args: &ShowArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let test = match &tests(&lab, &args.run)?[..] {
         [only] => only.clone(),
         several if several.contains(&args.run) => args.run.clone(),
@@ -54,23 +54,23 @@ pub(super) fn show(lab: Lab<'_>, args: &ShowArgs, out: &mut impl Write) -> Resul
         }
     };
     if !lab.is_raft() {
-        let ran = timed("running", || lab.test(&test, args.seed, None))?;
-        return show_prints(&ran, &test, args, out);
+        let run = timed("running", || lab.test(&test, args.seed, None))?;
+        return show_prints(&run, &test, args, out);
     }
 
     let probe = lab.probe(&args.hints.map, false);
-    let ran = timed("running", || lab.log(&test, args.seed, probe.as_ref().ok()))?;
-    if ran.output.json().is_empty() {
-        return show_prints(&ran, &test, args, out);
+    let run = timed("running", || lab.log(&test, args.seed, probe.as_ref().ok()))?;
+    if run.output.json().is_empty() {
+        return show_prints(&run, &test, args, out);
     }
 
-    let files = keep_files(&ran)?;
+    let files = keep_files(&run)?;
     drop(lab);
-    if ran.end == End::Interrupted {
+    if run.end == TestEnd::Interrupted {
         return Err(CliError::Interrupted);
     }
-    let verdict = format!("{test} with seed {}: {}", args.seed, failure::sentence(&ran));
-    let explanation = finding::explain(&ran);
+    let verdict = format!("{test} with seed {}: {}", args.seed, failure::sentence(&run));
+    let explanation = finding::explain(&run);
     let mut notes = vec![verdict.clone()];
     notes.extend(files.clone());
     let is_compared = probe.is_ok();
@@ -82,10 +82,10 @@ pub(super) fn show(lab: Lab<'_>, args: &ShowArgs, out: &mut impl Write) -> Resul
         Err(problem) => notes.push(format!("Only prints and crashes are shown: {problem}")),
     }
     notes.push("S1 is your server 0, S2 is your server 1, and so on".to_owned());
-    if ran.end == End::Passed && ran.output.broken().iter().any(|broken| !broken.is_doubtful) {
+    if run.end == TestEnd::Passed && run.output.broken().iter().any(|broken| !broken.is_doubtful) {
         notes[0] += ". A broken rule is still a mistake, which another run can turn into a failure";
     }
-    let mut logs = logs_of(&test, &ran, &explanation, &mut notes)
+    let mut logs = logs_of(&test, &run, &explanation, &mut notes)
         .ok_or_else(|| CliError::Usage(format!("no server has started. {verdict}")))?;
     logs.seed = args.seed;
     logs.runs[0].is_compared = is_compared;
@@ -112,7 +112,7 @@ pub(super) fn show(lab: Lab<'_>, args: &ShowArgs, out: &mut impl Write) -> Resul
     } else if let (None, Some(files)) = (args.format, files) {
         writeln!(out, "{files}")?;
     }
-    Ok(if args.format.is_some() && ran.end != End::Passed {
+    Ok(if args.format.is_some() && run.end != TestEnd::Passed {
         ExitCode::FAILURE
     } else {
         code
@@ -120,9 +120,14 @@ pub(super) fn show(lab: Lab<'_>, args: &ShowArgs, out: &mut impl Write) -> Resul
 }
 
 /// Shows a run of whose servers we know nothing: one of a later lab, or one that has started none.
-fn show_prints(ran: &Ran, test: &str, args: &ShowArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
-    let verdict = failure::sentence(ran);
-    let details = finding::explain(ran).lines;
+fn show_prints(
+    run: &TestRun,
+    test: &str,
+    args: &ShowArgs,
+    out: &mut impl Write,
+) -> Result<ExitCode, CliError> {
+    let verdict = failure::sentence(run);
+    let details = finding::explain(run).lines;
     if args.format == Some(Format::Json) {
         writeln!(
             out,
@@ -130,34 +135,34 @@ fn show_prints(ran: &Ran, test: &str, args: &ShowArgs, out: &mut impl Write) -> 
             serde_json::json!({"message": verdict, "details": details})
         )?;
     } else {
-        for line in ran.output.lines() {
+        for line in run.output.lines() {
             writeln!(out, "{:>9}  {}", line.at, line.text)?;
         }
-        for line in details.into_iter().chain(keep_files(ran)?) {
+        for line in details.into_iter().chain(keep_files(run)?) {
             writeln!(out, "{line}")?;
         }
         writeln!(out, "{test} with seed {}: {verdict}", args.seed)?;
     }
 
-    match ran.end {
-        End::Passed => Ok(ExitCode::SUCCESS),
-        End::Interrupted => Err(CliError::Interrupted),
+    match run.end {
+        TestEnd::Passed => Ok(ExitCode::SUCCESS),
+        TestEnd::Interrupted => Err(CliError::Interrupted),
         _ => Ok(ExitCode::FAILURE),
     }
 }
 
 /// Keeps the files that the run has written, and says where they are.
-fn keep_files(ran: &Ran) -> Result<Option<String>, CliError> {
-    let Some(copy) = &ran.changed else {
+fn keep_files(run: &TestRun) -> Result<Option<String>, CliError> {
+    let Some(folders) = &run.changed else {
         return Ok(None);
     };
-    let folder = copy.keep()?;
+    let folder = folders.keep()?;
     Ok(folder.map(|folder| format!("The files that this run has written are in {}", folder.display())))
 }
 
 /// Returns the notes of our hooks as lines of the Story. The explanation of a failure is at its end.
-fn observations(ran: &Ran, explanation: &Explanation) -> impl Iterator<Item = RecordedPrint> {
-    let notes = ran.output.notes().into_iter().filter_map(|(at, after, note)| {
+fn observations(run: &TestRun, explanation: &FailureExplanation) -> impl Iterator<Item = RecordedPrint> {
+    let notes = run.output.notes().into_iter().filter_map(|(at, after, note)| {
         let print = |node, text| RecordedPrint::new(at, after, node, text);
         match note {
             Note::Seen(text) => Some(print(None, text)),
@@ -170,15 +175,15 @@ fn observations(ran: &Ran, explanation: &Explanation) -> impl Iterator<Item = Re
                 Some(with_network(print(None, connections(&reached)), reached))
             }
             Note::Broken(broken) if !broken.is_doubtful => {
-                let fault = broken.step_rule().map(Fault::WrongStep);
-                let fault = fault.or(broken.on_channel().map(Fault::Violation))?;
-                Some(fault.of(print(Some(NodeId::new(broken.server)), broken.sentence)))
+                let mistake = broken.step_rule().map(LoggedMistake::WrongStep);
+                let mistake = mistake.or(broken.on_channel().map(LoggedMistake::Violation))?;
+                Some(mistake.of(print(Some(NodeId::new(broken.server)), broken.sentence)))
             }
             _ => None,
         }
     });
 
-    let at_end = |line: &String| RecordedPrint::new(ran.output.now, usize::MAX, None, line.trim().to_owned());
+    let at_end = |line: &String| RecordedPrint::new(run.output.now, usize::MAX, None, line.trim().to_owned());
     notes.chain(explanation.lines.iter().map(at_end))
 }
 
@@ -189,8 +194,13 @@ fn connections(reached: &BTreeMap<NodeId, BTreeSet<NodeId>>) -> String {
 }
 
 /// Reads the log of a run, up to a state that no Raft can have. The verdict is its last print.
-fn logs_of(test: &str, ran: &Ran, explanation: &Explanation, notes: &mut Vec<String>) -> Option<Logs> {
-    let (log, mut prints) = (ran.output.json(), ran.output.lines());
+fn logs_of(
+    test: &str,
+    test_run: &TestRun,
+    explanation: &FailureExplanation,
+    notes: &mut Vec<String>,
+) -> Option<ParsedLogs> {
+    let (log, mut prints) = (test_run.output.json(), test_run.output.lines());
     let mut logs = match parse_all(&[(test, &log)], None) {
         Err(ReplayError::Line { line, problem, .. }) => {
             notes.push(format!("The servers are shown only until {problem}"));
@@ -200,23 +210,24 @@ fn logs_of(test: &str, ran: &Ran, explanation: &Explanation, notes: &mut Vec<Str
         whole => whole.ok()?,
     };
     prints.push(RecordedPrint::new(
-        ran.output.now,
+        test_run.output.now,
         usize::MAX,
         None,
-        failure::sentence(ran),
+        failure::sentence(test_run),
     ));
     for print in prints.iter_mut().filter(|print| print.node.is_none()) {
         print.text.insert_str(0, "Test: ");
     }
     let run = &mut logs.runs[0];
-    run.prints.extend(observations(ran, explanation).chain(prints));
+    run.prints
+        .extend(observations(test_run, explanation).chain(prints));
     run.prints.sort_by_key(|print| (print.after, print.at));
     run.goes_on = true;
-    run.fails_at = (ran.end != End::Passed).then(|| {
+    run.fails_at = (test_run.end != TestEnd::Passed).then(|| {
         explanation
             .harm
             .as_ref()
-            .map_or(ran.output.now, finding::Broken::at)
+            .map_or(test_run.output.now, finding::BrokenRule::at)
     });
     Some(logs)
 }

@@ -14,14 +14,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use raft_play_labs::__private::golab::run::End;
-use raft_play_labs::__private::golab::{GoLabError, Lab};
+use raft_play_labs::__private::golab::run::TestEnd;
+use raft_play_labs::__private::golab::{BuiltLab, GoLabError};
 
 use super::super::Format;
 use super::super::progress::ProgressLine;
 use super::super::values::{self, Seeds};
-use super::report::{Report, STOPPED_MAX, Tally};
-use super::{Hints, tests};
+use super::report::{GoLabReport, STOPPED_MAX, TestTally};
+use super::{SolutionHints, tests};
 use crate::error::CliError;
 use crate::words::counted;
 
@@ -39,28 +39,28 @@ pub(crate) struct TestArgs {
     #[arg(long, value_name = "N", conflicts_with = "seeds", value_parser = clap::value_parser!(u64).range(..u64::MAX))]
     seed: Option<u64>,
     #[command(flatten)]
-    hints: Hints,
+    hints: SolutionHints,
     /// Text, or one JSON object for each test
     #[arg(long, value_enum, default_value = "text")]
     format: Format,
 }
 
 /// The state that the threads share.
-struct Work<Jobs> {
+struct SharedWork<Jobs> {
     /// Seeds, and positions of tests.
     jobs: Jobs,
-    tallies: Vec<Tally>,
+    tallies: Vec<TestTally>,
     progress: ProgressLine,
 }
 
-impl<Jobs> Work<Jobs> {
-    fn total(&self, count: impl Fn(&Tally) -> usize) -> usize {
+impl<Jobs> SharedWork<Jobs> {
+    fn total(&self, count: impl Fn(&TestTally) -> usize) -> usize {
         self.tallies.iter().map(count).sum()
     }
 }
 
 pub(super) fn test(
-    lab: &Lab<'_>,
+    lab: &BuiltLab<'_>,
     args: &TestArgs,
     interrupted: &AtomicBool,
     out: &mut impl Write,
@@ -74,15 +74,15 @@ pub(super) fn test(
     let (first, end) = args
         .seed
         .map_or((args.seeds.first, args.seeds.end), |seed| (seed, Some(seed + 1)));
-    let work = Mutex::new(Work {
+    let work = Mutex::new(SharedWork {
         jobs: (first..end.unwrap_or(u64::MAX))
             .flat_map(|seed| (0..names.len()).map(move |test| (seed, test))),
-        tallies: names.iter().map(|_| Tally::default()).collect(),
+        tallies: names.iter().map(|_| TestTally::default()).collect(),
         progress: ProgressLine::new(true),
     });
     let next = || {
-        let Work { jobs, tallies, .. } = &mut *work.lock().expect(LOCK);
-        let is_open = |tally: &Tally| tally.stopped < STOPPED_MAX;
+        let SharedWork { jobs, tallies, .. } = &mut *work.lock().expect(LOCK);
+        let is_open = |tally: &TestTally| tally.stopped < STOPPED_MAX;
         let is_found = end.is_none() && tallies.iter().any(|tally| tally.failed() > 0);
         let goes_on = !is_found && tallies.iter().any(is_open) && !interrupted.load(Ordering::Relaxed);
         goes_on
@@ -91,14 +91,14 @@ pub(super) fn test(
     };
     let worker = || -> Result<(), GoLabError> {
         while let Some((seed, test)) = next() {
-            let ran = lab.test(&names[test], seed, probe.as_ref())?;
+            let run = lab.test(&names[test], seed, probe.as_ref())?;
             // Ctrl-C also ends the process, which looks like a failure. The flag is set soon after.
-            if ran.end == End::Interrupted || interrupted.load(Ordering::Relaxed) {
+            if run.end == TestEnd::Interrupted || interrupted.load(Ordering::Relaxed) {
                 break;
             }
             let mut work = work.lock().expect(LOCK);
-            work.tallies[test].add(seed, &ran);
-            let (runs, failed) = (work.total(|tally| tally.runs), work.total(Tally::failed));
+            work.tallies[test].add(seed, &run);
+            let (runs, failed) = (work.total(|tally| tally.runs), work.total(TestTally::failed));
             work.progress
                 .show(|| format!("seed {seed}: {runs} runs, {failed} failed"));
         }
@@ -114,7 +114,7 @@ pub(super) fn test(
     let work = work.into_inner().expect(LOCK);
     let (runs, failed, real) = (
         work.total(|tally| tally.runs),
-        work.total(Tally::failed),
+        work.total(TestTally::failed),
         work.progress.elapsed(),
     );
     drop(work.progress);
@@ -127,7 +127,7 @@ pub(super) fn test(
         .iter()
         .zip(&work.tallies)
         .filter(|(_, tally)| tally.runs > 0);
-    let report = Report {
+    let report = GoLabReport {
         folder: &args.folder,
         hints: &args.hints,
         unchecked,

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::{Scale, Score};
+use raft_play_files::__private::{GradingScale, PointScore};
 use raft_play_files::homework;
 use raft_play_files::homework::{Grade, Task};
 use raft_play_files::lesson::Fact;
@@ -23,7 +23,7 @@ const COMMANDS_MAX: u64 = 5;
 const PAUSES_MS: [u64; 6] = [0, 0, 10, 400, 1_000, 2_500];
 
 /// Fails if the empty solution meets all goals.
-pub(super) fn check(task: &Task, scale: &Scale, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn check(task: &Task, scale: &GradingScale, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let waiting = homework::grade(task, &Script::default())?;
     let tries: Vec<(Script, Grade)> = (0..TRIES)
         .into_par_iter()
@@ -37,7 +37,7 @@ pub(super) fn check(task: &Task, scale: &Scale, out: &mut impl Write) -> Result<
         tries.len()
     )?;
     writeln!(out, "points  empty  random  goal")?;
-    let mut free = Score::default();
+    let mut free = PointScore::default();
     for (place, (goal, &points)) in waiting.goals.iter().zip(&scale.goals).enumerate() {
         let count = tries
             .iter()
@@ -50,7 +50,7 @@ pub(super) fn check(task: &Task, scale: &Scale, out: &mut impl Write) -> Result<
         }
     }
 
-    if free == Score::default() || task.revision.is_some() && is_idle(task, &waiting) {
+    if free == PointScore::default() || task.revision.is_some() && is_idle(task, &waiting) {
         writeln!(out, "\nThe empty solution earns nothing.")?;
     } else {
         writeln!(

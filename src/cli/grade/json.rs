@@ -2,19 +2,21 @@
 
 use std::io::{self, Write};
 
-use raft_play_files::__private::Score;
+use raft_play_files::__private::PointScore;
 use raft_play_files::homework::Grade;
-use raft_play_grading::__private::grade::graded::{Graded, Row};
-use raft_play_grading::__private::grade::marks::Points;
+use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionRow};
+use raft_play_grading::__private::grade::marks::PointTotals;
 use serde::Serialize;
 use serde_json::json;
 
 use crate::cli::report::hash_text;
 
-pub(super) fn print(rows: &[Row], out: &mut impl Write) -> io::Result<()> {
-    for Row { file, result, .. } in rows {
+pub(super) fn print(rows: &[SubmissionRow], out: &mut impl Write) -> io::Result<()> {
+    for SubmissionRow { file, result, .. } in rows {
         match result {
-            Ok(graded) => serde_json::to_writer(&mut *out, &Report::of(graded, &graded.decided(), file))?,
+            Ok(graded) => {
+                serde_json::to_writer(&mut *out, &GradeReport::of(graded, &graded.decided(), file))?
+            }
             Err(error) => serde_json::to_writer(&mut *out, &json!({"file": file, "error": error}))?,
         }
         writeln!(out)?;
@@ -24,7 +26,7 @@ pub(super) fn print(rows: &[Row], out: &mut impl Write) -> io::Result<()> {
 
 /// The JSON output.
 #[derive(Serialize)]
-struct Report<'a> {
+struct GradeReport<'a> {
     file: String,
     task: &'a str,
     student: Option<&'a str>,
@@ -38,7 +40,7 @@ struct Report<'a> {
     end_s: f64,
     trace_hash: String,
     #[serde(flatten)]
-    points: Points,
+    points: PointTotals,
 }
 
 #[derive(Serialize)]
@@ -48,7 +50,7 @@ struct GoalReport<'a> {
     condition: &'a str,
     passed: bool,
     at_s: Option<f64>,
-    points_possible: Score,
+    points_possible: PointScore,
 }
 
 #[derive(Serialize)]
@@ -57,7 +59,7 @@ struct QuestionReport<'a> {
     answer: &'a str,
     expected: Option<&'a str>,
     right: Option<bool>,
-    points_possible: Score,
+    points_possible: PointScore,
 }
 
 #[expect(
@@ -68,9 +70,9 @@ fn seconds(at: raft_consensus::types::VirtualTime) -> f64 {
     at.nanos() as f64 / 1e9
 }
 
-impl<'a> Report<'a> {
-    fn of(graded: &'a Graded, grade: &'a Grade, file: &str) -> Self {
-        let Graded { task, alike, .. } = graded;
+impl<'a> GradeReport<'a> {
+    fn of(graded: &'a GradedSolution, grade: &'a Grade, file: &str) -> Self {
+        let GradedSolution { task, alike, .. } = graded;
         let goals = grade
             .goals
             .iter()

@@ -1,8 +1,8 @@
 //! Grades as a table, with a row for each submission.
 
 use raft_play_files::homework::Task;
-use raft_play_grading::__private::grade::graded::{Graded, Row};
-use raft_play_grading::__private::grade::marks::{Mark, Points};
+use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionRow};
+use raft_play_grading::__private::grade::marks::{ItemMark, PointTotals};
 
 use super::unanswered;
 
@@ -22,7 +22,7 @@ const COLUMNS: [&str; 11] = [
 ];
 
 /// Returns the head and the rows. A file that can't be read has only an error.
-pub(super) fn of(rows: &[Row], task: &Task) -> Vec<Vec<String>> {
+pub(super) fn of(rows: &[SubmissionRow], task: &Task) -> Vec<Vec<String>> {
     let numbered =
         |name: &'static str, count: usize| (1..=count).map(move |number| format!("{name}_{number}"));
     let head = COLUMNS
@@ -30,10 +30,10 @@ pub(super) fn of(rows: &[Row], task: &Task) -> Vec<Vec<String>> {
         .into_iter()
         .chain(numbered("answer", task.questions.len()));
     let head = head
-        .chain(Points::COLUMNS.map(str::to_owned))
+        .chain(PointTotals::COLUMNS.map(str::to_owned))
         .chain(numbered("goal", task.goals.len()));
     let head: Vec<String> = head.collect();
-    let rows = rows.iter().map(|Row { file, result, .. }| {
+    let rows = rows.iter().map(|SubmissionRow { file, result, .. }| {
         let mut cells = match result {
             Ok(graded) => cells_of(file, graded, task.questions.len()),
             Err(error) => [
@@ -49,7 +49,7 @@ pub(super) fn of(rows: &[Row], task: &Task) -> Vec<Vec<String>> {
     [head.clone()].into_iter().chain(rows).collect()
 }
 
-fn cells_of(file: &str, graded: &Graded, questions: usize) -> Vec<String> {
+fn cells_of(file: &str, graded: &GradedSolution, questions: usize) -> Vec<String> {
     let grade = &graded.decided();
     let judged = || grade.questions.iter().filter_map(|question| question.is_right);
     let mut cells = vec![
@@ -76,6 +76,6 @@ fn cells_of(file: &str, graded: &Graded, questions: usize) -> Vec<String> {
     // An earlier revision can have another number of questions.
     cells.resize(COLUMNS.len() + questions, String::new());
     cells.extend(graded.points().cells());
-    cells.extend(graded.marks().iter().take(grade.goals.len()).map(Mark::cell));
+    cells.extend(graded.marks().iter().take(grade.goals.len()).map(ItemMark::cell));
     cells
 }

@@ -27,7 +27,7 @@ pub enum Language {
 }
 
 /// The files of a starter, and how to test it.
-struct Starter {
+struct StarterKit {
     files: &'static [(&'static str, &'static str)],
     /// Builds the program, if that is necessary.
     build: &'static str,
@@ -41,19 +41,19 @@ macro_rules! files {
 }
 
 impl Language {
-    const fn starter(self) -> Starter {
+    const fn starter(self) -> StarterKit {
         match self {
-            Self::Python => Starter {
+            Self::Python => StarterKit {
                 files: files!("": "raft.py"),
                 build: "",
                 run: "python3 raft.py",
             },
-            Self::Javascript => Starter {
+            Self::Javascript => StarterKit {
                 files: files!("": "raft.js"),
                 build: "",
                 run: "node raft.js",
             },
-            Self::Go => Starter {
+            Self::Go => StarterKit {
                 files: files!("go/": "raft.go", "protocol.go", "go.mod"),
                 build: if cfg!(windows) {
                     "go build -o raft.exe ."
@@ -62,18 +62,18 @@ impl Language {
                 },
                 run: "./raft",
             },
-            Self::Java => Starter {
+            Self::Java => StarterKit {
                 files: files!("java/": "Raft.java", "Protocol.java", "Json.java"),
                 build: "javac *.java",
                 run: "java Raft",
             },
-            Self::Rust => Starter {
+            Self::Rust => StarterKit {
                 // `cargo package` leaves out folders with a `Cargo.toml`.
                 files: files!("rust/": "Cargo.toml" + ".in", "src/main.rs", "src/protocol.rs", "src/server.rs"),
                 build: "cargo build",
                 run: "target/debug/raft",
             },
-            Self::Cpp => Starter {
+            Self::Cpp => StarterKit {
                 files: files!("": "raft.cpp"),
                 build: "g++ -std=c++17 raft.cpp -o raft",
                 run: "./raft",
@@ -84,7 +84,7 @@ impl Language {
 
 /// Writes a starter to the current folder, and says how to test it. Replaces no file.
 pub(super) fn write(language: Language, out: &mut impl Write) -> Result<(), CliError> {
-    let Starter { files, build, run } = language.starter();
+    let StarterKit { files, build, run } = language.starter();
     if let Some((name, _)) = files.iter().find(|(name, _)| Path::new(name).exists()) {
         let sentence = format!("{name} already exists. Go to an empty folder, or delete it");
         return Err(CliError::Usage(sentence));

@@ -1,26 +1,26 @@
 //! Opens the file that a question is about, in the same way as `run`.
 
-use raft_play_files::__private::lessons::lecture_names;
 use raft_play_files::__private::lookup::{means_included, warning_about_save};
+use raft_play_files::__private::slides::lecture_names;
 use raft_play_files::possible::State;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::share::Code;
 use raft_play_files::save::{SavedRun, Shelf, shipped};
 
-use crate::cli::start::{Options, Start, Subject};
+use crate::cli::start::{RunStart, RunSubject, StartArgs};
 use crate::cli::warn;
 use crate::error::CliError;
 use crate::words::shell_word;
 
 /// The cluster that a question is about.
-pub(super) enum Cluster {
+pub(super) enum AskedCluster {
     Logs(State),
     Saved(Box<SavedRun>),
 }
 
 /// Opens a save, a scene, a share code or a file with typed logs.
-pub(super) fn open_cluster(shelf: &Shelf, name: &str) -> Result<Cluster, CliError> {
-    let load = |name: &str| Ok(Cluster::Saved(Box::new(shelf.load_run(name)?)));
+pub(super) fn open_cluster(shelf: &Shelf, name: &str) -> Result<AskedCluster, CliError> {
+    let load = |name: &str| Ok(AskedCluster::Saved(Box::new(shelf.load_run(name)?)));
 
     // No question is about a lecture or a task, so a save with such a name hides nothing here.
     let has_file = shelf.file_of(name).is_some();
@@ -31,37 +31,37 @@ pub(super) fn open_cluster(shelf: &Shelf, name: &str) -> Result<Cluster, CliErro
         return load(name);
     }
 
-    let options = Options {
+    let options = StartArgs {
         file: Some(name),
-        ..Options::default()
+        ..StartArgs::default()
     };
-    let start = Start::read(shelf, options)??;
+    let start = RunStart::read(shelf, options)??;
     if !start.is_plain() {
         return Err(refuse_run(name));
     }
 
     match start.subject {
-        Subject::Logs(state) => Ok(Cluster::Logs(state)),
-        Subject::Save(name) => load(&name),
-        Subject::Scene(name) => {
+        RunSubject::Logs(state) => Ok(AskedCluster::Logs(state)),
+        RunSubject::Save(name) => load(&name),
+        RunSubject::Scene(name) => {
             let scene = shipped(&name).expect("the reader of the script has found it")?;
-            Ok(Cluster::Saved(Box::new(scene.into())))
+            Ok(AskedCluster::Saved(Box::new(scene.into())))
         }
-        Subject::Loaded(run) => Ok(Cluster::Saved(run)),
-        Subject::Code(code) => match Code::parse(&code) {
-            Ok(Code::Run(run)) => Ok(Cluster::Saved(run)),
+        RunSubject::Loaded(run) => Ok(AskedCluster::Saved(run)),
+        RunSubject::Code(code) => match Code::parse(&code) {
+            Ok(Code::Run(run)) => Ok(AskedCluster::Saved(run)),
             Ok(_) | Err(_) => Err(refuse_run(name)),
         },
-        Subject::Task(_) => Err(refuse_task(name)),
+        RunSubject::Task(_) => Err(refuse_task(name)),
         // Any name with a comma counts as a list of scenes. The shelf says that no such save exists.
-        Subject::Slides(_) if !has_file && lecture_names().all(|lecture| lecture != name) => load(name),
-        Subject::Slides(_) => Err(CliError::Usage(format!(
+        RunSubject::Slides(_) if !has_file && lecture_names().all(|lecture| lecture != name) => load(name),
+        RunSubject::Slides(_) => Err(CliError::Usage(format!(
             "{} is read as a lecture, but a question needs a save or typed logs. Put the logs into a file that \
              ends in .txt, or `:save` the slide that you want to ask about",
             neutralised(name)
         ))),
-        Subject::New => Err(refuse_run(name)),
-        Subject::Recording(_) => Err(CliError::Usage(format!(
+        RunSubject::New => Err(refuse_run(name)),
+        RunSubject::Recording(_) => Err(CliError::Usage(format!(
             "{} is a recording of real servers. Type the logs that you want to ask about after --logs",
             neutralised(name)
         ))),

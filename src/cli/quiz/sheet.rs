@@ -2,7 +2,7 @@
 
 use html_escape::{encode_double_quoted_attribute, encode_text};
 use raft_consensus::Rule;
-use raft_play_files::__private::drill::{self, Card, Exercise, Field};
+use raft_play_files::__private::drill::{self, CardField, DrillCard, DrillExercise};
 use raft_play_files::possible::{Server, State};
 use raft_play_files::quiz::{Item, Plan};
 
@@ -124,9 +124,10 @@ fn page(title: &str, introduction: &str, exercises: &[Item], below: impl Fn(&Ite
     )
 }
 
-fn card(Card { title, fields }: &Card) -> String {
-    let row =
-        |Field { name, value }: &Field| format!("<tr><th scope=\"row\">{name}</th><td>{value}</td></tr>");
+fn card(DrillCard { title, fields }: &DrillCard) -> String {
+    let row = |CardField { name, value }: &CardField| {
+        format!("<tr><th scope=\"row\">{name}</th><td>{value}</td></tr>")
+    };
     let rows: Vec<String> = fields.iter().map(row).collect();
     format!(
         "<table class=\"card\"><caption>{title}</caption>{}</table>",
@@ -135,8 +136,8 @@ fn card(Card { title, fields }: &Card) -> String {
 }
 
 /// Returns the answer to a question about one message, with the steps of Figure 2.
-fn explained(exercise: &Exercise, right: &str, address: &str) -> String {
-    let step = |step: &drill::Step| {
+fn explained(exercise: &DrillExercise, right: &str, address: &str) -> String {
+    let step = |step: &drill::Figure2Step| {
         let tag = if step.decides { "b" } else { "span" };
         format!(
             "<li><{tag}>{} {}</{tag}></li>",

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::lessons::Status;
+use raft_play_files::__private::slides::StatusPrint;
 use raft_play_files::save::Shelf;
 use raft_play_labs::programs::{Programs, TimeTravel, interrupt_on_signals};
 use raft_server::machine::Inspect;
@@ -14,16 +14,16 @@ use raft_simulator::playground::TimedCommand;
 
 use super::{AddedRunArgs, RunArgs};
 use crate::cli::Format;
-use crate::cli::start::{Cluster, Commands, Form, Options, Written};
+use crate::cli::start::{ExplicitOptions, PreparedCluster, ScriptCommands, ScriptForm, StartArgs};
 use crate::error::CliError;
 
 /// The run of one cluster.
-pub(super) struct Plan {
-    pub(super) cluster: Cluster,
+pub(super) struct RunPlan {
+    pub(super) cluster: PreparedCluster,
     /// All commands in order, also those after the end.
     pub(super) commands: Vec<TimedCommand>,
     /// The moments at which the cluster is printed.
-    pub(super) statuses: Vec<Status>,
+    pub(super) statuses: Vec<StatusPrint>,
     pub(super) end: VirtualTime,
     /// The number of events that are executed at `end`.
     pub(super) events: u32,
@@ -38,17 +38,18 @@ pub(super) struct Plan {
     pub(super) interrupted: Arc<AtomicBool>,
 }
 
-impl Plan {
+impl RunPlan {
     pub(super) fn of<M: Inspect + Default>(
-        mut cluster: Cluster,
+        mut cluster: PreparedCluster,
         shelf: &Shelf,
         args: &RunArgs,
-        written: Written,
+        explicit: ExplicitOptions,
         complaints: &mut impl Write,
     ) -> Result<Self, CliError> {
         let script = cluster.commands.as_ref();
         let path = script.map_or_else(|| cluster.name.clone().into(), |script| script.path.clone());
-        if let Some(Form::Timed(written) | Form::Recorded(written)) = script.map(|script| &script.form)
+        if let Some(ScriptForm::Timed(written) | ScriptForm::Recorded(written)) =
+            script.map(|script| &script.form)
             && written.script.is_of_other_simulator()
         {
             let path = path.display();
@@ -66,19 +67,18 @@ impl Plan {
 
         // To find the effect of a plain line, its rehearsal looks ahead and then goes back in time.
         let rehearsed = programs_for(match script.map(|script| &script.form) {
-            Some(Form::Plain(_)) => TimeTravel::Possible,
+            Some(ScriptForm::Plain(_)) => TimeTravel::Possible,
             _ => TimeTravel::Impossible,
         });
 
         let goes_on = matches!(
             script.map(|script| &script.form),
-            Some(Form::Plain(_) | Form::Exact(_))
+            Some(ScriptForm::Plain(_) | ScriptForm::Exact(_))
         );
         let usual_end = cluster.now().after(args.duration);
-        let follows_script = !written.has_duration && script.is_some_and(Commands::has_end);
+        let follows_script = !explicit.has_duration && script.is_some_and(ScriptCommands::has_end);
         // The lines of `--do` can make a run longer, but not shorter.
-        let is_open_ended =
-            matches!(script.map(|script| &script.form), Some(Form::Plain(plain)) if plain.is_only_added());
+        let is_open_ended = matches!(script.map(|script| &script.form), Some(ScriptForm::Plain(plain)) if plain.is_only_added());
         let limit = (!follows_script).then_some(usual_end);
         let schedule = cluster.schedule::<M>(shelf, rehearsed.into_source().as_deref(), limit)?;
         for remark in &schedule.remarks {
@@ -112,12 +112,16 @@ impl Plan {
 }
 
 /// Returns what the command line says about the start.
-pub(super) fn options<'a>(args: &'a RunArgs, added: &AddedRunArgs, written: Written) -> Options<'a> {
-    Options {
+pub(super) fn options<'a>(
+    args: &'a RunArgs,
+    added: &AddedRunArgs,
+    explicit: ExplicitOptions,
+) -> StartArgs<'a> {
+    StartArgs {
         file: args.save_to_load.as_deref(),
         open: added.open.clone(),
         nodes: args.nodes,
-        seed: written.has_seed.then_some(args.seed),
+        seed: explicit.has_seed.then_some(args.seed),
         rules: added.rules.clone(),
         commands: args.commands.as_deref(),
         data_dir: args.data_dir.as_deref(),

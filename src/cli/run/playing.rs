@@ -7,24 +7,24 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::lessons::Status;
-use raft_play_files::__private::player::{Player, Step, Stop};
+use raft_play_files::__private::player::{CommandPlayer, PlayerStep, StopReason};
+use raft_play_files::__private::slides::StatusPrint;
 use raft_play_labs::__private::programs::check_starts;
 use raft_play_labs::programs::Programs;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::{Rewind, TimedCommand, World};
 
-use super::teller::Teller;
+use super::output::RunOutput;
 use crate::cli::progress::ProgressLine;
-use crate::cli::start::Scene;
+use crate::cli::start::SceneTexts;
 use crate::error::CliError;
 
 /// Number of events between two outputs. Limits the memory that long runs need.
 const EVENTS_AT_ONCE: u32 = 1024;
 
 /// The state of the run.
-pub(super) struct Run<'a, O> {
-    pub(super) teller: Teller<'a, O>,
+pub(super) struct HeadlessRun<'a, O> {
+    pub(super) output: RunOutput<'a, O>,
     /// The commands of the save that are still to come. The others are the user's own.
     pub(super) scripted: VecDeque<TimedCommand>,
     /// The times at which commands were executed early, because manual mode stopped time.
@@ -38,7 +38,7 @@ pub(super) struct Run<'a, O> {
     pub(super) line: ProgressLine,
 }
 
-impl<O: Write> Run<'_, O> {
+impl<O: Write> HeadlessRun<'_, O> {
     /// Names the commands that were not executed, or before their time.
     pub(super) fn complain_of_commands(
         &self,
@@ -69,19 +69,19 @@ impl<O: Write> Run<'_, O> {
     pub(super) fn print_statuses<M: Inspect + Default>(
         &mut self,
         world: &mut World<M>,
-        statuses: &[Status],
+        statuses: &[StatusPrint],
         commands: &[TimedCommand],
-        scene: &Scene,
+        scene: &SceneTexts,
         path: &Path,
     ) -> Result<(), CliError> {
         for status in statuses {
             self.play(
                 world,
-                Player::to(status.at, status.events),
+                CommandPlayer::to(status.at, status.events),
                 &commands[..status.commands],
                 path,
             )?;
-            self.teller.print_status(world, status.form, scene)?;
+            self.output.print_status(world, status.form, scene)?;
         }
         Ok(())
     }
@@ -91,7 +91,7 @@ impl<O: Write> Run<'_, O> {
     pub(super) fn play<M: Inspect + Default>(
         &mut self,
         world: &mut World<M>,
-        player: Player,
+        player: CommandPlayer,
         commands: &[TimedCommand],
         path: &Path,
     ) -> Result<bool, CliError> {
@@ -112,11 +112,11 @@ impl<O: Write> Run<'_, O> {
         let mut told = Ok(());
         let stop = player.play_while(world, |world, step| {
             told = match step {
-                Step::Event => {
+                PlayerStep::Event => {
                     events = events.wrapping_add(1);
                     self.after_event(world, commands, events)
                 }
-                Step::Command(timed) => self.after_command(world, timed),
+                PlayerStep::Command(timed) => self.after_command(world, timed),
             };
             told.is_ok()
         });
@@ -124,12 +124,14 @@ impl<O: Write> Run<'_, O> {
         self.tell(world)?;
 
         match stop {
-            Stop::Refused(TimedCommand { at, .. }, source) => Err(CliError::Command {
+            StopReason::Refused(TimedCommand { at, .. }, source) => Err(CliError::Command {
                 path: path.to_owned(),
                 at,
                 source,
             }),
-            Stop::Goal | Stop::Limit | Stop::Interrupted | Stop::Violation => Ok(player.commands_left() == 0),
+            StopReason::Goal | StopReason::Limit | StopReason::Interrupted | StopReason::Violation => {
+                Ok(player.commands_left() == 0)
+            }
         }
     }
 
@@ -165,7 +167,7 @@ impl<O: Write> Run<'_, O> {
         if is_scripted {
             self.scripted.pop_front();
         }
-        Ok(self.teller.tell(world, is_scripted)?)
+        Ok(self.output.tell(world, is_scripted)?)
     }
 
     /// Prints what has happened since the last call. Fails if a program of the user was stopped.
@@ -174,7 +176,7 @@ impl<O: Write> Run<'_, O> {
             return Err(CliError::Interrupted);
         }
         check_starts(&self.programs)?;
-        Ok(self.teller.tell(world, false)?)
+        Ok(self.output.tell(world, false)?)
     }
 }
 

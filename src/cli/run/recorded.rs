@@ -57,8 +57,8 @@ pub(super) fn run(
     }
     story.iter_mut().try_for_each(|story| story.finish(out))?;
 
-    let snapshot = world.snapshot();
-    let leader = match snapshot.leaders().first() {
+    let cluster = world.snapshot();
+    let leader = match cluster.leaders().first() {
         Some(leader) => format!("{} leads term {}", leader.id, leader.term),
         None => "no leader".to_owned(),
     };
@@ -67,7 +67,7 @@ pub(super) fn run(
         0 => "no guarantee was violated".to_owned(),
         count => format!("{count} guarantees were violated"),
     };
-    writeln!(out, "{:>9}  end: {leader}, {safe}", snapshot.now)?;
+    writeln!(out, "{:>9}  end: {leader}, {safe}", cluster.now)?;
     let is_expected = match args.expect {
         Expectation::None => broken.is_empty(),
         Expectation::Violation(property) => broken.contains(&property),

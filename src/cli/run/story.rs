@@ -2,27 +2,27 @@
 
 use std::io::{self, Write};
 
-use raft_simulator::__private::story::{Rows, Told};
+use raft_simulator::__private::story::{NarratedLine, StoryRows};
 
 use super::line::{print_text, terminal_columns};
 
 /// The rows that are not printed yet.
 pub(super) struct StoryPrinter {
-    rows: Box<Rows>,
+    rows: Box<StoryRows>,
     columns: Option<u16>,
 }
 
 impl StoryPrinter {
     pub(super) fn new() -> Self {
         Self {
-            rows: Box::new(Rows::without_past()),
+            rows: Box::new(StoryRows::without_past()),
             columns: terminal_columns(),
         }
     }
 
     /// Adds lines, and prints the rows that they close.
-    pub(super) fn add(&mut self, told: &[Told], out: &mut impl Write) -> io::Result<()> {
-        for (line, meaning) in told {
+    pub(super) fn add(&mut self, lines: &[NarratedLine], out: &mut impl Write) -> io::Result<()> {
+        for (line, meaning) in lines {
             self.rows.add(line, meaning);
         }
         for row in self.rows.take_closed() {

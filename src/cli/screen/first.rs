@@ -1,9 +1,9 @@
-//! From a [`Start`] to the first thing on the screen.
+//! From a [`RunStart`] to the first thing on the screen.
 
 use std::path::Path;
 
-use raft_play_files::__private::lessons::{Place, included_text};
-use raft_play_files::__private::{Referee, labelled, played_by, with_machine};
+use raft_play_files::__private::slides::{SlideAddress, included_text};
+use raft_play_files::__private::{TaskReferee, labelled, played_by, with_machine};
 use raft_play_files::possible::State;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{SavedRun, Shelf};
@@ -15,19 +15,19 @@ use raft_simulator::playground::TimedCommand;
 
 use super::programs_of;
 use crate::cli::ScreenArgs;
-use crate::cli::start::{Cluster, Source, Start, Subject, labels};
+use crate::cli::start::{PreparedCluster, RunStart, RunSubject, WorldSource, labels};
 use crate::error::CliError;
 
 /// The first cluster or activity of a screen.
-pub(super) struct First {
+pub(super) struct FirstScreen {
     pub(super) opening: Opening,
     pub(super) folder: Option<DataFolder>,
     /// The cluster of `opening`, if commands follow. They are played only when there is a terminal.
-    pub(super) scripted: Option<Cluster>,
+    pub(super) scripted: Option<PreparedCluster>,
     /// The typed logs that `opening` is, with another seed or other rules.
     pub(super) typed: Option<State>,
     /// The slide that `--from` names.
-    pub(super) from: Option<Place>,
+    pub(super) from: Option<SlideAddress>,
     pub(super) remarks: Vec<String>,
     /// The options that give `run` the same start, if `opening` can't say them.
     pub(super) options: Option<String>,
@@ -37,7 +37,7 @@ pub(super) struct First {
     pub(super) is_prompt: bool,
 }
 
-impl From<Opening> for First {
+impl From<Opening> for FirstScreen {
     fn from(opening: Opening) -> Self {
         Self {
             opening,
@@ -53,22 +53,22 @@ impl From<Opening> for First {
     }
 }
 
-impl First {
+impl FirstScreen {
     /// `usual_nodes` is the number of servers in the user's configuration.
     pub(super) fn of<M: Inspect + Default>(
-        mut start: Start,
+        mut start: RunStart,
         shelf: &Shelf,
         args: &ScreenArgs,
         usual_nodes: Option<u64>,
     ) -> Result<Self, CliError> {
-        if args.from.is_some() && !matches!(start.subject, Subject::Slides(_) | Subject::Code(_)) {
+        if args.from.is_some() && !matches!(start.subject, RunSubject::Slides(_) | RunSubject::Code(_)) {
             return Err(CliError::Usage(
                 "--from needs a lecture, as in: --lecture raft-basics".to_owned(),
             ));
         }
 
         // Plain lines mean the same run everywhere, as they do in a lesson.
-        if matches!(start.subject, Subject::New) && !start.has_lines {
+        if matches!(start.subject, RunSubject::New) && !start.has_lines {
             start.seed.get_or_insert_with(drawn_seed);
             start.nodes = start.nodes.or(usual_nodes.filter(|_| args.data_dir.is_none()));
         }
@@ -85,18 +85,18 @@ impl First {
 
         let options = start.options();
         let typed = match &start.subject {
-            Subject::Logs(state) if start.commands.is_none() => Some(state.clone()),
+            RunSubject::Logs(state) if start.commands.is_none() => Some(state.clone()),
             _ => None,
         };
         let cluster = start.clusters::<M>(shelf)?.pop().expect("a start has a cluster");
         let opening = match &cluster.source {
-            &Source::Fresh { nodes, seed, rules } => {
+            &WorldSource::Fresh { nodes, seed, rules } => {
                 if let Some(folder) = &mut folder {
                     (folder.rules, folder.labels) = (rules, labels::read(&folder.path)?);
                 }
                 Opening::New(nodes, Some(seed))
             }
-            Source::Save(save, labels) => {
+            WorldSource::Save(save, labels) => {
                 let run = with_machine(
                     SavedRun::new((**save).clone(), cluster.past.clone()),
                     played_by(shelf),
@@ -123,14 +123,14 @@ impl First {
     }
 
     /// Returns the slide to go to after the opening.
-    pub(super) fn place(&self) -> Result<Option<Place>, CliError> {
+    pub(super) fn slide_address(&self) -> Result<Option<SlideAddress>, CliError> {
         Ok(match &self.opening {
             Opening::Code(_) | Opening::Name(_) if self.from.is_some() => self.from,
             // This opening names its slide itself, but not the answer.
-            Opening::Lecture(..) => self.from.filter(|place| place.is_played),
+            Opening::Lecture(..) => self.from.filter(|address| address.is_played),
             Opening::Code(link) if link.contains("&from=") => {
                 let problem = "The end of this link is damaged. It must look like &from=3.2";
-                Some(Place::in_link(link).ok_or_else(|| CliError::Usage(problem.to_owned()))?)
+                Some(SlideAddress::in_link(link).ok_or_else(|| CliError::Usage(problem.to_owned()))?)
             }
             _ => None,
         })
@@ -152,8 +152,8 @@ impl First {
             .unwrap_or_default();
 
         // Unlike `run`, the screen goes on with the task of a save.
-        if let (None, Source::Save(save, _)) = (&cluster.referee, &cluster.source) {
-            cluster.referee = Referee::of_save(save);
+        if let (None, WorldSource::Save(save, _)) = (&cluster.referee, &cluster.source) {
+            cluster.referee = TaskReferee::of_save(save);
         }
 
         let programs = programs_of(&args.programs).into_source();
@@ -202,16 +202,16 @@ fn continue_run(run: &mut SavedRun, script: &mut Script, commands: Vec<TimedComm
 
 /// Returns the opening for a subject to which the command line adds nothing. The screen then knows where it is
 /// from, as if the user had opened it there.
-fn as_it_is(start: &Start, args: &ScreenArgs) -> Option<Opening> {
+fn as_it_is(start: &RunStart, args: &ScreenArgs) -> Option<Opening> {
     Some(match start.subject.clone() {
         _ if !start.is_plain() => return None,
-        Subject::New | Subject::Scene(_) | Subject::Recording(_) => return None,
-        Subject::Logs(state) => Opening::Logs(state, None),
-        Subject::Save(name) => Opening::Name(name),
-        Subject::Loaded(run) => Opening::Run(run),
-        Subject::Task(text) => Opening::Task(text),
-        Subject::Code(code) => Opening::Code(code),
-        Subject::Slides(name) => {
+        RunSubject::New | RunSubject::Scene(_) | RunSubject::Recording(_) => return None,
+        RunSubject::Logs(state) => Opening::Logs(state, None),
+        RunSubject::Save(name) => Opening::Name(name),
+        RunSubject::Loaded(run) => Opening::Run(run),
+        RunSubject::Task(text) => Opening::Task(text),
+        RunSubject::Code(code) => Opening::Code(code),
+        RunSubject::Slides(name) => {
             // A lesson opens for a student, who goes through it alone.
             let is_listed = included_text(&name).is_none() && !Path::new(&name).exists();
             if args.lecture.is_some() || is_listed {

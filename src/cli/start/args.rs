@@ -6,7 +6,7 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches};
 use raft_consensus::__private::{AnyRule, with_plain_figure_2};
 use raft_consensus::RuleSet;
-use raft_play_files::__private::lessons::Place;
+use raft_play_files::__private::slides::SlideAddress;
 
 use crate::cli::values;
 
@@ -71,7 +71,7 @@ pub(crate) struct OpenArgs {
 
 /// Everything that a command line says about the start of its run.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Options<'a> {
+pub(crate) struct StartArgs<'a> {
     /// The argument without an option.
     pub(crate) file: Option<&'a str>,
     pub(crate) open: OpenArgs,
@@ -80,7 +80,7 @@ pub(crate) struct Options<'a> {
     pub(crate) rules: RuleArgs,
     pub(crate) commands: Option<&'a Path>,
     pub(crate) data_dir: Option<&'a Path>,
-    pub(crate) from: Option<Place>,
+    pub(crate) from: Option<SlideAddress>,
     /// The lines of `--do`.
     pub(crate) first_lines: Vec<String>,
     pub(crate) has_programs: bool,
@@ -88,12 +88,12 @@ pub(crate) struct Options<'a> {
 
 /// Which options of `run` the user has written. `RunArgs` has defaults for them, so it can't tell.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Written {
+pub(crate) struct ExplicitOptions {
     pub(crate) has_seed: bool,
     pub(crate) has_duration: bool,
 }
 
-impl Args for Written {
+impl Args for ExplicitOptions {
     fn augment_args(command: Command) -> Command {
         command
     }
@@ -103,7 +103,7 @@ impl Args for Written {
     }
 }
 
-impl FromArgMatches for Written {
+impl FromArgMatches for ExplicitOptions {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
         let is_written = |id| matches.value_source(id) == Some(ValueSource::CommandLine);
         Ok(Self {

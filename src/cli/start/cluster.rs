@@ -1,15 +1,15 @@
-//! From a [`Start`] to the state with which its run begins.
+//! From a [`RunStart`] to the state with which its run begins.
 
 use std::path::PathBuf;
 
 use raft_consensus::__private::with_plain_figure_2;
 use raft_consensus::RuleSet;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{OrderError, Rehearsal};
-use raft_play_files::__private::lessons::{Loss, Origin, Recipe, unpack_lesson};
+use raft_play_files::__private::language::{Rehearsal, StoredCommandError};
+use raft_play_files::__private::slides::{ClusterOrigin, ContentLoss, RunRecipe, unpack_lesson};
 use raft_play_files::__private::typed::remarks_on;
 use raft_play_files::__private::{
-    Joined, Referee, joined_in, labelled, labels_in, labels_of_task, played_by,
+    JoinedCommands, TaskReferee, joined_in, labelled, labels_in, labels_of_task, played_by,
 };
 use raft_play_files::homework::TaskText;
 use raft_play_files::save;
@@ -17,76 +17,79 @@ use raft_play_files::save::script::Script;
 use raft_play_files::save::share::{Code, ShareError, Shared};
 use raft_play_files::save::{Past, SCENES, Save, SavedRun, Shelf, share};
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::__private::{Played, has_figure_2, restore_world, stored_nodes_of};
+use raft_simulator::__private::{MachineVtable, has_figure_2, restore_world, stored_nodes_of};
 use raft_simulator::playground::{HostKind, ProgramSource, Settings, TimedCommand};
 
-use super::script::{Commands, Form, Schedule};
-use super::{Begun, NODES, SEED, Source, Start, Subject, begin, slides};
+use super::script::{RunSchedule, ScriptCommands, ScriptForm};
+use super::{NODES, RunStart, RunSubject, SEED, StartedCluster, WorldSource, begin, slides};
 use crate::error::CliError;
 
 /// A cluster that is ready to begin.
-pub(crate) struct Cluster {
-    pub(crate) source: Source,
-    pub(crate) commands: Option<Commands>,
+pub(crate) struct PreparedCluster {
+    pub(crate) source: WorldSource,
+    pub(crate) commands: Option<ScriptCommands>,
     pub(crate) data_dir: Option<PathBuf>,
     /// The name of its save, or an empty text.
     pub(crate) name: String,
     /// The past of its save.
     pub(crate) past: Option<Past>,
     /// The commands of that past that continue a line.
-    pub(crate) joined: Joined,
+    pub(crate) joined: JoinedCommands,
     /// The task that limits its commands.
-    pub(crate) referee: Option<Referee>,
+    pub(crate) referee: Option<TaskReferee>,
 }
 
-impl From<Source> for Cluster {
-    fn from(source: Source) -> Self {
+impl From<WorldSource> for PreparedCluster {
+    fn from(source: WorldSource) -> Self {
         Self {
             source,
             commands: None,
             data_dir: None,
             name: String::new(),
             past: None,
-            joined: Joined::new(),
+            joined: JoinedCommands::new(),
             referee: None,
         }
     }
 }
 
-impl Start {
+impl RunStart {
     /// Returns the clusters of the run, in order. Only a lesson or a lecture has several, and the last one
     /// gets the data folder.
-    pub(crate) fn clusters<M: Inspect + Default>(&mut self, saves: &Shelf) -> Result<Vec<Cluster>, CliError> {
+    pub(crate) fn clusters<M: Inspect + Default>(
+        &mut self,
+        saves: &Shelf,
+    ) -> Result<Vec<PreparedCluster>, CliError> {
         let mut clusters = match self.subject.clone() {
-            Subject::New => {
+            RunSubject::New => {
                 self.adopt_figure_2();
                 vec![self.new_cluster::<M>(played_by(saves))?]
             }
-            Subject::Logs(state) => {
+            RunSubject::Logs(state) => {
                 self.remarks.extend(remarks_on(&state));
-                vec![self.changed(Origin::Logs(state))?]
+                vec![self.changed(ClusterOrigin::Logs(state))?]
             }
-            Subject::Save(name) => vec![self.saved(saves.load_run(&name)?, name)?],
-            Subject::Scene(name) => {
+            RunSubject::Save(name) => vec![self.saved(saves.load_run(&name)?, name)?],
+            RunSubject::Scene(name) => {
                 let scene = save::shipped(&name).expect("the reader of the script has found it")?;
                 vec![self.saved(scene.into(), name)?]
             }
-            Subject::Loaded(run) => vec![self.saved(*run, String::new())?],
-            Subject::Task(text) => vec![self.of_task(&text)?],
-            Subject::Code(code) => of_code(&code)?,
-            Subject::Slides(name) => {
+            RunSubject::Loaded(run) => vec![self.saved(*run, String::new())?],
+            RunSubject::Task(text) => vec![self.of_task(&text)?],
+            RunSubject::Code(code) => of_code(&code)?,
+            RunSubject::Slides(name) => {
                 let mut clusters = Vec::new();
-                for lesson in slides::lessons_named(saves, &name)? {
-                    let about_files = lesson
+                for lecture in slides::lessons_named(saves, &name)? {
+                    let about_files = lecture
                         .findings
                         .iter()
-                        .filter(|it| it.loss == Some(Loss::OtherFile));
+                        .filter(|it| it.loss == Some(ContentLoss::OtherFile));
                     self.remarks.extend(about_files.map(|it| it.text.clone()));
-                    clusters.extend(slides::clusters_of(lesson, &name)?);
+                    clusters.extend(slides::clusters_of(lecture, &name)?);
                 }
                 clusters
             }
-            Subject::Recording(path) => {
+            RunSubject::Recording(path) => {
                 let problem = format!(
                     "{} is a recording of real servers, and begins no cluster",
                     path.display()
@@ -123,26 +126,29 @@ impl Start {
     }
 
     /// True if the data folder has a cluster already.
-    fn continues_folder(&self, played: &'static Played) -> Result<bool, CliError> {
+    fn continues_folder(&self, vtable: &'static MachineVtable) -> Result<bool, CliError> {
         let stored = self
             .data_dir
             .as_deref()
-            .map(|folder| stored_nodes_of(played, folder));
+            .map(|folder| stored_nodes_of(vtable, folder));
         Ok(stored.transpose()?.flatten().is_some())
     }
 
-    fn new_cluster<M: Inspect + Default>(&self, played: &'static Played) -> Result<Cluster, CliError> {
+    fn new_cluster<M: Inspect + Default>(
+        &self,
+        vtable: &'static MachineVtable,
+    ) -> Result<PreparedCluster, CliError> {
         // The released `--figure-2` begins from this scene. The events are the same, but a new cluster records
         // the starts of its servers, so its hash would be another one.
         let is_option_alone = self.rules.is_figure_2 && self.rules.broken.is_empty() && !self.has_lines;
-        if is_option_alone && !played.is_own() && !self.continues_folder(played)? {
+        if is_option_alone && !vtable.is_own() && !self.continues_folder(vtable)? {
             let (nodes, seed) = (self.nodes.unwrap_or(NODES), self.seed.unwrap_or(SEED));
             let mut run = SavedRun::parse(&format!("(nodes: {nodes}, seed: {seed})"), "the new cluster")?;
             run.save.image.settings.rules = self.rules_from(run.save.image.settings.rules);
-            return Ok(Source::of(run).into());
+            return Ok(WorldSource::of(run).into());
         }
 
-        let source = Source::Fresh {
+        let source = WorldSource::Fresh {
             nodes: self.nodes,
             seed: self.seed.unwrap_or(SEED),
             rules: self.rules_from(Settings::default().rules),
@@ -152,34 +158,34 @@ impl Start {
         }
 
         // The past of a save can name new servers only with the usual rules, so these begin as a state.
-        let mut begun = begin::<M>(played, source, None, HostKind::Inline, None)?;
+        let mut started = begin::<M>(vtable, source, None, HostKind::Inline, None)?;
         let save = Save {
             title: None,
             notes: Vec::new(),
-            image: begun.world.image()?,
+            image: started.world.image()?,
             then: Vec::new(),
             solution: None,
         };
-        Ok(Source::Save(Box::new(save), None).into())
+        Ok(WorldSource::Save(Box::new(save), None).into())
     }
 
     /// Returns an origin with the seed and the rules, as a lesson would begin it.
-    fn changed(&self, origin: Origin) -> Result<Cluster, CliError> {
-        let recipe = Recipe {
+    fn changed(&self, origin: ClusterOrigin) -> Result<PreparedCluster, CliError> {
+        let recipe = RunRecipe {
             seed: self.seed,
             ..origin.into()
         };
         let mut run = recipe.cluster().map_err(CliError::Usage)?;
         let rules = &mut run.save.image.settings.rules;
         *rules = self.rules_from(*rules);
-        Ok(Source::of(run).into())
+        Ok(WorldSource::of(run).into())
     }
 
-    fn saved(&mut self, mut run: SavedRun, mut name: String) -> Result<Cluster, CliError> {
+    fn saved(&mut self, mut run: SavedRun, mut name: String) -> Result<PreparedCluster, CliError> {
         // A script belongs to the revision of the scene with which it was recorded.
         let is_included = matches!(share::Begun::of(&name, &run.save), share::Begun::Shipped(_));
-        if let Some(Commands {
-            form: Form::Timed(written),
+        if let Some(ScriptCommands {
+            form: ScriptForm::Timed(written),
             ..
         }) = &self.commands
             && let Some(revision) = written.script.recorded_revision().filter(|_| is_included)
@@ -191,11 +197,11 @@ impl Start {
         let (seed, rules) = (run.save.image.seed, run.save.image.settings.rules);
         if self.seed.is_none_or(|own| own == seed) && self.rules_from(rules) == rules {
             let past = run.past.take();
-            return Ok(Cluster {
+            return Ok(PreparedCluster {
                 name,
                 past,
                 joined: joined_in(&run.pose).clone(),
-                ..Source::of(run).into()
+                ..WorldSource::of(run).into()
             });
         }
 
@@ -209,19 +215,19 @@ impl Start {
         }
         let labels = labels_in(&run).cloned();
         let origin = if is_included {
-            Origin::Scene(name.clone())
+            ClusterOrigin::Scene(name.clone())
         } else {
-            Origin::File(name.clone(), Box::new(run))
+            ClusterOrigin::File(name.clone(), Box::new(run))
         };
         let mut cluster = self.changed(origin)?;
-        if let Source::Save(_, own) = &mut cluster.source {
+        if let WorldSource::Save(_, own) = &mut cluster.source {
             *own = labels;
         }
-        Ok(Cluster { name, ..cluster })
+        Ok(PreparedCluster { name, ..cluster })
     }
 
     /// Returns the start of a task. Its save names the task, so that a screen goes on with it.
-    fn of_task(&self, text: &TaskText) -> Result<Cluster, CliError> {
+    fn of_task(&self, text: &TaskText) -> Result<PreparedCluster, CliError> {
         let (task, solution) = if let Some(solution) = &self.solution {
             (solution.task(text)?, solution.script.clone())
         } else {
@@ -244,16 +250,16 @@ impl Start {
             solution: Some(Box::new(solution)),
             ..task.start.clone()
         };
-        let source = Source::Save(Box::new(save), labels_of_task(&task).for_run());
-        Ok(Cluster {
-            referee: Some(Referee::new(task)),
+        let source = WorldSource::Save(Box::new(save), labels_of_task(&task).for_run());
+        Ok(PreparedCluster {
+            referee: Some(TaskReferee::new(task)),
             ..source.into()
         })
     }
 }
 
 /// Returns the way to the moment of a share code, or the clusters of the lesson in it.
-fn of_code(code: &str) -> Result<Vec<Cluster>, CliError> {
+fn of_code(code: &str) -> Result<Vec<PreparedCluster>, CliError> {
     const NAME: &str = "the share code";
 
     let wrong = |error: ShareError| CliError::Share(error.to_string());
@@ -282,89 +288,91 @@ fn of_code(code: &str) -> Result<Vec<Cluster>, CliError> {
     };
 
     let (source, name) = match begun {
-        share::Begun::Fresh { nodes, seed } => (Source::fresh(nodes, seed), String::new()),
+        share::Begun::Fresh { nodes, seed } => (WorldSource::fresh(nodes, seed), String::new()),
         share::Begun::Shipped(name) => {
             let scene = save::shipped(&name).ok_or_else(|| wrong(ShareError::Begun(name.clone())))??;
-            (Source::of(labelled(scene.into(), labels)), name)
+            (WorldSource::of(labelled(scene.into(), labels)), name)
         }
-        share::Begun::Save(save) => (Source::Save(save, labels), String::new()),
+        share::Begun::Save(save) => (WorldSource::Save(save, labels), String::new()),
     };
-    let commands = Commands {
+    let commands = ScriptCommands {
         path: NAME.into(),
-        form: Form::Exact(script),
+        form: ScriptForm::Exact(script),
     };
-    Ok(vec![Cluster {
+    Ok(vec![PreparedCluster {
         name,
         commands: Some(commands),
         ..source.into()
     }])
 }
 
-impl Cluster {
+impl PreparedCluster {
     /// Returns the time at which it begins.
     pub(crate) fn now(&self) -> VirtualTime {
         match &self.source {
-            Source::Fresh { .. } => VirtualTime::default(),
-            Source::Save(save, _) => save.image.now,
+            WorldSource::Fresh { .. } => VirtualTime::default(),
+            WorldSource::Save(save, _) => save.image.now,
         }
     }
 
     /// Returns the commands that its save has scheduled.
     pub(crate) fn then(&self) -> &[TimedCommand] {
         match &self.source {
-            Source::Fresh { .. } => &[],
-            Source::Save(save, _) => &save.then,
+            WorldSource::Fresh { .. } => &[],
+            WorldSource::Save(save, _) => &save.then,
         }
     }
 
     /// Begins the same cluster without files. Programs can't be copied, so they start once more.
     pub(crate) fn copy<M: Inspect + Default>(
         &self,
-        played: &'static Played,
+        vtable: &'static MachineVtable,
         programs: Option<&dyn ProgramSource>,
-    ) -> Result<Begun<M>, CliError> {
+    ) -> Result<StartedCluster<M>, CliError> {
         let continued = match (&self.source, &self.data_dir) {
-            (Source::Fresh { .. }, Some(folder)) => stored_nodes_of(played, folder)?.map(|_| folder.clone()),
+            (WorldSource::Fresh { .. }, Some(folder)) => {
+                stored_nodes_of(vtable, folder)?.map(|_| folder.clone())
+            }
             _ => None,
         };
         let has_files = continued.is_some();
-        let mut begun = begin::<M>(played, self.source.clone(), programs, HostKind::Inline, continued)?;
+        let mut started = begin::<M>(vtable, self.source.clone(), programs, HostKind::Inline, continued)?;
 
         // No event has happened yet, so the real run finds the folder as it was.
         if has_files {
-            begun.world = restore_world(played, begun.world.image()?, HostKind::Inline, None)?;
+            started.world = restore_world(vtable, started.world.image()?, HostKind::Inline, None)?;
         }
-        Ok(begun)
+        Ok(started)
     }
 
     /// Begins a rehearsal of typed commands.
     pub(crate) fn rehearsal<M: Inspect + Default>(
         &self,
-        played: &'static Played,
+        vtable: &'static MachineVtable,
         programs: Option<&dyn ProgramSource>,
     ) -> Result<Rehearsal<M>, CliError> {
-        let Begun {
+        let StartedCluster {
             world, then, scene, ..
-        } = self.copy(played, programs)?;
+        } = self.copy(vtable, programs)?;
 
         // With the shown names, a number means the same server as on the screen, even if a row was called `1`.
-        Ok(Rehearsal::new(world, &then).playing(played).named(scene.names()))
+        Ok(Rehearsal::new(world, &then).playing(vtable).named(scene.names()))
     }
 
     /// Holds commands to its task. Returns the first timed one that the task refuses. Plain lines have no moments
     /// yet, so they are checked while they play.
-    pub(crate) fn hold_to_task(&self, form: &mut Form) -> Result<Option<OrderError>, CliError> {
+    pub(crate) fn hold_to_task(&self, form: &mut ScriptForm) -> Result<Option<StoredCommandError>, CliError> {
         let Some(referee) = &self.referee else {
             return Ok(None);
         };
 
         match form {
-            Form::Timed(written) | Form::Recorded(written) => {
-                let rehearsal = self.rehearsal::<KeyValue>(Played::key_value(), None)?;
+            ScriptForm::Timed(written) | ScriptForm::Recorded(written) => {
+                let rehearsal = self.rehearsal::<KeyValue>(MachineVtable::key_value(), None)?;
                 return Ok(referee.check(rehearsal, &written.orders).err());
             }
-            Form::Plain(plain) => plain.referee = Some(Box::new(referee.clone())),
-            Form::Exact(_) => {}
+            ScriptForm::Plain(plain) => plain.referee = Some(Box::new(referee.clone())),
+            ScriptForm::Exact(_) => {}
         }
         Ok(None)
     }
@@ -376,11 +384,11 @@ impl Cluster {
         saves: &Shelf,
         programs: Option<&dyn ProgramSource>,
         limit: Option<VirtualTime>,
-    ) -> Result<Schedule, CliError> {
+    ) -> Result<RunSchedule, CliError> {
         let Some(mut commands) = self.commands.take() else {
-            return Ok(Schedule {
+            return Ok(RunSchedule {
                 commands: self.then().to_vec(),
-                ..Schedule::default()
+                ..RunSchedule::default()
             });
         };
 
@@ -388,7 +396,7 @@ impl Cluster {
             return Err(CliError::Usage(format!("{}: {refusal}", commands.path.display())));
         }
 
-        let is_limited = limit.is_some() && !matches!(commands.form, Form::Plain(_));
+        let is_limited = limit.is_some() && !matches!(commands.form, ScriptForm::Plain(_));
         commands.schedule(saves, self.then(), limit, || {
             let rehearsal = self.rehearsal::<M>(played_by(saves), programs)?;
             Ok(if is_limited {
@@ -403,12 +411,12 @@ impl Cluster {
     /// data folder has none.
     pub(crate) fn past_until(&self, end: VirtualTime) -> Option<Past> {
         let start = match &self.source {
-            Source::Fresh { .. } if self.data_dir.is_some() => return None,
-            &Source::Fresh { nodes, seed, .. } => share::Begun::Fresh {
+            WorldSource::Fresh { .. } if self.data_dir.is_some() => return None,
+            &WorldSource::Fresh { nodes, seed, .. } => share::Begun::Fresh {
                 nodes: nodes.unwrap_or(NODES),
                 seed,
             },
-            Source::Save(save, _) if save.then.is_empty() => {
+            WorldSource::Save(save, _) if save.then.is_empty() => {
                 if let Some(past) = self.past.as_ref().filter(|past| past.start.is_some()) {
                     return Some(past.clone());
                 }
@@ -420,7 +428,7 @@ impl Cluster {
                     },
                 )
             }
-            Source::Save(save, _) => share::Begun::Save(Box::new(Save {
+            WorldSource::Save(save, _) => share::Begun::Save(Box::new(Save {
                 then: save.then.iter().filter(|timed| timed.at > end).cloned().collect(),
                 solution: None,
                 ..(**save).clone()

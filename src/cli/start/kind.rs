@@ -1,7 +1,7 @@
 //! Tells our files apart by their content.
 
 use linearizability::syntax::skip_blank;
-use raft_play_files::__private::lessons::{PlainScript, is_lesson};
+use raft_play_files::__private::slides::{PlainScript, is_lesson};
 use raft_play_files::__private::typed::{has_clashing_names, has_numbered_rows, is_logs};
 use raft_play_files::save::{Shelf, place_of};
 
@@ -9,7 +9,7 @@ use super::slides::around;
 
 /// The kind of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum FileKind {
     /// A save or a scene.
     Save,
     Task,
@@ -35,27 +35,27 @@ pub(super) enum Kind {
 }
 
 /// Fields that identify a file in RON. The first one that it has decides.
-const FIELDS: [(&str, Kind); 16] = [
+const FIELDS: [(&str, FileKind); 16] = [
     // Large files are mostly saves, and each search reads the whole text.
-    ("now", Kind::Save),
-    ("goals", Kind::Task),
-    ("measure", Kind::Experiment),
-    ("scenes", Kind::Lecture),
-    ("task", Kind::Solution),
-    ("commands", Kind::Script),
-    ("history", Kind::History),
-    ("lines", Kind::Mapping),
-    ("theme", Kind::Configuration),
-    ("ascii", Kind::Configuration),
-    ("motion", Kind::Configuration),
-    ("mouse", Kind::Configuration),
-    ("speed", Kind::Configuration),
-    ("paused", Kind::Configuration),
-    ("save_limit", Kind::Configuration),
-    ("keys", Kind::Configuration),
+    ("now", FileKind::Save),
+    ("goals", FileKind::Task),
+    ("measure", FileKind::Experiment),
+    ("scenes", FileKind::Lecture),
+    ("task", FileKind::Solution),
+    ("commands", FileKind::Script),
+    ("history", FileKind::History),
+    ("lines", FileKind::Mapping),
+    ("theme", FileKind::Configuration),
+    ("ascii", FileKind::Configuration),
+    ("motion", FileKind::Configuration),
+    ("mouse", FileKind::Configuration),
+    ("speed", FileKind::Configuration),
+    ("paused", FileKind::Configuration),
+    ("save_limit", FileKind::Configuration),
+    ("keys", FileKind::Configuration),
 ];
 
-impl Kind {
+impl FileKind {
     pub(super) fn of(shelf: &Shelf, name: &str, text: &str) -> Self {
         if is_lesson(name, text) {
             return Self::Lesson;

@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{Rehearsal, Run, WrittenScript};
-use raft_play_files::__private::lessons::{Finding, Performance, PlainScript, Status, has_block};
+use raft_play_files::__private::language::{Rehearsal, RunSegment, WrittenScript};
+use raft_play_files::__private::slides::{AuthorFinding, PlainScript, PlayedScript, StatusPrint, has_block};
 use raft_play_files::save::Shelf;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script, ScriptError};
@@ -23,13 +23,13 @@ pub(super) struct ScriptText {
 }
 
 /// The commands that follow a start.
-pub(crate) struct Commands {
+pub(crate) struct ScriptCommands {
     /// Their file, for messages.
     pub(crate) path: PathBuf,
-    pub(crate) form: Form,
+    pub(crate) form: ScriptForm,
 }
 
-pub(crate) enum Form {
+pub(crate) enum ScriptForm {
     /// A script in RON. It does not limit its run.
     Timed(WrittenScript),
     /// The same, for a run that ends where its recording did.
@@ -45,7 +45,7 @@ pub(crate) enum Form {
     not(feature = "tui"),
     expect(dead_code, reason = "only the screen reads some fields")
 )]
-pub(crate) struct Schedule {
+pub(crate) struct RunSchedule {
     /// All commands in order, with those that the save has scheduled.
     pub(crate) commands: Vec<TimedCommand>,
     /// The script, with only its own commands.
@@ -56,7 +56,7 @@ pub(crate) struct Schedule {
     pub(crate) unread: usize,
     /// The commands for the view.
     pub(crate) view: Vec<String>,
-    pub(crate) statuses: Vec<Status>,
+    pub(crate) statuses: Vec<StatusPrint>,
     pub(crate) remarks: Vec<String>,
 }
 
@@ -81,7 +81,7 @@ impl ScriptText {
         })
     }
 
-    pub(super) fn parse(self, saves: &Shelf) -> Result<Commands, CliError> {
+    pub(super) fn parse(self, saves: &Shelf) -> Result<ScriptCommands, CliError> {
         // A text without any command is more likely broken RON, whose reader knows its usual mistakes.
         let is_called_ron = self.path.extension() == Some("ron".as_ref());
         let name = self.path.display().to_string();
@@ -99,27 +99,27 @@ impl ScriptText {
         };
 
         let form = if is_ron(&self.text) || is_called_ron && !has_command().unwrap_or(false) {
-            Form::Timed(self.timed()?)
+            ScriptForm::Timed(self.timed()?)
         } else {
-            Form::Plain(around(saves, &name, |around| {
+            ScriptForm::Plain(around(saves, &name, |around| {
                 PlainScript::read(&self.text, around)
             })?)
         };
-        Ok(Commands {
+        Ok(ScriptCommands {
             path: self.path,
             form,
         })
     }
 }
 
-impl Commands {
+impl ScriptCommands {
     /// True if the script says how long its run lasts.
     pub(crate) fn has_end(&self) -> bool {
         match &self.form {
-            Form::Timed(_) => false,
-            Form::Recorded(written) => written.script.until.is_some(),
-            Form::Exact(script) => script.until.is_some(),
-            Form::Plain(_) => true,
+            ScriptForm::Timed(_) => false,
+            ScriptForm::Recorded(written) => written.script.until.is_some(),
+            ScriptForm::Exact(script) => script.until.is_some(),
+            ScriptForm::Plain(_) => true,
         }
     }
 
@@ -131,17 +131,17 @@ impl Commands {
         then: &[TimedCommand],
         limit: Option<VirtualTime>,
         rehearse: impl FnOnce() -> Result<Rehearsal<M>, CliError>,
-    ) -> Result<Schedule, CliError> {
+    ) -> Result<RunSchedule, CliError> {
         let (has_end, name) = (self.has_end(), self.path.display().to_string());
         let mut unread = 0;
         let script = match self.form {
-            Form::Plain(plain) => {
+            ScriptForm::Plain(plain) => {
                 let rehearsal = rehearse()?;
-                let performance = around(saves, &name, |around| plain.play(rehearsal, around))?;
-                return of_performance(performance, then, &name);
+                let played = around(saves, &name, |around| plain.play(rehearsal, around))?;
+                return of_performance(played, then, &name);
             }
-            Form::Exact(script) => script,
-            Form::Timed(mut written) | Form::Recorded(mut written) => {
+            ScriptForm::Exact(script) => script,
+            ScriptForm::Timed(mut written) | ScriptForm::Recorded(mut written) => {
                 let is_late = |at| limit.is_some_and(|limit| at > limit);
                 let late = written
                     .orders
@@ -161,30 +161,30 @@ impl Commands {
         let mut commands = [then, &script.commands].concat();
         commands.sort_by_key(|timed| (timed.at, timed.after));
         let end = script.until.filter(|_| has_end);
-        Ok(Schedule {
+        Ok(RunSchedule {
             commands,
             end: end.map(|until| (until, script.after.unwrap_or(u32::MAX))),
             script,
             unread,
-            ..Schedule::default()
+            ..RunSchedule::default()
         })
     }
 }
 
-fn of_performance(performance: Performance, then: &[TimedCommand], name: &str) -> Result<Schedule, CliError> {
-    let Performance {
+fn of_performance(played: PlayedScript, then: &[TimedCommand], name: &str) -> Result<RunSchedule, CliError> {
+    let PlayedScript {
         run,
-        agenda,
+        scheduled,
         view,
         statuses,
         findings,
-    } = performance;
+    } = played;
     let remarks = remarks_in(&findings, name)?;
 
-    let (commands, end) = ([&run.commands[..], &agenda].concat(), (run.until, run.events));
+    let (commands, end) = ([&run.commands[..], &scheduled].concat(), (run.until, run.events));
     let mut script = script_of(run);
     script.commands.retain(|timed| !is_scheduled(timed, then));
-    Ok(Schedule {
+    Ok(RunSchedule {
         commands,
         script,
         end: Some(end),
@@ -201,7 +201,7 @@ pub(crate) fn is_scheduled(timed: &TimedCommand, then: &[TimedCommand]) -> bool 
         .any(|own| own.at == timed.at && own.command == timed.command)
 }
 
-pub(super) fn script_of(run: Run) -> Script {
+pub(super) fn script_of(run: RunSegment) -> Script {
     Script {
         commands: run.commands,
         until: Some(run.until),
@@ -211,7 +211,7 @@ pub(super) fn script_of(run: Run) -> Script {
 }
 
 /// Returns the remarks on a file, each with its line. Fails if it has mistakes.
-pub(super) fn remarks_in(findings: &[Finding], name: &str) -> Result<Vec<String>, CliError> {
+pub(super) fn remarks_in(findings: &[AuthorFinding], name: &str) -> Result<Vec<String>, CliError> {
     let told = |is_mistake: bool| -> Vec<String> {
         let chosen = findings.iter().filter(|finding| finding.is_mistake == is_mistake);
         chosen

@@ -4,28 +4,28 @@
 use std::sync::Arc;
 
 use raft_play_files::__private::labelled;
-use raft_play_files::__private::lessons::{Beginning, Lesson};
+use raft_play_files::__private::slides::{CompiledLecture, SlideSetup};
 use raft_play_files::save::SavedRun;
 
 #[cfg(feature = "tui")]
 pub(super) use self::with_screen::{around, lesson_in_code, lessons_named};
 #[cfg(not(feature = "tui"))]
 pub(super) use self::without_screen::{around, lesson_in_code, lessons_named};
-use super::Source;
-use super::cluster::Cluster;
-use super::script::{Commands, Form, remarks_in, script_of};
+use super::WorldSource;
+use super::cluster::PreparedCluster;
+use super::script::{ScriptCommands, ScriptForm, remarks_in, script_of};
 use crate::error::CliError;
 
 /// Returns each cluster that a lesson begins, with all that its slides play on it.
-pub(super) fn clusters_of(lesson: Lesson, name: &str) -> Result<Vec<Cluster>, CliError> {
+pub(super) fn clusters_of(lecture: CompiledLecture, name: &str) -> Result<Vec<PreparedCluster>, CliError> {
     // The remarks are for its author, who gets them from `check`.
-    remarks_in(&lesson.findings, name)?;
+    remarks_in(&lecture.findings, name)?;
 
-    let mut stages: Vec<(String, Beginning)> = Vec::new();
-    for part in lesson.parts {
-        let steps = part.slides.into_iter().map(|slide| (slide.beginning, slide.run));
-        for (beginning, run) in [(part.beginning, None)].into_iter().chain(steps) {
-            match (beginning, stages.last_mut()) {
+    let mut stages: Vec<(String, SlideSetup)> = Vec::new();
+    for part in lecture.parts {
+        let steps = part.slides.into_iter().map(|slide| (slide.setup, slide.run));
+        for (setup, run) in [(part.setup, None)].into_iter().chain(steps) {
+            match (setup, stages.last_mut()) {
                 // A part can go on with the cluster of the last one. Its run then contains the earlier one.
                 (Some(new), Some((_, last))) if Arc::ptr_eq(&new.start, &last.start) => *last = new,
                 (Some(new), _) => stages.push((part.title.clone(), new)),
@@ -43,23 +43,24 @@ pub(super) fn clusters_of(lesson: Lesson, name: &str) -> Result<Vec<Cluster>, Cl
     stages.dedup();
 
     // Slides that only talk, such as an introduction, show a cluster on which nothing happens.
-    let plays =
-        |(_, it): &(String, Beginning)| !it.run.commands.is_empty() || it.run.until > it.start.save.image.now;
+    let plays = |(_, it): &(String, SlideSetup)| {
+        !it.run.commands.is_empty() || it.run.until > it.start.save.image.now
+    };
     if stages.iter().any(plays) {
         stages.retain(plays);
     }
 
-    let cluster = |stage: (String, Beginning)| {
+    let cluster = |stage: (String, SlideSetup)| {
         let has_run = plays(&stage);
-        let (title, Beginning { start, run, .. }) = stage;
+        let (title, SlideSetup { start, run, .. }) = stage;
         let mut saved = labelled(SavedRun::from(start.save.clone()), start.labels.clone());
         saved.save.title = Some(title);
-        Cluster {
-            commands: has_run.then(|| Commands {
+        PreparedCluster {
+            commands: has_run.then(|| ScriptCommands {
                 path: name.into(),
-                form: Form::Exact(script_of(run)),
+                form: ScriptForm::Exact(script_of(run)),
             }),
-            ..Source::of(saved).into()
+            ..WorldSource::of(saved).into()
         }
     };
     Ok(stages.into_iter().map(cluster).collect())
@@ -68,10 +69,10 @@ pub(super) fn clusters_of(lesson: Lesson, name: &str) -> Result<Vec<Cluster>, Cl
 #[cfg(feature = "tui")]
 mod with_screen {
     use raft_play_files::__private::labels_in;
-    use raft_play_files::__private::lessons::{
-        First, Lesson, Surroundings, Written, has_marks, write_lesson,
-    };
     use raft_play_files::__private::lookup::check_scene_files;
+    use raft_play_files::__private::slides::{
+        CompileEnvironment, CompiledLecture, FirstSlideMoment, WrittenLesson, has_marks, write_lesson,
+    };
     use raft_play_files::lecture::Lecture;
     use raft_play_files::save::Shelf;
     use raft_play_screen::__private::lesson;
@@ -83,18 +84,18 @@ mod with_screen {
     pub(crate) fn around<T>(
         shelf: &Shelf,
         name: &str,
-        work: impl FnOnce(&dyn Surroundings) -> T,
+        work: impl FnOnce(&dyn CompileEnvironment) -> T,
     ) -> Result<T, CliError> {
         Ok(lesson::around_file(shelf, name, work))
     }
 
     #[expect(clippy::unnecessary_wraps, reason = "a build without a screen fails")]
-    pub(crate) fn lesson_in_code(text: &str) -> Result<Lesson, CliError> {
+    pub(crate) fn lesson_in_code(text: &str) -> Result<CompiledLecture, CliError> {
         Ok(lesson::read_shared(text))
     }
 
     /// Returns a lesson, or a lesson for each scene of a lecture.
-    pub(crate) fn lessons_named(shelf: &Shelf, name: &str) -> Result<Vec<Lesson>, CliError> {
+    pub(crate) fn lessons_named(shelf: &Shelf, name: &str) -> Result<Vec<CompiledLecture>, CliError> {
         if let Some(text) = lesson::text_of(shelf, name) {
             return Ok(vec![lesson::read_file(
                 shelf,
@@ -105,39 +106,39 @@ mod with_screen {
 
         let lecture = Lecture::named(name)?;
         let names = lecture.scenes.iter().map(|scene| lecture.source_of(scene));
-        let lessons = names.map(|scene| lesson_of_scene(shelf, &scene));
-        let mut lessons: Vec<Lesson> = lessons.collect::<Result<_, _>>()?;
-        if let Some(first) = lessons.first_mut() {
+        let lectures = names.map(|scene| lesson_of_scene(shelf, &scene));
+        let mut lectures: Vec<CompiledLecture> = lectures.collect::<Result<_, _>>()?;
+        if let Some(first) = lectures.first_mut() {
             first.findings.extend(check_scene_files(shelf, &lecture));
         }
-        Ok(lessons)
+        Ok(lectures)
     }
 
-    fn lesson_of_scene(shelf: &Shelf, name: &str) -> Result<Lesson, CliError> {
+    fn lesson_of_scene(shelf: &Shelf, name: &str) -> Result<CompiledLecture, CliError> {
         let run = shelf.load_run(name)?;
         let title = run.save.title.clone().unwrap_or_else(|| name.to_owned());
         let wrong = |problem: String| CliError::Usage(format!("{name}: {problem}"));
 
         // A lecture shows the bookmarks in place of the notes.
         let written = match run.past.as_ref().filter(|past| has_marks(past)) {
-            Some(past) => write_lesson(past, labels_in(&run), name, First::Start)
+            Some(past) => write_lesson(past, labels_in(&run), name, FirstSlideMoment::Start)
                 .map_err(|error| wrong(error.to_string()))?,
-            None => Written {
+            None => WrittenLesson {
                 text: "## Scene\n```raft\nopen scene.ron\n```\n".to_owned(),
                 start: Some((String::new(), run)),
             },
         };
-        let mut lesson = lesson::read_written(&written, name).map_err(wrong)?;
-        for part in &mut lesson.parts {
+        let mut lecture = lesson::read_written(&written, name).map_err(wrong)?;
+        for part in &mut lecture.parts {
             part.title.clone_from(&title);
         }
-        Ok(lesson)
+        Ok(lecture)
     }
 }
 
 #[cfg(not(feature = "tui"))]
 mod without_screen {
-    use raft_play_files::__private::lessons::{Lesson, Surroundings};
+    use raft_play_files::__private::slides::{CompileEnvironment, CompiledLecture};
     use raft_play_files::save::Shelf;
 
     use crate::error::CliError;
@@ -149,16 +150,16 @@ mod without_screen {
     pub(crate) fn around<T>(
         _: &Shelf,
         _: &str,
-        _: impl FnOnce(&dyn Surroundings) -> T,
+        _: impl FnOnce(&dyn CompileEnvironment) -> T,
     ) -> Result<T, CliError> {
         Err(missing())
     }
 
-    pub(crate) fn lesson_in_code(_: &str) -> Result<Lesson, CliError> {
+    pub(crate) fn lesson_in_code(_: &str) -> Result<CompiledLecture, CliError> {
         Err(missing())
     }
 
-    pub(crate) fn lessons_named(_: &Shelf, _: &str) -> Result<Vec<Lesson>, CliError> {
+    pub(crate) fn lessons_named(_: &Shelf, _: &str) -> Result<Vec<CompiledLecture>, CliError> {
         Err(missing())
     }
 }

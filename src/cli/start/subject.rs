@@ -2,8 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::lessons::{is_lesson_name, lecture_names, pack_lesson};
 use raft_play_files::__private::lookup::{find_included_task, means_included, warning_about_name};
+use raft_play_files::__private::slides::{is_lesson_name, lecture_names, pack_lesson};
 use raft_play_files::__private::{check_known, parse_piped, played_by, read_piped};
 use raft_play_files::homework::TaskText;
 use raft_play_files::lecture::Lecture;
@@ -14,7 +14,7 @@ use raft_play_files::save::text::{STDIN, read_text};
 use raft_play_files::save::{SaveError, SavedRun, Shelf};
 use raft_play_files::{homework, recording};
 
-use super::kind::{Kind, is_code};
+use super::kind::{FileKind, is_code};
 use super::script::ScriptText;
 use crate::error::CliError;
 use crate::experiment;
@@ -22,7 +22,7 @@ use crate::words::shell_word;
 
 /// The thing with which a run begins.
 #[derive(Clone, Debug)]
-pub(crate) enum Subject {
+pub(crate) enum RunSubject {
     /// New servers, or those of the data folder.
     New,
     Logs(State),
@@ -42,18 +42,18 @@ pub(crate) enum Subject {
 }
 
 /// The meaning of a name.
-pub(super) enum Named {
-    Subject(Subject),
+pub(super) enum NameMeaning {
+    Subject(RunSubject),
     Script(ScriptText),
     /// A script that begins with its task.
     Solution(ScriptText),
     /// A file that is no start.
-    Other(Reader),
+    Other(SuggestedCommand),
 }
 
 /// The command for a file that is no start.
 #[derive(Clone, Debug)]
-pub(crate) struct Reader {
+pub(crate) struct SuggestedCommand {
     pub(crate) file: String,
     /// The subcommand or the option that comes before the file.
     pub(crate) command: &'static str,
@@ -61,8 +61,8 @@ pub(crate) struct Reader {
     what: &'static str,
 }
 
-impl From<Reader> for CliError {
-    fn from(Reader { file, command, what }: Reader) -> Self {
+impl From<SuggestedCommand> for CliError {
+    fn from(SuggestedCommand { file, command, what }: SuggestedCommand) -> Self {
         let (name, word) = (neutralised(&file), neutralised(&shell_word(&file)));
         Self::Usage(format!(
             "{name} is {what}. This command reads it: raft-play {command} {word}"
@@ -71,7 +71,7 @@ impl From<Reader> for CliError {
 }
 
 /// Returns the meaning of a path, of the name of a save or of something included, or of a share code.
-pub(super) fn named(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
+pub(super) fn named(shelf: &Shelf, name: &str) -> Result<NameMeaning, CliError> {
     let path = Path::new(name);
     if name == STDIN || path.exists() && !path.is_file() && !path.is_dir() {
         return piped(shelf, name);
@@ -90,26 +90,27 @@ pub(super) fn named(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
         &found
     };
     if recording::is_recording(path) {
-        return Ok(Named::Subject(Subject::Recording(path.to_owned())));
+        return Ok(NameMeaning::Subject(RunSubject::Recording(path.to_owned())));
     }
 
     // Only a save is larger than this limit, and its reader says why a file can't be read.
-    let (file, save) = (path.display().to_string(), Subject::Save(name.to_owned()));
+    let (file, save) = (path.display().to_string(), RunSubject::Save(name.to_owned()));
     let Ok(text) = read_text(path, SCRIPT_BYTES_MAX) else {
-        return Ok(Named::Subject(save));
+        return Ok(NameMeaning::Subject(save));
     };
-    match Kind::of(shelf, &file, &text) {
+    match FileKind::of(shelf, &file, &text) {
         // A solution often has the name of its task.
-        Kind::Solution if TaskText::included(name).is_some() => without_file(shelf, name),
-        Kind::Task => Ok(Named::Subject(Subject::Task(TaskText::named(&file)?))),
-        Kind::Lesson | Kind::Lecture => Ok(Named::Subject(Subject::Slides(file))),
-        kind => Ok(of_text(kind, file, text)?.unwrap_or(Named::Subject(save))),
+        FileKind::Solution if TaskText::included(name).is_some() => without_file(shelf, name),
+        FileKind::Task => Ok(NameMeaning::Subject(RunSubject::Task(TaskText::named(&file)?))),
+        FileKind::Lesson | FileKind::Lecture => Ok(NameMeaning::Subject(RunSubject::Slides(file))),
+        kind => Ok(of_text(kind, file, text)?.unwrap_or(NameMeaning::Subject(save))),
     }
 }
 
 /// Returns a warning if a name, whose meaning is `found`, may not open what the user expects.
-pub(super) fn warning_about(shelf: &Shelf, name: &str, found: &Named) -> Option<String> {
-    let is_included_task = matches!(found, Named::Subject(Subject::Task(task)) if task.own_text().is_none());
+pub(super) fn warning_about(shelf: &Shelf, name: &str, found: &NameMeaning) -> Option<String> {
+    let is_included_task =
+        matches!(found, NameMeaning::Subject(RunSubject::Task(task)) if task.own_text().is_none());
 
     // A solution with the name of its task hides nothing.
     if is_included_task && !means_included(shelf, name) {
@@ -125,20 +126,20 @@ pub(super) fn warning_about_lecture(shelf: &Shelf, name: &str) -> Option<String>
     Lecture::in_file(name).is_some().then_some(warning)
 }
 
-fn piped(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
+fn piped(shelf: &Shelf, name: &str) -> Result<NameMeaning, CliError> {
     let text = read_piped(shelf, name)?;
-    let subject = match Kind::of(shelf, name, &text) {
-        Kind::Task => Subject::Task(TaskText::of(text, name)),
+    let subject = match FileKind::of(shelf, name, &text) {
+        FileKind::Task => RunSubject::Task(TaskText::of(text, name)),
         // Like a lesson from a link, it has no folder.
-        Kind::Lesson => {
-            Subject::Code(pack_lesson(&text).map_err(|error| CliError::Share(error.to_string()))?)
+        FileKind::Lesson => {
+            RunSubject::Code(pack_lesson(&text).map_err(|error| CliError::Share(error.to_string()))?)
         }
-        Kind::Save | Kind::Lecture | Kind::Unknown => {
-            Subject::Loaded(Box::new(parse_piped(shelf, &text, name)?))
+        FileKind::Save | FileKind::Lecture | FileKind::Unknown => {
+            RunSubject::Loaded(Box::new(parse_piped(shelf, &text, name)?))
         }
         kind => return Ok(of_text(kind, name.to_owned(), text)?.expect("only a save has no meaning yet")),
     };
-    Ok(Named::Subject(subject))
+    Ok(NameMeaning::Subject(subject))
 }
 
 /// Returns the error of the reader of typed logs, if most words of the text are numbers that can be terms.
@@ -152,29 +153,31 @@ fn find_mistake_in_logs(text: &str) -> Option<String> {
 }
 
 /// Returns the meaning of a text, or `None` if it depends on the place of its file.
-fn of_text(kind: Kind, file: String, text: String) -> Result<Option<Named>, CliError> {
+fn of_text(kind: FileKind, file: String, text: String) -> Result<Option<NameMeaning>, CliError> {
     let (command, what) = match kind {
-        Kind::Save | Kind::Task | Kind::Lesson | Kind::Lecture => return Ok(None),
+        FileKind::Save | FileKind::Task | FileKind::Lesson | FileKind::Lecture => return Ok(None),
         // The reader of saves names the line of the mistake.
-        Kind::Unknown if text.trim().is_empty() || Path::new(&file).extension() == Some("ron".as_ref()) => {
+        FileKind::Unknown
+            if text.trim().is_empty() || Path::new(&file).extension() == Some("ron".as_ref()) =>
+        {
             return Ok(None);
         }
-        Kind::Script => return Ok(Some(Named::Script(ScriptText::new(file, text)))),
-        Kind::Solution => return Ok(Some(Named::Solution(ScriptText::new(file, text)))),
-        Kind::Code => return Ok(Some(Named::Subject(Subject::Code(text)))),
-        Kind::Logs => {
+        FileKind::Script => return Ok(Some(NameMeaning::Script(ScriptText::new(file, text)))),
+        FileKind::Solution => return Ok(Some(NameMeaning::Solution(ScriptText::new(file, text)))),
+        FileKind::Code => return Ok(Some(NameMeaning::Subject(RunSubject::Code(text)))),
+        FileKind::Logs => {
             let state = text.parse().map_err(CliError::Usage)?;
-            return Ok(Some(Named::Subject(Subject::Logs(state))));
+            return Ok(Some(NameMeaning::Subject(RunSubject::Logs(state))));
         }
-        Kind::Experiment => ("experiment", "an experiment"),
-        Kind::History => ("check-history", "a history of clients"),
-        Kind::Trace => ("replay", "the trace of another implementation"),
-        Kind::Mapping => (
+        FileKind::Experiment => ("experiment", "an experiment"),
+        FileKind::History => ("check-history", "a history of clients"),
+        FileKind::Trace => ("replay", "the trace of another implementation"),
+        FileKind::Mapping => (
             "replay LOG --mapping",
             "a mapping for the log of another implementation",
         ),
-        Kind::Configuration => ("--config", "a configuration"),
-        Kind::Unknown => {
+        FileKind::Configuration => ("--config", "a configuration"),
+        FileKind::Unknown => {
             let (name, word) = (neutralised(&file), neutralised(&shell_word(&file)));
             if let Some(mistake) = find_mistake_in_logs(&text) {
                 return Err(CliError::Usage(format!(
@@ -187,24 +190,24 @@ fn of_text(kind: Kind, file: String, text: String) -> Result<Option<Named>, CliE
             )));
         }
     };
-    Ok(Some(Named::Other(Reader { file, command, what })))
+    Ok(Some(NameMeaning::Other(SuggestedCommand { file, command, what })))
 }
 
-fn without_file(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
+fn without_file(shelf: &Shelf, name: &str) -> Result<NameMeaning, CliError> {
     let task = find_included_task(name);
     let slides: Vec<&str> = lecture_names().collect();
 
     let subject = if let Some(task) = task {
-        Subject::Task(task)
+        RunSubject::Task(task)
     } else if slides.contains(&name) || is_lesson_name(name) {
-        Subject::Slides(name.to_owned())
+        RunSubject::Slides(name.to_owned())
     } else if is_code(name) {
-        Subject::Code(name.to_owned())
+        RunSubject::Code(name.to_owned())
     } else if name.contains(',') && !Path::new(name).exists() {
         // A lecture can be a list of scenes.
-        Subject::Slides(name.to_owned())
+        RunSubject::Slides(name.to_owned())
     } else if experiment::shipped().any(|own| own == name) && check_known(shelf, name, &[]).is_err() {
-        let found = of_text(Kind::Experiment, name.to_owned(), String::new())?;
+        let found = of_text(FileKind::Experiment, name.to_owned(), String::new())?;
         return Ok(found.expect("an experiment has a reader"));
     } else {
         let mut others: Vec<&str> = homework::shipped_names().chain(slides).collect();
@@ -215,7 +218,7 @@ fn without_file(shelf: &Shelf, name: &str) -> Result<Named, CliError> {
             }
             error => error.into(),
         })?;
-        Subject::Save(name.to_owned())
+        RunSubject::Save(name.to_owned())
     };
-    Ok(Named::Subject(subject))
+    Ok(NameMeaning::Subject(subject))
 }

@@ -21,11 +21,11 @@ const HTML: &str = "text/html; charset=utf-8";
 const MANUAL_MAX: u64 = 64 << 20;
 
 /// The files by their addresses. All visitors share their bytes.
-pub(super) struct Site(BTreeMap<String, File>);
+pub(super) struct StaticSite(BTreeMap<String, SiteFile>);
 
-impl Site {
+impl StaticSite {
     pub(super) fn of_page() -> io::Result<Self> {
-        let page = File::new(HTML, PAGE.into())?;
+        let page = SiteFile::new(HTML, PAGE.into())?;
         let addresses = ["/", "/index.html", "/raft-play.html"];
         Ok(Self(
             addresses.map(|address| (address.to_owned(), page.clone())).into(),
@@ -65,7 +65,7 @@ impl Site {
 
 /// Adds the files of a folder below an address, and takes their sizes from `room`. Symbolic links are left out.
 fn add_folder(
-    files: &mut BTreeMap<String, File>,
+    files: &mut BTreeMap<String, SiteFile>,
     room: &mut u64,
     folder: &Path,
     address: &str,
@@ -81,7 +81,10 @@ fn add_folder(
         } else if kind.is_file() {
             let too_large = || io::Error::other(format!("it has more than {} MiB", MANUAL_MAX >> 20));
             *room = room.checked_sub(entry.metadata()?.len()).ok_or_else(too_large)?;
-            files.insert(address, File::new(media_type(&path), fs::read(&path)?.into())?);
+            files.insert(
+                address,
+                SiteFile::new(media_type(&path), fs::read(&path)?.into())?,
+            );
         }
     }
     Ok(())
@@ -101,13 +104,13 @@ fn media_type(path: &Path) -> &'static str {
 
 /// Both forms of a file.
 #[derive(Clone)]
-struct File {
+struct SiteFile {
     media_type: &'static str,
     plain: (ETag, Bytes),
     compressed: (ETag, Bytes),
 }
 
-impl File {
+impl SiteFile {
     fn new(media_type: &'static str, content: Bytes) -> io::Result<Self> {
         let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
         encoder.write_all(&content)?;
@@ -163,7 +166,7 @@ mod tests {
     fn only_our_own_manual_is_served() {
         let folder = tempfile::tempdir().unwrap();
         let status = |address| {
-            let mut site = Site::of_page().unwrap();
+            let mut site = StaticSite::of_page().unwrap();
             site.add_manual(&folder.path().join("manual")).unwrap();
             site.answer(&Request::get(address).body(()).unwrap()).status()
         };
@@ -184,7 +187,7 @@ mod tests {
         let film = fs::File::create(folder.path().join("lecture.mp4")).unwrap();
         film.set_len(MANUAL_MAX - 1).unwrap();
 
-        let mut site = Site::of_page().unwrap();
+        let mut site = StaticSite::of_page().unwrap();
         assert!(site.add_manual(folder.path()).is_err());
         assert_eq!(
             site.0.keys().collect::<Vec<_>>(),

@@ -7,7 +7,7 @@ use raft_play::playground::{Command, HostKind, TimedCommand, World};
 use raft_play_files::__private::language::verbs;
 use raft_play_files::save;
 use raft_play_files::save::{Save, SavedRun, Shelf};
-use raft_play_screen::__private::Dialogue;
+use raft_play_screen::__private::Repl;
 use raft_play_screen::__private::lesson::read_file;
 use raft_play_screen::input::palette;
 
@@ -85,10 +85,10 @@ fn untimed(commands: &[TimedCommand]) -> Vec<Command> {
 fn in_a_lesson(case: &Case<'_>) -> Vec<Command> {
     let text = format!("A\n```raft\nopen start.ron\n{}\nwait 0ms\n```\nB", case.line);
     let name = case.folder.join("case.md");
-    let lesson = read_file(&Shelf::new(case.folder, None), name.to_str().unwrap(), &text);
+    let lecture = read_file(&Shelf::new(case.folder, None), name.to_str().unwrap(), &text);
 
-    assert_eq!(lesson.mistakes().next(), None);
-    untimed(&lesson.parts[0].slides[0].run.as_ref().unwrap().commands)
+    assert_eq!(lecture.mistakes().next(), None);
+    untimed(&lecture.parts[0].slides[0].run.as_ref().unwrap().commands)
 }
 
 fn in_plain_lines(case: &Case<'_>) -> Vec<Command> {
@@ -270,11 +270,11 @@ fn each_command_of_the_screen_has_an_answer_at_the_prompt() {
         }
         screen.does("wait 400ms; x=1; undo; x=2");
 
-        let mut dialogue = Dialogue::new(&mut screen.0, false, |_, _| String::new());
-        dialogue.begin(&[]);
-        let reply = dialogue.answer(&line);
+        let mut repl = Repl::new(&mut screen.0, false, |_, _| String::new());
+        repl.begin(&[]);
+        let reply = repl.answer(&line);
 
-        assert_eq!((reply.mistake, reply.warnings), (None, Vec::new()), "{line}");
+        assert_eq!((reply.error, reply.warnings), (None, Vec::new()), "{line}");
         assert_eq!(reply.printout.is_empty(), usage == "quit", "{line}");
         assert!(
             !screen.0.runs() && screen.0.scene().view.overlay.is_none(),

@@ -157,10 +157,10 @@ fn in_a_lesson(case: &Case, folder: &Path) -> VirtualTime {
     fs::write(folder.join("case.ron"), case.scene("")).unwrap();
     let text = format!("A\n```raft\nopen case.ron\n{}\n```\nB", case.lines());
     let name = folder.join("case.md");
-    let lesson = read_file(&Shelf::new(folder, None), name.to_str().unwrap(), &text);
+    let lecture = read_file(&Shelf::new(folder, None), name.to_str().unwrap(), &text);
 
-    assert_eq!(lesson.mistakes().next(), None);
-    lesson.parts[0].slides[0].run.as_ref().unwrap().until
+    assert_eq!(lecture.mistakes().next(), None);
+    lecture.parts[0].slides[0].run.as_ref().unwrap().until
 }
 
 fn in_a_task(case: &Case, _: &Path) -> VirtualTime {

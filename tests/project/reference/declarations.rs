@@ -73,13 +73,13 @@ fn written(kind: &str) -> String {
         Some(("List", inner)) => format!("[{}]", written(inner.rsplit_once(", ").expect("a limit").0)),
         Some(("Vec" | "BTreeSet", inner)) => format!("[{}]", written(inner)),
         Some(("BTreeMap", inner)) => format!("{{{}}}", inner.replacen(',', ":", 1)),
-        Some(("LineFile", _)) => "Line".to_owned(),
-        Some(("Table", _)) => "{String: String}".to_owned(),
+        Some(("ScriptLineFile", _)) => "Line".to_owned(),
+        Some(("BoundedMap", _)) => "{String: String}".to_owned(),
         _ => kind
             .replace("ConfigurationFile", "Members")
-            .replace("LectureFile", "LectureNote")
-            .replace("Orders", "[Command]")
+            .replace("StoredCommands", "[Command]")
             .replace("WrittenCondition", "Condition")
+            .replace("Milliseconds", "Millis")
             .replace("File", ""),
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 
-use raft_play_files::__private::lessons::Place;
+use raft_play_files::__private::slides::SlideAddress;
 use raft_play_screen::__private::show_place;
 use raft_play_screen::state::opening::Opening;
 use serde_json::Value;
@@ -152,7 +152,7 @@ fn slide_numbers_of_included_lectures_open_the_same_slides() {
 
         for slide in expected["slides"].as_array().unwrap() {
             let link = format!("&from={}", slide["from"].as_str().unwrap());
-            show_place(&mut screen.0, Place::in_link(&link).unwrap()).unwrap();
+            show_place(&mut screen.0, SlideAddress::in_link(&link).unwrap()).unwrap();
             screen.0.catch_up();
 
             let notes = &screen.0.scene().view.notes;
@@ -208,7 +208,7 @@ fn slides_keep_their_words_and_hide_their_notes() {
 
             let link = format!("{}&from={}", link.trim(), slide["from"].as_str().unwrap());
             let mut screen = Screen::shared(folder.path(), &link);
-            show_place(&mut screen.0, Place::in_link(&link).unwrap()).unwrap();
+            show_place(&mut screen.0, SlideAddress::in_link(&link).unwrap()).unwrap();
             assert_audience_sees(&mut screen, folder.path(), slide, &hidden);
         }
     }

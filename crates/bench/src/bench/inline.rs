@@ -15,7 +15,7 @@ use raft_consensus::{
 };
 
 use super::report::{IdleReport, Report};
-use super::work::{Digest, Meter, command};
+use super::work::{Digest, LatencyMeter, command};
 use super::{BenchError, Workload};
 
 /// Number of entries after which the log is compacted again.
@@ -34,16 +34,16 @@ const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(100);
 const ROUNDS: u64 = 1_000;
 
 pub(super) fn measure(work: &Workload) -> Result<Report, BenchError> {
-    let mut cluster = Cluster::new(work.nodes);
-    cluster.run_windows(work, Meter::warm_up(work))?;
-    let (elapsed, latencies) = cluster.run_windows(work, Meter::of(work))?.finish();
+    let mut cluster = InlineCluster::new(work.nodes);
+    cluster.run_windows(work, LatencyMeter::warm_up(work))?;
+    let (elapsed, latencies) = cluster.run_windows(work, LatencyMeter::of(work))?.finish();
     cluster.check()?;
     Ok(Report::of(work, "inline", elapsed, &latencies))
 }
 
 /// Measures a cluster without clients for at least `duration`.
 pub(super) fn measure_idle(nodes: u64, duration: Duration) -> Result<IdleReport, BenchError> {
-    let mut cluster = Cluster::new(nodes);
+    let mut cluster = InlineCluster::new(nodes);
     let (started, from) = (Instant::now(), cluster.now);
     while started.elapsed() < duration {
         for _ in 0..ROUNDS {
@@ -60,7 +60,7 @@ pub(super) fn measure_idle(nodes: u64, duration: Duration) -> Result<IdleReport,
 }
 
 /// A node with a log store in memory, whose syncs finish at once.
-struct Member {
+struct InlineNode {
     raft: Raft,
     driver: Driver<MemoryStore>,
     machine: Digest,
@@ -74,16 +74,16 @@ struct Member {
     heartbeat: Option<LocalTime>,
 }
 
-struct Cluster {
+struct InlineCluster {
     now: LocalTime,
-    members: Vec<Member>,
+    members: Vec<InlineNode>,
     /// Number of proposed commands.
     proposed: u64,
     /// Number of proposals that the leader answered.
     appended: u64,
 }
 
-impl Cluster {
+impl InlineCluster {
     /// Creates a cluster that is led by the first node.
     fn new(nodes: u64) -> Self {
         let now = LocalTime::default();
@@ -91,7 +91,7 @@ impl Cluster {
         let mut cluster = Self {
             now,
             members: ids()
-                .map(|id| Member::new(id, Configuration::of_voters(ids())))
+                .map(|id| InlineNode::new(id, Configuration::of_voters(ids())))
                 .collect(),
             proposed: 0,
             appended: 0,
@@ -101,7 +101,7 @@ impl Cluster {
         cluster
     }
 
-    fn run_windows(&mut self, work: &Workload, mut meter: Meter) -> Result<Meter, BenchError> {
+    fn run_windows(&mut self, work: &Workload, mut meter: LatencyMeter) -> Result<LatencyMeter, BenchError> {
         let mut now = Instant::now();
         loop {
             let window = meter.allows(work.inflight, now);
@@ -199,7 +199,7 @@ impl Cluster {
 
     /// Advances the time to the next timer that expires, and processes the consequences.
     fn pass_time(&mut self) -> Result<(), BenchError> {
-        let next = self.members.iter().filter_map(Member::next_timer).min();
+        let next = self.members.iter().filter_map(InlineNode::next_timer).min();
         self.now = next.ok_or(BenchError::LeaderLost)?;
         for member in &mut self.members {
             member.handle_expired_timers(self.now);
@@ -220,7 +220,7 @@ impl Cluster {
     }
 }
 
-impl Member {
+impl InlineNode {
     fn new(id: NodeId, configuration: Configuration) -> Self {
         let settings = Settings {
             id,
@@ -325,7 +325,7 @@ mod tests {
     #[test]
     fn an_idle_cluster_sends_only_heartbeats() {
         for nodes in [1, 3, 5] {
-            let mut cluster = Cluster::new(nodes);
+            let mut cluster = InlineCluster::new(nodes);
             let from = cluster.now;
             // 50 heartbeats, ten per second.
             for _ in 0..50 {

@@ -20,10 +20,10 @@ const TURN: Duration = Duration::from_millis(20);
 
 pub(super) fn measure(nodes: u64, duration: Duration) -> Result<SimulatedReport, BenchError> {
     let mut worlds = [
-        MeasuredWorld::new(nodes, Load::Idle)?,
-        MeasuredWorld::new(nodes, Load::Idle)?.without_checks(),
-        MeasuredWorld::new(nodes, Load::Busy)?,
-        MeasuredWorld::new(nodes, Load::Busy)?.without_checks(),
+        MeasuredWorld::new(nodes, ClientLoad::Idle)?,
+        MeasuredWorld::new(nodes, ClientLoad::Idle)?.without_checks(),
+        MeasuredWorld::new(nodes, ClientLoad::Busy)?,
+        MeasuredWorld::new(nodes, ClientLoad::Busy)?.without_checks(),
     ];
     let started = Instant::now();
     while started.elapsed() < duration {
@@ -48,7 +48,7 @@ fn additional_percent(rate: f64, higher_rate: f64) -> f64 {
 
 /// Work of the clients.
 #[derive(Clone, Copy)]
-enum Load {
+enum ClientLoad {
     /// No requests.
     Idle,
     /// One command per [`COMMAND_INTERVAL`].
@@ -57,7 +57,7 @@ enum Load {
 
 struct MeasuredWorld {
     world: World<KeyValue>,
-    load: Load,
+    load: ClientLoad,
     /// Number of commands so far.
     commands: u64,
     /// Real time for which the world has run.
@@ -65,7 +65,7 @@ struct MeasuredWorld {
 }
 
 impl MeasuredWorld {
-    fn new(nodes: u64, load: Load) -> Result<Self, BenchError> {
+    fn new(nodes: u64, load: ClientLoad) -> Result<Self, BenchError> {
         let mut world = World::new(WorldOptions {
             nodes,
             seed: 1,
@@ -98,8 +98,8 @@ impl MeasuredWorld {
     fn step(&mut self) {
         let until = self.world.now().after(STEP);
         match self.load {
-            Load::Idle => self.world.run_into(until, u32::MAX),
-            Load::Busy => {
+            ClientLoad::Idle => self.world.run_into(until, u32::MAX),
+            ClientLoad::Busy => {
                 while self.world.now() < until {
                     self.commands += 1;
                     let command = format!("x={}", self.commands);

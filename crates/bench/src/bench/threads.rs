@@ -10,7 +10,7 @@ use raft_server::{ByteLinks, Cluster, LocalNetwork, Mailbox, Server, Stream, Tra
 use tempfile::TempDir;
 
 use super::report::{LatencyReport, Report};
-use super::work::{Digest, Meter, command};
+use super::work::{Digest, LatencyMeter, command};
 use super::{BenchError, Client, Storage, Wire, Workload};
 
 /// The measurement fails if no answer arrives for this time.
@@ -26,8 +26,8 @@ pub(super) fn measure(work: &Workload) -> Result<Report, BenchError> {
         stream: leader.stream(),
         sent: VecDeque::new(),
     };
-    client.run(Meter::warm_up(work))?;
-    let (elapsed, latencies) = client.run(Meter::of(work))?.finish();
+    client.run(LatencyMeter::warm_up(work))?;
+    let (elapsed, latencies) = client.run(LatencyMeter::of(work))?.finish();
     check(cluster.servers())?;
     cluster.shutdown();
     drop(directory);
@@ -81,7 +81,7 @@ fn start(work: &Workload) -> Result<(Cluster, Option<TempDir>), BenchError> {
             .map(|directory| directory.path().join(address.text()));
         let connect = |mailbox: Mailbox| {
             network.connect(address, mailbox.clone());
-            Links::new(work.wire, &network, mailbox)
+            TransportKind::new(work.wire, &network, mailbox)
         };
         match own {
             None => Server::start_in_memory(&options, begin, machine, connect),
@@ -92,12 +92,12 @@ fn start(work: &Workload) -> Result<(Cluster, Option<TempDir>), BenchError> {
 }
 
 /// The transport between the servers.
-enum Links {
+enum TransportKind {
     Structs(LocalNetwork),
     Bytes(ByteLinks),
 }
 
-impl Links {
+impl TransportKind {
     fn new(wire: Wire, network: &LocalNetwork, mailbox: Mailbox) -> Self {
         match wire {
             Wire::Struct => Self::Structs(network.clone()),
@@ -106,7 +106,7 @@ impl Links {
     }
 }
 
-impl Transport for Links {
+impl Transport for TransportKind {
     fn send(&mut self, cluster: ClusterId, sent: Sent) {
         match self {
             Self::Structs(network) => network.send(cluster, sent),
@@ -139,7 +139,7 @@ struct LoadClient<'a> {
 
 impl LoadClient<'_> {
     /// Sends commands until the meter allows no more, and waits for all answers.
-    fn run(&mut self, mut meter: Meter) -> Result<Meter, BenchError> {
+    fn run(&mut self, mut meter: LatencyMeter) -> Result<LatencyMeter, BenchError> {
         loop {
             let now = Instant::now();
             let open = self.sent.len() as u64;
@@ -171,7 +171,7 @@ impl LoadClient<'_> {
     }
 
     /// Waits for at least one answer, and takes all that have arrived.
-    fn take_answers(&mut self, meter: &mut Meter) -> Result<(), BenchError> {
+    fn take_answers(&mut self, meter: &mut LatencyMeter) -> Result<(), BenchError> {
         let first = self.stream.wait(ANSWER_TIMEOUT);
         if first.is_empty() {
             return Err(BenchError::LeaderLost);

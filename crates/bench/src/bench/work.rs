@@ -83,7 +83,7 @@ impl StateMachine for Digest {
 }
 
 /// Measures the latencies of commands, and decides when the measurement ends.
-pub(super) struct Meter {
+pub(super) struct LatencyMeter {
     /// Maximum number of commands.
     limit: u64,
     /// Maximum duration.
@@ -96,7 +96,7 @@ pub(super) struct Meter {
     latencies: Vec<(u64, usize)>,
 }
 
-impl Meter {
+impl LatencyMeter {
     /// Creates the meter for the warm-up.
     pub(super) fn warm_up(work: &Workload) -> Self {
         let limit = work

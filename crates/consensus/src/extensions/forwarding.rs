@@ -47,7 +47,7 @@ use crate::types::{
 const MAX_REMEMBERED: usize = 1024;
 
 /// Next step for a forwarded request without an answer.
-enum NextStep {
+enum ForwardingStep {
     Wait,
     ForwardTo(NodeId),
     /// This server is the leader now.
@@ -189,15 +189,15 @@ impl Raft {
         observer: &mut impl Observer,
     ) -> Option<ForwardedRequest> {
         match self.next_step(&request, on_the_way) {
-            NextStep::Wait => Some(request),
-            NextStep::WaitForEarlierLeader => {
+            ForwardingStep::Wait => Some(request),
+            ForwardingStep::WaitForEarlierLeader => {
                 let superseded = request.superseded.or(Some(self.batch.now));
                 Some(ForwardedRequest {
                     superseded,
                     ..request
                 })
             }
-            NextStep::ForwardTo(leader) => {
+            ForwardingStep::ForwardTo(leader) => {
                 self.note_repetition(&request);
                 let request = ForwardedRequest {
                     to: leader,
@@ -210,24 +210,24 @@ impl Raft {
                 self.forward_to_leader(&request, observer);
                 Some(request)
             }
-            NextStep::Handle => {
+            ForwardingStep::Handle => {
                 self.note_repetition(&request);
                 self.handle(Caller::Here(request.id), request.request, observer);
                 None
             }
-            NextStep::Fail => {
+            ForwardingStep::Fail => {
                 self.fail_forwarded(&request, observer);
                 None
             }
         }
     }
 
-    fn next_step(&self, request: &ForwardedRequest, on_the_way: Duration) -> NextStep {
+    fn next_step(&self, request: &ForwardedRequest, on_the_way: Duration) -> ForwardingStep {
         let now = self.batch.now;
         let is_refused_for_long =
             request.refusal.is_some() && now.since(request.since) >= self.election_timeouts(NO_CONTACT_LIMIT);
         if now >= self.longer_wait_end(request.since, on_the_way) || is_refused_for_long {
-            return NextStep::Fail;
+            return ForwardingStep::Fail;
         }
         let leader = self.state.role.leader();
         let leader = leader.filter(|_| self.disconnected_leader != leader);
@@ -235,10 +235,10 @@ impl Raft {
             let may_repeat = request.refusal.is_some() || is_idempotent(&request.request);
             let limit = self.settings.election_timeout / 4;
             return match leader {
-                None if may_repeat => NextStep::Handle,
-                Some(leader) if may_repeat && self.settings.reroute => NextStep::ForwardTo(leader),
-                _ if request.superseded.is_some_and(|at| now.since(at) >= limit) => NextStep::Fail,
-                _ => NextStep::WaitForEarlierLeader,
+                None if may_repeat => ForwardingStep::Handle,
+                Some(leader) if may_repeat && self.settings.reroute => ForwardingStep::ForwardTo(leader),
+                _ if request.superseded.is_some_and(|at| now.since(at) >= limit) => ForwardingStep::Fail,
+                _ => ForwardingStep::WaitForEarlierLeader,
             };
         }
         match leader {
@@ -247,9 +247,9 @@ impl Raft {
                     && leader == request.to
                     && now.since(request.sent) >= self.settings.election_timeout + on_the_way =>
             {
-                NextStep::ForwardTo(leader)
+                ForwardingStep::ForwardTo(leader)
             }
-            Some(_) | None => NextStep::Wait,
+            Some(_) | None => ForwardingStep::Wait,
         }
     }
 
@@ -393,18 +393,18 @@ impl Raft {
         let refusal = self.reason_to_refuse_forwarded(from);
         match &mut self.state.role {
             Role::Leader(leader) => match leader.served.record_arrival(remote) {
-                Arrival::New => match refusal {
+                RequestNovelty::New => match refusal {
                     Some(reason) => {
                         let outcome = Self::refuse_request(id, &request, reason, observer);
                         self.answer(Caller::At(remote), outcome);
                     }
                     None => self.handle(Caller::At(remote), request, observer),
                 },
-                Arrival::Answered(outcome) => {
+                RequestNovelty::Answered(outcome) => {
                     ignore(IgnoreReason::OutOfDate);
                     self.reply_to(remote, outcome);
                 }
-                Arrival::Open | Arrival::Forgotten => ignore(IgnoreReason::OutOfDate),
+                RequestNovelty::Open | RequestNovelty::Forgotten => ignore(IgnoreReason::OutOfDate),
             },
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) if may_have_appended => {
                 ignore(IgnoreReason::WrongRole { role });
@@ -429,7 +429,7 @@ impl Raft {
         request: &ClientRequest,
         observer: &mut impl Observer,
     ) {
-        let is_new = self.state.volatile.served.record_arrival(remote) == Arrival::New;
+        let is_new = self.state.volatile.served.record_arrival(remote) == RequestNovelty::New;
         if !is_new && self.rules().keeps(Rule::RefuseOnlyWithoutEffect) {
             let reason = IgnoreReason::OutOfDate;
             return Self::ignore_message(remote.node, MessageKind::Forward, reason, observer);
@@ -477,19 +477,19 @@ impl Raft {
 /// each request only once.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct SeenRequests {
-    origins: BTreeMap<NodeId, Origin>,
+    forwarders: BTreeMap<NodeId, ForwarderRequests>,
 }
 
 /// Requests that one incarnation of a server forwarded.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-struct Origin {
+struct ForwarderRequests {
     incarnation: Incarnation,
     /// Outcome of each request, or `None` if it is not known yet. Only the last [`MAX_REMEMBERED`]
     /// requests are kept.
     outcomes: BTreeMap<ProposalId, Option<ProposalOutcome>>,
 }
 
-impl Origin {
+impl ForwarderRequests {
     /// True if this request may have arrived before and is no longer remembered.
     fn may_have_forgotten(&self, id: ProposalId) -> bool {
         let is_full = self.outcomes.len() >= MAX_REMEMBERED;
@@ -500,7 +500,7 @@ impl Origin {
 
 /// Whether a forwarded request is new.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Arrival {
+enum RequestNovelty {
     /// It is new, and is remembered from now on.
     New,
     /// It arrived before and had this outcome.
@@ -514,9 +514,9 @@ enum Arrival {
 impl SeenRequests {
     /// Iterates over the remembered requests with their outcomes, in order.
     pub fn iter(&self) -> impl Iterator<Item = (RemoteCaller, Option<ProposalOutcome>)> + '_ {
-        self.origins.iter().flat_map(|(&node, origin)| {
-            let incarnation = origin.incarnation;
-            origin.outcomes.iter().map(move |(&id, &outcome)| {
+        self.forwarders.iter().flat_map(|(&node, forwarder)| {
+            let incarnation = forwarder.incarnation;
+            forwarder.outcomes.iter().map(move |(&id, &outcome)| {
                 let caller = RemoteCaller {
                     node,
                     incarnation,
@@ -538,8 +538,9 @@ impl SeenRequests {
             matches!(outcome, Some(ProposalOutcome::Appended(entry))
                 if before < entry.index && entry.index <= commit)
         };
-        let origins = self.origins.iter();
-        let waiting = origins.filter(move |(_, origin)| origin.outcomes.values().rev().any(is_awaited));
+        let forwarders = self.forwarders.iter();
+        let waiting =
+            forwarders.filter(move |(_, forwarder)| forwarder.outcomes.values().rev().any(is_awaited));
         waiting.map(|(&node, _)| node)
     }
 
@@ -547,7 +548,7 @@ impl SeenRequests {
     pub fn of(requests: impl IntoIterator<Item = (RemoteCaller, Option<ProposalOutcome>)>) -> Self {
         let mut served = Self::default();
         for (caller, outcome) in requests {
-            if served.record_arrival(caller) == Arrival::New
+            if served.record_arrival(caller) == RequestNovelty::New
                 && let Some(outcome) = outcome
             {
                 served.record_outcome(caller, outcome);
@@ -556,39 +557,39 @@ impl SeenRequests {
         served
     }
 
-    fn record_arrival(&mut self, caller: RemoteCaller) -> Arrival {
+    fn record_arrival(&mut self, caller: RemoteCaller) -> RequestNovelty {
         let RemoteCaller {
             node,
             incarnation,
             id,
         } = caller;
-        let origin = self.origins.entry(node).or_default();
-        if incarnation > origin.incarnation {
-            *origin = Origin {
+        let forwarder = self.forwarders.entry(node).or_default();
+        if incarnation > forwarder.incarnation {
+            *forwarder = ForwarderRequests {
                 incarnation,
-                ..Origin::default()
+                ..ForwarderRequests::default()
             };
         }
-        if incarnation < origin.incarnation {
-            return Arrival::Forgotten;
+        if incarnation < forwarder.incarnation {
+            return RequestNovelty::Forgotten;
         }
-        match origin.outcomes.get(&id) {
-            Some(Some(outcome)) => return Arrival::Answered(*outcome),
-            Some(None) => return Arrival::Open,
-            None if origin.may_have_forgotten(id) => return Arrival::Forgotten,
+        match forwarder.outcomes.get(&id) {
+            Some(Some(outcome)) => return RequestNovelty::Answered(*outcome),
+            Some(None) => return RequestNovelty::Open,
+            None if forwarder.may_have_forgotten(id) => return RequestNovelty::Forgotten,
             None => {}
         }
-        origin.outcomes.insert(id, None);
-        if origin.outcomes.len() > MAX_REMEMBERED {
-            origin.outcomes.pop_first();
+        forwarder.outcomes.insert(id, None);
+        if forwarder.outcomes.len() > MAX_REMEMBERED {
+            forwarder.outcomes.pop_first();
         }
-        Arrival::New
+        RequestNovelty::New
     }
 
     fn record_outcome(&mut self, caller: RemoteCaller, outcome: ProposalOutcome) {
-        let origin = self.origins.get_mut(&caller.node);
-        let origin = origin.filter(|origin| origin.incarnation == caller.incarnation);
-        if let Some(open) = origin.and_then(|origin| origin.outcomes.get_mut(&caller.id)) {
+        let forwarder = self.forwarders.get_mut(&caller.node);
+        let forwarder = forwarder.filter(|forwarder| forwarder.incarnation == caller.incarnation);
+        if let Some(open) = forwarder.and_then(|forwarder| forwarder.outcomes.get_mut(&caller.id)) {
             *open = Some(outcome);
         }
     }
@@ -609,16 +610,16 @@ mod tests {
     #[test]
     fn a_request_that_arrives_twice_is_accepted_once() {
         let mut served = SeenRequests::default();
-        assert_eq!(served.record_arrival(caller(1, 7)), Arrival::New);
-        assert_eq!(served.record_arrival(caller(1, 7)), Arrival::Open);
+        assert_eq!(served.record_arrival(caller(1, 7)), RequestNovelty::New);
+        assert_eq!(served.record_arrival(caller(1, 7)), RequestNovelty::Open);
         served.record_outcome(caller(1, 7), ProposalOutcome::TransferStarted);
         assert_eq!(
             served.record_arrival(caller(1, 7)),
-            Arrival::Answered(ProposalOutcome::TransferStarted)
+            RequestNovelty::Answered(ProposalOutcome::TransferStarted)
         );
         assert_eq!(
             served.record_arrival(caller(1, 5)),
-            Arrival::New,
+            RequestNovelty::New,
             "a request that was overtaken by a later one is still new"
         );
         assert_eq!(SeenRequests::of(served.iter()), served);
@@ -627,22 +628,22 @@ mod tests {
     #[test]
     fn requests_of_an_earlier_incarnation_are_ignored() {
         let mut served = SeenRequests::default();
-        assert_eq!(served.record_arrival(caller(1, 7)), Arrival::New);
-        assert_eq!(served.record_arrival(caller(2, 1)), Arrival::New);
-        assert_eq!(served.record_arrival(caller(1, 7)), Arrival::Forgotten);
-        assert_eq!(served.record_arrival(caller(1, 8)), Arrival::Forgotten);
+        assert_eq!(served.record_arrival(caller(1, 7)), RequestNovelty::New);
+        assert_eq!(served.record_arrival(caller(2, 1)), RequestNovelty::New);
+        assert_eq!(served.record_arrival(caller(1, 7)), RequestNovelty::Forgotten);
+        assert_eq!(served.record_arrival(caller(1, 8)), RequestNovelty::Forgotten);
     }
 
     #[test]
     fn a_forgotten_request_is_never_new() {
         let mut served = SeenRequests::default();
         for id in 1..=MAX_REMEMBERED as u64 + 10 {
-            assert_eq!(served.record_arrival(caller(1, id)), Arrival::New);
+            assert_eq!(served.record_arrival(caller(1, id)), RequestNovelty::New);
         }
-        assert_eq!(served.origins[&NodeId::new(2)].outcomes.len(), MAX_REMEMBERED);
+        assert_eq!(served.forwarders[&NodeId::new(2)].outcomes.len(), MAX_REMEMBERED);
         for id in 1..=10 {
-            assert_eq!(served.record_arrival(caller(1, id)), Arrival::Forgotten);
+            assert_eq!(served.record_arrival(caller(1, id)), RequestNovelty::Forgotten);
         }
-        assert_eq!(served.record_arrival(caller(1, 11)), Arrival::Open);
+        assert_eq!(served.record_arrival(caller(1, 11)), RequestNovelty::Open);
     }
 }

@@ -18,8 +18,8 @@ mod voters;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::extensions::setbacks::Setbacks;
-use crate::extensions::throttle::Throttle;
+use crate::extensions::setbacks::SnapshotSetbacks;
+use crate::extensions::throttle::FollowerThrottle;
 use crate::io::Input;
 use crate::raft::Raft;
 use crate::types::{LocalTime, LogIndex, NodeId, ProposalRefusal, Round};
@@ -31,8 +31,8 @@ pub(crate) struct Safeguards {
     disconnected: BTreeSet<NodeId>,
     /// The servers that lack entries of this leader: the last one that each has stored, and since when.
     stalls: BTreeMap<NodeId, (LogIndex, LocalTime)>,
-    pub(super) throttle: Throttle,
-    pub(super) setbacks: Setbacks,
+    pub(super) throttle: FollowerThrottle,
+    pub(super) setbacks: SnapshotSetbacks,
     /// Maximum weight of the entries that stay behind a snapshot because a follower needs them, in bytes.
     kept_weight: u64,
     /// True if no other entries stay there.

@@ -11,7 +11,7 @@ use crate::types::{Envelope, LogIndex, Message, Term};
 
 /// The entries for which a follower has room.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
-pub enum Room {
+pub enum LogRoom {
     /// All.
     #[default]
     Enough,
@@ -22,8 +22,8 @@ pub enum Room {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Throttle {
-    room: Room,
+pub(crate) struct FollowerThrottle {
+    room: LogRoom,
     /// The last entry that the follower acknowledges. `None` while it has enough room.
     acknowledged_max: Option<LogIndex>,
     /// The term of the latest leader, and the commit index in its first request.
@@ -32,9 +32,9 @@ pub(crate) struct Throttle {
     has_leader_committed: bool,
 }
 
-impl Throttle {
+impl FollowerThrottle {
     pub(crate) fn is_full(&self) -> bool {
-        self.room != Room::Enough
+        self.room != LogRoom::Enough
     }
 
     pub(crate) fn note(&mut self, envelope: &Envelope) {
@@ -54,14 +54,14 @@ impl Throttle {
 impl Raft {
     /// Says which further entries this server acknowledges. This is no API.
     #[doc(hidden)]
-    pub fn __private_throttle(&mut self, room: Room) {
+    pub fn __private_throttle(&mut self, room: LogRoom) {
         let last = self.state.persistent.log.last_index();
         if let Some(safeguards) = &mut self.safeguards {
             let throttle = &mut safeguards.throttle;
             throttle.room = room;
             // The log may have been truncated.
             let most = throttle.acknowledged_max.map_or(last, |most| most.min(last));
-            throttle.acknowledged_max = (room != Room::Enough).then_some(most);
+            throttle.acknowledged_max = (room != LogRoom::Enough).then_some(most);
         }
     }
 
@@ -85,7 +85,7 @@ impl Raft {
                 !throttle.has_leader_committed
             }
         };
-        while throttle.room == Room::Reserve && *most < through && is_remedy(most.next()) {
+        while throttle.room == LogRoom::Reserve && *most < through && is_remedy(most.next()) {
             *most = most.next();
         }
         through.min(*most)

@@ -7,10 +7,10 @@ const STRETCH_WEIGHT: u64 = 1 << 20;
 
 /// The terms and weights of evicted entries. That is enough for all decisions of the algorithm.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Evicted {
+pub(super) struct EvictedEntries {
     /// Consecutive. The first can begin with compacted entries, but never ends with one.
-    stretches: Vec<Stretch>,
-    /// Weight of the compacted entries that `Stretch::before` includes, in bytes.
+    stretches: Vec<TermRange>,
+    /// Weight of the compacted entries that `TermRange::before` includes, in bytes.
     dropped: u64,
     /// Entries that were read back, for a follower or for the state machine.
     loaded: Vec<Entries>,
@@ -18,7 +18,7 @@ pub(super) struct Evicted {
 
 /// Consecutive entries of one term.
 #[derive(Clone, Copy, Debug)]
-struct Stretch {
+struct TermRange {
     /// The index before the first entry.
     after: LogIndex,
     last: LogPosition,
@@ -27,7 +27,7 @@ struct Stretch {
     weight: u64,
 }
 
-impl Stretch {
+impl TermRange {
     /// Returns the weight up to and including `index`, as if all entries were equally heavy.
     fn weight_through(&self, index: LogIndex) -> u64 {
         let all = self.last.index.since(self.after);
@@ -37,20 +37,20 @@ impl Stretch {
     }
 }
 
-impl Evicted {
+impl EvictedEntries {
     pub(super) fn last_index(&self) -> Option<LogIndex> {
-        self.stretches.last().map(|stretch| stretch.last.index)
+        self.stretches.last().map(|range| range.last.index)
     }
 
     /// Iterates over the terms in the order of the log.
     pub(super) fn terms(&self) -> impl Iterator<Item = Term> {
-        self.stretches.iter().map(|stretch| stretch.last.term)
+        self.stretches.iter().map(|range| range.last.term)
     }
 
     /// `index` must be after the base of the log.
     pub(super) fn term_at(&self, index: LogIndex) -> Option<Term> {
-        let stretch = self.stretches.get(self.position_of(index))?;
-        Some(stretch.last.term)
+        let range = self.stretches.get(self.position_of(index))?;
+        Some(range.last.term)
     }
 
     pub(super) fn weight(&self) -> u64 {
@@ -60,7 +60,7 @@ impl Evicted {
     /// Returns the weight up to and including `index`. Within a stretch, this is an estimate.
     pub(super) fn weight_through(&self, index: LogIndex) -> u64 {
         let through = match self.stretches.get(self.position_of(index)) {
-            Some(stretch) => stretch.before + stretch.weight_through(index),
+            Some(range) => range.before + range.weight_through(index),
             None => self.end(),
         };
         through.saturating_sub(self.dropped)
@@ -76,7 +76,7 @@ impl Evicted {
                     open.last = last;
                     open.weight += entry.weight();
                 }
-                Some(_) | None => self.stretches.push(Stretch {
+                Some(_) | None => self.stretches.push(TermRange {
                     after: index.previous(),
                     last,
                     before,
@@ -128,12 +128,11 @@ impl Evicted {
 
     fn end(&self) -> u64 {
         let last = self.stretches.last();
-        last.map_or(self.dropped, |stretch| stretch.before + stretch.weight)
+        last.map_or(self.dropped, |range| range.before + range.weight)
     }
 
     /// Returns the position of the first stretch that ends at `index` or later.
     fn position_of(&self, index: LogIndex) -> usize {
-        self.stretches
-            .partition_point(|stretch| stretch.last.index < index)
+        self.stretches.partition_point(|range| range.last.index < index)
     }
 }

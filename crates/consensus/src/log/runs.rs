@@ -12,8 +12,8 @@ const LONG: usize = 64;
 /// the number of runs low, so that cloning the log and finding an entry are fast. It copies each
 /// entry about once, without its command.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Runs {
-    sealed: Vec<Run>,
+pub(super) struct EntryRuns {
+    sealed: Vec<EntryRun>,
     /// Number of short runs at the end.
     short: usize,
     /// Total weight of all entries that were ever compacted, in bytes.
@@ -21,13 +21,13 @@ pub(super) struct Runs {
 }
 
 #[derive(Clone, Debug)]
-struct Run {
+struct EntryRun {
     entries: Entries,
     /// Weight of these entries and all earlier ones, including compacted ones.
     through: u64,
 }
 
-impl Runs {
+impl EntryRuns {
     /// Returns the index of the last entry.
     pub(super) fn last_index(&self) -> Option<LogIndex> {
         self.sealed.last().map(|run| run.entries.last_index())
@@ -140,7 +140,7 @@ impl Runs {
 
     fn push(&mut self, entries: Entries) {
         let through = self.end() + entries.weight();
-        self.sealed.push(Run { entries, through });
+        self.sealed.push(EntryRun { entries, through });
     }
 
     fn end(&self) -> u64 {
@@ -188,7 +188,7 @@ impl Runs {
     }
 
     fn count_short(&mut self) {
-        let is_short = |run: &&Run| run.entries.len() < LONG;
+        let is_short = |run: &&EntryRun| run.entries.len() < LONG;
         self.short = self.sealed.iter().rev().take_while(is_short).count();
     }
 }

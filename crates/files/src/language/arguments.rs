@@ -5,36 +5,36 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::Played;
-use raft_simulator::playground::{CommandError, LinkSettings, Snapshot, Span};
+use raft_simulator::__private::MachineVtable;
+use raft_simulator::playground::{ClusterView, CommandError, LinkSettings, Span};
 
-use super::faults::Disks;
-use super::names::Naming;
+use super::faults::DiskOverrides;
+use super::names::NameResolver;
 
 /// The name of the leader with the highest term.
 pub const LEADER: &str = "leader";
 
 /// The cluster that a command is about.
 #[derive(Clone, Copy, Debug)]
-pub struct Cluster<'a> {
+pub struct ParseContext<'a> {
     /// Its state.
-    pub snapshot: &'a Snapshot,
+    pub cluster: &'a ClusterView,
     /// The selected server. A file has none.
     pub selected: Option<NodeId>,
     /// The disks with their own settings.
-    pub disks: &'a Disks,
+    pub disks: &'a DiskOverrides,
     /// The names of its servers.
-    pub names: Naming<'a>,
+    pub names: NameResolver<'a>,
     /// The state machine, which checks proposals.
-    pub played: &'static Played,
+    pub machine_vtable: &'static MachineVtable,
 }
 
-impl Cluster<'_> {
+impl ParseContext<'_> {
     /// Parses an existing server: `3`, `S3`, `leader` or its own name.
     pub fn node(&self, text: &str) -> Result<NodeId, String> {
         let own = self.node_called(text);
         if own.is_none() && text == LEADER {
-            let leaders = self.snapshot.leaders();
+            let leaders = self.cluster.leaders();
             let leader = leaders.first().map(|leader| leader.id);
             return leader.ok_or_else(|| CommandError::NoLeader.to_string());
         }
@@ -42,7 +42,7 @@ impl Cluster<'_> {
         let id = own.or_else(|| number_of_node(text));
         let id = id.ok_or_else(|| format!("`{text}` is not a server. Name one as {}.", self.examples()))?;
         let is_meant = own.is_some() || !self.names.is_misleading(text, id);
-        if is_meant && self.snapshot.node(id).is_some() {
+        if is_meant && self.cluster.node(id).is_some() {
             return Ok(id);
         }
 
@@ -51,7 +51,7 @@ impl Cluster<'_> {
 
     /// Says that there is no server for a number or a usual name.
     fn missing(&self, text: &str, id: NodeId) -> String {
-        let nodes = &self.snapshot.nodes;
+        let nodes = &self.cluster.nodes;
         let (Some(first), Some(last)) = (nodes.first(), nodes.last()) else {
             return format!("There is no {id}, because there are no servers");
         };
@@ -71,9 +71,9 @@ impl Cluster<'_> {
 
     /// Returns the server to which a lecturer has given this name.
     pub(crate) fn node_called(&self, word: &str) -> Option<NodeId> {
-        let exists = |id| self.snapshot.node(id).is_some();
+        let exists = |id| self.cluster.node(id).is_some();
         let is_usual = word == LEADER || number_of_node(word).is_some_and(exists);
-        let ids = self.snapshot.nodes.iter().map(|node| node.id);
+        let ids = self.cluster.nodes.iter().map(|node| node.id);
         self.names
             .find(word, is_usual)
             .or_else(|| self.names.find_joined(word, ids))
@@ -106,7 +106,7 @@ impl Cluster<'_> {
             return "3, S3 or leader".to_owned();
         }
 
-        let nodes = self.snapshot.nodes.iter();
+        let nodes = self.cluster.nodes.iter();
         let own: Vec<String> = nodes.map(|node| names.of(node.id).to_string()).collect();
         format!("{} or leader", own.join(", "))
     }
@@ -144,7 +144,7 @@ impl Cluster<'_> {
                     "`{part}` is an empty range. Write the lower number first."
                 ));
             }
-            let ids = self.snapshot.nodes.iter().map(|node| node.id);
+            let ids = self.cluster.nodes.iter().map(|node| node.id);
             nodes.extend(ids.filter(|id| (first..=last).contains(id)));
         }
         Ok(nodes)
@@ -162,14 +162,14 @@ impl Cluster<'_> {
         if let Some(twice) = groups.iter().flatten().find(|id| !seen.insert(**id)) {
             return Err(format!("{} is in two groups", self.name(*twice)));
         }
-        if groups.len() < 2 && seen.len() == self.snapshot.nodes.len() {
+        if groups.len() < 2 && seen.len() == self.cluster.nodes.len() {
             return Err("A partition needs two groups. Separate them with |, as in 1,2|3,4,5".to_owned());
         }
         if groups.is_empty() {
             return Err("A partition needs groups, as in 1,2|3,4,5".to_owned());
         }
         if groups.len() == 1 {
-            let ids = self.snapshot.nodes.iter().map(|node| node.id);
+            let ids = self.cluster.nodes.iter().map(|node| node.id);
             groups.push(ids.filter(|id| !seen.contains(id)).collect());
         }
         Ok(groups)
@@ -177,14 +177,14 @@ impl Cluster<'_> {
 
     /// Parses a link between two different servers: `1>4` for one direction, `1-4` or `1 4` for
     /// both.
-    pub(super) fn link(&self, text: &str) -> Result<Ends, String> {
-        let (from, to, ways) = if let Some((from, to)) = text.split_once(['>', '→']) {
-            (from.trim_end_matches(['-', '=']), to, Ways::One)
+    pub(super) fn link(&self, text: &str) -> Result<LinkEndpoints, String> {
+        let (from, to, directions) = if let Some((from, to)) = text.split_once(['>', '→']) {
+            (from.trim_end_matches(['-', '=']), to, LinkDirections::One)
         } else if let Some((from, to)) = self
             .two_nodes(text, &['-', ' '])
             .or_else(|| text.split_once(['-', ' ']))
         {
-            (from, to, Ways::Both)
+            (from, to, LinkDirections::Both)
         } else {
             return Err(format!("`{text}` is not a link. Write 1>4 (one way) or 1-4"));
         };
@@ -192,12 +192,15 @@ impl Cluster<'_> {
         if from == to {
             return Err(format!("{} has no link to itself", self.name(from)));
         }
-        Ok(Ends { from, to, ways })
+        Ok(LinkEndpoints { from, to, directions })
     }
 
     /// Splits a link setting into the link and the setting. `1>4 30%` applies to one direction, `1-4 30%` to
     /// both, and `30%` to all links.
-    pub(super) fn link_and_rest<'t>(&self, text: &'t str) -> Result<(Option<Ends>, &'t str), String> {
+    pub(super) fn link_and_rest<'t>(
+        &self,
+        text: &'t str,
+    ) -> Result<(Option<LinkEndpoints>, &'t str), String> {
         match text.rsplit_once(char::is_whitespace) {
             None => Ok((None, text)),
             Some((link, rest)) => Ok((Some(self.link(link.trim())?), rest)),
@@ -207,21 +210,21 @@ impl Cluster<'_> {
     /// Like [`node`](Self::node), also for `node 2`, `n2`, `the leader` and `a follower`.
     pub fn server(&self, text: &str) -> Result<NodeId, String> {
         self.node(text)
-            .or_else(|_| self.node(&super::wording::servers_in(text, self)?))
+            .or_else(|_| self.node(&super::normalize::servers_in(text, self)?))
     }
 }
 
 /// The ends of a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Ends {
+pub(super) struct LinkEndpoints {
     pub(super) from: NodeId,
     pub(super) to: NodeId,
-    pub(super) ways: Ways,
+    pub(super) directions: LinkDirections,
 }
 
 /// The directions of a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Ways {
+pub(super) enum LinkDirections {
     One,
     Both,
 }
@@ -234,7 +237,7 @@ pub(crate) fn number_of_node(text: &str) -> Option<NodeId> {
 }
 
 /// Parses one word for a server: `2`, `S2`, `n2`, `node2`, `server-2` or `#2`. It knows no own names, so
-/// [`Cluster::server`] is better if there is a cluster.
+/// [`ParseContext::server`] is better if there is a cluster.
 pub fn server_number(word: &str) -> Option<NodeId> {
     const NOUNS: [&str; 9] = ["", "#", "s", "n", "node", "server", "member", "peer", "replica"];
 

@@ -3,71 +3,71 @@
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Switch};
 
-use super::arguments::{Cluster, count, required};
+use super::arguments::{ParseContext, count, required};
 use super::rule::{any_rule_named, rule_named};
 
 /// Parses a command that is sent to the leader, or to the server after `via`.
 pub(super) fn asked(
     text: &str,
-    cluster: &Cluster<'_>,
+    context: &ParseContext<'_>,
     read: impl Fn(&str) -> Result<Command, String>,
 ) -> Result<Command, String> {
     // `via` and `force` can also be the end of a name, as in `Olivia`.
     let via = text.rsplit_once("via ");
-    let Some((what, node)) = via.filter(|(what, _)| !ends_with_name(what, "via", cluster)) else {
+    let Some((what, node)) = via.filter(|(what, _)| !ends_with_name(what, "via", context)) else {
         return read(required(text)?);
     };
-    let node = cluster.node(node.trim())?;
+    let node = context.node(node.trim())?;
     let command = Box::new(read(required(what.trim())?)?);
     Ok(Command::Via { node, command })
 }
 
 /// True if the last word of a text is a server's own name, once `ending` is added.
-fn ends_with_name(text: &str, ending: &str, cluster: &Cluster<'_>) -> bool {
+fn ends_with_name(text: &str, ending: &str, context: &ParseContext<'_>) -> bool {
     let beginning = text.rsplit([' ', ',', '+']).next().unwrap_or_default();
-    !beginning.is_empty() && cluster.node_called(&format!("{beginning}{ending}")).is_some()
+    !beginning.is_empty() && context.node_called(&format!("{beginning}{ending}")).is_some()
 }
 
 /// Like [`asked`], for commands whose only argument is a server.
 pub(super) fn about_node(
     text: &str,
-    cluster: &Cluster<'_>,
+    context: &ParseContext<'_>,
     command: fn(NodeId) -> Command,
 ) -> Result<Command, String> {
-    asked(text, cluster, |text| cluster.node(text).map(command))
+    asked(text, context, |text| context.node(text).map(command))
 }
 
 /// Parses `2`, or `2 force` for a learner that is down or far behind.
-pub(super) fn promote(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
-    asked(text, cluster, |text| {
-        let (text, is_forced) = forced(text, cluster);
+pub(super) fn promote(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    asked(text, context, |text| {
+        let (text, is_forced) = forced(text, context);
         let command = if is_forced {
             Command::ForcePromote
         } else {
             Command::Promote
         };
-        cluster.node(text).map(command)
+        context.node(text).map(command)
     })
 }
 
 /// Removes a trailing `force`. Returns true if it was there.
-fn forced<'t>(text: &'t str, cluster: &Cluster<'_>) -> (&'t str, bool) {
+fn forced<'t>(text: &'t str, context: &ParseContext<'_>) -> (&'t str, bool) {
     match text.trim_end().strip_suffix("force") {
-        Some(rest) if !ends_with_name(rest, "force", cluster) => (rest.trim_end(), true),
+        Some(rest) if !ends_with_name(rest, "force", context) => (rest.trim_end(), true),
         Some(_) | None => (text, false),
     }
 }
 
 /// Parses `1,2,6`, or `1,2,6 + 3,4` with learners. A trailing `force` permits new voters that are
 /// down or far behind.
-pub(super) fn voters(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
-    asked(text, cluster, |text| configuration(text, cluster))
+pub(super) fn voters(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    asked(text, context, |text| configuration(text, context))
 }
 
-fn configuration(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
-    let (text, is_forced) = forced(text, cluster);
+fn configuration(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    let (text, is_forced) = forced(text, context);
     let (voters, learners) = text.split_once('+').unwrap_or((text, ""));
-    let (voters, learners) = (cluster.nodes(voters)?, cluster.nodes(learners)?);
+    let (voters, learners) = (context.nodes(voters)?, context.nodes(learners)?);
     if voters.is_empty() {
         return Err("Name the voters, as in 1,2,6".to_owned());
     }
@@ -79,7 +79,7 @@ fn configuration(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
 }
 
 /// Parses `8`, `8 keep 3`, `4096 bytes keep 3` or `off`.
-pub(super) fn compact(text: &str, _: &Cluster<'_>) -> Result<Command, String> {
+pub(super) fn compact(text: &str, _: &ParseContext<'_>) -> Result<Command, String> {
     let every = |number: &str| count(number, u32::MAX).map(u64::from);
     let words: Vec<&str> = required(text)?.split_whitespace().collect();
     let (rest, keep) = match words[..] {
@@ -107,18 +107,18 @@ pub fn switch(text: &str) -> Result<Switch, String> {
     }
 }
 
-pub(super) fn break_rule(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
+pub(super) fn break_rule(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let rule = rule_named(text)?;
-    if cluster.snapshot.settings.rules.keeps(rule) {
+    if context.cluster.settings.rules.keeps(rule) {
         Ok(Command::Break(rule))
     } else {
         Err(format!("{rule} is already broken. keep {rule} restores it"))
     }
 }
 
-pub(super) fn keep_rule(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
+pub(super) fn keep_rule(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let rule = any_rule_named(text)?;
-    let mut broken = cluster.snapshot.settings.rules.broken();
+    let mut broken = context.cluster.settings.rules.broken();
     if broken.any(|broken| broken == rule.whole()) {
         Ok(Command::Keep(rule.whole()))
     } else {

@@ -6,7 +6,7 @@ use std::str::FromStr;
 use raft_play_syntax::nearest::nearest;
 use raft_simulator::playground::Command;
 
-use crate::language::{Verb, verb_called, verbs};
+use crate::language::{ClusterVerb, verb_called, verbs};
 
 macro_rules! deeds {
     ($($(#[$doc:meta])* $name:ident = $word:literal,)*) => {
@@ -165,7 +165,10 @@ impl FromStr for CommandKind {
         found.ok_or_else(|| {
             let words: Vec<&str> = Self::ALL.iter().map(|kind| kind.verb()).collect();
             let text: String = text.chars().take(24).filter(|c| !c.is_control()).collect();
-            let near = nearest(&text, words.iter().copied().chain(verbs().flat_map(Verb::names)));
+            let near = nearest(
+                &text,
+                words.iter().copied().chain(verbs().flat_map(ClusterVerb::names)),
+            );
             let hint = near.map_or_else(String::new, |near| format!(" Did you mean `{near}`?"));
             format!("Unknown action `{text}`.{hint} Actions: {}", words.join(", "))
         })

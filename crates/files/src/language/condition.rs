@@ -5,8 +5,8 @@
 
 mod fact;
 mod parse;
+mod predicate;
 mod servers;
-mod sign;
 #[cfg(test)]
 mod tests;
 mod watch;
@@ -16,15 +16,15 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_simulator::playground::Snapshot;
+use raft_simulator::playground::ClusterView;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 pub use self::fact::{Claim, EntryPlace, Fact};
 pub use self::parse::ConditionError;
 pub(crate) use self::parse::WrittenCondition;
 use self::parse::index_in;
+use self::predicate::Predicate;
 pub use self::servers::condition_with_names;
-use self::sign::Sign;
 pub use self::watch::Watch;
 pub(crate) use self::watch::{has_entry, latest_leader};
 
@@ -34,13 +34,13 @@ pub struct Condition {
     /// The condition is met if all claims of an alternative are true.
     alternatives: Vec<Vec<Claim>>,
     /// The further claims of each alternative, which a [`Fact`] can't express.
-    signs: Vec<Vec<SignClaim>>,
-    timing: Option<Timing>,
+    signs: Vec<Vec<PredicateClaim>>,
+    timing: Option<ConditionTiming>,
 }
 
 /// How much an event can have changed, from least to most.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum News {
+pub enum ChangeLevel {
     /// It has only moved a message, or counted a vote or a copy.
     Message,
     /// A server that did not lead has entered a new term.
@@ -51,15 +51,15 @@ pub enum News {
 
 /// A sign, or its opposite.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct SignClaim {
-    sign: Sign,
-    tense: Tense,
+struct PredicateClaim {
+    predicate: Predicate,
+    tense: ClaimTense,
     is_negated: bool,
 }
 
 /// The moments that a claim is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Tense {
+enum ClaimTense {
     Now,
     /// Now, and never before.
     FirstTime,
@@ -67,7 +67,7 @@ enum Tense {
     Earlier,
 }
 
-impl Tense {
+impl ClaimTense {
     /// Returns the words that follow the claim.
     const fn ending(self) -> &'static str {
         match self {
@@ -80,7 +80,7 @@ impl Tense {
 
 /// When the claims of a condition must be true. It follows them after a comma.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Timing {
+enum ConditionTiming {
     /// For this time, without a break.
     Lasting(Duration),
     /// At the moment when a leader steps down for a term in which only this server has campaigned.
@@ -100,20 +100,20 @@ impl Condition {
         self.alternatives.iter().flatten().map(|claim| claim.fact.plain())
     }
 
-    fn signs(&self) -> impl Iterator<Item = &Sign> {
-        self.signs.iter().flatten().map(|claim| &claim.sign)
+    fn predicates(&self) -> impl Iterator<Item = &Predicate> {
+        self.signs.iter().flatten().map(|claim| &claim.predicate)
     }
 
     /// True if it has a claim that a [`Fact`] can't express.
     pub(crate) fn has_signs(&self) -> bool {
-        self.signs().next().is_some()
+        self.predicates().next().is_some()
     }
 
     /// Returns the condition that a message is on its way on this link.
     pub(crate) fn message(from: NodeId, to: NodeId) -> Self {
-        let claim = SignClaim {
-            sign: Sign::Message(from, to),
-            tense: Tense::Now,
+        let claim = PredicateClaim {
+            predicate: Predicate::Message(from, to),
+            tense: ClaimTense::Now,
             is_negated: false,
         };
         Self {
@@ -124,7 +124,7 @@ impl Condition {
     }
 
     /// Returns the smallest news that can make it true or false.
-    pub(crate) fn least_news(&self) -> News {
+    pub(crate) fn least_news(&self) -> ChangeLevel {
         // Messages also mark the moments at which a duration is checked.
         let is_timed = |fact: &Fact| matches!(fact, Fact::NoLeader { .. } | Fact::Time(_));
         let has_sign = self.has_signs() || self.facts().any(|fact| index_in(fact).is_some());
@@ -132,11 +132,11 @@ impl Condition {
             |fact: &Fact| matches!(fact, Fact::Reached(_) | Fact::ReachedAt(..) | Fact::Candidates(_));
 
         if has_sign || self.timing.is_some() || self.facts().any(is_timed) {
-            News::Message
+            ChangeLevel::Message
         } else if self.facts().any(is_about_terms) {
-            News::Term
+            ChangeLevel::Term
         } else {
-            News::Anything
+            ChangeLevel::Anything
         }
     }
 
@@ -144,13 +144,13 @@ impl Condition {
     /// sizes of the cluster.
     pub fn impossible_with(&self, nodes: &RangeInclusive<u64>) -> Option<String> {
         let deposer = match self.timing {
-            Some(Timing::DeposedBy(id)) => Some(id),
-            Some(Timing::Lasting(_)) | None => None,
+            Some(ConditionTiming::DeposedBy(id)) => Some(id),
+            Some(ConditionTiming::Lasting(_)) | None => None,
         };
         let mut named = deposer
             .into_iter()
             .chain(self.facts().flat_map(Fact::servers))
-            .chain(self.signs().flat_map(Sign::servers));
+            .chain(self.predicates().flat_map(Predicate::servers));
         if let Some(id) = named.find(|id| id.number() > *nodes.end()) {
             return Some(match nodes.end() {
                 1 => format!("there is no {id}. The only server is S1"),
@@ -170,20 +170,20 @@ impl Condition {
 
     /// Returns the virtual time that the condition needs to become true, if it contains a duration
     /// or a term. Only an estimate.
-    pub fn expected_time(&self, snapshot: &Snapshot) -> Duration {
+    pub fn expected_time(&self, cluster: &ClusterView) -> Duration {
         let time_of = |fact: &Fact| match fact {
             Fact::NoLeader { lasting, .. } => *lasting,
             Fact::Reached(term) => {
-                let terms = snapshot.nodes.iter().map(|node| node.term.number());
+                let terms = cluster.nodes.iter().map(|node| node.term.number());
                 let missing = term.number().saturating_sub(terms.max().unwrap_or_default());
-                let timeout = snapshot.settings.election_timeout.max();
+                let timeout = cluster.settings.election_timeout.max();
                 timeout.saturating_mul(u32::try_from(missing).unwrap_or(u32::MAX))
             }
             _ => Duration::ZERO,
         };
         let lasting = match self.timing {
-            Some(Timing::Lasting(time)) => time,
-            Some(Timing::DeposedBy(_)) | None => Duration::ZERO,
+            Some(ConditionTiming::Lasting(time)) => time,
+            Some(ConditionTiming::DeposedBy(_)) | None => Duration::ZERO,
         };
         self.facts()
             .map(time_of)
@@ -213,7 +213,7 @@ pub fn ambiguities_in(condition: &Condition) -> impl Iterator<Item = String> {
 
 /// Returns the server for whose answer to a request a condition waits.
 pub fn decider_of(condition: &Condition) -> Option<NodeId> {
-    condition.signs().find_map(Sign::decider)
+    condition.predicates().find_map(Predicate::decider)
 }
 
 impl fmt::Display for Condition {
@@ -223,20 +223,25 @@ impl fmt::Display for Condition {
             let facts = facts
                 .iter()
                 .map(|claim| format!("{}{}", not(claim.is_negated), claim.fact));
-            let signs = signs
-                .iter()
-                .map(|claim| format!("{}{}{}", not(claim.is_negated), claim.sign, claim.tense.ending()));
+            let signs = signs.iter().map(|claim| {
+                format!(
+                    "{}{}{}",
+                    not(claim.is_negated),
+                    claim.predicate,
+                    claim.tense.ending()
+                )
+            });
             facts.chain(signs).collect::<Vec<_>>().join(" and ")
         });
         formatter.write_str(&alternatives.collect::<Vec<_>>().join(" or "))?;
 
         match self.timing {
             None => Ok(()),
-            Some(Timing::Lasting(time)) if time.subsec_nanos() == 0 => {
+            Some(ConditionTiming::Lasting(time)) if time.subsec_nanos() == 0 => {
                 write!(formatter, ", for {} s", time.as_secs())
             }
-            Some(Timing::Lasting(time)) => write!(formatter, ", for {} ms", time.as_millis()),
-            Some(Timing::DeposedBy(id)) => write!(formatter, ", when {id} deposes the leader"),
+            Some(ConditionTiming::Lasting(time)) => write!(formatter, ", for {} ms", time.as_millis()),
+            Some(ConditionTiming::DeposedBy(id)) => write!(formatter, ", when {id} deposes the leader"),
         }
     }
 }

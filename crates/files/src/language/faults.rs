@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::explain::is_delayed;
-use raft_simulator::playground::{Command, Condition, DiskFault, DiskSettings, LinkSettings, Snapshot};
+use raft_simulator::playground::{ClusterView, Command, Condition, DiskFault, DiskSettings, LinkSettings};
 
-/// The settings of the disks that differ from those of the cluster. A [`Snapshot`] lacks them.
-pub type Disks = BTreeMap<NodeId, DiskSettings>;
+/// The settings of the disks that differ from those of the cluster. A [`ClusterView`] lacks them.
+pub type DiskOverrides = BTreeMap<NodeId, DiskSettings>;
 
 /// Returns the settings of a link without its faults.
 fn mended(link: LinkSettings) -> LinkSettings {
@@ -23,16 +23,16 @@ fn mended(link: LinkSettings) -> LinkSettings {
 
 /// Returns the commands that end all faults of links, disks and clocks, restore all links, and start all
 /// servers.
-pub fn remedies(snapshot: &Snapshot, disks: &Disks) -> Vec<Command> {
+pub fn remedies(cluster: &ClusterView, disks: &DiskOverrides) -> Vec<Command> {
     let mut commands = Vec::new();
-    if !snapshot.cut.is_empty() {
+    if !cluster.cut.is_empty() {
         commands.push(Command::Heal);
     }
 
     // A scene can have links and disks that are faster than usual. They stay so.
-    let (link, disk) = (snapshot.settings.link, snapshot.settings.disk);
+    let (link, disk) = (cluster.settings.link, cluster.settings.disk);
     let is_faulty = |link: &LinkSettings| mended(*link) != *link;
-    if is_faulty(&link) || snapshot.links.values().any(is_faulty) {
+    if is_faulty(&link) || cluster.links.values().any(is_faulty) {
         commands.push(Command::Link {
             from: None,
             to: None,
@@ -50,7 +50,7 @@ pub fn remedies(snapshot: &Snapshot, disks: &Disks) -> Vec<Command> {
         commands.push(Command::Disk { node: None, settings });
     }
 
-    for view in &snapshot.nodes {
+    for view in &cluster.nodes {
         let node = view.id;
         if view.disk.syncs_fail || view.disk.room.is_some() {
             let fault = DiskFault::Mended;

@@ -7,57 +7,57 @@
 mod tests;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 
 use super::arguments::{LEADER, number_of_node};
-use crate::language::board::shown_names;
+use crate::language::typed_logs::shown_names;
 
 /// Words of the language. Only a name with the same capitals means a server, so `To` does not capture `to`.
 const KEYWORDS: [&str; 8] = [LEADER, "all", "at", "by", "force", "of", "to", "via"];
 
 /// The names of the servers, and where a command was typed.
 #[derive(Clone, Copy, Debug)]
-pub struct Naming<'a> {
-    names: &'a Names,
-    source: Source,
+pub struct NameResolver<'a> {
+    names: &'a ServerNames,
+    source: CommandSource,
 }
 
 /// Decides which names hide the usual ones. For rows from `0` to `4`, released files mean the second server
 /// by `1` and the first by `S1`. On the screen it is the reverse, because the second one is shown as `S1`.
 #[derive(Clone, Copy, Debug)]
-enum Source {
+enum CommandSource {
     Written,
     Screen,
 }
 
-impl<'a> Naming<'a> {
+impl<'a> NameResolver<'a> {
     /// For servers without own names.
     pub fn usual() -> Self {
-        Self::on_screen(Names::usual())
+        Self::on_screen(ServerNames::usual())
     }
 
     /// For commands that a user types on the screen. `names` are the typed or the shown ones.
-    pub const fn on_screen(names: &'a Names) -> Self {
-        let source = Source::Screen;
+    pub const fn on_screen(names: &'a ServerNames) -> Self {
+        let source = CommandSource::Screen;
         Self { names, source }
     }
 
     /// For commands in a file. `names` are the typed ones.
-    pub(crate) const fn in_file(names: &'a Names) -> Self {
-        let source = Source::Written;
+    pub(crate) const fn in_file(names: &'a ServerNames) -> Self {
+        let source = CommandSource::Written;
         Self { names, source }
     }
 
     /// Returns the names for sentences.
-    pub fn shown(self) -> Names {
+    pub fn shown(self) -> ServerNames {
         shown_names(self.names)
     }
 
     /// Returns the names that always read back as their servers.
-    pub(super) fn spelled(self) -> Names {
+    pub(super) fn spelled(self) -> ServerNames {
         match self.source {
-            Source::Written => self.names.clone(),
-            Source::Screen => self.shown(),
+            CommandSource::Written => self.names.clone(),
+            CommandSource::Screen => self.shown(),
         }
     }
 
@@ -66,12 +66,12 @@ impl<'a> Naming<'a> {
     pub(super) fn is_misleading(self, word: &str, id: NodeId) -> bool {
         let shown = self.shown().of(id).to_string();
         let has_other_number = number_of_node(&shown).is_some_and(|number| number != id);
-        matches!(self.source, Source::Screen) && word.starts_with(['S', 's']) && has_other_number
+        matches!(self.source, CommandSource::Screen) && word.starts_with(['S', 's']) && has_other_number
     }
 
     /// Returns the server that has joined later, and that the screen shows under this name.
     pub(super) fn find_joined(self, word: &str, ids: impl Iterator<Item = NodeId>) -> Option<NodeId> {
-        if self.names.is_empty() || matches!(self.source, Source::Written) {
+        if self.names.is_empty() || matches!(self.source, CommandSource::Written) {
             return None;
         }
 
@@ -90,8 +90,8 @@ impl<'a> Naming<'a> {
         let shown = self.shown();
         let short = shown.shortened();
         let (forms, hiding) = match self.source {
-            Source::Written => ([self.names, &shown, &short], 1),
-            Source::Screen => ([&short, &shown, self.names], 2),
+            CommandSource::Written => ([self.names, &shown, &short], 1),
+            CommandSource::Screen => ([&short, &shown, self.names], 2),
         };
         let forms = if is_usual { &forms[..hiding] } else { &forms[..] };
 

@@ -5,65 +5,65 @@ use std::collections::BTreeSet;
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, LinkSettings};
 
-use super::arguments::{Cluster, Ends, Ways, required};
+use super::arguments::{LinkDirections, LinkEndpoints, ParseContext, required};
 use super::faults::remedies;
 
-pub(super) fn cut(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
-    let Ends { from, to, ways } = required(text).and_then(|text| cluster.link(text))?;
-    Ok(match ways {
-        Ways::One => Command::CutOneWay { from, to },
-        Ways::Both => Command::Cut { from, to },
+pub(super) fn cut(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    let LinkEndpoints { from, to, directions } = required(text).and_then(|text| context.link(text))?;
+    Ok(match directions {
+        LinkDirections::One => Command::CutOneWay { from, to },
+        LinkDirections::Both => Command::Cut { from, to },
     })
 }
 
-pub(super) fn mend(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
-    let Ends { from, to, ways } = required(text).and_then(|text| cluster.link(text))?;
-    Ok(match ways {
-        Ways::One => Command::MendOneWay { from, to },
-        Ways::Both => Command::Mend { from, to },
+pub(super) fn mend(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    let LinkEndpoints { from, to, directions } = required(text).and_then(|text| context.link(text))?;
+    Ok(match directions {
+        LinkDirections::One => Command::MendOneWay { from, to },
+        LinkDirections::Both => Command::Mend { from, to },
     })
 }
 
 /// Isolates a server from all others: the named one, or else the selected one.
-pub(super) fn isolate(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
-    let id = cluster.node_or_selected(text)?;
-    let ids = cluster.snapshot.nodes.iter().map(|node| node.id);
+pub(super) fn isolate(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    let id = context.node_or_selected(text)?;
+    let ids = context.cluster.nodes.iter().map(|node| node.id);
     let others: Vec<NodeId> = ids.filter(|other| *other != id).collect();
     if others.is_empty() {
-        return Err(format!("{} is the only server", cluster.name(id)));
+        return Err(format!("{} is the only server", context.name(id)));
     }
     Ok(Command::Partition(vec![vec![id], others]))
 }
 
 /// Restores all links, or those of one server. `all` ends every fault.
-pub(super) fn heal(text: &str, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> {
+pub(super) fn heal(text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
     match text {
         "" => Ok(vec![Command::Heal]),
-        "all" => Ok(remedies(cluster.snapshot, cluster.disks)),
-        server => reconnect(cluster.node(server)?, cluster),
+        "all" => Ok(remedies(context.cluster, context.disks)),
+        server => reconnect(context.node(server)?, context),
     }
 }
 
 /// Restores the links of one server. In a partition, the server moves to the largest group.
-fn reconnect(id: NodeId, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> {
-    let snapshot = cluster.snapshot;
-    let links = snapshot.cut.iter().copied();
+fn reconnect(id: NodeId, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
+    let cluster_view = context.cluster;
+    let links = cluster_view.cut.iter().copied();
     let (own, others): (Vec<_>, Vec<_>) = links.partition(|(from, to)| *from == id || *to == id);
     if own.is_empty() {
-        return Err(format!("No link of {} is cut", cluster.name(id)));
+        return Err(format!("No link of {} is cut", context.name(id)));
     }
     if others.is_empty() {
         return Ok(vec![Command::Heal]);
     }
 
     let without_it = |group: &BTreeSet<NodeId>| group.iter().copied().filter(|other| *other != id).collect();
-    let mut groups: Vec<Vec<NodeId>> = snapshot.partition.iter().map(without_it).collect();
+    let mut groups: Vec<Vec<NodeId>> = cluster_view.partition.iter().map(without_it).collect();
     groups.retain(|group| !group.is_empty());
     if groups.len() < 2 {
         return Ok(vec![Command::CutOnly(others.into_iter().collect())]);
     }
 
-    let home = snapshot.partition.iter().find(|group| group.contains(&id));
+    let home = cluster_view.partition.iter().find(|group| group.contains(&id));
     let is_home = |group: &[NodeId]| home.is_some_and(|home| home.contains(&group[0]));
     let size = |group: &Vec<NodeId>| group.len() + usize::from(is_home(group));
     let largest = groups.iter_mut().max_by_key(|group| size(group));
@@ -71,7 +71,7 @@ fn reconnect(id: NodeId, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> 
     if is_home(largest) {
         return Err(format!(
             "{} is in the largest group already. `heal` ends the partition",
-            cluster.name(id)
+            context.name(id)
         ));
     }
     largest.push(id);
@@ -81,27 +81,27 @@ fn reconnect(id: NodeId, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> 
 /// Changes one setting of a link, or of all links. The other settings stay the same.
 pub(super) fn link_setting(
     text: &str,
-    cluster: &Cluster<'_>,
+    context: &ParseContext<'_>,
     change: fn(&mut LinkSettings, &str) -> Result<(), String>,
 ) -> Result<Vec<Command>, String> {
-    let (ends, rest) = required(text).and_then(|text| cluster.link_and_rest(text))?;
+    let (ends, rest) = required(text).and_then(|text| context.link_and_rest(text))?;
     let links = match ends {
         None => vec![None],
-        Some(Ends {
+        Some(LinkEndpoints {
             from,
             to,
-            ways: Ways::One,
+            directions: LinkDirections::One,
         }) => vec![Some((from, to))],
-        Some(Ends {
+        Some(LinkEndpoints {
             from,
             to,
-            ways: Ways::Both,
+            directions: LinkDirections::Both,
         }) => vec![Some((from, to)), Some((to, from))],
     };
 
     let command = |link: Option<(NodeId, NodeId)>| {
-        let common = cluster.snapshot.settings.link;
-        let mut settings = link.map_or(common, |(from, to)| cluster.snapshot.link(from, to));
+        let common = context.cluster.settings.link;
+        let mut settings = link.map_or(common, |(from, to)| context.cluster.link(from, to));
         change(&mut settings, rest)?;
         let (from, to) = link.unzip();
         Ok(Command::Link { from, to, settings })

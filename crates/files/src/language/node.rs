@@ -3,20 +3,20 @@
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, Condition, DiskFault, DiskSettings, NodeView};
 
-use super::arguments::{Cluster, count, required, share, span};
+use super::arguments::{ParseContext, count, required, share, span};
 
 /// Parses `3`, `2,3`, `1-3` or `all`. `all` leaves out the servers that the command does not change.
 pub(super) fn on_nodes(
     text: &str,
-    cluster: &Cluster<'_>,
+    context: &ParseContext<'_>,
     changes: fn(Condition) -> bool,
     command: fn(&NodeView) -> Command,
 ) -> Result<Vec<Command>, String> {
-    let nodes = cluster.snapshot.nodes.iter();
+    let nodes = context.cluster.nodes.iter();
     let nodes: Vec<&NodeView> = if required(text)? == "all" {
         nodes.filter(|node| changes(node.condition)).collect()
     } else {
-        let ids = cluster.nodes(text)?;
+        let ids = context.nodes(text)?;
         let named: Vec<_> = nodes.filter(|node| ids.contains(&node.id)).collect();
         // Otherwise the command would stop halfway.
         let unchanged = named.iter().find(|node| !changes(node.condition));
@@ -26,7 +26,7 @@ pub(super) fn on_nodes(
                 Condition::Frozen => "frozen",
                 Condition::Down => "down",
             };
-            return Err(format!("{} is {condition}. Leave it out.", cluster.name(node.id)));
+            return Err(format!("{} is {condition}. Leave it out.", context.name(node.id)));
         }
         named
     };
@@ -49,30 +49,30 @@ pub(super) fn is_frozen(condition: Condition) -> bool {
 }
 
 /// Takes a snapshot at the named servers, or else at the selected one.
-pub(super) fn snapshot(text: &str, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> {
+pub(super) fn snapshot(text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
     if text.is_empty() {
-        return Ok(vec![Command::Snapshot(cluster.node_or_selected(text)?)]);
+        return Ok(vec![Command::Snapshot(context.node_or_selected(text)?)]);
     }
-    on_nodes(text, cluster, is_up, |node| Command::Snapshot(node.id))
+    on_nodes(text, context, is_up, |node| Command::Snapshot(node.id))
 }
 
 /// Starts stopped servers, and thaws frozen ones.
-pub(super) fn restart(text: &str, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> {
+pub(super) fn restart(text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
     let command = |node: &NodeView| match node.condition {
         Condition::Frozen => Command::Thaw(node.id),
         Condition::Up | Condition::Down => Command::Restart(node.id),
     };
-    on_nodes(text, cluster, |condition| !is_up(condition), command)
+    on_nodes(text, context, |condition| !is_up(condition), command)
 }
 
 /// Starts an election at the named server, or else at the selected one.
-pub(super) fn elect(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
-    let id = cluster.node_or_selected(text)?;
-    if cluster.snapshot.leaders().iter().any(|leader| leader.id == id) {
+pub(super) fn elect(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
+    let id = context.node_or_selected(text)?;
+    if context.cluster.leaders().iter().any(|leader| leader.id == id) {
         return Err(format!(
             "{} is the leader already. Name another server, as in `elect {}`.",
-            cluster.name(id),
-            cluster.argument(NodeId::new(3))
+            context.name(id),
+            context.argument(NodeId::new(3))
         ));
     }
     Ok(Command::FireTimer(id))
@@ -81,18 +81,18 @@ pub(super) fn elect(text: &str, cluster: &Cluster<'_>) -> Result<Command, String
 /// Parses a command whose only argument is a server.
 pub(super) fn node_command(
     text: &str,
-    cluster: &Cluster<'_>,
+    context: &ParseContext<'_>,
     command: fn(NodeId) -> Command,
 ) -> Result<Command, String> {
-    let id = required(text).and_then(|text| cluster.node(text))?;
+    let id = required(text).and_then(|text| context.node(text))?;
     Ok(command(id))
 }
 
-pub(super) fn drift(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
+pub(super) fn drift(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let (node, amount) = required(text)?
         .split_once(char::is_whitespace)
         .ok_or("Name the server and the percentage, as in 3 -30%")?;
-    let (node, amount) = (cluster.node(node)?, amount.trim());
+    let (node, amount) = (context.node(node)?, amount.trim());
     let ppm = i32::try_from(share(amount.trim_start_matches('-'))?).unwrap_or(i32::MAX);
     let ppm = if amount.starts_with('-') { -ppm } else { ppm };
     Ok(Command::Drift { node, ppm })
@@ -100,9 +100,9 @@ pub(super) fn drift(text: &str, cluster: &Cluster<'_>) -> Result<Command, String
 
 /// Parses `1..3` (latency of all disks), `2 50..80` (latency of S2's disk), `2 fails`, `2 full`, `2
 /// full 100` or `2 repaired`.
-pub(super) fn disk(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
+pub(super) fn disk(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let (node, rest) = match required(text)?.split_once(char::is_whitespace) {
-        Some((node, rest)) => (Some(cluster.node(node)?), rest.trim()),
+        Some((node, rest)) => (Some(context.node(node)?), rest.trim()),
         None => (None, text),
     };
     if let (Some(node), Some(fault)) = (node, fault(rest)?) {

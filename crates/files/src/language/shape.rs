@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Command, LinkSettings, Span};
 
-use super::arguments::{Cluster, required};
+use super::arguments::{ParseContext, required};
 
 /// Loss rate of a flaky network, in parts per million.
 const FLAKY_LOSS_PPM: u32 = 200_000;
@@ -15,16 +15,16 @@ const FLAKY_DUPLICATION_PPM: u32 = 50_000;
 
 /// Parses a shape: `ring`, `star 3`, `bridge 3`, `one-way 3`, `minority 3` or `flaky`. The default
 /// server is the selected one.
-pub(super) fn shape(text: &str, cluster: &Cluster<'_>) -> Result<Command, String> {
+pub(super) fn shape(text: &str, context: &ParseContext<'_>) -> Result<Command, String> {
     let text = required(text)?;
     let (form, node) = text
         .split_once(' ')
         .map_or((text, None), |(form, node)| (form, Some(node)));
-    let named = node.map(|node| cluster.node(node.trim())).transpose()?;
-    let ids: Vec<NodeId> = cluster.snapshot.nodes.iter().map(|node| node.id).collect();
+    let named = node.map(|node| context.node(node.trim())).transpose()?;
+    let ids: Vec<NodeId> = context.cluster.nodes.iter().map(|node| node.id).collect();
     let node = || {
         named
-            .or(cluster.selected)
+            .or(context.selected)
             .ok_or_else(|| format!("Name a server, as in {form} 3"))
     };
     let needs = |count: usize| {
@@ -62,8 +62,8 @@ pub(super) fn shape(text: &str, cluster: &Cluster<'_>) -> Result<Command, String
                 loss_ppm: FLAKY_LOSS_PPM,
                 duplication_ppm: FLAKY_DUPLICATION_PPM,
                 latency: Span::new(Duration::from_millis(5), Duration::from_millis(80))
-                    .unwrap_or(cluster.snapshot.settings.link.latency),
-                ..cluster.snapshot.settings.link
+                    .unwrap_or(context.cluster.settings.link.latency),
+                ..context.cluster.settings.link
             },
         },
         _ => {

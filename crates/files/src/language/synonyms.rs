@@ -5,12 +5,12 @@
 
 mod pattern;
 
-pub(super) use self::pattern::Reading;
+pub(super) use self::pattern::SynonymMatch;
 use self::pattern::of_store;
-pub use self::pattern::{Synonym, means, unclear};
+pub use self::pattern::{CommandSynonym, means, unclear};
 
-/// The first one that matches counts. [`Synonym`] explains the patterns.
-pub(super) static SYNONYMS: &[Synonym] = &[
+/// The first one that matches counts. [`CommandSynonym`] explains the patterns.
+pub(super) static SYNONYMS: &[CommandSynonym] = &[
     // Settings. They come first, because `set loss 10` is not about a key.
     means("set|change [the] SETTING [to|=] X", "SETTING X"),
     means("SETTING = X", "SETTING X"),

@@ -7,26 +7,26 @@ mod network;
 mod node;
 
 use raft_play_syntax::__private::is_same_name;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::Command;
 
-use super::arguments::Cluster;
-use super::vocabulary::{Headword, LookupError, Vocabulary};
-use super::wording::{Form, reworded};
+use super::arguments::ParseContext;
+use super::normalize::{ArgumentForm, reworded};
+use super::vocabulary::{CommandLookupError, CommandName, CommandVocabulary};
 use crate::language::command_kind::CommandKind;
 
-type Parse<T> = fn(&str, &Cluster<'_>) -> Result<T, String>;
+type ParseFn<T> = fn(&str, &ParseContext<'_>) -> Result<T, String>;
 
 /// Parses the arguments of a verb.
 #[derive(Debug)]
-enum Parser {
-    One(Parse<Command>),
-    Several(Parse<Vec<Command>>),
+enum VerbParser {
+    One(ParseFn<Command>),
+    Several(ParseFn<Vec<Command>>),
 }
 
 /// The first word of a command for a cluster.
 #[derive(Debug)]
-pub struct Verb {
+pub struct ClusterVerb {
     /// The name.
     pub name: &'static str,
     /// Other words for it.
@@ -42,13 +42,13 @@ pub struct Verb {
     /// A whole line for five servers with a leader other than S2. Some need an earlier command or a message
     /// on its way, as `restart 2` and `drop leader>2` do.
     pub example: &'static str,
-    pub(super) form: Form,
-    parser: Parser,
+    pub(super) form: ArgumentForm,
+    parser: VerbParser,
 }
 
 /// The meaning of a verb's arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Parsed {
+pub struct ParsedArguments {
     /// The commands.
     pub commands: Vec<Command>,
     /// The whole line in our own words, if the arguments were in others.
@@ -60,9 +60,9 @@ const fn verb(
     usage: &'static str,
     what: &'static str,
     kind: CommandKind,
-    parse: Parse<Command>,
-) -> Verb {
-    Verb::new([name, usage, what], kind, Parser::One(parse))
+    parse: ParseFn<Command>,
+) -> ClusterVerb {
+    ClusterVerb::new([name, usage, what], kind, VerbParser::One(parse))
 }
 
 /// Like [`verb`], for one that can mean several commands.
@@ -71,13 +71,13 @@ const fn several(
     usage: &'static str,
     what: &'static str,
     kind: CommandKind,
-    parse: Parse<Vec<Command>>,
-) -> Verb {
-    Verb::new([name, usage, what], kind, Parser::Several(parse))
+    parse: ParseFn<Vec<Command>>,
+) -> ClusterVerb {
+    ClusterVerb::new([name, usage, what], kind, VerbParser::Several(parse))
 }
 
-impl Verb {
-    const fn new([name, usage, what]: [&'static str; 3], kind: CommandKind, parser: Parser) -> Self {
+impl ClusterVerb {
+    const fn new([name, usage, what]: [&'static str; 3], kind: CommandKind, parser: VerbParser) -> Self {
         Self {
             name,
             aliases: &[],
@@ -86,7 +86,7 @@ impl Verb {
             what,
             kind,
             example: name,
-            form: Form::Words,
+            form: ArgumentForm::Words,
             parser,
         }
     }
@@ -99,7 +99,7 @@ impl Verb {
         Self { syntax, ..self }
     }
 
-    const fn like(self, form: Form, example: &'static str) -> Self {
+    const fn like(self, form: ArgumentForm, example: &'static str) -> Self {
         Self {
             example,
             form,
@@ -108,11 +108,11 @@ impl Verb {
     }
 
     /// Returns what the lookup must know about it.
-    pub fn headword(&self) -> Headword {
-        Headword {
+    pub fn command_name(&self) -> CommandName {
+        CommandName {
             name: self.name,
             aliases: self.aliases,
-            takes_text: self.form == Form::Text,
+            takes_text: self.form == ArgumentForm::Text,
             has_prefixes: true,
         }
     }
@@ -123,24 +123,24 @@ impl Verb {
     }
 
     /// Returns the commands that these arguments mean in a cluster.
-    pub fn parse(&self, text: &str, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> {
-        self.read(text, cluster).map(|parsed| parsed.commands)
+    pub fn parse(&self, text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
+        self.read(text, context).map(|parsed| parsed.commands)
     }
 
     /// Like [`parse`](Self::parse), and also tells our own words.
-    pub fn read(&self, text: &str, cluster: &Cluster<'_>) -> Result<Parsed, String> {
-        let error = match self.parse_exactly(text, cluster) {
+    pub fn read(&self, text: &str, context: &ParseContext<'_>) -> Result<ParsedArguments, String> {
+        let error = match self.parse_exactly(text, context) {
             Ok(commands) => {
                 let reworded = None;
-                return Ok(Parsed { commands, reworded });
+                return Ok(ParsedArguments { commands, reworded });
             }
             Err(error) => error,
         };
 
-        let (name, arguments) = reworded(self, text, cluster)?;
+        let (name, arguments) = reworded(self, text, context)?;
         let verb = verb_called(name).expect("arguments are reworded only for verbs that exist");
-        match verb.parse_exactly(&arguments, cluster) {
-            Ok(commands) => Ok(Parsed {
+        match verb.parse_exactly(&arguments, context) {
+            Ok(commands) => Ok(ParsedArguments {
                 commands,
                 reworded: Some(format!("{name} {arguments}").trim_end().to_owned()),
             }),
@@ -150,16 +150,16 @@ impl Verb {
         }
     }
 
-    fn parse_exactly(&self, text: &str, cluster: &Cluster<'_>) -> Result<Vec<Command>, String> {
+    fn parse_exactly(&self, text: &str, context: &ParseContext<'_>) -> Result<Vec<Command>, String> {
         match self.parser {
-            Parser::One(parse) => parse(text, cluster).map(|command| vec![command]),
-            Parser::Several(parse) => parse(text, cluster),
+            VerbParser::One(parse) => parse(text, context).map(|command| vec![command]),
+            VerbParser::Several(parse) => parse(text, context),
         }
     }
 }
 
 /// Returns all verbs.
-pub fn verbs() -> impl Iterator<Item = &'static Verb> {
+pub fn verbs() -> impl Iterator<Item = &'static ClusterVerb> {
     let topics = [
         node::VERBS,
         client::VERBS,
@@ -171,13 +171,16 @@ pub fn verbs() -> impl Iterator<Item = &'static Verb> {
 }
 
 /// Returns the verb with this name or alias.
-pub fn verb_called(name: &str) -> Option<&'static Verb> {
+pub fn verb_called(name: &str) -> Option<&'static ClusterVerb> {
     verbs().find(|verb| verb.names().any(|own| is_same_name(own, name)))
 }
 
 /// Returns the verb and the arguments of a line, which can be a synonym.
-pub fn verb_in(line: &str, played: &'static Played) -> Result<(&'static Verb, String), LookupError> {
-    let line = Vocabulary::of_verbs(played).read(line)?;
+pub fn verb_in(
+    line: &str,
+    vtable: &'static MachineVtable,
+) -> Result<(&'static ClusterVerb, String), CommandLookupError> {
+    let line = CommandVocabulary::of_verbs(vtable).read(line)?;
     let verb = verb_called(line.name).expect("this vocabulary has only verbs");
     Ok((verb, line.arguments))
 }

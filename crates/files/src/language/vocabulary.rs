@@ -6,10 +6,10 @@ use std::fmt;
 
 use raft_play_syntax::__private::{is_same_name, name_begins_with, plain};
 use raft_play_syntax::nearest::nearest;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 
 use super::command_in;
-use super::synonyms::{Reading, SYNONYMS, Synonym};
+use super::synonyms::{CommandSynonym, SYNONYMS, SynonymMatch};
 use super::verbs::verbs;
 use crate::notation::scalar::brief;
 
@@ -18,7 +18,7 @@ const PREAMBLES: [&str; 6] = [":", "cfg.", "etcdctl ", "redis-cli ", "nemesis ",
 
 /// A command, as far as the lookup knows it.
 #[derive(Clone, Copy, Debug)]
-pub struct Headword {
+pub struct CommandName {
     /// The name.
     pub name: &'static str,
     /// Other words for it, which help shows.
@@ -29,7 +29,7 @@ pub struct Headword {
     pub has_prefixes: bool,
 }
 
-impl Headword {
+impl CommandName {
     fn names(&self) -> impl Iterator<Item = &'static str> + use<> {
         [self.name].into_iter().chain(self.aliases.iter().copied())
     }
@@ -37,20 +37,20 @@ impl Headword {
 
 /// The commands of one place, such as the screen.
 #[derive(Clone, Debug)]
-pub struct Vocabulary {
+pub struct CommandVocabulary {
     /// The commands.
-    pub headwords: Vec<Headword>,
+    pub command_names: Vec<CommandName>,
     /// Synonyms that only this place has. They come before those of the language.
-    pub synonyms: &'static [Synonym],
+    pub synonyms: &'static [CommandSynonym],
     /// Names that mean a command elsewhere, so they are no prefix here.
     pub reserved: &'static [&'static str],
     /// The state machine. Only the key-value store has `set` and `get`.
-    pub played: &'static Played,
+    pub machine_vtable: &'static MachineVtable,
 }
 
 /// A typed line in our own words.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Line {
+pub struct CanonicalLine {
     /// The main name of its command.
     pub name: &'static str,
     /// The arguments.
@@ -59,7 +59,7 @@ pub struct Line {
     pub is_translated: bool,
 }
 
-impl fmt::Display for Line {
+impl fmt::Display for CanonicalLine {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(format!("{} {}", self.name, self.arguments).trim_end())
     }
@@ -67,7 +67,7 @@ impl fmt::Display for Line {
 
 /// Why a line has no command.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum LookupError {
+pub enum CommandLookupError {
     /// Nothing is called so.
     #[error("`{}` is no command for a cluster. {}", brief(.word), suggestion(*.near))]
     Unknown {
@@ -102,45 +102,47 @@ fn suggestion(near: Option<&str>) -> String {
     }
 }
 
-impl Vocabulary {
+impl CommandVocabulary {
     /// Returns the commands for a cluster.
-    pub fn of_verbs(played: &'static Played) -> Self {
+    pub fn of_verbs(vtable: &'static MachineVtable) -> Self {
         Self {
-            headwords: verbs().map(super::Verb::headword).collect(),
+            command_names: verbs().map(super::ClusterVerb::command_name).collect(),
             synonyms: &[],
             // On the screen, this opens a save. It must not mean `open-session` in a file.
             reserved: &["open"],
-            played,
+            machine_vtable: vtable,
         }
     }
 
     /// Returns the command with this name or alias.
-    pub fn called(&self, word: &str) -> Option<&Headword> {
-        let is_called = |headword: &&Headword| headword.names().any(|own| is_same_name(own, word));
-        self.headwords.iter().find(is_called)
+    pub fn called(&self, word: &str) -> Option<&CommandName> {
+        let is_called = |command_name: &&CommandName| command_name.names().any(|own| is_same_name(own, word));
+        self.command_names.iter().find(is_called)
     }
 
     /// Returns the command with this name, alias or unique prefix.
-    pub fn find(&self, word: &str) -> Result<&Headword, LookupError> {
-        if let Some(headword) = self.called(word) {
-            return Ok(headword);
+    pub fn find(&self, word: &str) -> Result<&CommandName, CommandLookupError> {
+        if let Some(command_name) = self.called(word) {
+            return Ok(command_name);
         }
 
         let prefix = plain(word);
         let may_begin = !prefix.is_empty() && !self.reserved.contains(&prefix.as_str());
-        let begins = |headword: &&Headword| {
-            may_begin && headword.has_prefixes && headword.names().any(|own| name_begins_with(own, word))
+        let begins = |command_name: &&CommandName| {
+            may_begin
+                && command_name.has_prefixes
+                && command_name.names().any(|own| name_begins_with(own, word))
         };
-        let begun: Vec<&Headword> = self.headwords.iter().filter(begins).collect();
+        let begun: Vec<&CommandName> = self.command_names.iter().filter(begins).collect();
         match begun[..] {
             [only] => Ok(only),
-            [] => Err(LookupError::Unknown {
+            [] => Err(CommandLookupError::Unknown {
                 word: word.to_owned(),
                 near: self.nearest(word),
             }),
-            [..] => Err(LookupError::Ambiguous {
+            [..] => Err(CommandLookupError::Ambiguous {
                 word: word.to_owned(),
-                names: begun.iter().map(|headword| headword.name).collect(),
+                names: begun.iter().map(|command_name| command_name.name).collect(),
             }),
         }
     }
@@ -150,19 +152,19 @@ impl Vocabulary {
         let word = word.to_lowercase();
         let by_synonym = |near: &str| self.meant_by(near).first().copied();
         let by_name = || {
-            let near = nearest(&word, self.headwords.iter().flat_map(Headword::names))?;
+            let near = nearest(&word, self.command_names.iter().flat_map(CommandName::names))?;
             Some(self.called(near)?.name)
         };
 
         by_synonym(&word).or_else(by_name).or_else(|| {
-            let known = self.all_synonyms().flat_map(Synonym::keywords);
+            let known = self.all_synonyms().flat_map(CommandSynonym::keywords);
             by_synonym(nearest(&word, known)?)
         })
     }
 
     /// Returns the commands that have a synonym with this word, the most likely one first.
     pub fn meant_by(&self, word: &str) -> Vec<&'static str> {
-        let ranked = |synonym: &Synonym| {
+        let ranked = |synonym: &CommandSynonym| {
             let rank = synonym.keywords().position(|own| is_same_name(own, word))?;
             Some((rank, self.called(synonym.command()?)?.name))
         };
@@ -177,40 +179,46 @@ impl Vocabulary {
         let own = self
             .all_synonyms()
             .filter(move |synonym| synonym.command() == Some(name));
-        own.flat_map(Synonym::keywords)
+        own.flat_map(CommandSynonym::keywords)
     }
 
-    fn all_synonyms(&self) -> impl Iterator<Item = &'static Synonym> + use<> {
+    fn all_synonyms(&self) -> impl Iterator<Item = &'static CommandSynonym> + use<> {
         self.synonyms.iter().chain(SYNONYMS)
     }
 
     /// Returns a line in our own words.
-    pub fn read(&self, typed: &str) -> Result<Line, LookupError> {
+    pub fn read(&self, typed: &str) -> Result<CanonicalLine, CommandLookupError> {
         let typed = without_preamble(typed.trim());
-        let line = |headword: &Headword, arguments: &str, is_translated| Line {
-            name: headword.name,
+        let line = |command_name: &CommandName, arguments: &str, is_translated| CanonicalLine {
+            name: command_name.name,
             arguments: arguments.trim().to_owned(),
             is_translated,
         };
 
         // No synonym may take a line in which each word can be the user's own, as in `save to disk`.
         let (word, arguments) = command_in(typed);
-        if let Some(headword) = self.find(word).ok().filter(|headword| headword.takes_text) {
-            return Ok(line(headword, arguments, false));
+        if let Some(command_name) = self
+            .find(word)
+            .ok()
+            .filter(|command_name| command_name.takes_text)
+        {
+            return Ok(line(command_name, arguments, false));
         }
 
         let tidy = without_punctuation(typed);
         let words: Vec<&str> = tidy.split_whitespace().collect();
         for synonym in self.all_synonyms() {
-            let ours = match synonym.read(&words, self.played) {
+            let ours = match synonym.read(&words, self.machine_vtable) {
                 None => continue,
-                Some(Reading::Line(ours)) => ours,
-                Some(Reading::Unclear(advice)) => return Err(LookupError::Unclear(advice)),
-                Some(Reading::OtherMachine) => return Err(LookupError::OtherMachine(typed.to_owned())),
+                Some(SynonymMatch::Line(ours)) => ours,
+                Some(SynonymMatch::Unclear(advice)) => return Err(CommandLookupError::Unclear(advice)),
+                Some(SynonymMatch::OtherMachine) => {
+                    return Err(CommandLookupError::OtherMachine(typed.to_owned()));
+                }
             };
             let (name, arguments) = command_in(&ours);
-            if let Some(headword) = self.called(name) {
-                return Ok(line(headword, arguments, true));
+            if let Some(command_name) = self.called(name) {
+                return Ok(line(command_name, arguments, true));
             }
         }
 

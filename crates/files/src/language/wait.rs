@@ -6,7 +6,7 @@ use std::time::Duration;
 use raft_consensus::types::VirtualTime;
 
 use super::condition::Condition;
-use super::{Cluster, condition_with_names};
+use super::{ParseContext, condition_with_names};
 use crate::notation::scalar::brief;
 use crate::notation::seconds;
 
@@ -17,7 +17,7 @@ const TIME_MAX: Duration = Duration::from_secs(3600);
 
 /// How long time runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Wait {
+pub enum WaitCommand {
     /// Up to the event that makes this true.
     Until(Condition),
     /// For this time. The events at its end are not executed yet.
@@ -26,24 +26,24 @@ pub enum Wait {
     Events(u32),
 }
 
-impl Wait {
+impl WaitCommand {
     /// Parses the text after `until`.
-    pub fn until(text: &str, cluster: &Cluster<'_>) -> Result<Self, String> {
+    pub fn until(text: &str, context: &ParseContext<'_>) -> Result<Self, String> {
         if let Ok(wait) = Self::time(text) {
             return Err(format!("`{text}` is no condition. Write: {wait}"));
         }
-        Condition::typed(text, |word| cluster.node_called(word))
+        Condition::typed(text, |word| context.node_called(word))
             .map(Self::Until)
             .map_err(|error| error.to_string())
     }
 
     /// Returns the line that a person would type, or `None` if own names would give it another meaning.
-    pub(crate) fn spelled(&self, cluster: &Cluster<'_>) -> Option<String> {
+    pub(crate) fn spelled(&self, context: &ParseContext<'_>) -> Option<String> {
         let Self::Until(condition) = self else {
             return Some(self.to_string());
         };
-        let text = condition_with_names(condition, &cluster.names.spelled());
-        let is_same = Self::until(&text, cluster).is_ok_and(|read| read == *self);
+        let text = condition_with_names(condition, &context.names.spelled());
+        let is_same = Self::until(&text, context).is_ok_and(|read| read == *self);
         is_same.then(|| format!("until {text}"))
     }
 
@@ -70,7 +70,7 @@ impl Wait {
     }
 }
 
-impl fmt::Display for Wait {
+impl fmt::Display for WaitCommand {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Until(condition) => write!(formatter, "until {condition}"),

@@ -1,7 +1,7 @@
 //! Decides when a waiting note is over.
 
 use raft_consensus::types::{NodeId, Term};
-use raft_simulator::playground::{Snapshot, TimedCommand};
+use raft_simulator::playground::{ClusterView, TimedCommand};
 
 use super::Step;
 use crate::language::condition::{Condition, Watch, latest_leader};
@@ -25,8 +25,8 @@ pub struct Guide {
 
 impl Guide {
     /// Records the leader, for steps that begin after it was stopped.
-    pub fn look(&mut self, snapshot: &Snapshot) {
-        self.leader = latest_leader(snapshot).max(self.leader);
+    pub fn look(&mut self, cluster: &ClusterView) {
+        self.leader = latest_leader(cluster).max(self.leader);
     }
 
     /// Returns true if the current step waits for something that has not happened yet.
@@ -45,7 +45,7 @@ impl Guide {
         &mut self,
         steps: &[Step],
         current: usize,
-        snapshot: &Snapshot,
+        cluster: &ClusterView,
         commands: &[TimedCommand],
     ) -> bool {
         let Some(step) = steps.get(current) else {
@@ -60,14 +60,14 @@ impl Guide {
             self.reached = self.reached.max(current);
         }
 
-        self.check(snapshot, commands);
+        self.check(cluster, commands);
         std::mem::take(&mut self.is_over)
     }
 
-    fn check(&mut self, snapshot: &Snapshot, commands: &[TimedCommand]) {
+    fn check(&mut self, cluster: &ClusterView, commands: &[TimedCommand]) {
         let since = commands.get(self.commands_before..).unwrap_or_default();
         let is_met = match &mut self.at {
-            Some((_, Some(watch))) => watch.is_met(snapshot, since),
+            Some((_, Some(watch))) => watch.is_met(cluster, since),
             Some((_, None)) | None => false,
         };
         self.is_over |= is_met && !self.was_met;
@@ -82,7 +82,7 @@ pub fn watches(guide: &Guide) -> Option<&Condition> {
 }
 
 /// Checks the current step after an event. If this returns true, so does the next call of [`Guide::follow`].
-pub fn is_step_over(guide: &mut Guide, snapshot: &Snapshot, commands: &[TimedCommand]) -> bool {
-    guide.check(snapshot, commands);
+pub fn is_step_over(guide: &mut Guide, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
+    guide.check(cluster, commands);
     guide.is_over
 }

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::step::Step;
 use crate::language::condition::{Condition, Fact, WrittenCondition};
-use crate::language::{Naming, Order, Orders};
+use crate::language::{NameResolver, StoredCommand, StoredCommands};
 
 /// Presentation of a note in a lecture: the text for the audience, points for the lecturer, and the
 /// commands that `PgDn` executes. In a save:
@@ -20,7 +20,7 @@ use crate::language::{Naming, Order, Orders};
 /// )
 /// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(try_from = "LectureFile", into = "LectureFile")]
+#[serde(try_from = "LectureNoteFile", into = "LectureNoteFile")]
 pub struct LectureNote {
     /// Text for the audience. A second line can have the choices for a vote in the hall.
     pub show: String,
@@ -41,7 +41,7 @@ pub struct LectureNote {
 /// Structure of a note in a file.
 #[derive(Serialize, Deserialize)]
 #[serde(rename = "LectureNote", deny_unknown_fields)]
-pub(super) struct LectureFile {
+pub(super) struct LectureNoteFile {
     /// Text for the audience. A second line can have the choices for a vote in the hall.
     show: String,
     /// Text for the lecturer, in short points.
@@ -51,8 +51,8 @@ pub(super) struct LectureFile {
     #[serde(default, skip_serializing_if = "is_false")]
     again: bool,
     /// Commands that are executed when the lecturer goes on.
-    #[serde(default, rename = "do", skip_serializing_if = "Orders::is_empty")]
-    commands: Orders,
+    #[serde(default, rename = "do", skip_serializing_if = "StoredCommands::is_empty")]
+    commands: StoredCommands,
     /// After the commands, time runs until this condition is met.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) until: Option<WrittenCondition>,
@@ -64,30 +64,34 @@ pub(super) struct LectureFile {
     then: Option<String>,
 }
 
-impl LectureFile {
+impl LectureNoteFile {
     /// Returns the note with those of its commands that do not depend on the cluster, and all its orders.
-    pub(super) fn split(self) -> (LectureNote, Vec<Order>) {
-        let Orders(orders) = self.commands;
+    pub(super) fn split(self) -> (LectureNote, Vec<StoredCommand>) {
+        let StoredCommands(stored_commands) = self.commands;
         let note = LectureNote {
             show: self.show,
             say: self.say,
             again: self.again,
-            commands: orders.iter().filter_map(Order::released).cloned().collect(),
+            commands: stored_commands
+                .iter()
+                .filter_map(StoredCommand::released)
+                .cloned()
+                .collect(),
             until: self.until.as_ref().and_then(WrittenCondition::usual),
             for_ms: self.for_ms,
             then: self.then,
         };
-        (note, orders)
+        (note, stored_commands)
     }
 }
 
-impl From<LectureNote> for LectureFile {
+impl From<LectureNote> for LectureNoteFile {
     fn from(note: LectureNote) -> Self {
         Self {
             show: note.show,
             say: note.say,
             again: note.again,
-            commands: Orders(note.commands.into_iter().map(Order::from).collect()),
+            commands: StoredCommands(note.commands.into_iter().map(StoredCommand::from).collect()),
             until: note.until.map(WrittenCondition::Usual),
             for_ms: note.for_ms,
             then: note.then,
@@ -95,16 +99,18 @@ impl From<LectureNote> for LectureFile {
     }
 }
 
-impl TryFrom<LectureFile> for LectureNote {
+impl TryFrom<LectureNoteFile> for LectureNote {
     type Error = String;
 
-    fn try_from(file: LectureFile) -> Result<Self, String> {
+    fn try_from(file: LectureNoteFile) -> Result<Self, String> {
         if let Some(until) = &file.until {
-            until.named(Naming::usual()).map_err(|error| error.to_string())?;
+            until
+                .named(NameResolver::usual())
+                .map_err(|error| error.to_string())?;
         }
 
-        let (note, orders) = file.split();
-        if note.commands.len() < orders.len() {
+        let (note, stored_commands) = file.split();
+        if note.commands.len() < stored_commands.len() {
             return Err(NEEDS_SCENE.to_owned());
         }
         Ok(note)

@@ -4,10 +4,10 @@
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::CommandKind;
-use super::lecture_note::{LectureFile, LectureNote, NEEDS_SCENE};
+use super::lecture_note::{LectureNote, LectureNoteFile, NEEDS_SCENE};
 use super::short_form::text_or_fields;
 use crate::language::condition::{Condition, ConditionError, WrittenCondition};
-use crate::language::{Naming, Order};
+use crate::language::{NameResolver, StoredCommand};
 
 /// A step of guided notes. It can have an answer or wait for a condition, but not both.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -89,7 +89,7 @@ impl<T: Into<String>> From<T> for Step {
 /// Structure of a step with fields.
 #[derive(Serialize, Deserialize)]
 #[serde(rename = "Step", deny_unknown_fields)]
-struct Named {
+struct StepFields {
     /// The text, which can be a question.
     text: String,
     /// The answer, which is hidden until `PgDn`. Until then, the screen also hides what is committed.
@@ -100,7 +100,7 @@ struct Named {
     until: Option<WrittenCondition>,
     /// How a lecture shows this note.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    lecture: Option<Box<LectureFile>>,
+    lecture: Option<Box<LectureNoteFile>>,
     /// True for the note that the screen shows first.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     current: bool,
@@ -122,11 +122,11 @@ impl Serialize for Step {
         if answer.is_none() && until.is_none() && lecture.is_none() && !current {
             return text.serialize(serializer);
         }
-        Named {
+        StepFields {
             text,
             answer,
             until: until.map(WrittenCondition::Usual),
-            lecture: lecture.map(|note| Box::new(LectureFile::from(*note))),
+            lecture: lecture.map(|note| Box::new(LectureNoteFile::from(*note))),
             current,
             shows_commits,
         }
@@ -137,7 +137,7 @@ impl Serialize for Step {
 impl<'de> Deserialize<'de> for Step {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut file = StepFile::deserialize(deserializer)?;
-        file.name_servers(Naming::usual())
+        file.name_servers(NameResolver::usual())
             .map_err(serde::de::Error::custom)?;
         if file.is_typed() {
             return Err(serde::de::Error::custom(NEEDS_SCENE));
@@ -153,7 +153,7 @@ pub(crate) struct StepFile {
     pub(crate) step: Step,
     /// All commands of its lecture note.
     #[serde(skip)]
-    pub(crate) orders: Vec<Order>,
+    pub(crate) orders: Vec<StoredCommand>,
     /// Its `until`, and that of its lecture note. The step lacks one with own names until they are known.
     #[serde(skip)]
     conditions: [Option<WrittenCondition>; 2],
@@ -161,7 +161,7 @@ pub(crate) struct StepFile {
 
 impl StepFile {
     /// Gives the step its conditions, for servers with these names.
-    pub(crate) fn name_servers(&mut self, names: Naming<'_>) -> Result<(), ConditionError> {
+    pub(crate) fn name_servers(&mut self, names: NameResolver<'_>) -> Result<(), ConditionError> {
         let [on_screen, in_lecture] = &self.conditions;
         if let Some(until) = on_screen {
             self.step.until = Some(until.named(names)?);
@@ -173,7 +173,7 @@ impl StepFile {
     }
 
     pub(crate) fn is_typed(&self) -> bool {
-        self.orders.iter().any(|order| order.released().is_none())
+        self.orders.iter().any(|stored| stored.released().is_none())
     }
 }
 
@@ -194,25 +194,25 @@ impl<'de> Deserialize<'de> for StepFile {
             deserializer,
             expected,
             |text| Ok(Step::from(text).into()),
-            |named: Named| {
-                if named.answer.is_some() && named.until.is_some() {
+            |fields: StepFields| {
+                if fields.answer.is_some() && fields.until.is_some() {
                     return Err("a note can have an answer or an `until`, not both");
                 }
 
-                let in_lecture = named.lecture.as_ref().and_then(|file| file.until.clone());
-                let (lecture, orders) = named.lecture.map(|file| file.split()).unzip();
+                let in_lecture = fields.lecture.as_ref().and_then(|file| file.until.clone());
+                let (lecture, stored_commands) = fields.lecture.map(|file| file.split()).unzip();
                 let step = Step {
-                    text: named.text,
-                    answer: named.answer,
-                    until: named.until.as_ref().and_then(WrittenCondition::usual),
+                    text: fields.text,
+                    answer: fields.answer,
+                    until: fields.until.as_ref().and_then(WrittenCondition::usual),
                     lecture: lecture.map(Box::new),
-                    is_current: named.current,
-                    shows_commits: named.shows_commits,
+                    is_current: fields.current,
+                    shows_commits: fields.shows_commits,
                 };
                 Ok(Self {
                     step,
-                    orders: orders.unwrap_or_default(),
-                    conditions: [named.until, in_lecture],
+                    orders: stored_commands.unwrap_or_default(),
+                    conditions: [fields.until, in_lecture],
                 })
             },
         )

@@ -37,7 +37,7 @@ pub(crate) fn plain<T: Serialize, S: Serializer>(
 
 /// A time in seconds, exact to the nanosecond. It is at most [`COUNT_MAX`] nanoseconds.
 ///
-/// Reading and writing check the same limits here, in [`List`] and in `Table`. So every save that
+/// Reading and writing check the same limits here, in [`List`] and in `BoundedMap`. So every save that
 /// was written can be read.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Seconds(VirtualTime);
@@ -89,12 +89,12 @@ impl<'de> Deserialize<'de> for Seconds {
 
 /// A duration in milliseconds, exact to the nanosecond.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Millis(pub(crate) Duration);
+pub(crate) struct Milliseconds(pub(crate) Duration);
 
 /// Milliseconds are read and written as a time that is a thousand times as long, in seconds.
 const THOUSAND: u64 = 1000;
 
-impl Serialize for Millis {
+impl Serialize for Milliseconds {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let nanos = u64::try_from(self.0.as_nanos()).unwrap_or(u64::MAX);
         let text = seconds::text(VirtualTime::from_nanos(nanos.saturating_mul(THOUSAND)));
@@ -104,7 +104,7 @@ impl Serialize for Millis {
     }
 }
 
-impl<'de> Deserialize<'de> for Millis {
+impl<'de> Deserialize<'de> for Milliseconds {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let raw = Box::<RawValue>::deserialize(deserializer)?;
         let text = raw.trim().get_ron();
@@ -211,9 +211,9 @@ impl<'de, T: Deserialize<'de>, const MOST: usize> Visitor<'de> for ListVisitor<T
 
 /// A map with unique keys and a maximum length.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Table<const MOST: usize>(pub(crate) BTreeMap<String, String>);
+pub(crate) struct BoundedMap<const MOST: usize>(pub(crate) BTreeMap<String, String>);
 
-impl<const MOST: usize> Serialize for Table<MOST> {
+impl<const MOST: usize> Serialize for BoundedMap<MOST> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if self.0.len() > MOST {
             return Err(S::Error::custom(too_many_keys(MOST)));
@@ -226,22 +226,22 @@ fn too_many_keys(most: usize) -> String {
     format!("there can be at most {most} keys")
 }
 
-impl<'de, const MOST: usize> Deserialize<'de> for Table<MOST> {
+impl<'de, const MOST: usize> Deserialize<'de> for BoundedMap<MOST> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_map(TableVisitor::<MOST>)
+        deserializer.deserialize_map(BoundedMapVisitor::<MOST>)
     }
 }
 
-struct TableVisitor<const MOST: usize>;
+struct BoundedMapVisitor<const MOST: usize>;
 
-impl<'de, const MOST: usize> Visitor<'de> for TableVisitor<MOST> {
-    type Value = Table<MOST>;
+impl<'de, const MOST: usize> Visitor<'de> for BoundedMapVisitor<MOST> {
+    type Value = BoundedMap<MOST>;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "at most {MOST} keys and values: {{\"x\": \"1\"}}")
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Table<MOST>, A::Error> {
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<BoundedMap<MOST>, A::Error> {
         let mut values = BTreeMap::new();
         while let Some((key, value)) = map.next_entry::<String, String>()? {
             if values.len() == MOST {
@@ -255,7 +255,7 @@ impl<'de, const MOST: usize> Visitor<'de> for TableVisitor<MOST> {
             }
             values.insert(key, value);
         }
-        Ok(Table(values))
+        Ok(BoundedMap(values))
     }
 }
 
@@ -271,9 +271,9 @@ pub fn brief(text: &str) -> String {
 
 /// A command. It is written as text, or as a byte string if it is not valid UTF-8.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Text(pub(crate) Bytes);
+pub(crate) struct CommandText(pub(crate) Bytes);
 
-impl Serialize for Text {
+impl Serialize for CommandText {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match std::str::from_utf8(&self.0) {
             Ok(text) => serializer.serialize_str(text),
@@ -282,36 +282,36 @@ impl Serialize for Text {
     }
 }
 
-impl<'de> Deserialize<'de> for Text {
+impl<'de> Deserialize<'de> for CommandText {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(TextVisitor)
+        deserializer.deserialize_any(CommandTextVisitor)
     }
 }
 
-struct TextVisitor;
+struct CommandTextVisitor;
 
-impl Visitor<'_> for TextVisitor {
-    type Value = Text;
+impl Visitor<'_> for CommandTextVisitor {
+    type Value = CommandText;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str("a command: \"text\", or b\"bytes\" if it is not text")
     }
 
-    fn visit_str<E>(self, text: &str) -> Result<Text, E> {
-        Ok(Text(Bytes::copy_from_slice(text.as_bytes())))
+    fn visit_str<E>(self, text: &str) -> Result<CommandText, E> {
+        Ok(CommandText(Bytes::copy_from_slice(text.as_bytes())))
     }
 
-    fn visit_bytes<E>(self, bytes: &[u8]) -> Result<Text, E> {
-        Ok(Text(Bytes::copy_from_slice(bytes)))
+    fn visit_bytes<E>(self, bytes: &[u8]) -> Result<CommandText, E> {
+        Ok(CommandText(Bytes::copy_from_slice(bytes)))
     }
 }
 
 /// Hash of a trace, in hexadecimal.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
-pub(crate) struct Hash(pub(crate) u128);
+pub(crate) struct TraceHash(pub(crate) u128);
 
-impl TryFrom<String> for Hash {
+impl TryFrom<String> for TraceHash {
     type Error = String;
 
     fn try_from(text: String) -> Result<Self, String> {
@@ -322,8 +322,8 @@ impl TryFrom<String> for Hash {
     }
 }
 
-impl From<Hash> for String {
-    fn from(hash: Hash) -> Self {
+impl From<TraceHash> for String {
+    fn from(hash: TraceHash) -> Self {
         format!("{:032x}", hash.0)
     }
 }

@@ -2,41 +2,41 @@
 
 use raft_consensus::types::VirtualTime;
 
-use super::Simulation;
-use crate::language::condition::{Condition, News, Watch};
+use super::PlayerCluster;
+use crate::language::condition::{ChangeLevel, Condition, Watch};
 use crate::language::time_of;
 
 #[derive(Clone, Debug)]
-pub(super) enum Goal {
+pub(super) enum PlayerGoal {
     /// A time, and the number of events at that time.
     Moment(VirtualTime, u32),
     /// The number of events that are still to be executed.
     Events(u64),
-    Condition(Box<Awaited>),
+    Condition(Box<AwaitedCondition>),
     Reached,
 }
 
 /// The first step from some time on that meets a condition.
 #[derive(Clone, Debug)]
-pub(super) struct Awaited {
+pub(super) struct AwaitedCondition {
     /// Without one, only the time counts.
     watch: Option<Watch>,
     earliest: VirtualTime,
     /// The number of commands that the condition is not about.
     skipped: usize,
     /// An event with smaller news needs no check.
-    least_news: News,
+    least_news: ChangeLevel,
     /// True if the watch has seen the cluster since the last step. A further check between two events would
     /// make a duration depend on the frames of the screen.
     is_checked: bool,
 }
 
-impl Goal {
+impl PlayerGoal {
     pub(super) fn condition(watch: Option<Watch>, earliest: VirtualTime, skipped: usize) -> Self {
         let condition = watch.as_ref().map(Watch::condition);
-        Self::Condition(Box::new(Awaited {
+        Self::Condition(Box::new(AwaitedCondition {
             earliest: earliest.max(condition.and_then(time_of).unwrap_or_default()),
-            least_news: condition.map_or(News::Message, Condition::least_news),
+            least_news: condition.map_or(ChangeLevel::Message, Condition::least_news),
             watch,
             skipped,
             is_checked: false,
@@ -67,10 +67,10 @@ impl Goal {
     }
 
     /// Notes an event. It `counts` if it comes after the last command.
-    pub(super) fn note_event(&mut self, counts: bool, news: News) {
+    pub(super) fn note_event(&mut self, counts: bool, level: ChangeLevel) {
         match self {
             Self::Events(left) if counts => *left -= 1,
-            Self::Condition(awaited) if news >= awaited.least_news => awaited.is_checked = false,
+            Self::Condition(awaited) if level >= awaited.least_news => awaited.is_checked = false,
             Self::Events(_) | Self::Condition(_) | Self::Moment(..) | Self::Reached => {}
         }
     }
@@ -87,7 +87,7 @@ impl Goal {
         true
     }
 
-    pub(super) fn is_reached(&mut self, cluster: &mut impl Simulation) -> bool {
+    pub(super) fn is_reached(&mut self, cluster: &mut impl PlayerCluster) -> bool {
         let is_reached = match self {
             Self::Moment(time, events) => cluster.now() >= *time && !cluster.is_due_before(*time, *events),
             Self::Events(left) => *left == 0,
@@ -101,8 +101,8 @@ impl Goal {
     }
 }
 
-impl Awaited {
-    fn is_met(&mut self, cluster: &mut impl Simulation) -> bool {
+impl AwaitedCondition {
+    fn is_met(&mut self, cluster: &mut impl PlayerCluster) -> bool {
         if self.is_checked || cluster.now() < self.earliest {
             return false;
         }

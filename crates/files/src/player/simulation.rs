@@ -2,12 +2,12 @@
 
 use raft_consensus::types::VirtualTime;
 use raft_server::machine::Inspect;
-use raft_simulator::playground::{Command, CommandError, Snapshot, TimedCommand, World};
+use raft_simulator::playground::{ClusterView, Command, CommandError, TimedCommand, World};
 
-use crate::language::News;
+use crate::language::ChangeLevel;
 
 /// A cluster that can be played: a bare world, a rehearsal, or the session of the screen.
-pub trait Simulation {
+pub trait PlayerCluster {
     /// Returns the virtual time.
     fn now(&self) -> VirtualTime;
 
@@ -33,7 +33,7 @@ pub trait Simulation {
     fn go_on(&mut self);
 
     /// Returns the current state.
-    fn snapshot(&mut self) -> Snapshot;
+    fn snapshot(&mut self) -> ClusterView;
 
     /// Returns the commands so far, if it records them.
     fn commands(&self) -> &[TimedCommand] {
@@ -41,8 +41,8 @@ pub trait Simulation {
     }
 
     /// Returns how much the last event can have changed. Most conditions need no check after small news.
-    fn news(&self) -> News {
-        News::Anything
+    fn news(&self) -> ChangeLevel {
+        ChangeLevel::Anything
     }
 
     /// True if the next event is before `time`, or is one of the first `events` at `time`.
@@ -53,7 +53,7 @@ pub trait Simulation {
     }
 }
 
-impl<M: Inspect + Default> Simulation for World<M> {
+impl<M: Inspect + Default> PlayerCluster for World<M> {
     fn now(&self) -> VirtualTime {
         self.now()
     }
@@ -86,7 +86,7 @@ impl<M: Inspect + Default> Simulation for World<M> {
         self.go_on();
     }
 
-    fn snapshot(&mut self) -> Snapshot {
+    fn snapshot(&mut self) -> ClusterView {
         self.snapshot()
     }
 }

@@ -28,8 +28,8 @@ fn timed(millis: u64, command: Command) -> TimedCommand {
     }
 }
 
-fn until(text: &str) -> Player {
-    Player::until(text.parse().unwrap(), None, 0, at(0))
+fn until(text: &str) -> CommandPlayer {
+    CommandPlayer::until(text.parse().unwrap(), None, 0, at(0))
 }
 
 const S1: NodeId = NodeId::new(1);
@@ -37,11 +37,11 @@ const S1: NodeId = NodeId::new(1);
 #[test]
 fn reports_a_refused_command_and_goes_on() {
     let commands = [timed(100, Command::Restart(S1)), timed(700, Command::Crash(S1))];
-    let mut player = Player::through(at(1_000)).after(commands.clone());
+    let mut player = CommandPlayer::through(at(1_000)).after(commands.clone());
     let mut cluster = world();
-    assert!(matches!(player.play(&mut cluster), Stop::Refused(command, _) if command == commands[0]));
+    assert!(matches!(player.play(&mut cluster), StopReason::Refused(command, _) if command == commands[0]));
     assert_eq!((cluster.now(), player.commands_left()), (at(100), 1));
-    assert_eq!(player.play(&mut cluster), Stop::Goal);
+    assert_eq!(player.play(&mut cluster), StopReason::Goal);
 
     let mut expected = world();
     expected.run_into(at(700), 0);
@@ -64,14 +64,14 @@ fn frames_and_interruptions_do_not_move_the_goal() {
         "time 333 ms",
     ] {
         let mut whole = world();
-        assert_eq!(until(text).play(&mut whole), Stop::Goal, "{text}");
+        assert_eq!(until(text).play(&mut whole), StopReason::Goal, "{text}");
 
         let mut framed = world();
         let mut player = until(text);
         let mut frame = 0;
         while !player.is_done() {
             player = player.up_to(at(frame));
-            if player.play_while(&mut framed, |_, _| false) == Stop::Limit {
+            if player.play_while(&mut framed, |_, _| false) == StopReason::Limit {
                 framed.run_until(at(frame));
                 frame += 7;
             }
@@ -84,16 +84,19 @@ fn frames_and_interruptions_do_not_move_the_goal() {
 #[test]
 fn stays_at_the_last_event_before_the_limit() {
     let mut played = world();
-    assert_eq!(until("term 9").up_to(at(900)).play(&mut played), Stop::Limit);
+    assert_eq!(
+        until("term 9").up_to(at(900)).play(&mut played),
+        StopReason::Limit
+    );
     assert!(played.now() <= at(900) && played.next_event_at() > Some(at(900)));
 }
 
 #[test]
 fn counts_events_after_the_last_command() {
     let mut events_at = Vec::new();
-    let mut player = Player::events(3).after([timed(900, Command::Crash(S1))]);
+    let mut player = CommandPlayer::events(3).after([timed(900, Command::Crash(S1))]);
     player.play_while(&mut world(), |world, step| {
-        events_at.extend((step == Step::Event).then(|| world.now()));
+        events_at.extend((step == PlayerStep::Event).then(|| world.now()));
         true
     });
     assert_eq!(events_at.iter().filter(|time| **time >= at(900)).count(), 3);
@@ -103,15 +106,15 @@ fn counts_events_after_the_last_command() {
 fn stops_at_a_violation_only_if_asked() {
     let scene = Story::of(Rule::OneVotePerTerm).scene().unwrap().save;
     let begin = || World::<KeyValue>::restore(scene.image.clone(), HostKind::Inline, None).unwrap();
-    let player = Player::through(at(2_000)).after(scene.then.clone());
+    let player = CommandPlayer::through(at(2_000)).after(scene.then.clone());
 
     let mut stopped = begin();
     let stop = player.clone().stopping_at_violations(true).play(&mut stopped);
-    assert_eq!(stop, Stop::Violation);
+    assert_eq!(stop, StopReason::Violation);
     assert!(stopped.is_halted() && stopped.now() < at(2_000));
 
     let mut continued = begin();
-    assert_eq!(player.clone().play(&mut continued), Stop::Goal);
+    assert_eq!(player.clone().play(&mut continued), StopReason::Goal);
     assert!(!continued.violations().is_empty() && continued.now() == at(2_000));
 }
 
@@ -123,10 +126,10 @@ fn in_manual_mode_commands_come_at_once_and_a_time_never_comes() {
         timed(500, Command::Crash(S1)),
     ];
     assert_eq!(
-        Player::through(at(900)).after(commands).play(&mut played),
-        Stop::Goal
+        CommandPlayer::through(at(900)).after(commands).play(&mut played),
+        StopReason::Goal
     );
     assert_eq!(played.now(), at(10));
     assert!(!played.snapshot().nodes[0].is_up());
-    assert_eq!(until("time 20 ms").play(&mut played), Stop::Limit);
+    assert_eq!(until("time 20 ms").play(&mut played), StopReason::Limit);
 }

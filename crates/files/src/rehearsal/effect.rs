@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term, VirtualTime};
 use raft_server::machine::Inspect;
-use raft_simulator::playground::{Command, Condition, NodeView, Requests, RoleView, Snapshot};
+use raft_simulator::playground::{ClusterView, Command, Condition, NodeView, Requests, RoleView};
 
-use super::{Mishap, Rehearsal};
-use crate::language::{Cluster, Verb, Wait, empty_link};
+use super::{Rehearsal, RehearsalError};
+use crate::language::{ClusterVerb, ParseContext, WaitCommand, empty_link};
 use crate::lesson::{self, CommandKind};
-use crate::player::{Player, Simulation};
+use crate::player::{CommandPlayer, PlayerCluster};
 
 /// Nothing more follows if nothing has changed for this number of election timeouts. A split vote needs two.
 const QUIET_TIMEOUTS: u32 = 4;
@@ -18,7 +18,7 @@ const BUSY_TIMES: u32 = 4;
 
 /// The part of a server's state that an audience follows.
 #[derive(PartialEq, Eq)]
-struct Visible {
+struct VisibleState {
     condition: Condition,
     led: Option<Term>,
     /// Its term, and the number of servers that have answered its campaign.
@@ -31,7 +31,7 @@ struct Visible {
     snapshot: Option<LogPosition>,
 }
 
-impl Visible {
+impl VisibleState {
     fn of(node: &NodeView, follows_votes: bool) -> Self {
         let answers = match &node.role {
             RoleView::Candidate { granted, refused } | RoleView::PreCandidate { granted, refused } => {
@@ -56,13 +56,13 @@ impl Visible {
 }
 
 /// True if the next event is the election timeout of a server.
-fn is_before_timeout(snapshot: &Snapshot, next: VirtualTime) -> bool {
+fn is_before_timeout(cluster: &ClusterView, next: VirtualTime) -> bool {
     let times_out = |node: &NodeView| {
         let is_due = node.timer.is_some_and(|timer| timer.deadline <= next);
         is_due && node.is_up() && !matches!(node.role, RoleView::Leader { .. })
     };
     // A timer that a command has just set to now belongs to that command.
-    next > snapshot.now && snapshot.nodes.iter().any(times_out)
+    next > cluster.now && cluster.nodes.iter().any(times_out)
 }
 
 /// True for a command that asks the servers to do something. A fault or a setting is there at once.
@@ -95,27 +95,27 @@ pub fn awaits_elections<'a>(mut commands: impl Iterator<Item = &'a Command>) -> 
 
 /// Something that must be there before a command is possible. Time runs until it is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Need {
+pub enum CommandPrerequisite {
     /// Any leader.
     Leader,
     /// A message from the first server to the second.
     Message(NodeId, NodeId),
 }
 
-impl Need {
+impl CommandPrerequisite {
     /// Returns the message that a command is about, if none is on its link yet.
-    pub fn message(verb: &Verb, arguments: &str, cluster: &Cluster<'_>) -> Option<Self> {
+    pub fn message(verb: &ClusterVerb, arguments: &str, context: &ParseContext<'_>) -> Option<Self> {
         use CommandKind::{Deliver, Drop, Duplicate, Hold};
 
         if !matches!(verb.kind, Drop | Hold | Deliver | Duplicate) || verb.name == "release" {
             return None;
         }
-        empty_link(arguments, cluster).map(|(from, to)| Self::Message(from, to))
+        empty_link(arguments, context).map(|(from, to)| Self::Message(from, to))
     }
 
     /// Returns the wait that meets it.
-    pub fn wait(self) -> Wait {
-        Wait::Until(match self {
+    pub fn wait(self) -> WaitCommand {
+        WaitCommand::Until(match self {
             Self::Leader => "a leader".parse().expect("this is a condition"),
             Self::Message(from, to) => lesson::Condition::message(from, to),
         })
@@ -123,44 +123,44 @@ impl Need {
 }
 
 /// True if a line names the leader, but no server leads.
-pub fn misses_leader(line: &str, snapshot: &Snapshot) -> bool {
+pub fn misses_leader(line: &str, cluster: &ClusterView) -> bool {
     let mut words = line.split(|sign: char| !sign.is_alphabetic());
-    words.any(|word| word == "leader") && snapshot.leaders().is_empty()
+    words.any(|word| word == "leader") && cluster.leaders().is_empty()
 }
 
 /// Returns the time that commands get if their effect has no known end: enough for an election to begin.
-pub fn usual_effect(snapshot: &Snapshot) -> Duration {
-    snapshot.settings.election_timeout.max() + snapshot.settings.link.latency.max()
+pub fn usual_effect(cluster: &ClusterView) -> Duration {
+    cluster.settings.election_timeout.max() + cluster.settings.link.latency.max()
 }
 
 /// Returns the moment of the last change that the latest commands cause. With `awaits_elections`, that
 /// includes elections after a timeout. Otherwise it is before the first timeout.
 ///
 /// Only the future tells which change is the last one, so `step` takes the cluster beyond that moment.
-pub fn end_of_effect<S: Simulation, E>(
+pub fn end_of_effect<S: PlayerCluster, E>(
     cluster: &mut S,
     awaits_elections: bool,
     requests: impl Fn(&mut S) -> Requests,
     mut step: impl FnMut(&mut S) -> Result<(), E>,
 ) -> Result<(VirtualTime, u32), E> {
-    let mut snapshot = cluster.snapshot();
-    let timeout = usual_effect(&snapshot);
+    let mut cluster_view = cluster.snapshot();
+    let timeout = usual_effect(&cluster_view);
     let quiet = (timeout * QUIET_TIMEOUTS).min(super::WAIT_MAX);
-    let start = snapshot.now;
+    let start = cluster_view.now;
 
     // A minority campaigns forever, so single votes count only if no timeout is awaited.
-    let visible = |snapshot: &Snapshot, cluster: &mut S| {
-        let nodes = snapshot
+    let visible = |cluster_view: &ClusterView, cluster: &mut S| {
+        let nodes = cluster_view
             .nodes
             .iter()
-            .map(|node| Visible::of(node, !awaits_elections));
+            .map(|node| VisibleState::of(node, !awaits_elections));
         (nodes.collect::<Vec<_>>(), requests(cluster))
     };
 
-    let mut seen = visible(&snapshot, cluster);
+    let mut seen = visible(&cluster_view, cluster);
     let mut end = (cluster.now(), cluster.carried_out());
     while let Some(next) = cluster.next_event_at().filter(|next| *next <= end.0.after(quiet)) {
-        if !awaits_elections && is_before_timeout(&snapshot, next) {
+        if !awaits_elections && is_before_timeout(&cluster_view, next) {
             break;
         }
         if next > start.after(quiet * BUSY_TIMES) {
@@ -168,8 +168,8 @@ pub fn end_of_effect<S: Simulation, E>(
         }
 
         step(cluster)?;
-        snapshot = cluster.snapshot();
-        let now = visible(&snapshot, cluster);
+        cluster_view = cluster.snapshot();
+        let now = visible(&cluster_view, cluster);
         if now != seen {
             seen = now;
             end = (cluster.now(), cluster.carried_out());
@@ -180,13 +180,13 @@ pub fn end_of_effect<S: Simulation, E>(
 
 impl<M: Inspect + Default> Rehearsal<M> {
     /// Runs up to the [`end_of_effect`].
-    pub(crate) fn settle(&mut self, awaits_elections: bool) -> Result<(), Mishap> {
+    pub(crate) fn settle(&mut self, awaits_elections: bool) -> Result<(), RehearsalError> {
         let Some(mark) = self.mark() else {
             let time = usual_effect(&self.world.snapshot());
             return self.run_into(self.now().after(time), 0);
         };
 
-        let step = |this: &mut Self| this.play(Player::events(1)).map(drop);
+        let step = |this: &mut Self| this.play(CommandPlayer::events(1)).map(drop);
         let (time, events) = end_of_effect(self, awaits_elections, |this| this.world.requests(), step)?;
 
         self.return_to(&mark);

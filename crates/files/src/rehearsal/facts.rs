@@ -2,17 +2,17 @@
 
 use raft_consensus::types::ProposalRefusal;
 use raft_server::node::ClientAnswer;
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::{
-    Condition as NodeCondition, NodeView, Record, RoleView, Snapshot, TraceEvent,
+    ClusterView, Condition as NodeCondition, NodeView, Record, RoleView, TraceEvent,
 };
 
-use super::Mishap;
+use super::RehearsalError;
 use crate::language::condition::{Condition, Fact, has_entry};
 
 /// Names the leaders, the candidates, the faults, and what is wrong with the logs.
-pub(super) fn summary(snapshot: &Snapshot, names: &Names) -> String {
-    let leaders = snapshot.leaders();
+pub(super) fn summary(cluster: &ClusterView, names: &ServerNames) -> String {
+    let leaders = cluster.leaders();
     let mut facts: Vec<String> = leaders
         .iter()
         .map(|leader| format!("{} leads term {}", names.of(leader.id), leader.term))
@@ -22,7 +22,7 @@ pub(super) fn summary(snapshot: &Snapshot, names: &Names) -> String {
     }
 
     let running = || {
-        snapshot
+        cluster
             .nodes
             .iter()
             .filter(|node| node.condition != NodeCondition::Down)
@@ -37,32 +37,36 @@ pub(super) fn summary(snapshot: &Snapshot, names: &Names) -> String {
 
     for (condition, word) in [(NodeCondition::Down, "down"), (NodeCondition::Frozen, "frozen")] {
         facts.extend(
-            those(snapshot, names, |node| node.condition == condition).map(|ids| format!("{ids} {word}")),
+            those(cluster, names, |node| node.condition == condition).map(|ids| format!("{ids} {word}")),
         );
     }
-    if !snapshot.cut.is_empty() {
+    if !cluster.cut.is_empty() {
         facts.push("links are cut".to_owned());
     }
-    if !snapshot.broken.is_empty() {
+    if !cluster.broken.is_empty() {
         facts.push("a guarantee is violated".to_owned());
     }
     facts.join(", ")
 }
 
 /// Explains why a condition is not met in a cluster.
-pub fn why_unmet(condition: Option<&Condition>, snapshot: &Snapshot, names: &Names) -> Mishap {
-    let servers = snapshot.nodes.len() as u64;
+pub fn why_unmet(
+    condition: Option<&Condition>,
+    cluster: &ClusterView,
+    names: &ServerNames,
+) -> RehearsalError {
+    let servers = cluster.nodes.len() as u64;
     if let Some(problem) = condition.and_then(|condition| condition.impossible_with(&(servers..=servers))) {
-        return Mishap::Unreadable(format!("This can't happen: {}", names.apply(&problem)));
+        return RehearsalError::Unreadable(format!("This can't happen: {}", names.apply(&problem)));
     }
 
     let mut parts = Vec::new();
     for fact in condition.into_iter().flat_map(Condition::facts) {
-        let new = detail(fact, snapshot, names).filter(|detail| !parts.contains(detail));
+        let new = detail(fact, cluster, names).filter(|detail| !parts.contains(detail));
         parts.extend(new);
     }
-    parts.push(summary(snapshot, names));
-    Mishap::Unmet {
+    parts.push(summary(cluster, names));
+    RehearsalError::Unmet {
         instead: parts.join(", "),
     }
 }
@@ -83,37 +87,37 @@ pub(super) fn refusal_in(record: &Record) -> Option<String> {
     })
 }
 
-fn detail(fact: &Fact, snapshot: &Snapshot, names: &Names) -> Option<String> {
+fn detail(fact: &Fact, cluster: &ClusterView, names: &ServerNames) -> Option<String> {
     Some(match fact {
-        Fact::Entry(command, _) => match those(snapshot, names, |node| has_entry(node, command)) {
+        Fact::Entry(command, _) => match those(cluster, names, |node| has_entry(node, command)) {
             Some(holders) => format!("{command} is in the log of {holders}"),
             None => format!("{command} is in no log"),
         },
         Fact::Commit(_, id) => format!(
             "{} has committed up to {}",
             names.of(*id),
-            snapshot.node(*id)?.commit
+            cluster.node(*id)?.commit
         ),
         Fact::Value { key, node, .. } => {
-            let mut contents = snapshot.node(*node)?.contents.iter();
+            let mut contents = cluster.node(*node)?.contents.iter();
             let node = names.of(*node);
             match contents.find(|(known, _)| known == key) {
                 Some((_, value)) => format!("{key} is {value} at {node}"),
                 None => format!("{node} has no value of {key}"),
             }
         }
-        Fact::ReachedAt(_, id) => format!("{} is in term {}", names.of(*id), snapshot.node(*id)?.term),
+        Fact::ReachedAt(_, id) => format!("{} is in term {}", names.of(*id), cluster.node(*id)?.term),
         Fact::Reached(_) => format!(
             "the highest term is {}",
-            snapshot.nodes.iter().map(|node| node.term).max()?
+            cluster.nodes.iter().map(|node| node.term).max()?
         ),
         _ => return None,
     })
 }
 
 /// Names the servers that pass a test, or returns `None` if all fail it.
-fn those(snapshot: &Snapshot, names: &Names, test: impl Fn(&NodeView) -> bool) -> Option<String> {
-    let nodes = snapshot.nodes.iter().filter(|node| test(node));
+fn those(cluster: &ClusterView, names: &ServerNames, test: impl Fn(&NodeView) -> bool) -> Option<String> {
+    let nodes = cluster.nodes.iter().filter(|node| test(node));
     let ids: Vec<String> = nodes.map(|node| names.of(node.id).to_string()).collect();
     (!ids.is_empty()).then(|| ids.join(" "))
 }

@@ -2,11 +2,11 @@
 
 use raft_consensus::RoleName;
 use raft_consensus::types::{LogIndex, NodeId, Payload, Term};
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{BacklogImage, Condition};
 
 use super::format::{EntryFile, NodeCountersFile, NodeFile, NodesFile, PayloadFile};
-use super::scalar::{Hash, List};
+use super::scalar::{List, TraceHash};
 use super::{Save, SaveError, save_of, to_file};
 
 /// The new state of a server without a snapshot.
@@ -24,13 +24,13 @@ pub struct EditedServer {
 
 /// Returns a save in which one server has a new state. Everything else stays, except what tells of its old
 /// state: its messages, its pending writes and requests, and what a leader knows of it.
-pub fn edited(save: &Save, server: &EditedServer, played: &Played) -> Result<Save, SaveError> {
-    let mut file = to_file::file_of(save, played);
+pub fn edited(save: &Save, server: &EditedServer, vtable: &MachineVtable) -> Result<Save, SaveError> {
+    let mut file = to_file::file_of(save, vtable);
 
     // No run has led to the new state.
     file.counters.records = 0;
     file.counters.delivered = 0;
-    file.trace_hash = Hash::default();
+    file.trace_hash = TraceHash::default();
     file.violations = List::default();
     file.stopped = false;
 
@@ -51,7 +51,7 @@ pub fn edited(save: &Save, server: &EditedServer, played: &Played) -> Result<Sav
             *node = rebuilt(std::mem::take(node), server, &before);
         }
     }
-    save_of(file, "", "the edited logs", played)
+    save_of(file, "", "the edited logs", vtable)
 }
 
 /// Returns a node as a person would write it, so that its disk follows from its log.

@@ -10,7 +10,7 @@ const FORMATS: &str = "apng avif bmp eps gif heic jpeg jpg png ps svg tif tiff w
 
 /// A kind of file that a command writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Export {
+pub enum ExportKind {
     /// SVG.
     Picture,
     /// HTML.
@@ -24,19 +24,19 @@ pub enum Export {
 /// A name that promises another format than the one that would be written.
 #[derive(Debug, thiserror::Error)]
 #[error("{name}: {} can't be a .{extension} file. Use {}", export.words().0, export.words().1)]
-pub struct OtherFormat {
+pub struct WrongExtensionError {
     name: String,
     extension: String,
-    export: Export,
+    export: ExportKind,
 }
 
-impl Export {
+impl ExportKind {
     /// Checks the name of a file.
     ///
     /// # Errors
     ///
     /// If its extension is that of a format whose programs can't open the file.
-    pub fn check(self, path: &Path) -> Result<(), OtherFormat> {
+    pub fn check(self, path: &Path) -> Result<(), WrongExtensionError> {
         let own: &[&str] = match self {
             Self::Picture => &["svg"],
             Self::Sheet => &["html", "htm"],
@@ -49,7 +49,7 @@ impl Export {
             return Ok(());
         }
 
-        Err(OtherFormat {
+        Err(WrongExtensionError {
             name: path.display().to_string(),
             extension,
             export: self,

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use raft_simulator::playground::{Condition, RoleView, Snapshot};
+use raft_simulator::playground::{ClusterView, Condition, RoleView};
 use serde::{Deserialize, Serialize};
 
 use crate::digest::number_below;
@@ -24,9 +24,9 @@ impl Fingerprint {
     /// Returns the fingerprint of the visible state: the time, and each server's role, term, vote,
     /// commit index and log. Unlike the hash of the trace, most changes of the simulator keep it.
     #[doc(hidden)]
-    pub fn of(snapshot: &Snapshot) -> Self {
-        let mut text = snapshot.now.nanos().to_string();
-        for node in &snapshot.nodes {
+    pub fn of(cluster: &ClusterView) -> Self {
+        let mut text = cluster.now.nanos().to_string();
+        for node in &cluster.nodes {
             let condition = match node.condition {
                 Condition::Up => "up",
                 Condition::Frozen => "frozen",

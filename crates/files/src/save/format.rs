@@ -20,19 +20,19 @@ use raft_simulator::check::Violation;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 
-pub(super) use self::client::{ClientsFile, LastFile};
-pub(super) use self::entry::{ConfigurationFile, EntryFile, GuardedFile, PayloadFile};
-pub(super) use self::leader::{FlowFile, PeerFile};
+pub(super) use self::client::{ClientsFile, LastCommandFile};
+pub(super) use self::entry::{ConfigurationFile, EntryFile, PayloadFile, SessionCommandFile};
+pub(super) use self::leader::{FollowerProgressFile, ReplicationStateFile};
 pub(super) use self::link::LinkFile;
 pub(super) use self::message::{MessageContentFile, MessageFile};
-pub(super) use self::node::{HeldFile, NodeCountersFile, NodeFile, NodesFile, ProposalFile};
+pub(super) use self::node::{HeldMessageFile, NodeCountersFile, NodeFile, NodesFile, ProposalFile};
 pub(super) use self::past::PastFile;
 pub(super) use self::settings::{DiskSettingsFile, LimitsFile, LinkSettingsFile, SettingsFile};
-pub(super) use self::snapshot::{IncomingFile, SnapshotFile};
-use super::scalar::{Hash, List, Seconds};
-use super::script::{LineFile, Script};
-use crate::language::Order;
-use crate::language::board::Labels;
+pub(super) use self::snapshot::{IncomingSnapshotFile, SnapshotFile};
+use super::scalar::{List, Seconds, TraceHash};
+use super::script::{Script, ScriptLineFile};
+use crate::language::StoredCommand;
+use crate::language::typed_logs::LogLabels;
 use crate::lesson::StepFile;
 
 pub(super) const NODES_MOST: usize = 25;
@@ -45,7 +45,7 @@ pub(super) const PROPERTIES_MOST: usize = 64;
 /// The versions, which are checked before the rest is read.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename = "Save", default)]
-pub(super) struct Head {
+pub(super) struct SaveHeader {
     pub(super) version: Option<u64>,
     pub(super) trace: Option<u64>,
     pub(super) title: Option<String>,
@@ -68,7 +68,7 @@ pub(super) struct SaveFile {
     /// Notes, which the screen shows step by step.
     pub(super) notes: List<StepFile, NOTES_MOST>,
     /// The names of the servers on the screen, and the number of entries that it leaves out.
-    pub(super) labels: Option<Labels>,
+    pub(super) labels: Option<LogLabels>,
     /// Seed of all random values.
     pub(super) seed: u64,
     /// The current time.
@@ -80,7 +80,7 @@ pub(super) struct SaveFile {
     /// Numbers for an exact continuation.
     pub(super) counters: CountersFile,
     /// Hash of all events so far.
-    pub(super) trace_hash: Hash,
+    pub(super) trace_hash: TraceHash,
     /// Memory of the clients between their requests.
     pub(super) clients: ClientsFile,
     /// Violations found so far.
@@ -96,7 +96,7 @@ pub(super) struct SaveFile {
     /// Joining servers: their tokens, and the nodes that they asked.
     pub(super) joining: List<(JoinToken, NodeId), MANY>,
     /// Commands to execute later.
-    pub(super) then: List<LineFile<Order>, MANY>,
+    pub(super) then: List<ScriptLineFile<StoredCommand>, MANY>,
     /// The solution of a task, up to this moment.
     pub(super) solution: Option<Box<Script>>,
     /// The number of new nodes, a list of nodes, or their logs as a text.

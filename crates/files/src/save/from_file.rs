@@ -27,31 +27,34 @@ use super::format::{
     CountersFile, DiskSettingsFile, LimitsFile, LinkFile, LinkSettingsFile, NodeFile, NodesFile, SaveFile,
     SettingsFile,
 };
-use super::locate::Place;
-use super::scalar::{List, Millis, neutralised};
+use super::locate::SaveLocation;
+use super::scalar::{List, Milliseconds, neutralised};
 
 /// Description of a mistake, in a sentence.
 #[derive(Debug)]
-pub(super) struct Problem(pub(super) String);
+pub(super) struct SaveProblem(pub(super) String);
 
 /// A mistake with the part of the save that contains it.
 #[derive(Debug)]
-pub(super) struct Located {
-    pub(super) place: Option<Place>,
-    pub(super) problem: Problem,
+pub(super) struct LocatedProblem {
+    pub(super) location: Option<SaveLocation>,
+    pub(super) problem: SaveProblem,
 }
 
-impl From<Problem> for Located {
-    fn from(problem: Problem) -> Self {
-        Self { place: None, problem }
+impl From<SaveProblem> for LocatedProblem {
+    fn from(problem: SaveProblem) -> Self {
+        Self {
+            location: None,
+            problem,
+        }
     }
 }
 
-impl Problem {
+impl SaveProblem {
     /// Adds the part of the save.
-    fn at(self, place: Place) -> Located {
-        Located {
-            place: Some(place),
+    fn at(self, location: SaveLocation) -> LocatedProblem {
+        LocatedProblem {
+            location: Some(location),
             problem: self,
         }
     }
@@ -61,15 +64,19 @@ impl Problem {
     }
 }
 
-pub(super) fn ensure(holds: bool, what: impl Into<String>) -> Result<(), Problem> {
-    if holds { Ok(()) } else { Err(Problem::new(what)) }
+pub(super) fn ensure(holds: bool, what: impl Into<String>) -> Result<(), SaveProblem> {
+    if holds {
+        Ok(())
+    } else {
+        Err(SaveProblem::new(what))
+    }
 }
 
 /// Collects the values, and rejects duplicates.
 fn each_once<T: Ord>(
-    items: impl Iterator<Item = Result<T, Problem>>,
+    items: impl Iterator<Item = Result<T, SaveProblem>>,
     twice: impl Fn(&T) -> String,
-) -> Result<BTreeSet<T>, Problem> {
+) -> Result<BTreeSet<T>, SaveProblem> {
     let mut known = BTreeSet::new();
     for item in items {
         let item = item?;
@@ -81,9 +88,9 @@ fn each_once<T: Ord>(
 
 /// Collects the pairs in a map, and rejects duplicate keys.
 fn each_pair_once<K: Ord, V>(
-    pairs: impl Iterator<Item = Result<(K, V), Problem>>,
+    pairs: impl Iterator<Item = Result<(K, V), SaveProblem>>,
     twice: impl Fn(&K) -> String,
-) -> Result<BTreeMap<K, V>, Problem> {
+) -> Result<BTreeMap<K, V>, SaveProblem> {
     let mut known = BTreeMap::new();
     for pair in pairs {
         let (key, value) = pair?;
@@ -93,7 +100,7 @@ fn each_pair_once<K: Ord, V>(
     Ok(known)
 }
 
-fn ensure_to_come(what: &str, due: VirtualTime, now: VirtualTime) -> Result<(), Problem> {
+fn ensure_to_come(what: &str, due: VirtualTime, now: VirtualTime) -> Result<(), SaveProblem> {
     ensure(
         due >= now,
         format!("{what} at {due} s, which is in the past: the save is at {now} s"),
@@ -101,7 +108,7 @@ fn ensure_to_come(what: &str, due: VirtualTime, now: VirtualTime) -> Result<(), 
 }
 
 /// Checks a violation, whose description can come from a person.
-fn violation_of(violation: Violation, members: Members) -> Result<Violation, Problem> {
+fn violation_of(violation: Violation, members: MemberCount) -> Result<Violation, SaveProblem> {
     members.check(&violation.nodes)?;
     let detail = neutralised(&violation.detail);
     Ok(Violation { detail, ..violation })
@@ -110,14 +117,14 @@ fn violation_of(violation: Violation, members: Members) -> Result<Violation, Pro
 /// Rejects disks that are too large for a save.
 pub(super) fn check_size(file: &SaveFile) -> Result<(), String> {
     match &file.nodes {
-        NodesFile::Each(nodes) => disk::check_size(nodes.iter()).map_err(|Problem(what)| what),
+        NodesFile::Each(nodes) => disk::check_size(nodes.iter()).map_err(|SaveProblem(what)| what),
         NodesFile::Count(_) | NodesFile::Typed(_) => Ok(()),
     }
 }
 
 /// Creates the image of a world from a save.
-pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, Located> {
-    let at = |field| move |problem: Problem| problem.at(Place::Field(field));
+pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, LocatedProblem> {
+    let at = |field| move |problem: SaveProblem| problem.at(SaveLocation::Field(field));
     let SaveFile {
         version: _,
         trace: _,
@@ -144,11 +151,11 @@ pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, Located> {
         nodes,
     } = file;
     let next = clients.next;
-    if matches!(&nodes, NodesFile::Typed(board) if board.is_figure_2) {
+    if matches!(&nodes, NodesFile::Typed(logs) if logs.is_figure_2) {
         settings.figure_2 = Switch::On;
     }
     let nodes = numbered(nodes).map_err(at("nodes"))?;
-    let members = Members(nodes.len() as u64);
+    let members = MemberCount(nodes.len() as u64);
     let founders = founders.unwrap_or(members.0);
     ensure(
         (1..=members.0).contains(&founders),
@@ -193,7 +200,7 @@ pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, Located> {
         nodes: nodes.iter().map(|(id, node)| blank(*id, node)).collect(),
     };
     disk::check_size(nodes.values())?;
-    let mut orders = Orders::after(&counters, next, &messages, &nodes);
+    let mut orders = EventOrderCounter::after(&counters, next, &messages, &nodes);
     image.asking.next = client::next_of(next, &image, &mut orders).map_err(at("clients"))?;
     let context = message::MessageContext {
         image: &image,
@@ -207,9 +214,9 @@ pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, Located> {
     let messages = message::in_flight(messages, &context, &mut orders)?;
     let nodes = nodes.into_iter().map(|(id, node)| {
         let read = node::node_of(id, node, &image, members, &mut orders);
-        read.map_err(|Problem(what)| Problem(format!("{id}: {what}")).at(Place::Node(id)))
+        read.map_err(|SaveProblem(what)| SaveProblem(format!("{id}: {what}")).at(SaveLocation::Node(id)))
     });
-    let nodes = nodes.collect::<Result<_, Located>>()?;
+    let nodes = nodes.collect::<Result<_, LocatedProblem>>()?;
     (image.messages, image.nodes) = (messages, nodes);
     count_on(&mut image, &counters, &orders);
     Ok(image)
@@ -217,10 +224,10 @@ pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, Located> {
 
 /// The number of existing nodes, which are S1 up to this number.
 #[derive(Clone, Copy, Debug)]
-struct Members(u64);
+struct MemberCount(u64);
 
-impl Members {
-    fn node(self, id: NodeId) -> Result<NodeId, Problem> {
+impl MemberCount {
+    fn node(self, id: NodeId) -> Result<NodeId, SaveProblem> {
         let Self(count) = self;
         ensure(
             (1..=count).contains(&id.number()),
@@ -230,13 +237,13 @@ impl Members {
     }
 
     /// Checks that all these nodes exist.
-    fn check<'a>(self, ids: impl IntoIterator<Item = &'a NodeId>) -> Result<(), Problem> {
+    fn check<'a>(self, ids: impl IntoIterator<Item = &'a NodeId>) -> Result<(), SaveProblem> {
         ids.into_iter().try_for_each(|id| self.node(*id).map(drop))
     }
 
     /// Returns the node with this ID. It can be a future node, because a joining server gets its ID
     /// before it starts.
-    fn possible(id: NodeId) -> Result<NodeId, Problem> {
+    fn possible(id: NodeId) -> Result<NodeId, SaveProblem> {
         let most = super::format::NODES_MOST as u64;
         ensure(
             (1..=most).contains(&id.number()),
@@ -253,11 +260,11 @@ impl Members {
 /// Assigns the order of scheduled events. Events with an order in the save keep it, and the others
 /// come later.
 #[derive(Debug)]
-struct Orders {
+struct EventOrderCounter {
     next: u64,
 }
 
-impl Orders {
+impl EventOrderCounter {
     fn after(
         counters: &CountersFile,
         of_clients: Option<(VirtualTime, u64)>,
@@ -289,7 +296,7 @@ impl Orders {
 }
 
 /// Sets every counter to continue after the largest number in the save.
-fn count_on(image: &mut WorldImage, counters: &CountersFile, orders: &Orders) {
+fn count_on(image: &mut WorldImage, counters: &CountersFile, orders: &EventOrderCounter) {
     image.next_order = orders.next;
     let messages = image.messages.iter().map(|message| message.id.0 + 1);
     image.next_message = MessageId(messages.fold(counters.message, u64::max));
@@ -305,16 +312,16 @@ fn count_on(image: &mut WorldImage, counters: &CountersFile, orders: &Orders) {
 }
 
 /// Returns the nodes by ID. A node without an ID gets its position in the list.
-fn numbered(nodes: NodesFile) -> Result<BTreeMap<NodeId, NodeFile>, Problem> {
+fn numbered(nodes: NodesFile) -> Result<BTreeMap<NodeId, NodeFile>, SaveProblem> {
     let most = super::format::NODES_MOST;
-    let wrong_count = |count| Problem(format!("a cluster has 1 to {most} servers, not {count}"));
+    let wrong_count = |count| SaveProblem(format!("a cluster has 1 to {most} servers, not {count}"));
     let nodes = match nodes {
         NodesFile::Count(count) => {
             let few = usize::try_from(count).ok().filter(|few| *few <= most);
             vec![NodeFile::default(); few.ok_or_else(|| wrong_count(count))?]
         }
         NodesFile::Each(nodes) => nodes.0,
-        NodesFile::Typed(board) => node::of_board(&board),
+        NodesFile::Typed(logs) => node::of_board(&logs),
     };
     if nodes.is_empty() {
         return Err(wrong_count(0));
@@ -356,8 +363,8 @@ fn blank(id: NodeId, file: &NodeFile) -> NodeImage {
 
 fn links_of<const MOST: usize>(
     links: List<LinkFile, MOST>,
-    members: Members,
-) -> Result<BTreeMap<(NodeId, NodeId), LinkImage>, Problem> {
+    members: MemberCount,
+) -> Result<BTreeMap<(NodeId, NodeId), LinkImage>, SaveProblem> {
     let mut images = BTreeMap::new();
     for link in links {
         let (from, to) = (members.node(link.from)?, members.node(link.to)?);
@@ -380,8 +387,8 @@ fn links_of<const MOST: usize>(
 /// Returns the groups of the partition. Nodes that are in no group are alone.
 fn partition_of<const GROUPS: usize, const NODES: usize>(
     groups: &List<List<NodeId, NODES>, GROUPS>,
-    members: Members,
-) -> Result<Vec<BTreeSet<NodeId>>, Problem> {
+    members: MemberCount,
+) -> Result<Vec<BTreeSet<NodeId>>, SaveProblem> {
     let mut named = BTreeSet::new();
     let mut parts = Vec::new();
     for group in groups.iter().filter(|group| !group.is_empty()) {
@@ -401,12 +408,12 @@ fn partition_of<const GROUPS: usize, const NODES: usize>(
 }
 
 impl TryFrom<SettingsFile> for Settings {
-    type Error = Problem;
+    type Error = SaveProblem;
 
-    fn try_from(file: SettingsFile) -> Result<Self, Problem> {
+    fn try_from(file: SettingsFile) -> Result<Self, SaveProblem> {
         let SettingsFile {
             election_timeout_ms,
-            heartbeat_ms: Millis(heartbeat),
+            heartbeat_ms: Milliseconds(heartbeat),
             link,
             disk,
             limits,
@@ -446,20 +453,23 @@ impl TryFrom<SettingsFile> for Settings {
                 .iter()
                 .fold(whole, |rules, rule| rule.0.removed_from(rules)),
         };
-        settings.check().map_err(Problem::new)?;
+        settings.check().map_err(SaveProblem::new)?;
         Ok(settings)
     }
 }
 
-fn span(field: &str, (Millis(min), Millis(max)): (Millis, Millis)) -> Result<Span, Problem> {
-    let sentence = || Problem(format!("{field} is a range up to an hour, the shortest first"));
+fn span(
+    field: &str,
+    (Milliseconds(min), Milliseconds(max)): (Milliseconds, Milliseconds),
+) -> Result<Span, SaveProblem> {
+    let sentence = || SaveProblem(format!("{field} is a range up to an hour, the shortest first"));
     Span::new(min, max).ok_or_else(sentence)
 }
 
 impl TryFrom<LinkSettingsFile> for LinkSettings {
-    type Error = Problem;
+    type Error = SaveProblem;
 
-    fn try_from(file: LinkSettingsFile) -> Result<Self, Problem> {
+    fn try_from(file: LinkSettingsFile) -> Result<Self, SaveProblem> {
         let settings = Self {
             latency: span("a link's latency_ms", file.latency_ms)?,
             loss_ppm: file.loss_ppm,
@@ -476,9 +486,9 @@ impl TryFrom<LinkSettingsFile> for LinkSettings {
 }
 
 impl TryFrom<DiskSettingsFile> for DiskSettings {
-    type Error = Problem;
+    type Error = SaveProblem;
 
-    fn try_from(file: DiskSettingsFile) -> Result<Self, Problem> {
+    fn try_from(file: DiskSettingsFile) -> Result<Self, SaveProblem> {
         Ok(Self {
             latency: span("a disk's latency_ms", file.latency_ms)?,
         })

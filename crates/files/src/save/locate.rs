@@ -11,7 +11,7 @@ use raft_play_syntax::{past, position, skip_blank};
 
 /// A part of a save.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum SaveLocation {
     /// A top-level field.
     Field(&'static str),
     /// A node.
@@ -21,16 +21,16 @@ pub(crate) enum Place {
 }
 
 /// Returns the line and column where a part begins, from 1.
-pub(crate) fn locate(text: &str, place: Place) -> Option<(usize, usize)> {
+pub(crate) fn locate(text: &str, location: SaveLocation) -> Option<(usize, usize)> {
     let whole = inside(text, 0..text.len())?;
     let field = |name: &str| match field_of(text, whole.clone(), name) {
         None if name == "nodes" => field_of(text, whole.clone(), "servers"),
         found => found,
     };
-    let part = match place {
-        Place::Field(name) => field(name)?,
-        Place::Element(list, place) => elements(text, field(list)?)?.into_iter().nth(place)?,
-        Place::Node(id) => node(text, field("nodes")?, id)?,
+    let part = match location {
+        SaveLocation::Field(name) => field(name)?,
+        SaveLocation::Element(list, place) => elements(text, field(list)?)?.into_iter().nth(place)?,
+        SaveLocation::Node(id) => node(text, field("nodes")?, id)?,
     };
     Some(position(text, part.start))
 }
@@ -123,34 +123,34 @@ Save(
     #[test]
     fn parts_are_located() {
         let expected = [
-            (Place::Field("title"), Some((3, 12))),
-            (Place::Field("notes"), Some((3, 59))),
-            (Place::Field("partition"), Some((4, 16))),
-            (Place::Field("seed"), None),
-            (Place::Element("messages", 0), Some((5, 16))),
-            (Place::Element("messages", 1), Some((5, 27))),
-            (Place::Element("messages", 2), None),
-            (Place::Node(NodeId::new(1)), Some((7, 9))),
-            (Place::Node(NodeId::new(3)), Some((8, 9))),
-            (Place::Node(NodeId::new(2)), Some((9, 24))),
-            (Place::Node(NodeId::new(4)), None),
+            (SaveLocation::Field("title"), Some((3, 12))),
+            (SaveLocation::Field("notes"), Some((3, 59))),
+            (SaveLocation::Field("partition"), Some((4, 16))),
+            (SaveLocation::Field("seed"), None),
+            (SaveLocation::Element("messages", 0), Some((5, 16))),
+            (SaveLocation::Element("messages", 1), Some((5, 27))),
+            (SaveLocation::Element("messages", 2), None),
+            (SaveLocation::Node(NodeId::new(1)), Some((7, 9))),
+            (SaveLocation::Node(NodeId::new(3)), Some((8, 9))),
+            (SaveLocation::Node(NodeId::new(2)), Some((9, 24))),
+            (SaveLocation::Node(NodeId::new(4)), None),
         ];
-        for (place, at) in expected {
-            assert_eq!(locate(TEXT, place), at, "{place:?}");
+        for (location, at) in expected {
+            assert_eq!(locate(TEXT, location), at, "{location:?}");
         }
-        assert_eq!(locate("(nodes: 3)", Place::Node(NodeId::new(2))), None);
+        assert_eq!(locate("(nodes: 3)", SaveLocation::Node(NodeId::new(2))), None);
     }
 
     #[test]
     fn invalid_texts_cause_no_panic() {
         let mut text = TEXT.to_owned();
         while text.pop().is_some() {
-            for place in [
-                Place::Field("nodes"),
-                Place::Element("notes", 0),
-                Place::Node(NodeId::new(2)),
+            for location in [
+                SaveLocation::Field("nodes"),
+                SaveLocation::Element("notes", 0),
+                SaveLocation::Node(NodeId::new(2)),
             ] {
-                locate(&text, place);
+                locate(&text, location);
             }
         }
         for odd in [
@@ -163,7 +163,7 @@ Save(
             "(nodes: [/*",
             "(ü: [é], nodes: [ß])",
         ] {
-            locate(odd, Place::Node(NodeId::new(1)));
+            locate(odd, SaveLocation::Node(NodeId::new(1)));
         }
     }
 }

@@ -6,16 +6,16 @@
 use raft_consensus::__private::AnyRule;
 use raft_consensus::RoleName;
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::{Names, Played};
+use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::{Command, Condition, LinkSettings, TimedCommand};
 
 use super::format::{NodeFile, NodesFile, SaveFile};
-use super::joined::Joined;
+use super::joined::JoinedCommands;
 use super::past::{Begun, Past, Position};
 use super::scalar::neutralised;
 use super::{Save, SaveError, file_of, shipped, take_past};
-use crate::language::Recap;
-use crate::language::board::Labels;
+use crate::language::RunUnparser;
+use crate::language::typed_logs::LogLabels;
 
 /// Maximum number of lines in a list of commands. The latest ones are shown.
 const LINES_MAX: usize = 200;
@@ -27,15 +27,15 @@ const BRIEF_MAX: usize = 3;
 const ENTRIES_MAX: usize = 16;
 
 /// The commands of one typed line. There is at least one.
-type Line<'a> = Vec<&'a TimedCommand>;
+type CommandsOfLine<'a> = Vec<&'a TimedCommand>;
 
 /// The facts of a save that people look for.
-pub(super) struct Overview<'a> {
+pub(super) struct SaveOverview<'a> {
     file: &'a SaveFile,
     past: Option<&'a Past>,
-    labels: Labels,
+    labels: LogLabels,
     /// The lines of the shown branch.
-    lines: Vec<Line<'a>>,
+    lines: Vec<CommandsOfLine<'a>>,
     /// The number of these that lead to the saved moment.
     done: usize,
 }
@@ -47,9 +47,9 @@ pub(super) struct Overview<'a> {
 /// # Errors
 ///
 /// If the text does not have the structure of a save for this state machine.
-pub fn description_of(text: &str, name: &str, played: &Played) -> Result<String, SaveError> {
+pub fn description_of(text: &str, name: &str, vtable: &MachineVtable) -> Result<String, SaveError> {
     let mut file = file_of(text, name)?;
-    played
+    vtable
         .check_name(file.machine.as_deref())
         .map_err(|error| SaveError::Scene {
             name: name.to_owned(),
@@ -57,16 +57,16 @@ pub fn description_of(text: &str, name: &str, played: &Played) -> Result<String,
             problem: error.to_string(),
         })?;
 
-    let past = take_past(&mut file, text, name, played)?;
+    let past = take_past(&mut file, text, name, vtable)?;
     let past = past.as_ref().map(|(past, pose)| (past, &pose.joined));
-    Ok(Overview::new(&file, past).brief())
+    Ok(SaveOverview::new(&file, past).brief())
 }
 
-impl<'a> Overview<'a> {
-    pub(super) fn new(file: &'a SaveFile, past: Option<(&'a Past, &Joined)>) -> Self {
+impl<'a> SaveOverview<'a> {
+    pub(super) fn new(file: &'a SaveFile, past: Option<(&'a Past, &JoinedCommands)>) -> Self {
         let of_solution = || {
             let commands = file.solution.iter().flat_map(|solution| &solution.commands);
-            let lines: Vec<Line<'_>> = commands.map(|timed| vec![timed]).collect();
+            let lines: Vec<CommandsOfLine<'_>> = commands.map(|timed| vec![timed]).collect();
             let done = lines.len();
             (lines, done)
         };
@@ -89,9 +89,9 @@ impl<'a> Overview<'a> {
     pub(super) fn comment(&self, save: &Save) -> String {
         let mut parts = vec![self.cluster(save)];
 
-        let mut recap = self.recap();
+        let mut unparser = self.unparser();
         let (done, later) = self.lines.split_at(self.done);
-        let scheduled: Vec<Line<'_>> = save.then.iter().map(|timed| vec![timed]).collect();
+        let scheduled: Vec<CommandsOfLine<'_>> = save.then.iter().map(|timed| vec![timed]).collect();
         let is_undone = self.past.is_some_and(|past| past.is_undone);
         for (heading, lines) in [
             (format!("What was done{}", self.start()), done),
@@ -107,7 +107,7 @@ impl<'a> Overview<'a> {
             ("Scheduled".to_owned(), &scheduled[..]),
         ] {
             if !lines.is_empty() {
-                parts.push(format!("{heading}:\n{}", timetable(&mut recap, lines)));
+                parts.push(format!("{heading}:\n{}", timetable(&mut unparser, lines)));
             }
         }
 
@@ -127,10 +127,10 @@ impl<'a> Overview<'a> {
         let title = self.file.title.as_deref().map(one_line);
 
         let (skipped, latest) = spelled(
-            &mut self.recap(),
+            &mut self.unparser(),
             &self.lines[..self.done],
             BRIEF_MAX,
-            Recap::line,
+            RunUnparser::line,
         );
         if latest.is_empty() {
             return title.unwrap_or_else(|| format!("{servers}{}", self.leader()));
@@ -143,7 +143,7 @@ impl<'a> Overview<'a> {
         match &self.file.nodes {
             NodesFile::Count(count) => usize::try_from(*count).unwrap_or(usize::MAX),
             NodesFile::Each(nodes) => nodes.len(),
-            NodesFile::Typed(board) => board.rows.len(),
+            NodesFile::Typed(logs) => logs.rows.len(),
         }
     }
 
@@ -197,26 +197,26 @@ impl<'a> Overview<'a> {
         }
     }
 
-    /// Returns a recap at the start of the past.
-    fn recap(&self) -> Recap {
-        let recap = Recap::new(&self.labels.names, self.count() as u64);
+    /// Returns an unparser at the start of the past.
+    fn unparser(&self) -> RunUnparser {
+        let unparser = RunUnparser::new(&self.labels.names, self.count() as u64);
         let sets_link = |timed: &&TimedCommand| matches!(timed.command, Command::Link { .. });
 
         match self.past.and_then(|past| past.start.as_ref()) {
-            Some(Begun::Fresh { .. }) => recap.with_common_link(LinkSettings::default()),
-            Some(Begun::Save(start)) => recap.with_links_of(&start.image),
+            Some(Begun::Fresh { .. }) => unparser.with_common_link(LinkSettings::default()),
+            Some(Begun::Save(start)) => unparser.with_links_of(&start.image),
             // Reading a scene takes time, so it is done only if needed.
             Some(Begun::Shipped(name)) if self.lines.iter().flatten().any(sets_link) => match shipped(name) {
-                Some(Ok(start)) => recap.with_links_of(&start.image),
-                Some(Err(_)) | None => recap,
+                Some(Ok(start)) => unparser.with_links_of(&start.image),
+                Some(Err(_)) | None => unparser,
             },
-            Some(Begun::Shipped(_)) | None => recap,
+            Some(Begun::Shipped(_)) | None => unparser,
         }
     }
 }
 
 /// Returns the lines of the shown branch, and the number of those up to the shown moment.
-fn lines_of<'a>(past: &'a Past, joined: &Joined) -> (Vec<Line<'a>>, usize) {
+fn lines_of<'a>(past: &'a Past, joined: &JoinedCommands) -> (Vec<CommandsOfLine<'a>>, usize) {
     let from = |place: &Position| {
         past.branches
             .get(place.branch)?
@@ -239,7 +239,7 @@ fn lines_of<'a>(past: &'a Past, joined: &Joined) -> (Vec<Line<'a>>, usize) {
         }
     }
 
-    let (mut lines, mut done) = (Vec::<Line<'_>>::new(), 0);
+    let (mut lines, mut done) = (Vec::<CommandsOfLine<'_>>::new(), 0);
     for (index, (branch, timed)) in commands.into_iter().enumerate() {
         // The user can have stopped in the middle of a line.
         let continues = joined.contains(&(branch, index)) && index != past.shown.moment.commands;
@@ -256,28 +256,28 @@ fn lines_of<'a>(past: &'a Past, joined: &Joined) -> (Vec<Line<'a>>, usize) {
 
 /// Spells up to `most` of the last lines. Also returns the number of the others.
 fn spelled(
-    recap: &mut Recap,
-    lines: &[Line<'_>],
+    unparser: &mut RunUnparser,
+    lines: &[CommandsOfLine<'_>],
     most: usize,
-    spell: fn(&Recap, &[&Command]) -> String,
+    spell: fn(&RunUnparser, &[&Command]) -> String,
 ) -> (usize, Vec<String>) {
     let skipped = lines.len().saturating_sub(most);
     let mut texts = Vec::new();
     for (place, line) in lines.iter().enumerate() {
         let commands: Vec<&Command> = line.iter().map(|timed| &timed.command).collect();
         if place >= skipped {
-            texts.push(one_line(&spell(recap, &commands)));
+            texts.push(one_line(&spell(unparser, &commands)));
         }
         for command in commands {
-            recap.pass(command);
+            unparser.pass(command);
         }
     }
     (skipped, texts)
 }
 
 /// Returns a row for each of the last lines, with its time.
-fn timetable(recap: &mut Recap, lines: &[Line<'_>]) -> String {
-    let (skipped, texts) = spelled(recap, lines, LINES_MAX, Recap::line_with_receiver);
+fn timetable(unparser: &mut RunUnparser, lines: &[CommandsOfLine<'_>]) -> String {
+    let (skipped, texts) = spelled(unparser, lines, LINES_MAX, RunUnparser::line_with_receiver);
     let times = lines[skipped..].iter().map(|line| format!("{} s", line[0].at));
     let earlier = (skipped > 0).then(|| ["…".to_owned(), format!("{skipped} earlier")]);
 
@@ -347,7 +347,7 @@ fn table<const N: usize>(rows: &[[String; N]]) -> String {
     rows.iter().map(line).collect::<Vec<_>>().join("\n")
 }
 
-fn named<'a>(ids: impl IntoIterator<Item = &'a NodeId>, names: &Names) -> String {
+fn named<'a>(ids: impl IntoIterator<Item = &'a NodeId>, names: &ServerNames) -> String {
     let words: Vec<String> = ids.into_iter().map(|id| names.of(*id).to_string()).collect();
     words.join(" ")
 }

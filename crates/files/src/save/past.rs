@@ -3,13 +3,13 @@
 //! A run depends only on these, so repeating it brings back the Story and time travel. A later
 //! simulator can lead to another run. So a past is always stored with the state that it led to.
 
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{Moment, TimedCommand};
 
-use super::joined::Joined;
+use super::joined::JoinedCommands;
 use super::script::Script;
 use super::{Fingerprint, Save, shipped};
-use crate::language::board::Labels;
+use crate::language::typed_logs::LogLabels;
 
 /// The content of saves, share codes and unfinished homework: a state, and the way to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,9 +22,9 @@ pub struct SavedRun {
     /// How the user left the screen. It is stored only together with a past.
     pub pose: Pose,
     /// The labels of typed logs.
-    pub(crate) labels: Option<Labels>,
+    pub(crate) labels: Option<LogLabels>,
     /// The state machine of `save` and of the start of `past`.
-    pub(crate) played: &'static Played,
+    pub(crate) machine_vtable: &'static MachineVtable,
 }
 
 /// The state of the screen that is no part of the run.
@@ -36,7 +36,7 @@ pub struct Pose {
     /// The positions that redo returns to, newest last.
     pub redo: Vec<Position>,
     /// The commands that undo takes back together with the one before.
-    pub(crate) joined: Joined,
+    pub(crate) joined: JoinedCommands,
 }
 
 /// Starting point of a run.
@@ -123,14 +123,14 @@ impl SavedRun {
         let pose = Pose {
             is_running: false,
             redo: Vec::new(),
-            joined: Joined::new(),
+            joined: JoinedCommands::new(),
         };
         Self {
             save,
             past,
             pose,
             labels: None,
-            played: Played::key_value(),
+            machine_vtable: MachineVtable::key_value(),
         }
     }
 }

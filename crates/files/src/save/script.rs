@@ -35,10 +35,10 @@ use ron::extensions::Extensions;
 use serde::{Deserialize, Serialize};
 
 use self::written::WrittenScript;
-use super::scalar::{Hash, Seconds, is_unsafe, is_variation};
+use super::scalar::{Seconds, TraceHash, is_unsafe, is_variation};
 use super::text::{TextError, read_text, size};
 use super::{Fingerprint, revision, seconds};
-use crate::language::{Order, TimedOrder};
+use crate::language::{StoredCommand, TimedStoredCommand};
 
 /// The latest version of the format. A script without `revision`, `variant` and `result` has version 1,
 /// and one without `basis` has at most version 2.
@@ -176,7 +176,7 @@ struct ScriptFile {
     #[serde(default)]
     trace: Option<u32>,
     #[serde(default)]
-    start: Option<Hash>,
+    start: Option<TraceHash>,
     #[serde(default)]
     until: Option<Seconds>,
     #[serde(default)]
@@ -185,7 +185,7 @@ struct ScriptFile {
     answer: String,
     #[serde(default)]
     answers: Vec<String>,
-    commands: Vec<LineFile<Order>>,
+    commands: Vec<ScriptLineFile<StoredCommand>>,
     #[serde(default)]
     revision: Option<u32>,
     #[serde(default)]
@@ -193,13 +193,14 @@ struct ScriptFile {
     #[serde(default)]
     result: Option<(Fingerprint, Fingerprint)>,
     #[serde(default)]
-    basis: Option<Basis>,
+    basis: Option<TaskBasis>,
 }
 
 /// The content of a task when a student solved it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(crate) struct Basis {
+#[serde(rename = "Basis")]
+pub(crate) struct TaskBasis {
     /// The version of the program.
     pub(crate) program: String,
     /// The student's seed.
@@ -217,7 +218,7 @@ pub(crate) struct Basis {
 /// Structure of a command in the file.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, rename = "TimedCommand")]
-pub(super) struct LineFile<C = Command> {
+pub(super) struct ScriptLineFile<C = Command> {
     #[serde(with = "seconds")]
     at: VirtualTime,
     #[serde(default, skip_serializing_if = "super::scalar::is_default")]
@@ -314,17 +315,17 @@ impl Script {
         self.text_with(None, comment)
     }
 
-    pub(crate) fn text_with(&self, basis: Option<&Basis>, comment: &str) -> String {
+    pub(crate) fn text_with(&self, basis: Option<&TaskBasis>, comment: &str) -> String {
         let comment: Vec<String> = comment.lines().map(|line| format!("// {line}\n")).collect();
         comment.concat() + &self.ron(basis, &options())
     }
 
     /// Returns the text without a comment, for a reader with these options.
-    pub(super) fn ron(&self, basis: Option<&Basis>, options: &Options) -> String {
+    pub(super) fn ron(&self, basis: Option<&TaskBasis>, options: &Options) -> String {
         let ron_of = |text: &String| ron_with(options, text);
         let commands = self.commands.iter().cloned();
         let commands: String = commands
-            .map(|timed| line_of(&LineFile::<Command>::from(timed), options))
+            .map(|timed| line_of(&ScriptLineFile::<Command>::from(timed), options))
             .collect();
         let answer = ron_of(&self.answer);
         let answers: Vec<String> = self
@@ -411,7 +412,7 @@ impl Script {
     }
 
     fn fingerprint(&self) -> Fingerprint {
-        let commands: Vec<LineFile> = self.commands.iter().cloned().map(LineFile::from).collect();
+        let commands: Vec<ScriptLineFile> = self.commands.iter().cloned().map(ScriptLineFile::from).collect();
         let until = self.until.map(VirtualTime::nanos);
         Fingerprint::of_text(&ron_with(
             &options(),
@@ -436,20 +437,20 @@ pub fn check_student(name: &str) -> Result<(), FormatError> {
     Ok(())
 }
 
-impl From<LineFile> for TimedCommand {
-    fn from(LineFile { at, after, command }: LineFile) -> Self {
+impl From<ScriptLineFile> for TimedCommand {
+    fn from(ScriptLineFile { at, after, command }: ScriptLineFile) -> Self {
         Self { at, after, command }
     }
 }
 
-impl From<LineFile<Order>> for TimedOrder {
-    fn from(LineFile { at, after, command }: LineFile<Order>) -> Self {
-        let order = command;
-        Self { at, after, order }
+impl From<ScriptLineFile<StoredCommand>> for TimedStoredCommand {
+    fn from(ScriptLineFile { at, after, command }: ScriptLineFile<StoredCommand>) -> Self {
+        let stored = command;
+        Self { at, after, stored }
     }
 }
 
-impl<C: From<Command>> From<TimedCommand> for LineFile<C> {
+impl<C: From<Command>> From<TimedCommand> for ScriptLineFile<C> {
     fn from(TimedCommand { at, after, command }: TimedCommand) -> Self {
         let command = command.into();
         Self { at, after, command }
@@ -457,8 +458,8 @@ impl<C: From<Command>> From<TimedCommand> for LineFile<C> {
 }
 
 /// Returns the line of a command, for a reader with these options.
-pub(super) fn line_of(line: &LineFile<impl Serialize>, options: &Options) -> String {
-    let LineFile { at, after, command } = line;
+pub(super) fn line_of(line: &ScriptLineFile<impl Serialize>, options: &Options) -> String {
+    let ScriptLineFile { at, after, command } = line;
     let after = if *after == 0 {
         String::new()
     } else {

@@ -11,7 +11,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::NODES_MAX;
 
 pub use super::past::Begun;
@@ -120,7 +120,7 @@ impl Shared {
             Begun::Fresh { nodes, seed } => format!("fresh {nodes} {seed}\n"),
             Begun::Shipped(name) => format!("scene {}\n", SCENES.pinned(name)),
             Begun::Save(save) => {
-                let text = bare_text(save, SHARE_TEXT_MAX as u64, Played::key_value())?;
+                let text = bare_text(save, SHARE_TEXT_MAX as u64, MachineVtable::key_value())?;
                 format!("save {}\n{text}", text.len())
             }
         };

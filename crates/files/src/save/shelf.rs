@@ -9,7 +9,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use raft_play_syntax::nearest::nearest;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use unicode_normalization::UnicodeNormalization;
 use unicode_normalization::char::is_combining_mark;
 
@@ -115,7 +115,7 @@ pub struct Shelf {
     last: Option<PathBuf>,
     bytes_max: u64,
     /// The state machine of all saves that it reads and writes.
-    pub(super) played: &'static Played,
+    pub(super) machine_vtable: &'static MachineVtable,
 }
 
 impl Shelf {
@@ -125,7 +125,7 @@ impl Shelf {
             folder: folder.into(),
             last,
             bytes_max: BYTES_MAX,
-            played: Played::key_value(),
+            machine_vtable: MachineVtable::key_value(),
         }
     }
 
@@ -149,7 +149,7 @@ impl Shelf {
     /// Returns the path of the automatic save, whether it exists or not.
     pub(super) fn last(&self) -> Option<PathBuf> {
         let last = self.last.as_ref()?;
-        let Some(machine) = self.played.name else {
+        let Some(machine) = self.machine_vtable.name else {
             return Some(last.clone());
         };
 
@@ -199,7 +199,7 @@ impl Shelf {
         }
         match (self.file_of(name), shipped_text(name)) {
             (Some(path), _) => self.read(&path),
-            (None, Some(text)) => parse_run(text, name, self.played),
+            (None, Some(text)) => parse_run(text, name, self.machine_vtable),
             (None, None) => Err(self.unknown(name, &[])),
         }
     }
@@ -326,7 +326,7 @@ impl Shelf {
             elsewhere.take(LISTED_MAX).partition(|path| latest.contains(path));
         listed.extend(recent.iter().filter_map(|path| list_elsewhere(path, &mut room)));
 
-        for (name, text) in scenes::TEXTS.iter().filter(|_| !self.played.is_own()) {
+        for (name, text) in scenes::TEXTS.iter().filter(|_| !self.machine_vtable.is_own()) {
             match files.iter().position(|(file, _)| file == name) {
                 Some(place) => {
                     let (name, path) = files.remove(place);
@@ -334,7 +334,7 @@ impl Shelf {
                 }
                 None => listed.push(Listed {
                     name: (*name).to_owned(),
-                    title: head_of(text, name).map(|head| head.title),
+                    title: head_of(text, name).map(|header| header.title),
                     origin: Origin::Shipped,
                 }),
             }
@@ -451,23 +451,27 @@ impl Shelf {
     ///
     /// Those of [`write()`].
     pub fn write(&self, path: &Path, save: &Save, overwrite: Overwrite) -> Result<PathBuf, SaveError> {
-        write_text(path, &text_for(save, self.bytes_max, self.played)?, overwrite)
+        write_text(
+            path,
+            &text_for(save, self.bytes_max, self.machine_vtable)?,
+            overwrite,
+        )
     }
 
     fn run_of(&self, save: &Save) -> SavedRun {
-        with_machine(save.clone().into(), self.played)
+        with_machine(save.clone().into(), self.machine_vtable)
     }
 
     /// Returns the text of a run, if this shelf could read it again.
     fn text_of(&self, run: &SavedRun) -> Result<String, SaveError> {
-        let is_own = self.played.check_name(run.played.name);
+        let is_own = self.machine_vtable.check_name(run.machine_vtable.name);
         is_own.map_err(|error| SaveError::Unsavable(error.to_string()))?;
         run.text(self.bytes_max)
     }
 
     fn read(&self, path: &Path) -> Result<SavedRun, SaveError> {
         let text = text_in(path, self.bytes_max)?;
-        let run = SavedRun::parse_any(&text, &path.display().to_string(), self.played)?;
+        let run = SavedRun::parse_any(&text, &path.display().to_string(), self.machine_vtable)?;
         if self.last().as_deref() == Some(path)
             && let Some(solution) = last_task::solution_beside(path, &text)?
         {
@@ -674,10 +678,10 @@ fn list_file(name: &str, path: &Path, origin: Origin, room: &mut u64) -> Option<
     }
     *room -= length;
     let head = text_in(path, BYTES_MAX).and_then(|text| head_of(&text, &path.display().to_string()));
-    let is_other = head.as_ref().is_ok_and(|head| head.nodes.is_none());
+    let is_other = head.as_ref().is_ok_and(|header| header.nodes.is_none());
     (!is_other).then(|| Listed {
         name: name.to_owned(),
-        title: head.map(|head| head.title.as_deref().map(neutralised)),
+        title: head.map(|header| header.title.as_deref().map(neutralised)),
         origin,
     })
 }

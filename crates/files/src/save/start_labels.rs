@@ -1,16 +1,16 @@
 //! The names of the servers and the first index in the start of a task or an experiment.
 
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 use serde::Deserialize;
 
 use super::Template;
-use crate::language::Naming;
-use crate::language::board::Labels;
+use crate::language::NameResolver;
 use crate::language::condition::{Condition, ConditionError, WrittenCondition};
+use crate::language::typed_logs::LogLabels;
 
 /// The labels of a start, as its author wrote them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct StartLabels(Labels);
+pub struct StartLabels(LogLabels);
 
 impl StartLabels {
     /// Returns the labels of a start.
@@ -21,26 +21,26 @@ impl StartLabels {
 
     /// Returns the names for commands and conditions. In released tasks and experiments, `S1` and `1` mean the
     /// first server. So names that would hide those are not used.
-    pub fn names(&self) -> &Names {
+    pub fn names(&self) -> &ServerNames {
         if self.0.hide_usual_names() {
-            Names::usual()
+            ServerNames::usual()
         } else {
             &self.0.names
         }
     }
 
     /// Returns the names for sentences.
-    pub fn shown_names(&self) -> Names {
-        Naming::in_file(self.names()).shown()
+    pub fn shown_names(&self) -> ServerNames {
+        NameResolver::in_file(self.names()).shown()
     }
 
     /// Returns the labels for a run, or `None` if it needs none.
-    pub fn for_run(&self) -> Option<Labels> {
-        let labels = Labels {
+    pub fn for_run(&self) -> Option<LogLabels> {
+        let labels = LogLabels {
             names: self.names().clone(),
             unwritten: self.0.unwritten,
         };
-        (labels != Labels::default()).then_some(labels)
+        (labels != LogLabels::default()).then_some(labels)
     }
 
     /// Tells the author if the servers do not have the names that she has written.
@@ -62,7 +62,7 @@ pub struct StartCondition(WrittenCondition);
 impl StartCondition {
     /// Returns its meaning for a start.
     pub fn for_start(&self, labels: &StartLabels) -> Result<Condition, ConditionError> {
-        self.0.named(Naming::in_file(labels.names()))
+        self.0.named(NameResolver::in_file(labels.names()))
     }
 
     /// True if it means nothing without own names.

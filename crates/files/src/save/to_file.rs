@@ -6,7 +6,7 @@ use raft_consensus::types::{Configuration, LogPosition, NodeId, SessionCommand, 
 use raft_consensus::{Incoming, Leader, Limits, Persistent, Probe, Progress, ReplicationState, Role, State};
 use raft_server::node;
 use raft_server::storage::simulated::SimulatedDisk;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{
     AskingImage, CLUSTER, Clients, Condition, DiskSettings, LinkImage, LinkSettings, MessageImage, NodeImage,
     ProcessImage, Settings, Span, TRACE_VERSION, WorldImage,
@@ -14,17 +14,18 @@ use raft_simulator::playground::{
 
 use super::Save;
 use super::format::{
-    ClientsFile, ConfigurationFile, CountersFile, DiskSettingsFile, EntryFile, FlowFile, GuardedFile,
-    HeldFile, IncomingFile, LastFile, LimitsFile, LinkFile, LinkSettingsFile, MessageFile, NodeCountersFile,
-    NodeFile, NodesFile, PeerFile, ProposalFile, SaveFile, SettingsFile, SnapshotFile,
+    ClientsFile, ConfigurationFile, CountersFile, DiskSettingsFile, EntryFile, FollowerProgressFile,
+    HeldMessageFile, IncomingSnapshotFile, LastCommandFile, LimitsFile, LinkFile, LinkSettingsFile,
+    MessageFile, NodeCountersFile, NodeFile, NodesFile, ProposalFile, ReplicationStateFile, SaveFile,
+    SessionCommandFile, SettingsFile, SnapshotFile,
 };
 use super::from_file::highest_id;
-use super::scalar::{Hash, Millis, Seconds, Text};
-use super::script::LineFile;
+use super::scalar::{CommandText, Milliseconds, Seconds, TraceHash};
+use super::script::ScriptLineFile;
 use crate::lesson;
 
 /// Converts a save.
-pub(super) fn file_of(save: &Save, played: &Played) -> SaveFile {
+pub(super) fn file_of(save: &Save, vtable: &MachineVtable) -> SaveFile {
     let image = &save.image;
     let counters = CountersFile {
         records: image.next_ordinal,
@@ -36,9 +37,9 @@ pub(super) fn file_of(save: &Save, played: &Played) -> SaveFile {
     let groups = image.partition.iter();
     let joining = image.joining.iter();
     SaveFile {
-        version: Some(version_of(save, played)),
+        version: Some(version_of(save, vtable)),
         trace: Some(u64::from(TRACE_VERSION)),
-        machine: played.name.map(str::to_owned),
+        machine: vtable.name.map(str::to_owned),
         title: save.title.clone(),
         notes: save.notes.iter().cloned().map(Into::into).collect(),
         labels: None,
@@ -47,7 +48,7 @@ pub(super) fn file_of(save: &Save, played: &Played) -> SaveFile {
         settings: SettingsFile::from(&image.settings),
         partition: groups.map(|group| group.iter().copied().collect()).collect(),
         counters,
-        trace_hash: Hash(image.trace_hash),
+        trace_hash: TraceHash(image.trace_hash),
         clients: clients_of(&image.clients, &image.asking),
         violations: image.violations.iter().cloned().collect(),
         stopped: image.is_halted,
@@ -55,7 +56,7 @@ pub(super) fn file_of(save: &Save, played: &Played) -> SaveFile {
         messages: image.messages.iter().map(message_of).collect(),
         founders: (image.founders != image.nodes.len() as u64).then_some(image.founders),
         joining: joining.map(|(token, seed)| (*token, *seed)).collect(),
-        then: save.then.iter().cloned().map(LineFile::from).collect(),
+        then: save.then.iter().cloned().map(ScriptLineFile::from).collect(),
         solution: save.solution.clone(),
         past: None,
         nodes: NodesFile::Each(image.nodes.iter().map(|node| node_of(node, image)).collect()),
@@ -64,8 +65,8 @@ pub(super) fn file_of(save: &Save, played: &Played) -> SaveFile {
 
 fn clients_of(clients: &Clients, asking: &AskingImage) -> ClientsFile {
     ClientsFile {
-        last: clients.last.as_ref().map(|last| LastFile {
-            command: Text(last.command.clone()),
+        last: clients.last.as_ref().map(|last| LastCommandFile {
+            command: CommandText(last.command.clone()),
             place: last.place,
         }),
         sessions: clients.sessions.clone(),
@@ -79,7 +80,7 @@ impl From<&Settings> for SettingsFile {
     fn from(settings: &Settings) -> Self {
         Self {
             election_timeout_ms: range(settings.election_timeout),
-            heartbeat_ms: Millis(settings.heartbeat),
+            heartbeat_ms: Milliseconds(settings.heartbeat),
             link: settings.link.into(),
             disk: settings.disk.into(),
             limits: settings.limits.into(),
@@ -97,8 +98,8 @@ impl From<&Settings> for SettingsFile {
     }
 }
 
-fn range(span: Span) -> (Millis, Millis) {
-    (Millis(span.min()), Millis(span.max()))
+fn range(span: Span) -> (Milliseconds, Milliseconds) {
+    (Milliseconds(span.min()), Milliseconds(span.max()))
 }
 
 impl From<LinkSettings> for LinkSettingsFile {
@@ -164,13 +165,13 @@ fn message_of(message: &MessageImage) -> MessageFile {
     }
 }
 
-impl From<&SessionCommand> for GuardedFile {
+impl From<&SessionCommand> for SessionCommandFile {
     fn from(guarded: &SessionCommand) -> Self {
         Self {
             session: guarded.session,
             serial: guarded.serial,
             acknowledged: Some(guarded.acknowledged),
-            command: Text(guarded.command.clone()),
+            command: CommandText(guarded.command.clone()),
         }
     }
 }
@@ -243,7 +244,7 @@ fn describe_persistent(file: &mut NodeFile, persistent: &Persistent) {
     file.snapshot = snapshot.as_ref().map(|snapshot| SnapshotFile {
         last: snapshot.last,
         members: Some((&*snapshot.configuration).into()),
-        data: snapshot.data.read_all().ok().map(Text),
+        data: snapshot.data.read_all().ok().map(CommandText),
         state: None,
     });
     let last = snapshot
@@ -277,7 +278,7 @@ fn describe_process(file: &mut NodeFile, process: &ProcessImage) {
     file.writes = writes
         .map(|(write, (_, through))| (*through, write.clone()))
         .collect();
-    let held = memory.held.iter().map(|(write, envelope)| HeldFile {
+    let held = memory.held.iter().map(|(write, envelope)| HeldMessageFile {
         write: *write,
         to: envelope.to,
         term: envelope.term,
@@ -341,27 +342,29 @@ fn describe_state(file: &mut NodeFile, state: &State) {
     }
 }
 
-fn incoming_of(incoming: &Incoming) -> IncomingFile {
-    IncomingFile {
+fn incoming_of(incoming: &Incoming) -> IncomingSnapshotFile {
+    IncomingSnapshotFile {
         last: incoming.last,
         members: (&*incoming.configuration).into(),
         total: incoming.total,
-        data: Text(incoming.data.clone().into()),
+        data: CommandText(incoming.data.clone().into()),
     }
 }
 
-fn peer_of((id, progress): (&NodeId, &Progress), leader: &Leader) -> PeerFile {
-    PeerFile {
+fn peer_of((id, progress): (&NodeId, &Progress), leader: &Leader) -> FollowerProgressFile {
+    FollowerProgressFile {
         node: *id,
         matched: progress.matched,
         next: Some(progress.next),
         flow: match &progress.flow {
-            ReplicationState::Probe(Probe::Ready) => FlowFile::Probe,
-            ReplicationState::Probe(Probe::Awaiting) => FlowFile::Awaiting,
-            ReplicationState::Snapshot(sending) => FlowFile::Snapshot(*sending),
+            ReplicationState::Probe(Probe::Ready) => ReplicationStateFile::Probe,
+            ReplicationState::Probe(Probe::Awaiting) => ReplicationStateFile::Awaiting,
+            ReplicationState::Snapshot(sending) => ReplicationStateFile::Snapshot(*sending),
             ReplicationState::Replicate { in_flight } => {
                 let in_flight = in_flight.iter();
-                FlowFile::Replicate(in_flight.map(|request| (request.last, request.weight)).collect())
+                ReplicationStateFile::Replicate(
+                    in_flight.map(|request| (request.last, request.weight)).collect(),
+                )
             }
         },
         heard: Some(progress.heard),
@@ -373,7 +376,7 @@ fn peer_of((id, progress): (&NodeId, &Progress), leader: &Leader) -> PeerFile {
 }
 
 /// Returns the lowest version of the format that can express a save without its past.
-pub(super) fn version_of(save: &Save, played: &Played) -> u64 {
+pub(super) fn version_of(save: &Save, vtable: &MachineVtable) -> u64 {
     if save
         .notes
         .iter()
@@ -381,7 +384,7 @@ pub(super) fn version_of(save: &Save, played: &Played) -> u64 {
         .any(lesson::Condition::has_signs)
     {
         super::SAVE_VERSION
-    } else if is_plain_figure_2(save.image.settings.rules) || played.is_own() {
+    } else if is_plain_figure_2(save.image.settings.rules) || vtable.is_own() {
         super::LABELS_VERSION
     } else {
         super::STATE_VERSION

@@ -1,14 +1,14 @@
 //! Typed commands and typed logs in a save.
 
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::{HostKind, ImageError, TimedCommand, World, WorldImage};
 use ron::error::SpannedError;
 
 use super::format::SaveFile;
 use super::scalar::neutralised;
 use super::{Save, SaveError, from_ron};
-use crate::language::{Naming, OrderError, TimedOrder, command_in, locate_orders};
+use crate::language::{NameResolver, StoredCommandError, TimedStoredCommand, command_in, locate_orders};
 use crate::lesson::{ConditionError, Step, StepFile};
 use crate::rehearsal::Rehearsal;
 
@@ -30,15 +30,16 @@ pub(super) fn read(text: &str) -> Result<SaveFile, SpannedError> {
 }
 
 /// The parts of a save that can have typed commands.
-pub(super) struct Written {
+pub(super) struct TypedSaveParts {
     notes: Vec<StepFile>,
-    then: Vec<TimedOrder>,
-    names: Names,
+    then: Vec<TimedStoredCommand>,
+    names: ServerNames,
 }
 
-impl Written {
+impl TypedSaveParts {
     pub(super) fn of(file: &SaveFile) -> Self {
-        let mut then: Vec<TimedOrder> = file.then.iter().cloned().map(TimedOrder::from).collect();
+        let mut then: Vec<TimedStoredCommand> =
+            file.then.iter().cloned().map(TimedStoredCommand::from).collect();
         // The sort is stable, so commands of the same moment keep their order.
         then.sort_by_key(|timed| (timed.at, timed.after));
 
@@ -52,7 +53,7 @@ impl Written {
 
     /// Reads the conditions that have own names. An error comes with the position of its note, from 0.
     pub(super) fn name_servers(&mut self) -> Result<(), (usize, ConditionError)> {
-        let names = Naming::in_file(&self.names);
+        let names = NameResolver::in_file(&self.names);
         let mut notes = self.notes.iter_mut().enumerate();
         notes.try_for_each(|(place, note)| note.name_servers(names).map_err(|error| (place, error)))
     }
@@ -62,13 +63,16 @@ impl Written {
     }
 
     /// Returns the notes and the scheduled commands. A world must have been created from `image` before.
-    pub(super) fn resolve(self, image: &WorldImage) -> Result<(Vec<Step>, Vec<TimedCommand>), OrderError> {
-        let begin = |agenda: &[TimedCommand]| {
+    pub(super) fn resolve(
+        self,
+        image: &WorldImage,
+    ) -> Result<(Vec<Step>, Vec<TimedCommand>), StoredCommandError> {
+        let begin = |scheduled: &[TimedCommand]| {
             let world = World::<KeyValue>::restore(image.clone(), HostKind::Inline, None);
-            Rehearsal::new(world.expect("the image was restored before"), agenda).named(self.names.clone())
+            Rehearsal::new(world.expect("the image was restored before"), scheduled).named(self.names.clone())
         };
 
-        let then = match self.then.iter().map(TimedOrder::released).collect() {
+        let then = match self.then.iter().map(TimedStoredCommand::released).collect() {
             Some(then) => then,
             None => begin(&[]).resolve(&self.then)?,
         };

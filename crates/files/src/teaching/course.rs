@@ -21,8 +21,8 @@ use raft_simulator::playground::Command;
 use ron::value::RawValue;
 use serde::{Deserialize, Deserializer};
 
-use self::lesson::{CourseLesson, Focus};
-use self::level::Level;
+use self::lesson::{CourseLesson, LogFocus};
+use self::level::CourseLevel;
 pub use self::progress::Progress;
 use crate::included;
 use crate::lesson::{Condition, LectureNote};
@@ -152,12 +152,12 @@ pub struct CourseStep {
     /// move.
     pub defends: bool,
     /// The places in the logs at which the text points.
-    pub(crate) focus: Focus,
+    pub(crate) focus: LogFocus,
     /// True if the logs mark the entries of the last decision, at the end of the step.
     pub(crate) marks: bool,
     /// Makes the step a question about one server and one message, without a picture of the cluster.
     #[serde(skip)]
-    pub(crate) drill: Option<std::sync::Arc<super::drill::exercise::Exercise>>,
+    pub(crate) drill: Option<std::sync::Arc<super::drill::exercise::DrillExercise>>,
 }
 
 /// A goal that the learner must reach alone. After each action, the cluster runs for one turn.
@@ -181,7 +181,7 @@ pub struct Puzzle {
     #[serde(default)]
     pub write: Vec<Command>,
     #[serde(default)]
-    level: Level,
+    level: CourseLevel,
 }
 
 /// A possible prediction.
@@ -231,7 +231,7 @@ impl Course {
         // Levels can be played in any order, so each builds only on the lessons.
         let core = self.chapters[..chapter]
             .iter()
-            .filter(|own| Level::of(own).is_none());
+            .filter(|own| CourseLevel::of(own).is_none());
         let earlier = core.flat_map(|chapter| &chapter.steps);
         let steps = &self.chapters[chapter].steps;
         let played = earlier.chain(&steps[..step + usize::from(is_played)]);

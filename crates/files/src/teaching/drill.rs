@@ -8,12 +8,12 @@ pub(crate) mod case;
 pub(crate) mod exercise;
 pub(crate) mod figure;
 pub(crate) mod glossary;
+mod in_flight;
 pub(crate) mod kind;
 mod mistake;
 mod names;
-mod real;
+pub(crate) mod parse;
+mod real_core;
 pub(crate) mod request;
-mod seen;
 #[cfg(test)]
 mod tests;
-pub(crate) mod words;

@@ -79,7 +79,8 @@ pub struct LectureScene {
 
 /// Fields that tell a lecture from a save.
 #[derive(Deserialize)]
-struct Head {
+#[serde(rename = "Head")]
+struct LectureHeader {
     #[serde(default)]
     version: Option<u64>,
     #[serde(default)]
@@ -100,7 +101,7 @@ struct LectureFile {
 /// Structure of a scene with fields.
 #[derive(Deserialize)]
 #[serde(rename = "LectureScene", deny_unknown_fields)]
-struct Named {
+struct SceneFields {
     scene: String,
     #[serde(default)]
     minutes: Option<u32>,
@@ -112,7 +113,7 @@ impl<'de> Deserialize<'de> for LectureScene {
             deserializer,
             "the name of a scene, or (scene: \"…\", minutes: 10)",
             |name| Ok(Self::named(name)),
-            |Named { scene: name, minutes }| Ok(Self { name, minutes }),
+            |SceneFields { scene: name, minutes }| Ok(Self { name, minutes }),
         )
     }
 }
@@ -192,7 +193,7 @@ impl Lecture {
     ///
     /// If the text is not a valid lecture.
     pub fn parse(text: &str, name: &str) -> Result<Self, DocumentError> {
-        if let Ok(Head { version, .. }) = save::ron_options().from_str(text) {
+        if let Ok(LectureHeader { version, .. }) = save::ron_options().from_str(text) {
             KIND.check_version(version, name)?;
         }
         let file: LectureFile = save::ron_options()
@@ -258,8 +259,8 @@ pub fn shipped_names() -> impl Iterator<Item = &'static str> {
 /// Returns true if the text is a lecture, and not a save. Invalid texts count as lectures if they
 /// contain the word, so that the user sees what is wrong.
 fn is_lecture(text: &str) -> bool {
-    match save::ron_options().from_str::<Head>(text) {
-        Ok(head) => head.scenes.is_some(),
+    match save::ron_options().from_str::<LectureHeader>(text) {
+        Ok(header) => header.scenes.is_some(),
         Err(_) => text.contains("scenes:"),
     }
 }

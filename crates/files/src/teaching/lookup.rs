@@ -7,9 +7,9 @@ use std::path::Path;
 
 use super::homework::TaskText;
 use super::lecture::Lecture;
-use super::lessons::{Finding, LESSON_BYTES_MAX, Loss, lecture_names};
+use super::slides::{AuthorFinding, ContentLoss, LESSON_BYTES_MAX, lecture_names};
 use crate::save::document::path_named;
-use crate::save::locate::{Place, locate};
+use crate::save::locate::{SaveLocation, locate};
 use crate::save::run::played_by;
 use crate::save::scalar::neutralised;
 use crate::save::shelf::is_path;
@@ -107,7 +107,7 @@ fn describe_missing_neighbour(name: &str, path: &Path) -> String {
 }
 
 /// Returns a remark for each scene of a lecture that comes from another folder, or hides something.
-pub fn check_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<Finding> {
+pub fn check_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<AuthorFinding> {
     // A scene beside the lecture's file has a path by now, so only the text still has its name.
     let file = path_named(&lecture.name, Path::is_file).filter(|file| file.is_file());
     let text = file
@@ -125,8 +125,8 @@ pub fn check_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<Finding> {
             _ => warning_about_save(shelf, &source),
         };
 
-        let line = locate(&text, Place::Element("scenes", index)).map_or(1, |(line, _)| line);
-        findings.extend(warning.map(|warning| Finding::of_loss(Loss::OtherFile, line, warning)));
+        let line = locate(&text, SaveLocation::Element("scenes", index)).map_or(1, |(line, _)| line);
+        findings.extend(warning.map(|warning| AuthorFinding::of_loss(ContentLoss::OtherFile, line, warning)));
     }
     findings
 }

@@ -19,6 +19,7 @@
 mod future;
 mod happens;
 mod log;
+mod notation;
 mod obstacle;
 mod occurs;
 mod past;
@@ -31,26 +32,25 @@ mod state;
 mod survey;
 pub(crate) mod typed;
 mod unknown;
-mod words;
 
 use raft_server::machine::KeyValue;
-use raft_simulator::playground::{Command, HostKind, Snapshot, World};
+use raft_simulator::playground::{ClusterView, Command, HostKind, World};
 use serde::Serialize;
 
-use self::happens::Moment;
+use self::happens::AskedMoment;
 pub use self::log::{Entry, Log};
 pub(crate) use self::obstacle::malformed;
 pub use self::obstacle::wrong_alone;
 pub use self::play::Run;
-use self::present::Present;
+use self::present::PresentState;
 pub use self::question::{Outlook, Question};
-use self::repair::Syntax;
-use self::state::Round;
+use self::repair::StateSyntax;
+use self::state::TermRound;
 pub(crate) use self::state::supporters;
 pub use self::state::{Server, State, TITLE};
-pub(crate) use self::survey::Fate;
-use self::survey::Survey;
-pub use crate::language::board::{ENTRIES_MAX, TERM_MAX};
+use self::survey::LogSurvey;
+pub(crate) use self::survey::SurveyedFate;
+pub use crate::language::typed_logs::{ENTRIES_MAX, TERM_MAX};
 use crate::save::Save;
 
 /// Goes with a violation in a run whose start has an [`obstacle()`].
@@ -96,7 +96,7 @@ pub struct Answer {
     #[serde(skip)]
     is_later: bool,
     #[serde(flatten)]
-    survey: Option<Survey>,
+    survey: Option<LogSurvey>,
 }
 
 impl Answer {
@@ -171,12 +171,12 @@ impl Answer {
 }
 
 /// The work that a search may still do.
-struct Effort<'a> {
+struct SearchBudget<'a> {
     steps: usize,
     goes_on: &'a mut dyn FnMut() -> bool,
 }
 
-impl<'a> Effort<'a> {
+impl<'a> SearchBudget<'a> {
     fn new(steps: usize, goes_on: &'a mut dyn FnMut() -> bool) -> Self {
         Self { steps, goes_on }
     }
@@ -191,18 +191,18 @@ impl<'a> Effort<'a> {
 }
 
 /// Returns why Raft can't reach this moment, or `None` if there is no known reason. It is cheap.
-pub fn obstacle(snapshot: &Snapshot) -> Option<String> {
-    obstacle::obstacle(&plain_state(snapshot).ok()?).or_else(|| present::differing(snapshot))
+pub fn obstacle(cluster: &ClusterView) -> Option<String> {
+    obstacle::obstacle(&plain_state(cluster).ok()?).or_else(|| present::differing(cluster))
 }
 
 /// Returns why Raft can't reach this moment and what would repair it, or `None` if there is no known reason.
-pub fn warning(snapshot: &Snapshot) -> Option<String> {
-    objection(snapshot).map(|reason| format!("{UNREACHABLE} {reason}"))
+pub fn warning(cluster: &ClusterView) -> Option<String> {
+    objection(cluster).map(|reason| format!("{UNREACHABLE} {reason}"))
 }
 
 /// Returns the reason in the [`warning`].
-pub fn objection(snapshot: &Snapshot) -> Option<String> {
-    refutation(&plain_state(snapshot).ok()?, Syntax::Save).or_else(|| present::differing(snapshot))
+pub fn objection(cluster: &ClusterView) -> Option<String> {
+    refutation(&plain_state(cluster).ok()?, StateSyntax::Save).or_else(|| present::differing(cluster))
 }
 
 /// Returns the state of a cluster that has had no snapshot and no change of its members.
@@ -210,14 +210,14 @@ pub fn objection(snapshot: &Snapshot) -> Option<String> {
 /// # Errors
 ///
 /// Says what the search does not cover.
-pub fn plain_state(snapshot: &Snapshot) -> Result<State, String> {
-    if snapshot.is_observed || !present::has_plain_past(snapshot) {
+pub fn plain_state(cluster: &ClusterView) -> Result<State, String> {
+    if cluster.is_observed || !present::has_plain_past(cluster) {
         return Err("The search for a past does not cover snapshots and changes of the members.".to_owned());
     }
-    present::state_of(snapshot)
+    present::state_of(cluster)
 }
 
-fn refutation(state: &State, syntax: Syntax) -> Option<String> {
+fn refutation(state: &State, syntax: StateSyntax) -> Option<String> {
     let reason = obstacle::obstacle(state)?;
     Some(repair::repair(state, syntax).map_or_else(|| reason.clone(), |repair| format!("{reason} {repair}")))
 }
@@ -234,7 +234,7 @@ pub fn ask_of_logs(
 ) -> Result<Answer, String> {
     let answer = match (question, obstacle::malformed(state)) {
         (_, None) if state.has_unknown_log() => return unknown::answer(state, question, goes_on),
-        (Question::Occurs, _) => occurs::typed(state, &mut Effort::new(STEPS_MAX, goes_on)),
+        (Question::Occurs, _) => occurs::typed(state, &mut SearchBudget::new(STEPS_MAX, goes_on)),
         (_, Some(reason)) => {
             // Exams often make such logs up, and mean only the rule for votes.
             let is_asked = |server: &&Server| {
@@ -274,11 +274,11 @@ pub fn ask_of_logs(
 ///
 /// If the question is about a server or an entry that does not exist.
 pub fn ask(save: &Save, question: Question, goes_on: &mut dyn FnMut() -> bool) -> Result<Answer, String> {
-    let effort = &mut Effort::new(STEPS_MAX, goes_on);
+    let budget = &mut SearchBudget::new(STEPS_MAX, goes_on);
     let mut world = world_of(save)?;
     let seen = world.snapshot();
     if question == Question::Occurs {
-        return Ok(occurs::saved(&seen, effort));
+        return Ok(occurs::saved(&seen, budget));
     }
     for node in seen
         .nodes
@@ -289,7 +289,7 @@ pub fn ask(save: &Save, question: Question, goes_on: &mut dyn FnMut() -> bool) -
             .command(Command::CutPower(node.id))
             .map_err(|error| error.to_string())?;
     }
-    let present = match Present::of(&seen, &world.snapshot(), question != question.plain()) {
+    let present = match PresentState::of(&seen, &world.snapshot(), question != question.plain()) {
         Ok(present) => present,
         Err(reason) => return Ok(Answer::without_run(Verdict::Unknown, reason)),
     };
@@ -302,14 +302,14 @@ pub fn ask(save: &Save, question: Question, goes_on: &mut dyn FnMut() -> bool) -
     if let Some(reason) = malformed.or_else(|| present::differing(&seen)).or(violation) {
         return Ok(unreachable_state(&reason, ""));
     }
-    let moment = Moment {
+    let moment = AskedMoment {
         save,
         seen: &seen,
         present: &present,
     };
     let answer = match question.completed(&present.state)?.plain() {
-        Question::All => survey::of(&moment, effort),
-        question => moment.answer(question, effort)?,
+        Question::All => survey::of(&moment, budget),
+        question => moment.answer(question, budget)?,
     };
     Ok(match obstacle(&seen) {
         // The simulator stops at the violation to which such a start leads.
@@ -332,14 +332,14 @@ fn world_of(save: &Save) -> Result<World<KeyValue>, String> {
     World::restore(save.image.clone(), HostKind::Inline, None).map_err(|error| error.to_string())
 }
 
-fn elections(rounds: &[Round]) -> usize {
+fn elections(rounds: &[TermRound]) -> usize {
     rounds.iter().filter(|round| !round.voters.is_empty()).count()
 }
 
 /// Names the leaders of a run.
-fn leaders(state: &State, rounds: &[Round]) -> String {
-    let name = |round: &Round| format!("{} in term {}", state.servers[round.leader].id, round.term);
-    let sentence = |round: &Round| match (state.servers[round.leader].id, round.term, &round.voters[..]) {
+fn leaders(state: &State, rounds: &[TermRound]) -> String {
+    let name = |round: &TermRound| format!("{} in term {}", state.servers[round.leader].id, round.term);
+    let sentence = |round: &TermRound| match (state.servers[round.leader].id, round.term, &round.voters[..]) {
         (id, term, []) => format!("{id} leads term {term} and sends entries."),
         (id, term, voters) => format!(
             "{id} wins term {term} with the votes of {}.",
@@ -357,7 +357,7 @@ fn leaders(state: &State, rounds: &[Round]) -> String {
 }
 
 /// Returns a yes if the simulator has played the rounds.
-fn shown(rounds: &[Round], reason: String, run: Option<(Box<Save>, Run)>) -> Answer {
+fn shown(rounds: &[TermRound], reason: String, run: Option<(Box<Save>, Run)>) -> Answer {
     if run.is_none() {
         return Answer::without_run(
             Verdict::Unknown,

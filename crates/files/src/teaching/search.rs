@@ -2,11 +2,11 @@
 //!
 //! | module | its step |
 //! |---|---|
-//! | `material` | from the `glossary`, the rules, the scenes, the course and the lectures to [`Article`]s |
+//! | `material` | from the `glossary`, the rules, the scenes, the course and the lectures to [`SearchArticle`]s |
 //! | `terms` | from a text to the words that count |
 //! | `spelling` | from an unfinished or mistyped word to known terms |
 //! | `question` | from a question to the terms that it wants, and their weights |
-//! | `ranking` | from those to the best [`Passage`] of each article |
+//! | `ranking` | from those to the best [`ArticlePassage`] of each article |
 //!
 //! There are fewer than a thousand passages, so a search simply reads the terms of all of them. That lets the
 //! screen add articles for its current keys and commands.
@@ -18,37 +18,37 @@ mod ranking;
 mod spelling;
 mod terms;
 
-pub use self::glossary::{Definition, glossary};
-pub use self::material::{Place, material};
-pub use self::ranking::{Answer, best};
-use self::terms::{Terms, term_of};
+pub use self::glossary::{GlossaryEntry, glossary};
+pub use self::material::{SearchTarget, material};
+pub use self::ranking::{SearchHit, best};
+use self::terms::{TermCounts, term_of};
 
 /// The passages about one subject. They give at most one answer.
 #[derive(Debug)]
-pub struct Article {
+pub struct SearchArticle {
     /// The heading.
     pub title: String,
     /// The passages, in the order of the text.
-    pub passages: Vec<Passage>,
-    kind: Kind,
+    pub passages: Vec<ArticlePassage>,
+    kind: ArticleKind,
     /// A command or an entry of the glossary can have several names.
-    names: Vec<Name>,
+    names: Vec<ArticleName>,
     /// The terms of texts that help to find it, but are never shown.
-    mentioned: Terms,
+    mentioned: TermCounts,
 }
 
 /// One name of an article.
 #[derive(Debug)]
-struct Name {
-    terms: Terms,
+struct ArticleName {
+    terms: TermCounts,
     /// Its term, if it is written as one word.
     whole: String,
 }
 
-impl Name {
+impl ArticleName {
     fn new(text: &str) -> Self {
         Self {
-            terms: Terms::of(text),
+            terms: TermCounts::of(text),
             whole: term_of(text),
         }
     }
@@ -56,7 +56,7 @@ impl Name {
 
 /// The kinds of articles that rank differently.
 #[derive(Clone, Copy, Debug)]
-enum Kind {
+enum ArticleKind {
     /// The meaning of a word or a guarantee.
     Definition,
     /// A scene, a rule, a part of a lecture, or a chapter of the course.
@@ -67,53 +67,53 @@ enum Kind {
 
 /// The words of a slide, a step or a definition.
 #[derive(Debug)]
-pub struct Passage {
+pub struct ArticlePassage {
     /// The sentences. A question and its answer count as one.
     pub sentences: Vec<String>,
     /// The place that plays them.
-    pub place: Option<Place>,
-    terms: Terms,
+    pub target: Option<SearchTarget>,
+    terms: TermCounts,
     /// The length of the sentences that name no server, in bytes. The others say little without their picture.
     general_bytes: usize,
 }
 
-impl Article {
+impl SearchArticle {
     /// Returns the article of a key or a command.
     pub fn control(name: &str, effect: &str) -> Self {
-        Self::single(Kind::Control, name, effect, None)
+        Self::single(ArticleKind::Control, name, effect, None)
     }
 
     /// Returns an article with one passage, which is always shown whole.
-    fn single(kind: Kind, title: &str, text: &str, place: Option<Place>) -> Self {
+    fn single(kind: ArticleKind, title: &str, text: &str, target: Option<SearchTarget>) -> Self {
         let mut article = Self::new(kind, title);
-        article.say(vec![text.to_owned()], place);
+        article.say(vec![text.to_owned()], target);
         article
     }
 
-    fn new(kind: Kind, title: &str) -> Self {
+    fn new(kind: ArticleKind, title: &str) -> Self {
         Self {
             title: title.to_owned(),
             passages: Vec::new(),
             kind,
-            names: title.split(", ").map(Name::new).collect(),
-            mentioned: Terms::default(),
+            names: title.split(", ").map(ArticleName::new).collect(),
+            mentioned: TermCounts::default(),
         }
     }
 
     /// Adds a passage.
-    fn say(&mut self, sentences: Vec<String>, place: Option<Place>) {
+    fn say(&mut self, sentences: Vec<String>, target: Option<SearchTarget>) {
         let general = sentences.iter().filter(|sentence| !names_a_server(sentence));
-        self.passages.push(Passage {
-            terms: Terms::of(&sentences.join(" ")),
+        self.passages.push(ArticlePassage {
+            terms: TermCounts::of(&sentences.join(" ")),
             general_bytes: general.map(String::len).sum(),
             sentences,
-            place,
+            target,
         });
     }
 
     /// Adds a name that its title does not show.
     pub fn add_name(&mut self, name: &str) {
-        self.names.push(Name::new(name));
+        self.names.push(ArticleName::new(name));
     }
 
     /// Adds a text that helps to find the article, but is never shown.
@@ -122,7 +122,7 @@ impl Article {
     }
 
     /// Returns the terms of each of its texts.
-    fn terms(&self) -> impl Iterator<Item = &Terms> {
+    fn terms(&self) -> impl Iterator<Item = &TermCounts> {
         let of_passages = self.passages.iter().map(|passage| &passage.terms);
         let of_names = self.names.iter().map(|name| &name.terms);
         of_passages.chain(of_names).chain([&self.mentioned])

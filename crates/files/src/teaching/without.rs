@@ -19,10 +19,10 @@ use serde::{Deserialize, Serialize};
 
 use self::any::rule_of;
 use crate::included;
-use crate::language::Wait;
+use crate::language::WaitCommand;
 pub use crate::language::rule_named;
 use crate::lesson::{Condition, Step};
-use crate::player::Simulation as _;
+use crate::player::PlayerCluster as _;
 use crate::rehearsal::Rehearsal;
 use crate::save::past::{Begun, PastBranch, Position};
 use crate::save::{self, Past, Save, SavedRun};
@@ -71,7 +71,8 @@ impl Harm {
 
 /// The difficulty of a question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-pub(crate) enum Level {
+#[serde(rename = "Level")]
+pub(crate) enum Difficulty {
     Easy,
     Medium,
     Hard,
@@ -91,7 +92,7 @@ pub struct Story {
     pub harm: Harm,
     /// For the quiz. `None` if the rule's absence can do worse than this harm.
     #[serde(default)]
-    pub(crate) level: Option<Level>,
+    pub(crate) level: Option<Difficulty>,
     /// The number of servers, by default three. All have committed x=1, and no timer runs out by itself.
     #[serde(default)]
     servers: Option<u64>,
@@ -107,7 +108,7 @@ pub struct Story {
     /// The description of the cluster after them.
     #[serde(default)]
     start: Option<String>,
-    actions: Vec<Action>,
+    actions: Vec<StoryAction>,
     /// True if the rule prevents the harm by letting the client wait.
     #[serde(default)]
     waits: bool,
@@ -117,7 +118,8 @@ pub struct Story {
 /// One thing that happens.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-struct Action {
+#[serde(rename = "Action")]
+struct StoryAction {
     text: String,
     #[serde(rename = "do")]
     commands: Vec<Command>,
@@ -135,7 +137,7 @@ struct Action {
 }
 
 /// Plays the actions of a story.
-struct Recorder {
+struct StoryRecorder {
     rehearsal: Rehearsal,
     /// The delayed message.
     held: Option<MessageId>,
@@ -210,7 +212,7 @@ impl Story {
     pub fn scene(&self) -> Result<SavedRun, String> {
         let mut start = self.prepared()?;
         let begin = start.image.now;
-        let mut recorder = Recorder::new(&start)?;
+        let mut recorder = StoryRecorder::new(&start)?;
         // The first two notes have no action.
         let mut ends = vec![recorder.pass(GAP)?, recorder.pass(GAP)?];
         let mut sound_until = begin;
@@ -287,7 +289,7 @@ impl Story {
             breaking = None;
         }
 
-        let mut recorder = Recorder::new(&start)?;
+        let mut recorder = StoryRecorder::new(&start)?;
         for command in self.setup.iter().chain(&breaking) {
             recorder.pass(SETTLING)?;
             recorder.give(command.clone())?;
@@ -300,7 +302,7 @@ impl Story {
     }
 }
 
-impl Recorder {
+impl StoryRecorder {
     fn new(start: &Save) -> Result<Self, String> {
         let mut rehearsal = Rehearsal::of(start).map_err(|error| error.to_string())?;
         rehearsal.world_mut().keep_no_records();
@@ -312,20 +314,20 @@ impl Recorder {
 
     /// Lets time pass, and returns its end. The events at that time are not executed yet.
     fn pass(&mut self, time: Duration) -> Result<VirtualTime, String> {
-        self.wait(&Wait::For(time))?;
+        self.wait(&WaitCommand::For(time))?;
         Ok(self.rehearsal.now())
     }
 
-    fn wait(&mut self, wait: &Wait) -> Result<(), String> {
+    fn wait(&mut self, wait: &WaitCommand) -> Result<(), String> {
         let waited = self.rehearsal.wait(wait);
-        waited.map_err(|mishap| format!("`{wait}`: {mishap}"))
+        waited.map_err(|error| format!("`{wait}`: {error}"))
     }
 
     fn give(&mut self, command: Command) -> Result<(), String> {
-        self.rehearsal.give(command).map_err(|mishap| mishap.to_string())
+        self.rehearsal.give(command).map_err(|error| error.to_string())
     }
 
-    fn play(&mut self, action: &Action) -> Result<(), String> {
+    fn play(&mut self, action: &StoryAction) -> Result<(), String> {
         self.pass(GAP)?;
         action
             .commands
@@ -355,7 +357,7 @@ impl Recorder {
         };
 
         let before = self.rehearsal.moment();
-        self.wait(&Wait::Until(until))?;
+        self.wait(&WaitCommand::Until(until))?;
         if self.rehearsal.moment() == before {
             return Ok(());
         }

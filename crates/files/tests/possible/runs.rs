@@ -10,7 +10,9 @@ use raft_play_files::possible::{self, Answer, Entry, Outlook, Question, State, V
 use raft_play_files::save::{self, Save};
 use raft_server::machine::KeyValue;
 use raft_simulator::fuzz::Random;
-use raft_simulator::playground::{Command, DiskSettings, HostKind, NodeView, Snapshot, Span, Switch, World};
+use raft_simulator::playground::{
+    ClusterView, Command, DiskSettings, HostKind, NodeView, Span, Switch, World,
+};
 
 type Cluster = World<KeyValue>;
 
@@ -72,7 +74,7 @@ fn has(node: &NodeView, entry: Entry) -> bool {
 /// `committed` has the terms of all entries that a server has ever called committed, by index.
 fn has_happened(
     question: Question,
-    seen: &Snapshot,
+    seen: &ClusterView,
     new_leader: Option<NodeId>,
     committed: &BTreeMap<u64, u64>,
 ) -> bool {
@@ -85,7 +87,7 @@ fn has_happened(
     }
 }
 
-fn note_commits(seen: &Snapshot, committed: &mut BTreeMap<u64, u64>) {
+fn note_commits(seen: &ClusterView, committed: &mut BTreeMap<u64, u64>) {
     for node in &seen.nodes {
         let known = node.log.iter().take_while(|(index, _)| *index <= node.commit);
         committed.extend(known.map(|(index, entry)| (index.number(), entry.term.number())));

@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::{Score, ScoreError, is_exact};
+use raft_play_files::__private::{PointScore, ScoreError, is_exact};
 use raft_play_files::digest::digest;
 use raft_play_files::homework::plain_name;
 use raft_play_files::save;
 use raft_play_files::save::Overwrite;
 
-use super::graded::{Graded, Marked, Row};
+use super::graded::{GradedSolution, SubmissionRow, TeacherMark};
 use super::line_of;
 use super::spreadsheet::{Spreadsheet, SpreadsheetError};
 use crate::grade::GradeError;
@@ -32,7 +32,7 @@ pub enum AnswersError {
     #[error("row {0} has the points `{1}`, but {2}")]
     Points(usize, String, ScoreError),
     #[error("row {0} has {1} points, but its question has only {2}")]
-    TooMany(usize, Score, Score),
+    TooMany(usize, PointScore, PointScore),
     #[error("the key of row {0} is damaged. Restore it, or delete the row to have it written again")]
     Key(usize),
     #[error("rows {0} and {1} mark the same answer differently. Delete one of them")]
@@ -41,12 +41,12 @@ pub enum AnswersError {
     Mixed(usize),
 }
 
-pub struct Answers {
+pub struct MarkingTable {
     path: PathBuf,
     pub sheet: Spreadsheet,
     keys: BTreeSet<String>,
     /// For each key with points: its row, from 1, and what the teacher has entered.
-    marks: BTreeMap<String, (usize, Marked)>,
+    marks: BTreeMap<String, (usize, TeacherMark)>,
     /// The rows to add, by question, answer and key.
     new: BTreeMap<(usize, String, String), [String; 6]>,
     /// The keys of the answers that still need points.
@@ -55,7 +55,7 @@ pub struct Answers {
     meant: BTreeMap<String, String>,
 }
 
-impl Answers {
+impl MarkingTable {
     /// Reads the table, or begins one if there is no such file.
     pub fn open(path: &Path) -> Result<Self, GradeError> {
         Self::read(path).map_err(|error| problem_in(path, error))
@@ -83,7 +83,7 @@ impl Answers {
                 return Err(AnswersError::Key(number));
             }
 
-            let marked = Marked {
+            let marked = TeacherMark {
                 points: points
                     .parse()
                     .map_err(|error| AnswersError::Points(number, line_of(points), error))?,
@@ -106,7 +106,7 @@ impl Answers {
     }
 
     /// Gives the solutions their marks, and adds the answers that the file does not have yet.
-    pub fn exchange(&mut self, rows: &mut [Row]) -> Result<(), GradeError> {
+    pub fn exchange(&mut self, rows: &mut [SubmissionRow]) -> Result<(), GradeError> {
         let graded = rows.iter_mut().filter_map(|row| row.result.as_mut().ok());
         for graded in graded.filter(|graded| !graded.is_of_other_task) {
             for question in 0..graded.grade.questions.len() {
@@ -149,7 +149,7 @@ impl Answers {
         mixed.min()
     }
 
-    fn mark(&mut self, graded: &mut Graded, place: usize) -> Result<(), AnswersError> {
+    fn mark(&mut self, graded: &mut GradedSolution, place: usize) -> Result<(), AnswersError> {
         let given = &graded.grade.questions[place];
         let is_settled = given.is_right.is_some() && is_exact(&graded.task.questions[place], &given.answer);
         if is_settled || !given.is_answered() {
@@ -182,7 +182,7 @@ impl Answers {
         if is_new {
             let proposed = given
                 .is_right
-                .map(|is_right| if is_right { most } else { Score::default() });
+                .map(|is_right| if is_right { most } else { PointScore::default() });
             let cells = [
                 line_of(&format!("{}. {question}", place + 1)),
                 cell(line_of(given.answer.trim()), true),
@@ -206,7 +206,7 @@ fn letters(text: &str) -> String {
 }
 
 /// Says what is left to do.
-impl fmt::Display for Answers {
+impl fmt::Display for MarkingTable {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let path = self.path.display();
         match self.open.len() {

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use raft_play_files::homework::plain_name;
 
-use super::graded::{Graded, Row};
+use super::graded::{GradedSolution, SubmissionRow};
 use super::roster::Roster;
 
 /// Number of other files that a row names as possible copies.
 const NAMED_COPIES: usize = 3;
 
 /// Notes which solutions could be copies. That never changes a grade.
-pub fn note(rows: &mut [Row], roster: &Roster) {
+pub fn note(rows: &mut [SubmissionRow], roster: &Roster) {
     note_equal(rows, roster, "is of the same student", |graded| {
         graded.task.variant.student.as_deref().map(plain_name)
     });
@@ -32,7 +32,12 @@ pub fn note(rows: &mut [Row], roster: &Roster) {
     }
 }
 
-fn note_equal<K: Ord>(rows: &mut [Row], roster: &Roster, what: &str, key: impl Fn(&Graded) -> Option<K>) {
+fn note_equal<K: Ord>(
+    rows: &mut [SubmissionRow],
+    roster: &Roster,
+    what: &str,
+    key: impl Fn(&GradedSolution) -> Option<K>,
+) {
     let mut groups: BTreeMap<K, Vec<usize>> = BTreeMap::new();
     for (place, row) in rows.iter().enumerate() {
         if let Some(key) = row.result.as_ref().ok().and_then(&key) {

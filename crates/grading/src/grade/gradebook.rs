@@ -7,9 +7,9 @@ use std::path::Path;
 
 use super::GradeError;
 use super::line_of;
-use super::roster::{Name, Person, Roster};
+use super::roster::{NormalizedName, Roster, RosterPerson};
 use super::spreadsheet::{Spreadsheet, SpreadsheetError, is_blank};
-use super::students::Platform;
+use super::students::LearningPlatform;
 
 /// The head of the column with the group, in some languages. In others, no group gets a grade.
 const GROUP: [&str; 6] = ["Group", "Gruppe", "Groupe", "Grupo", "Gruppo", "Groep"];
@@ -48,19 +48,19 @@ pub enum GradebookError {
 pub struct Gradebook {
     pub sheet: Spreadsheet,
     pub roster: Roster,
-    columns: Columns,
+    columns: GradebookColumns,
 }
 
 /// The positions of what matters in a row.
-struct Columns {
+struct GradebookColumns {
     grade: usize,
     feedback: Option<usize>,
     lock: Option<usize>,
-    maximum: Maximum,
+    maximum: MaximumLocation,
 }
 
 /// Canvas has the maximum in a row of its own, and Moodle beside each grade.
-enum Maximum {
+enum MaximumLocation {
     ForAll(String),
     InColumn(usize),
 }
@@ -110,17 +110,17 @@ impl Gradebook {
             Some(id) => people(&sheet, id, sheet.column("Full name").as_slice()),
             None => people(&sheet, 0, &[1]),
         };
-        let columns = Columns {
+        let columns = GradebookColumns {
             grade,
             feedback: head
                 .iter()
                 .rposition(|own| own.to_lowercase().contains("feedback")),
             lock: sheet.column("Grade can be changed"),
-            maximum: Maximum::InColumn(maximum),
+            maximum: MaximumLocation::InColumn(maximum),
         };
         Ok(Self {
             sheet,
-            roster: Roster::new(Platform::Moodle, people),
+            roster: Roster::new(LearningPlatform::Moodle, people),
             columns,
         })
     }
@@ -136,17 +136,20 @@ impl Gradebook {
         let assignments: Vec<usize> = (section + 1..head.len()).filter(is_assignment).collect();
         let grade = column(head, &assignments, name.unwrap_or_default())?;
         let possible = sheet.rows.iter().find(|row| row[0].trim() == "Points Possible");
-        let maximum = Maximum::ForAll(possible.ok_or(GradebookError::NoMaximumRow)?[grade].clone());
+        let maximum = MaximumLocation::ForAll(possible.ok_or(GradebookError::NoMaximumRow)?[grade].clone());
 
         // The name has one or two columns before the number.
-        let roster = Roster::new(Platform::Canvas, people(&sheet, id, &(0..id).collect::<Vec<_>>()));
+        let roster = Roster::new(
+            LearningPlatform::Canvas,
+            people(&sheet, id, &(0..id).collect::<Vec<_>>()),
+        );
 
         // With the other assignments, the import could bring back their old points.
         for row in &mut sheet.rows {
             row.swap(section + 1, grade);
             row.truncate(section + 2);
         }
-        let columns = Columns {
+        let columns = GradebookColumns {
             grade: section + 1,
             feedback: None,
             lock: None,
@@ -161,7 +164,7 @@ impl Gradebook {
 }
 
 /// Returns a person for each row with a number in the column `id`.
-fn people(sheet: &Spreadsheet, id: usize, names: &[usize]) -> Vec<Person> {
+fn people(sheet: &Spreadsheet, id: usize, names: &[usize]) -> Vec<RosterPerson> {
     let group = GROUP.iter().find_map(|name| sheet.column(name));
     let aliases: Vec<usize> = ALIASES.iter().filter_map(|name| sheet.column(name)).collect();
 
@@ -175,12 +178,12 @@ fn people(sheet: &Spreadsheet, id: usize, names: &[usize]) -> Vec<Person> {
             .collect();
         let aliases = aliases.iter().map(|place| cells[*place].as_str());
         let aliases = aliases.filter_map(|alias| alias.split('@').next());
-        Some(Person {
+        Some(RosterPerson {
             row,
             id: identifier[title.len()..].parse().ok()?,
-            title: Name::of(title),
+            title: NormalizedName::of(title),
             name: name.join(" "),
-            aliases: aliases.map(Name::of).collect(),
+            aliases: aliases.map(NormalizedName::of).collect(),
             group: group
                 .map(|place| cells[place].trim().to_owned())
                 .unwrap_or_default(),

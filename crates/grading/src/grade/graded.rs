@@ -3,54 +3,57 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use raft_play_files::__private::{Scale, Score};
+use raft_play_files::__private::{GradingScale, PointScore};
 use raft_play_files::digest::digest;
 use raft_play_files::homework;
 use raft_play_files::homework::{Grade, Solution, Task, TaskText, plain_name};
 use raft_play_files::save::script::Script;
 
 use super::line_of;
-use super::roster::Signature;
-use super::students::Owner;
+use super::roster::NameMatch;
+use super::students::SubmissionOwner;
 use crate::grade::GradeError;
-use crate::grade::marks::{Mark, Outcome, Points, Sheet};
+use crate::grade::marks::{ItemMark, MarkOutcome, MarkSheet, PointTotals};
 
 /// A submission with its grade, or with the reason why it has none.
-pub struct Row {
+pub struct SubmissionRow {
     pub file: String,
-    pub result: Result<Graded, String>,
-    pub owner: Option<Owner>,
+    pub result: Result<GradedSolution, String>,
+    pub owner: Option<SubmissionOwner>,
     /// The plain name in the solution.
     pub author: Option<String>,
-    pub signature: Signature,
+    pub name_match: NameMatch,
     pub doubts: Vec<String>,
 }
 
-impl Row {
+impl SubmissionRow {
     /// `scale` is for a file that can't be read.
-    pub fn sheet(&self, scale: &Scale) -> Sheet {
+    pub fn sheet(&self, scale: &GradingScale) -> MarkSheet {
         let unreadable = |error: &String| {
-            let mut points = Score::default();
+            let mut points = PointScore::default();
             for part in scale.goals.iter().chain(&scale.questions) {
                 points += *part;
             }
-            vec![Mark {
+            vec![ItemMark {
                 name: "The file is a solution".to_owned(),
                 points,
-                outcome: Outcome::Unreadable,
+                outcome: MarkOutcome::Unreadable,
                 output: error.clone(),
             }]
         };
-        Sheet {
+        MarkSheet {
             name: self.file.clone(),
-            marks: self.result.as_ref().map_or_else(unreadable, Graded::marks),
+            marks: self
+                .result
+                .as_ref()
+                .map_or_else(unreadable, GradedSolution::marks),
         }
     }
 
     /// In anonymous marking, removes the name that the student has typed.
     pub fn hide_name(&mut self) {
         if let (
-            Some(Owner {
+            Some(SubmissionOwner {
                 is_anonymous: true, ..
             }),
             Ok(graded),
@@ -63,20 +66,20 @@ impl Row {
 
 /// What the teacher has entered for an answer.
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct Marked {
-    pub(crate) points: Score,
+pub(crate) struct TeacherMark {
+    pub(crate) points: PointScore,
     pub(crate) comment: String,
 }
 
 /// A graded solution, with the student's variant of the task.
 #[derive(Clone)]
-pub struct Graded {
+pub struct GradedSolution {
     pub task: Task,
-    pub scale: Scale,
+    pub scale: GradingScale,
     /// What the program has found, without the teacher's marks.
     pub grade: Grade,
     /// The teacher's marks, by the position of the question.
-    pub(crate) marked: BTreeMap<usize, Marked>,
+    pub(crate) marked: BTreeMap<usize, TeacherMark>,
     /// Hash of the commands, if there are any.
     pub commands: Option<u128>,
     /// Other files that could be copies, in one sentence each.
@@ -90,7 +93,7 @@ pub struct Graded {
     pub(crate) has_other_start: bool,
 }
 
-impl Graded {
+impl GradedSolution {
     pub(crate) fn unmarked(&self) -> Self {
         Self {
             marked: BTreeMap::new(),
@@ -102,7 +105,8 @@ impl Graded {
     pub fn decided(&self) -> Grade {
         let mut grade = self.grade.clone();
         for (&place, marked) in &self.marked {
-            let is_right = marked.points > Score::default() || marked.points == self.scale.questions[place];
+            let is_right =
+                marked.points > PointScore::default() || marked.points == self.scale.questions[place];
             grade.questions[place].is_right = Some(is_right);
         }
         grade
@@ -112,25 +116,25 @@ impl Graded {
         self.decided().verdict()
     }
 
-    pub fn points(&self) -> Points {
-        Points::of(&self.marks())
+    pub fn points(&self) -> PointTotals {
+        PointTotals::of(&self.marks())
     }
 
     /// Returns a mark for each goal and question. A script with problems gets no points for its goals.
-    pub fn marks(&self) -> Vec<Mark> {
+    pub fn marks(&self) -> Vec<ItemMark> {
         let grade = self.decided();
         let problems = [&grade.faults[..], &self.remarks].concat().join("; ");
         let goals = grade
             .goals
             .iter()
             .zip(&self.scale.goals)
-            .map(|(goal, &points)| Mark {
+            .map(|(goal, &points)| ItemMark {
                 name: goal.goal.clone(),
                 points,
                 outcome: match goal.is_met && grade.faults.is_empty() && !self.is_idle {
-                    true => Outcome::Passed,
-                    false if grade.unrepeatable.is_some() => Outcome::Unknown,
-                    false => Outcome::Failed,
+                    true => MarkOutcome::Passed,
+                    false if grade.unrepeatable.is_some() => MarkOutcome::Unknown,
+                    false => MarkOutcome::Failed,
                 },
                 output: problems.clone(),
             });
@@ -139,16 +143,16 @@ impl Graded {
             let points = self.scale.questions[place];
             let marked = self.marked.get(&place);
             let outcome = match (question.is_right, marked) {
-                (Some(true), Some(marked)) if marked.points < points => Outcome::Partly(marked.points),
-                (Some(true), _) => Outcome::Passed,
-                (None, _) if question.is_answered() => Outcome::Unknown,
-                (Some(false) | None, _) => Outcome::Failed,
+                (Some(true), Some(marked)) if marked.points < points => MarkOutcome::Partly(marked.points),
+                (Some(true), _) => MarkOutcome::Passed,
+                (None, _) if question.is_answered() => MarkOutcome::Unknown,
+                (Some(false) | None, _) => MarkOutcome::Failed,
             };
             let comment = marked
                 .map(|marked| format!("\n{}", marked.comment))
                 .unwrap_or_default();
             let output = format!("The answer: {}{}", question.answer.trim(), comment.trim_end());
-            Mark {
+            ItemMark {
                 name: question.question.clone(),
                 points,
                 outcome,
@@ -164,7 +168,7 @@ pub fn grade_one(
     solution: &Solution,
     expected: Option<&str>,
     limit: Duration,
-) -> Result<Graded, GradeError> {
+) -> Result<GradedSolution, GradeError> {
     let script = &solution.script;
     let today = text.task(script.student.as_deref())?;
     let task = solution.task(text)?;
@@ -211,12 +215,12 @@ pub fn grade_one(
         grade.unrepeatable.clone(),
         is_idle.then(|| "no points for the goals: waiting alone meets the same ones".to_owned()),
     ];
-    Ok(Graded {
+    Ok(GradedSolution {
         remarks: remarks.into_iter().flatten().collect(),
         is_of_other_task: script.task.as_ref().is_some_and(|named| *named != task.name)
             && !grade.faults.is_empty()
             && grade.unrepeatable.is_none(),
-        scale: Scale::of(&task, text),
+        scale: GradingScale::of(&task, text),
         marked: BTreeMap::new(),
         task,
         grade,

@@ -4,7 +4,7 @@ use std::fmt;
 use std::io::{self, Write};
 
 use html_escape::encode_double_quoted_attribute;
-use raft_play_files::__private::Score;
+use raft_play_files::__private::PointScore;
 use raft_play_files::save::scalar::neutralised;
 use serde::Serialize;
 use serde_json::json;
@@ -13,11 +13,11 @@ use serde_json::json;
 const CELL_MAX: usize = 32_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Outcome {
+pub enum MarkOutcome {
     Passed,
     Failed,
     /// The teacher has given a part of the points.
-    Partly(Score),
+    Partly(PointScore),
     /// A person must decide.
     Unknown,
     /// The file can't be read.
@@ -25,23 +25,23 @@ pub enum Outcome {
 }
 
 /// The result of a goal, a question or a test.
-pub struct Mark {
+pub struct ItemMark {
     pub name: String,
     /// Points for passing.
-    pub points: Score,
-    pub outcome: Outcome,
+    pub points: PointScore,
+    pub outcome: MarkOutcome,
     /// An explanation for the student.
     pub output: String,
 }
 
-impl Mark {
+impl ItemMark {
     /// Returns the points that were earned, if that is known.
-    pub(crate) fn earned(&self) -> Option<Score> {
+    pub(crate) fn earned(&self) -> Option<PointScore> {
         match self.outcome {
-            Outcome::Passed => Some(self.points),
-            Outcome::Failed => Some(Score::default()),
-            Outcome::Partly(points) => Some(points),
-            Outcome::Unknown | Outcome::Unreadable => None,
+            MarkOutcome::Passed => Some(self.points),
+            MarkOutcome::Failed => Some(PointScore::default()),
+            MarkOutcome::Partly(points) => Some(points),
+            MarkOutcome::Unknown | MarkOutcome::Unreadable => None,
         }
     }
 
@@ -52,26 +52,26 @@ impl Mark {
 }
 
 /// The marks of a solution or a stage.
-pub struct Sheet {
+pub struct MarkSheet {
     pub name: String,
-    pub marks: Vec<Mark>,
+    pub marks: Vec<ItemMark>,
 }
 
 #[derive(Clone, Copy, Default, Serialize)]
-pub struct Points {
+pub struct PointTotals {
     #[serde(rename = "points")]
-    earned: Score,
+    earned: PointScore,
     /// Points about which a person must decide.
     #[serde(rename = "points_open")]
-    open: Score,
+    open: PointScore,
     #[serde(rename = "points_possible")]
-    possible: Score,
+    possible: PointScore,
 }
 
-impl Points {
+impl PointTotals {
     pub const COLUMNS: [&str; 3] = ["points", "points_open", "points_possible"];
 
-    pub fn of<'a>(marks: impl IntoIterator<Item = &'a Mark>) -> Self {
+    pub fn of<'a>(marks: impl IntoIterator<Item = &'a ItemMark>) -> Self {
         let mut sum = Self::default();
         for mark in marks {
             sum.possible += mark.points;
@@ -89,7 +89,7 @@ impl Points {
     }
 
     pub(crate) fn is_open(self) -> bool {
-        self.open > Score::default()
+        self.open > PointScore::default()
     }
 
     pub(crate) fn for_student(self) -> String {
@@ -111,7 +111,7 @@ impl Points {
     }
 }
 
-impl fmt::Display for Points {
+impl fmt::Display for PointTotals {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{} of {}", self.earned, self.possible)?;
         if self.is_open() {
@@ -161,7 +161,7 @@ pub fn cell(text: String, is_for_excel: bool) -> String {
 
 /// Writes the `results.json` of an autograder. Unknown marks have no score, and are not "passed".
 /// Students see the first `shown` marks at once, and the others when the grades are published.
-pub fn write_gradescope(sheets: &[Sheet], shown: Option<usize>, out: &mut impl Write) -> io::Result<()> {
+pub fn write_gradescope(sheets: &[MarkSheet], shown: Option<usize>, out: &mut impl Write) -> io::Result<()> {
     let (marks, shown) = (
         || sheets.iter().flat_map(|sheet| &sheet.marks),
         shown.unwrap_or(usize::MAX),
@@ -169,7 +169,7 @@ pub fn write_gradescope(sheets: &[Sheet], shown: Option<usize>, out: &mut impl W
     let tests = marks().enumerate().map(|(place, mark)| {
         let mut test = match mark.earned() {
             Some(score) => {
-                let status = if mark.outcome == Outcome::Passed { "passed" } else { "failed" };
+                let status = if mark.outcome == MarkOutcome::Passed { "passed" } else { "failed" };
                 json!({"name": mark.name, "score": score, "max_score": mark.points, "status": status, "output": mark.output})
             }
             None => json!({"name": format!("Not graded automatically: {}", mark.name), "output": mark.output}),
@@ -182,32 +182,32 @@ pub fn write_gradescope(sheets: &[Sheet], shown: Option<usize>, out: &mut impl W
     } else {
         ""
     };
-    let output = match marks().find(|mark| mark.outcome == Outcome::Unreadable) {
+    let output = match marks().find(|mark| mark.outcome == MarkOutcome::Unreadable) {
         Some(mark) => format!(
             "No solution could be graded. Please hand in again. {}",
             mark.output
         ),
-        None => Points::of(marks().take(shown)).for_student() + later,
+        None => PointTotals::of(marks().take(shown)).for_student() + later,
     };
-    let results = json!({"score": Points::of(marks()).earned, "output": output, "output_format": "text", "test_name_format": "text", "test_output_format": "text", "tests": tests.collect::<Vec<_>>()});
+    let results = json!({"score": PointTotals::of(marks()).earned, "output": output, "output_format": "text", "test_name_format": "text", "test_output_format": "text", "tests": tests.collect::<Vec<_>>()});
     writeln!(out, "{results}")
 }
 
 /// Writes a report in the XML of `JUnit`, with a suite for each sheet. Unknown marks are skipped tests.
-pub fn write_junit(sheets: &[Sheet], out: &mut impl Write) -> io::Result<()> {
+pub fn write_junit(sheets: &[MarkSheet], out: &mut impl Write) -> io::Result<()> {
     let xml = |text: &str| {
         encode_double_quoted_attribute(&neutralised(text).replace(['\u{fffe}', '\u{ffff}'], ""))
             .replace('\n', "&#10;")
     };
     writeln!(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>")?;
-    for Sheet { name, marks } in sheets {
+    for MarkSheet { name, marks } in sheets {
         let count = |outcome| marks.iter().filter(|mark| mark.outcome == outcome).count();
-        let errors = count(Outcome::Unreadable);
+        let errors = count(MarkOutcome::Unreadable);
         let (suite, tests, failures, skipped) = (
             xml(name),
             marks.len(),
-            count(Outcome::Failed),
-            count(Outcome::Unknown),
+            count(MarkOutcome::Failed),
+            count(MarkOutcome::Unknown),
         );
         writeln!(
             out,
@@ -220,10 +220,10 @@ pub fn write_junit(sheets: &[Sheet], out: &mut impl Write) -> io::Result<()> {
                 xml(&mark.output)
             };
             let result = match mark.outcome {
-                Outcome::Passed | Outcome::Partly(_) => String::new(),
-                Outcome::Failed => format!(r#"<failure message="{text}">{text}</failure>"#),
-                Outcome::Unreadable => format!(r#"<error message="{0}">{0}</error>"#, xml(&mark.output)),
-                Outcome::Unknown => format!(r#"<skipped message="{}"/>"#, xml(&mark.output)),
+                MarkOutcome::Passed | MarkOutcome::Partly(_) => String::new(),
+                MarkOutcome::Failed => format!(r#"<failure message="{text}">{text}</failure>"#),
+                MarkOutcome::Unreadable => format!(r#"<error message="{0}">{0}</error>"#, xml(&mark.output)),
+                MarkOutcome::Unknown => format!(r#"<skipped message="{}"/>"#, xml(&mark.output)),
             };
             let points = format!(
                 r#"<properties><property name="points" value="{}"/></properties>"#,

@@ -48,7 +48,7 @@ pub(super) fn describe_skipped(file: &Submission) -> String {
 
 /// Identifies a student without Moodle or Canvas.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Student {
+enum StudentKey {
     Named(String),
     Folder(PathBuf),
 }
@@ -76,7 +76,7 @@ pub(super) fn skip_in_plain_folders(submissions: &mut Vec<Submission>, skipped: 
 }
 
 /// Returns the positions of each student's solutions.
-fn group_by_student(submissions: &[Submission]) -> BTreeMap<Student, Vec<usize>> {
+fn group_by_student(submissions: &[Submission]) -> BTreeMap<StudentKey, Vec<usize>> {
     let folders = group_by_top_folder(submissions);
 
     // Assume one folder per student if most folders, and at least two, have one solution of this task.
@@ -109,8 +109,8 @@ fn group_by_student(submissions: &[Submission]) -> BTreeMap<Student, Vec<usize>>
 
         for position in positions {
             let student = match folder {
-                Some(folder) if is_personal => Some(Student::Folder(folder.clone())),
-                Some(_) | None => name_at(position).map(Student::Named),
+                Some(folder) if is_personal => Some(StudentKey::Folder(folder.clone())),
+                Some(_) | None => name_at(position).map(StudentKey::Named),
             };
             if let Some(student) = student {
                 students.entry(student).or_default().push(*position);

@@ -32,11 +32,11 @@ pub struct Spreadsheet {
     delimiter: u8,
     /// Excel recognises UTF-8 only by a byte order mark.
     pub(crate) has_byte_order_mark: bool,
-    pub guess: Option<Guess>,
+    pub guess: Option<EncodingGuess>,
 }
 
 /// The encoding of a file that does not name its own. Excel uses that of the system's language.
-pub struct Guess {
+pub struct EncodingGuess {
     encoding: &'static str,
     /// The first word that depends on it.
     sample: String,
@@ -105,7 +105,7 @@ impl Spreadsheet {
     }
 }
 
-fn decoded(bytes: Vec<u8>) -> Result<(String, Option<Guess>), TextError> {
+fn decoded(bytes: Vec<u8>) -> Result<(String, Option<EncodingGuess>), TextError> {
     let is_utf16 = bytes.contains(&0);
     if is_utf16 || bytes.starts_with("\u{feff}".as_bytes()) || str::from_utf8(&bytes).is_ok() {
         return Ok((text_of(bytes)?, None));
@@ -126,14 +126,14 @@ fn decoded(bytes: Vec<u8>) -> Result<(String, Option<Guess>), TextError> {
     let (text, _) = encoding.decode_without_bom_handling(&bytes);
     let mut words = text.split(|sign: char| sign.is_ascii() && !sign.is_ascii_alphabetic());
     let sample = words.find(|word| !word.is_ascii()).unwrap_or_default();
-    let guess = Guess {
+    let guess = EncodingGuess {
         encoding: encoding.name(),
         sample: line_of(sample).chars().take(SAMPLE_MAX).collect(),
     };
     Ok((text_of(text.into_owned().into_bytes())?, Some(guess)))
 }
 
-impl fmt::Display for Guess {
+impl fmt::Display for EncodingGuess {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { encoding, sample } = self;
         write!(

@@ -15,15 +15,15 @@ use super::submissions::Submission;
 const MOODLE_MARK: &str = "_assignsubmission_";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Platform {
+pub enum LearningPlatform {
     Moodle,
     Canvas,
 }
 
 /// A student or a group, as the names of the files say.
 #[derive(Clone, Debug)]
-pub struct Owner {
-    pub(crate) platform: Platform,
+pub struct SubmissionOwner {
+    pub(crate) platform: LearningPlatform,
     /// The number of the participant or the group in Moodle, or that of the user in Canvas.
     pub id: u64,
     pub name: String,
@@ -31,19 +31,19 @@ pub struct Owner {
     pub(crate) is_anonymous: bool,
 }
 
-impl Owner {
+impl SubmissionOwner {
     /// Returns the owner of a path. What a student has handed in comes later in it, so it can't change that.
     pub fn of(path: &Path, roster: &Roster) -> Option<Self> {
-        static NAMES: LazyLock<[(Platform, Regex); 2]> = LazyLock::new(|| {
+        static NAMES: LazyLock<[(LearningPlatform, Regex); 2]> = LazyLock::new(|| {
             let regex = |pattern: &str| Regex::new(pattern).expect("a valid pattern");
             [
                 // The students without a group share a folder without a number.
                 (
-                    Platform::Moodle,
+                    LearningPlatform::Moodle,
                     regex(&format!("^(.*?)(?:_([0-9]+))?{MOODLE_MARK}")),
                 ),
                 (
-                    Platform::Canvas,
+                    LearningPlatform::Canvas,
                     regex(r"^(.*?)_(?:(?i:late)_)?([0-9]+)_(?:[0-9]+_|(?:text|link)\.html$)"),
                 ),
             ]
@@ -60,7 +60,7 @@ impl Owner {
             // `hw1_2026_03_anna.ron` looks like a file of Canvas, too. Only the gradebook can tell.
             let is_plain =
                 !name.is_empty() && !name.contains(|sign: char| sign == '_' || sign.is_ascii_digit());
-            let is_certain = platform == Platform::Moodle || is_plain || roster.has(platform, id);
+            let is_certain = platform == LearningPlatform::Moodle || is_plain || roster.has(platform, id);
             let is_anonymous = roster.hides(id, &name) || name.ends_with("Participant");
             is_certain.then_some(Self {
                 platform,

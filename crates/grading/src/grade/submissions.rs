@@ -11,8 +11,8 @@ use raft_play_files::save::text::{bytes_of, read_bytes, text_of};
 use zip::ZipArchive;
 
 use super::other_tasks;
-use super::roster::{Roster, Signature};
-use super::students::{self, Owner};
+use super::roster::{NameMatch, Roster};
+use super::students::{self, SubmissionOwner};
 
 /// Maximum number of zip archives inside each other.
 const NESTING_MAX: usize = 3;
@@ -29,8 +29,8 @@ pub struct Submission {
     /// The solution, or a sentence with the name of the file that says why there is none.
     pub script: Result<Solution, String>,
     /// The student, if the file comes from Moodle or Canvas.
-    pub owner: Option<Owner>,
-    pub signature: Signature,
+    pub owner: Option<SubmissionOwner>,
+    pub name_match: NameMatch,
     /// Remarks that a teacher should read.
     pub doubts: Vec<String>,
     /// True if it has the fields of a solution, even if it can't be read.
@@ -49,7 +49,7 @@ impl Submission {
 
     /// True if the name in the solution is not that of the student who handed it in.
     pub(crate) fn is_foreign(&self) -> bool {
-        self.signature != Signature::Own && !self.owner.as_ref().is_some_and(|owner| owner.is_anonymous)
+        self.name_match != NameMatch::Own && !self.owner.as_ref().is_some_and(|owner| owner.is_anonymous)
     }
 
     /// In anonymous marking, removes the name of the file.
@@ -68,7 +68,7 @@ impl Submission {
     }
 }
 
-pub struct Found<'a> {
+pub struct FoundSubmissions<'a> {
     roster: &'a Roster,
     pub submissions: Vec<Submission>,
     /// The files without a row, each with the reason.
@@ -80,8 +80,8 @@ pub struct Found<'a> {
 }
 
 /// Returns the submissions in the order of the arguments, and in each of them by name.
-pub fn find<'a>(named: &[PathBuf], task: &TaskText, roster: &'a Roster) -> Found<'a> {
-    let mut found = Found {
+pub fn find<'a>(named: &[PathBuf], task: &TaskText, roster: &'a Roster) -> FoundSubmissions<'a> {
+    let mut found = FoundSubmissions {
         roster,
         submissions: Vec::new(),
         skipped: Vec::new(),
@@ -93,7 +93,7 @@ pub fn find<'a>(named: &[PathBuf], task: &TaskText, roster: &'a Roster) -> Found
         let is_in_student = path
             .parent()
             .and_then(Path::file_name)
-            .is_some_and(|folder| Owner::of(folder.as_ref(), roster).is_some());
+            .is_some_and(|folder| SubmissionOwner::of(folder.as_ref(), roster).is_some());
         let above = path.ancestors().nth(1 + usize::from(is_in_student));
         found.above = above.map(Path::to_owned).unwrap_or_default();
         if path.is_dir() {
@@ -147,13 +147,13 @@ fn is_litter(path: &Path) -> bool {
         })
 }
 
-impl Found<'_> {
+impl FoundSubmissions<'_> {
     fn refuse(&mut self, path: &Path, reason: impl std::fmt::Display) {
         self.push(path, Err(format!("{}: {reason}", path.display())));
     }
 
-    fn owner(&self, path: &Path) -> Option<Owner> {
-        Owner::of(path.strip_prefix(&self.above).unwrap_or(path), self.roster)
+    fn owner(&self, path: &Path) -> Option<SubmissionOwner> {
+        SubmissionOwner::of(path.strip_prefix(&self.above).unwrap_or(path), self.roster)
     }
 
     fn push(&mut self, path: &Path, script: Result<Solution, String>) {
@@ -162,7 +162,7 @@ impl Found<'_> {
             .as_ref()
             .ok()
             .and_then(|solution| solution.script.student.as_deref());
-        let signature = owner
+        let name_match = owner
             .as_ref()
             .zip(signed)
             .map(|(owner, name)| self.roster.signature(owner, name));
@@ -170,7 +170,7 @@ impl Found<'_> {
             file: path.display().to_string(),
             script,
             owner,
-            signature: signature.unwrap_or(Signature::Own),
+            name_match: name_match.unwrap_or(NameMatch::Own),
             doubts: Vec::new(),
             has_fields: false,
             fit: None,

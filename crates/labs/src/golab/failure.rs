@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::run::{End, LENGTH_MAX, LOGGED_MAX, MEMORY_MAX, PRINTED_MAX, Ran, STANDSTILL_MAX};
+use super::run::{LENGTH_MAX, LOGGED_MAX, MEMORY_MAX, PRINTED_MAX, STANDSTILL_MAX, TestEnd, TestRun};
 
 /// A line of `t.Fatalf`, a line of a stack, and a number.
 static PATTERNS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
@@ -20,29 +20,29 @@ const LIBRARY: [&str; 5] = ["runtime/", "internal/", "sync/", "reflect/", "testi
 /// Maximum length of a sentence, in characters.
 const SENTENCE_MAX: usize = 300;
 
-pub fn sentence(ran: &Ran) -> String {
-    match ran.end {
-        End::Passed => "passed".to_owned(),
-        End::Failed => {
-            let lines: Vec<String> = ran.output.lines().into_iter().map(|line| line.text).collect();
+pub fn sentence(run: &TestRun) -> String {
+    match run.end {
+        TestEnd::Passed => "passed".to_owned(),
+        TestEnd::Failed => {
+            let lines: Vec<String> = run.output.lines().into_iter().map(|line| line.text).collect();
             cause(&lines)
                 .chars()
                 .filter(|c| !c.is_control())
                 .take(SENTENCE_MAX)
                 .collect()
         }
-        End::Hung => format!(
+        TestEnd::Hung => format!(
             "stopped: the clock stood still for {} s. A loop never waits",
             STANDSTILL_MAX.as_secs()
         ),
-        End::TooSlow => format!(
+        TestEnd::TooSlow => format!(
             "stopped after {} s of real time. Does a loop hardly wait?",
             LENGTH_MAX.as_secs()
         ),
-        End::Flooded => format!("stopped: it printed more than {} MiB", PRINTED_MAX >> 20),
-        End::LogTooLong => format!("stopped: its log has more than {} MiB", LOGGED_MAX >> 20),
-        End::TooLarge => format!("stopped: it needs more than {} GiB of memory", MEMORY_MAX >> 30),
-        End::Interrupted => "interrupted".to_owned(),
+        TestEnd::Flooded => format!("stopped: it printed more than {} MiB", PRINTED_MAX >> 20),
+        TestEnd::LogTooLong => format!("stopped: its log has more than {} MiB", LOGGED_MAX >> 20),
+        TestEnd::TooLarge => format!("stopped: it needs more than {} GiB of memory", MEMORY_MAX >> 30),
+        TestEnd::Interrupted => "interrupted".to_owned(),
     }
 }
 

@@ -7,8 +7,8 @@ use raft_simulator::check::Property;
 use raft_simulator::playground::StepRule;
 use serde::Deserialize;
 
-use super::output::Output;
-use super::run::{End, Ran};
+use super::output::TestOutput;
+use super::run::{TestEnd, TestRun};
 
 /// A tester that notices a harm fails within this time.
 const RECENT: Duration = Duration::from_secs(2);
@@ -22,7 +22,8 @@ const COMMANDS: &str = "SameCommands";
 
 /// A step against Figure 2, or a harm.
 #[derive(Clone, Deserialize)]
-pub struct Broken {
+#[serde(rename = "Broken")]
+pub struct BrokenRule {
     /// The name of a [`StepRule`], of a [`Property`], or of a harm on `applyCh`.
     pub rule: String,
     pub server: u64,
@@ -30,20 +31,20 @@ pub struct Broken {
     nanos: u64,
     /// The wrong steps that have led to a harm, the earliest first.
     #[serde(default)]
-    pub causes: Vec<Broken>,
+    pub causes: Vec<BrokenRule>,
     /// True if some testers allow it.
     pub is_doubtful: bool,
 }
 
 /// Why a run has failed.
 #[derive(Default)]
-pub struct Explanation {
-    pub harm: Option<Broken>,
+pub struct FailureExplanation {
+    pub harm: Option<BrokenRule>,
     pub lines: Vec<String>,
     has_hang: bool,
 }
 
-impl Explanation {
+impl FailureExplanation {
     /// Returns what the explanations of one mistake have in common. It is empty if the cause is unknown.
     pub fn root(&self) -> &str {
         if self.has_hang {
@@ -54,7 +55,7 @@ impl Explanation {
     }
 }
 
-impl Broken {
+impl BrokenRule {
     pub fn at(&self) -> VirtualTime {
         VirtualTime::from_nanos(self.nanos)
     }
@@ -110,19 +111,19 @@ impl Broken {
 }
 
 /// Returns only what has to do with the failure. Other broken rules may be unrelated.
-pub fn explain(ran: &Ran) -> Explanation {
-    let output = &ran.output;
-    if ran.end == End::Passed {
-        return Explanation::default();
+pub fn explain(run: &TestRun) -> FailureExplanation {
+    let output = &run.output;
+    if run.end == TestEnd::Passed {
+        return FailureExplanation::default();
     }
 
     let loops = output.loops();
-    if ran.end.is_stopped() && !loops.is_empty() {
+    if run.end.is_stopped() && !loops.is_empty() {
         let line = format!(
             "A goroutine runs a loop at {}, and never waits.",
             loops.join(" and at ")
         );
-        return Explanation {
+        return FailureExplanation {
             harm: None,
             lines: vec![line],
             has_hang: true,
@@ -131,7 +132,7 @@ pub fn explain(ran: &Ran) -> Explanation {
 
     let mut harms = output.broken();
     harms.retain(|broken| broken.step_rule().is_none());
-    let is_recent = |harm: &&Broken| output.now.since(harm.at()) <= RECENT;
+    let is_recent = |harm: &&BrokenRule| output.now.since(harm.at()) <= RECENT;
     let noticed = harms
         .iter()
         .find(|harm| harm.on_channel().is_some() && !harm.is_doubtful);
@@ -139,7 +140,7 @@ pub fn explain(ran: &Ran) -> Explanation {
     // A server that hangs fails any test. An old harm has not ended this one.
     let hang = output.hang();
     if !hang.is_empty() && !noticed.as_ref().is_some_and(is_recent) {
-        return Explanation {
+        return FailureExplanation {
             harm: None,
             lines: hang,
             has_hang: true,
@@ -156,8 +157,8 @@ pub fn explain(ran: &Ran) -> Explanation {
     let stall = output.stall();
     let harm = noticed.or_else(recent).cloned();
     let harm = harm.or_else(|| commit_without_majority(output).filter(|_| stall.is_empty()));
-    let lines = harm.as_ref().map_or(stall, Broken::lines);
-    Explanation {
+    let lines = harm.as_ref().map_or(stall, BrokenRule::lines);
+    FailureExplanation {
         harm,
         lines,
         has_hang: false,
@@ -165,7 +166,7 @@ pub fn explain(ran: &Ran) -> Explanation {
 }
 
 /// Testers notice this wrong step by itself, before it has done any harm.
-fn commit_without_majority(output: &Output) -> Option<Broken> {
+fn commit_without_majority(output: &TestOutput) -> Option<BrokenRule> {
     let mut steps = output.broken().into_iter();
     steps.find(|step| {
         step.step_rule() == Some(StepRule::CommitMajority) && output.now.since(step.at()) <= AWAITED

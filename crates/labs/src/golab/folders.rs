@@ -15,24 +15,24 @@ const ENTRIES_MAX: usize = 5_000;
 const BYTES_MAX: u64 = 64 << 20;
 
 /// The size and the time of each file. A folder has `None`.
-type Listing = BTreeMap<PathBuf, Option<(u64, Option<SystemTime>)>>;
+type FileListing = BTreeMap<PathBuf, Option<(u64, Option<SystemTime>)>>;
 
-pub(super) struct Folders {
+pub(super) struct LabFolders {
     home: PathBuf,
     /// The tested package, and the entries to copy, from `home`. A folder comes before its entries.
     package: PathBuf,
     entries: Vec<PathBuf>,
     /// The copies that no run has changed.
-    unused: (Sender<Copy>, Receiver<Copy>),
+    unused: (Sender<RunFolders>, Receiver<RunFolders>),
 }
 
 /// The folders of one run.
-pub struct Copy {
+pub struct RunFolders {
     root: TempDir,
-    before: Listing,
+    before: FileListing,
 }
 
-impl Folders {
+impl LabFolders {
     /// `package` must be `home`, or below it.
     pub(super) fn of(home: &Path, package: &Path) -> Self {
         let relative = |path: &Path| path.strip_prefix(home).unwrap_or(path).to_owned();
@@ -67,19 +67,19 @@ impl Folders {
     }
 
     /// Returns a copy that is as the student's folders are. A new one is made in `parent`.
-    pub(super) fn take(&self, parent: &Path) -> io::Result<Copy> {
-        if let Ok(copy) = self.unused.1.try_recv() {
-            return Ok(copy);
+    pub(super) fn take(&self, parent: &Path) -> io::Result<RunFolders> {
+        if let Ok(folders) = self.unused.1.try_recv() {
+            return Ok(folders);
         }
 
-        let mut copy = Copy {
+        let mut folders = RunFolders {
             root: tempfile::tempdir_in(parent)?,
-            before: Listing::new(),
+            before: FileListing::new(),
         };
-        fs::create_dir_all(self.package_in(&copy))?;
-        fs::create_dir(copy.temporary())?;
+        fs::create_dir_all(self.package_in(&folders))?;
+        fs::create_dir(folders.temporary())?;
         for entry in &self.entries {
-            let (from, to) = (self.home.join(entry), copy.home().join(entry));
+            let (from, to) = (self.home.join(entry), folders.home().join(entry));
             if from.is_dir() {
                 fs::create_dir_all(to)?;
             } else {
@@ -88,28 +88,28 @@ impl Folders {
             }
         }
 
-        copy.before = listing(copy.root.path());
-        Ok(copy)
+        folders.before = listing(folders.root.path());
+        Ok(folders)
     }
 
-    pub(super) fn package_in(&self, copy: &Copy) -> PathBuf {
-        copy.home().join(&self.package)
+    pub(super) fn package_in(&self, folders: &RunFolders) -> PathBuf {
+        folders.home().join(&self.package)
     }
 
     /// Takes a copy back for the next run. Returns it instead if the run has changed it.
-    pub(super) fn give_back(&self, copy: Copy) -> Option<Copy> {
-        if listing(copy.root.path()) != copy.before {
-            return Some(copy);
+    pub(super) fn give_back(&self, folders: RunFolders) -> Option<RunFolders> {
+        if listing(folders.root.path()) != folders.before {
+            return Some(folders);
         }
         self.unused
             .0
-            .send(copy)
+            .send(folders)
             .err()
             .map(crossbeam_channel::SendError::into_inner)
     }
 }
 
-impl Copy {
+impl RunFolders {
     /// The tester of 2026 looks for `src` in its folder's path.
     fn home(&self) -> PathBuf {
         self.root.path().join("src")
@@ -159,8 +159,8 @@ fn children(folder: &Path) -> BTreeSet<PathBuf> {
         .collect()
 }
 
-fn listing(root: &Path) -> Listing {
-    let mut listing = Listing::new();
+fn listing(root: &Path) -> FileListing {
+    let mut listing = FileListing::new();
     let mut folders = vec![root.to_owned()];
     while let Some(folder) = folders.pop() {
         for path in children(&folder) {

@@ -9,7 +9,7 @@ use raft_simulator::playground::RecordedPrint;
 use regex::Regex;
 use serde::Deserialize;
 
-use super::finding::Broken;
+use super::finding::BrokenRule;
 
 /// Sources of frames, as in `watch.go`. The others are servers, and 0 for the test.
 const NOTE: u8 = 252;
@@ -25,7 +25,7 @@ static CLOCK: LazyLock<Regex> =
 pub enum Note {
     /// A line for the Story.
     Seen(String),
-    Broken(Broken),
+    Broken(BrokenRule),
     /// The goroutines that have waited for long at this moment.
     Hang(Vec<String>),
     /// The facts of a stall in the seconds before this moment.
@@ -40,15 +40,15 @@ pub enum Note {
     UnknownSnapshot,
 }
 
-struct Frame {
+struct OutputLine {
     source: u8,
     at: VirtualTime,
     text: Vec<u8>,
 }
 
 #[derive(Default)]
-pub struct Output {
-    frames: Vec<Frame>,
+pub struct TestOutput {
+    lines: Vec<OutputLine>,
     /// Time of the last frame.
     pub now: VirtualTime,
     /// The time at which earlier prints were last dropped.
@@ -58,7 +58,7 @@ pub struct Output {
     pub(super) logged: u64,
 }
 
-impl Output {
+impl TestOutput {
     /// Reads one frame, or `limit` bytes of it. It is added by the returned function, which never waits.
     pub(super) fn read(from: &mut impl Read, limit: u64) -> io::Result<impl FnOnce(&mut Self) + 'static> {
         let (mut source, mut at, mut length) = ([0], [0; 8], [0; 4]);
@@ -73,9 +73,9 @@ impl Output {
             match source {
                 ALIVE => return,
                 JSON | NOTE => output.logged += length,
-                _ => output.printed += length + size_of::<Frame>() as u64,
+                _ => output.printed += length + size_of::<OutputLine>() as u64,
             }
-            output.frames.push(Frame { source, at, text });
+            output.lines.push(OutputLine { source, at, text });
 
             // A correct server can print much in a long test. Only a flood within a second is stopped.
             if output.printed > limit && at.since(output.dropped).as_secs() >= 1 {
@@ -86,24 +86,24 @@ impl Output {
 
     /// Keeps the last frame, which can say why the test has failed.
     fn drop_earlier_prints(&mut self) {
-        let last = self.frames.pop();
-        self.frames.retain(|frame| matches!(frame.source, JSON | NOTE));
+        let last = self.lines.pop();
+        self.lines.retain(|line| matches!(line.source, JSON | NOTE));
         let text = b"(The earlier prints are left out, because there were too many.)\n".to_vec();
-        self.frames.push(Frame {
+        self.lines.push(OutputLine {
             source: 0,
             at: self.now,
             text,
         });
-        self.frames.extend(last);
+        self.lines.extend(last);
         self.printed = 0;
         self.dropped = self.now;
     }
 
     /// Returns the lines of JSON.
     pub fn json(&self) -> String {
-        let frames = self.frames.iter().filter(|frame| frame.source == JSON);
-        frames
-            .map(|frame| String::from_utf8_lossy(&frame.text) + "\n")
+        let lines = self.lines.iter().filter(|line| line.source == JSON);
+        lines
+            .map(|line| String::from_utf8_lossy(&line.text) + "\n")
             .collect()
     }
 
@@ -111,11 +111,11 @@ impl Output {
     pub fn notes(&self) -> Vec<(VirtualTime, usize, Note)> {
         let mut steps = 0;
         let mut notes = Vec::new();
-        for frame in &self.frames {
-            steps += usize::from(frame.source == JSON);
-            if frame.source == NOTE {
+        for line in &self.lines {
+            steps += usize::from(line.source == JSON);
+            if line.source == NOTE {
                 // The last frame of a killed process can be incomplete.
-                notes.extend(serde_json::from_slice(&frame.text).map(|note| (frame.at, steps, note)));
+                notes.extend(serde_json::from_slice(&line.text).map(|note| (line.at, steps, note)));
             }
         }
         notes
@@ -130,7 +130,7 @@ impl Output {
     }
 
     /// Returns the first step against each rule, and the first harm of each kind, in order.
-    pub fn broken(&self) -> Vec<Broken> {
+    pub fn broken(&self) -> Vec<BrokenRule> {
         self.picked(|_, note| match note {
             Note::Broken(broken) => Some(broken),
             _ => None,
@@ -185,7 +185,7 @@ impl Output {
             let text = CLOCK.replace(text.trim(), "").into_owned();
             lines.extend((!text.is_empty()).then(|| RecordedPrint::new(at, steps, node, text)));
         };
-        for Frame { source, at, text } in &self.frames {
+        for OutputLine { source, at, text } in &self.lines {
             match *source {
                 JSON => steps += 1,
                 NOTE => {}
@@ -214,14 +214,14 @@ mod tests {
     #[test]
     fn only_a_quick_flood_passes_the_limit() {
         for (pause_ms, is_flood) in [(1, true), (300, false)] {
-            let mut output = Output::default();
+            let mut output = TestOutput::default();
             for number in 0..100_u64 {
                 let at = number * pause_ms * 1_000_000;
                 let frame = [&[1][..], &at.to_le_bytes(), &100_u32.to_le_bytes(), &[b'x'; 100]].concat();
-                Output::read(&mut io::Cursor::new(frame), 1_000).unwrap()(&mut output);
+                TestOutput::read(&mut io::Cursor::new(frame), 1_000).unwrap()(&mut output);
             }
             assert_eq!(output.printed > 1_000, is_flood);
-            assert_eq!(output.frames.len() > 10, is_flood);
+            assert_eq!(output.lines.len() > 10, is_flood);
         }
     }
 }

@@ -15,9 +15,9 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{RecvTimeoutError, bounded};
 use raft_play_system::process::memory_of;
 
-use super::folders::Copy;
-use super::output::Output;
-use super::{GoLabError, Lab};
+use super::folders::RunFolders;
+use super::output::TestOutput;
+use super::{BuiltLab, GoLabError};
 
 /// Real time for which the virtual clock may stand still.
 pub(super) const STANDSTILL_MAX: Duration = Duration::from_secs(10);
@@ -32,7 +32,7 @@ const CHECK: Duration = Duration::from_millis(100);
 
 /// How a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum End {
+pub enum TestEnd {
     Passed,
     Failed,
     Hung,
@@ -43,33 +43,33 @@ pub enum End {
     Interrupted,
 }
 
-impl End {
+impl TestEnd {
     /// True if the run was stopped at a limit.
     pub fn is_stopped(self) -> bool {
         !matches!(self, Self::Passed | Self::Failed)
     }
 }
 
-pub struct Ran {
-    pub end: End,
-    pub output: Output,
+pub struct TestRun {
+    pub end: TestEnd,
+    pub output: TestOutput,
     /// Its folders, if it has changed them.
-    pub changed: Option<Copy>,
+    pub changed: Option<RunFolders>,
 }
 
-impl Lab<'_> {
+impl BuiltLab<'_> {
     pub(super) fn execute(
         &self,
         option: &str,
         seed: u64,
         variables: &[(&str, &str)],
-    ) -> Result<Ran, GoLabError> {
+    ) -> Result<TestRun, GoLabError> {
         let run = || {
-            let copy = self.folders.take(self.folder.path())?;
+            let folders = self.folders.take(self.folder.path())?;
             let mut child = Command::new(self.tests())
                 .arg(option)
-                .current_dir(self.folders.package_in(&copy))
-                .env("TMPDIR", copy.temporary())
+                .current_dir(self.folders.package_in(&folders))
+                .env("TMPDIR", folders.temporary())
                 .env("VIS_ENABLE", "never")
                 .env("RAFT_PLAY_SEED", seed.to_string())
                 .env("RAFT_PLAY_OWN", &self.copy.own_files)
@@ -79,23 +79,23 @@ impl Lab<'_> {
                 .stderr(Stdio::null())
                 .spawn()?;
             let (end, output) = self.watch(&mut child)?;
-            Ok(Ran {
+            Ok(TestRun {
                 end,
                 output,
-                changed: self.folders.give_back(copy),
+                changed: self.folders.give_back(folders),
             })
         };
         run().map_err(GoLabError::Run)
     }
 
     /// Reads the output until the process ends, or passes a limit.
-    fn watch(&self, child: &mut Child) -> io::Result<(End, Output)> {
+    fn watch(&self, child: &mut Child) -> io::Result<(TestEnd, TestOutput)> {
         const LOCK: &str = "neither thread panics with it";
         let mut pipe = BufReader::with_capacity(1 << 16, child.stdout.take().expect("it is piped"));
-        let (output, (reading, ended)) = (Mutex::new(Output::default()), bounded::<()>(0));
+        let (output, (reading, ended)) = (Mutex::new(TestOutput::default()), bounded::<()>(0));
         let stopped = thread::scope(|scope| {
             scope.spawn(|| {
-                while let Ok(add) = Output::read(&mut pipe, PRINTED_MAX) {
+                while let Ok(add) = TestOutput::read(&mut pipe, PRINTED_MAX) {
                     add(&mut output.lock().expect(LOCK));
                 }
                 drop(reading);
@@ -108,12 +108,12 @@ impl Lab<'_> {
                     moved = (Some(output.now), Instant::now());
                 }
                 let limits = [
-                    (self.interrupted.load(Ordering::Relaxed), End::Interrupted),
-                    (output.printed > PRINTED_MAX, End::Flooded),
-                    (output.logged > LOGGED_MAX, End::LogTooLong),
-                    (memory > MEMORY_MAX, End::TooLarge),
-                    (moved.1.elapsed() > STANDSTILL_MAX, End::Hung),
-                    (begun.elapsed() > LENGTH_MAX, End::TooSlow),
+                    (self.interrupted.load(Ordering::Relaxed), TestEnd::Interrupted),
+                    (output.printed > PRINTED_MAX, TestEnd::Flooded),
+                    (output.logged > LOGGED_MAX, TestEnd::LogTooLong),
+                    (memory > MEMORY_MAX, TestEnd::TooLarge),
+                    (moved.1.elapsed() > STANDSTILL_MAX, TestEnd::Hung),
+                    (begun.elapsed() > LENGTH_MAX, TestEnd::TooSlow),
                 ];
                 if let Some((_, end)) = limits.into_iter().find(|(is_passed, _)| *is_passed) {
                     // An error means that it has just ended.
@@ -124,9 +124,9 @@ impl Lab<'_> {
             None
         });
         let own = if child.wait()?.success() {
-            End::Passed
+            TestEnd::Passed
         } else {
-            End::Failed
+            TestEnd::Failed
         };
         let output = output.into_inner().expect(LOCK);
         Ok((stopped.unwrap_or(own), output))

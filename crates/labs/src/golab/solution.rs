@@ -29,11 +29,11 @@ const OLD_PACKAGES: [&str; 9] = [
 ];
 
 /// The names and texts of the Go files in a folder.
-type Package = BTreeMap<String, String>;
+type GoPackage = BTreeMap<String, String>;
 
 /// The tested package and all that it imports from its module.
 #[derive(Default)]
-pub(super) struct Solution {
+pub(super) struct GoSolution {
     root: PathBuf,
     go_mod: String,
     module: String,
@@ -41,11 +41,11 @@ pub(super) struct Solution {
     tested: String,
     /// The folders of packages that are modules of their own, by the names of these modules.
     modules: BTreeMap<String, String>,
-    packages: BTreeMap<String, Package>,
+    packages: BTreeMap<String, GoPackage>,
 }
 
 /// The copy of a solution.
-pub(super) struct Copied {
+pub(super) struct CopiedSolution {
     /// The folder of the tested package.
     pub(super) package: PathBuf,
     /// The import path of our own package.
@@ -76,7 +76,7 @@ fn entries(folder: &Path) -> Result<Vec<PathBuf>, GoLabError> {
     Ok(entries.map(|entry| entry.path()).collect())
 }
 
-fn package(folder: &Path) -> Result<Package, GoLabError> {
+fn package(folder: &Path) -> Result<GoPackage, GoLabError> {
     let files = entries(folder)?
         .into_iter()
         .filter(|path| path.is_file() && path.extension().is_some_and(|ending| ending == "go"));
@@ -120,7 +120,7 @@ fn candidates(folder: &Path) -> Result<BTreeSet<PathBuf>, GoLabError> {
     Ok(has_tests.then(|| folder.to_owned()).into_iter().collect())
 }
 
-impl Solution {
+impl GoSolution {
     /// Reads the solution in or below a folder.
     pub(super) fn find(folder: &Path) -> Result<Self, GoLabError> {
         let found = match &Vec::from_iter(candidates(folder)?)[..] {
@@ -259,7 +259,7 @@ impl Solution {
     }
 
     /// Writes the copy.
-    pub(super) fn copy_to(mut self, root: &Path) -> Result<Copied, GoLabError> {
+    pub(super) fn copy_to(mut self, root: &Path) -> Result<CopiedSolution, GoLabError> {
         let in_stacks = |(package, file): (String, String)| {
             Path::new(&self.module)
                 .join(package)
@@ -267,7 +267,7 @@ impl Solution {
                 .display()
                 .to_string()
         };
-        let copied = Copied {
+        let copied = CopiedSolution {
             package: root.join(&self.tested),
             hooks: format!("{}/raftplay", self.module),
             own_files: self

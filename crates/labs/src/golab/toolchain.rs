@@ -21,14 +21,16 @@ const ADDED: [(&str, &str); 6] = [
 ];
 
 #[derive(Deserialize)]
-struct Table {
+#[serde(rename = "Table")]
+struct PatchTable {
     oldest: u32,
     newest: u32,
-    patches: Vec<Patch>,
+    patches: Vec<RuntimePatch>,
 }
 
 #[derive(Deserialize)]
-struct Patch {
+#[serde(rename = "Patch")]
+struct RuntimePatch {
     reason: String,
     /// The first version that needs it.
     #[serde(default)]
@@ -38,20 +40,20 @@ struct Patch {
     put: String,
 }
 
-pub(super) struct Toolchain {
+pub(super) struct GoToolchain {
     root: PathBuf,
     overlay: PathBuf,
     /// For a Go that is newer than our patches: the message if it turns out not to work.
-    pub(super) doubt: Option<Doubt>,
+    pub(super) unsupported: Option<UnsupportedGoVersion>,
 }
 
 /// A Go that is newer than all patches. It is used only if it passes a self-test.
-pub(super) struct Doubt {
+pub(super) struct UnsupportedGoVersion {
     version: String,
     supported: String,
 }
 
-impl Doubt {
+impl UnsupportedGoVersion {
     /// Returns the error for a Go that has failed the self-test.
     pub(super) fn error(&self) -> GoLabError {
         unusable(GoLabError::NewGo(self.version.clone()), &self.supported)
@@ -66,10 +68,10 @@ fn unusable(problem: GoLabError, supported: &str) -> GoLabError {
     }
 }
 
-impl Toolchain {
+impl GoToolchain {
     /// Writes the overlay to a folder, for the Go that the student gets in the folder of the lab.
     pub(super) fn patched(folder: &Path, lab: &Path) -> Result<Self, GoLabError> {
-        let Table {
+        let PatchTable {
             oldest,
             newest,
             patches,
@@ -93,7 +95,7 @@ impl Toolchain {
             .and_then(|minor| minor.parse().ok())
             .filter(|minor| *minor >= oldest);
         let minor = minor.ok_or_else(|| unusable(GoLabError::OldGo(version.to_owned())))?;
-        let doubt = (minor > newest).then(|| Doubt {
+        let unsupported = (minor > newest).then(|| UnsupportedGoVersion {
             version: version.to_owned(),
             supported: supported.clone(),
         });
@@ -137,7 +139,11 @@ impl Toolchain {
         }
         let overlay = folder.join("overlay.json");
         write(&overlay, &json!({"Replace": replaced}).to_string())?;
-        Ok(Self { root, overlay, doubt })
+        Ok(Self {
+            root,
+            overlay,
+            unsupported,
+        })
     }
 
     /// Builds the tests of a package as a program.

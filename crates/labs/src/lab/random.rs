@@ -12,7 +12,7 @@ use raft_server::machine::KeyValue;
 use raft_simulator::check::Property;
 use raft_simulator::fuzz::{Broken, Campaign, Options, Run, shrink};
 
-use super::situation::{Mistake, rule_of};
+use super::situation::{FailedRun, rule_of};
 use crate::programs::Programs;
 use crate::programs::open_files::clusters_at_once;
 
@@ -30,7 +30,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 
 /// Runs the program with random faults. Returns its first mistake, in a run that is as short as
 /// possible.
-pub fn mistake(programs: &Programs, seed: u64, runs: u64, interrupted: &AtomicBool) -> Option<Mistake> {
+pub fn mistake(programs: &Programs, seed: u64, runs: u64, interrupted: &AtomicBool) -> Option<FailedRun> {
     let runs = runs / NODES.len() as u64;
     let mut clusters = NODES.into_iter();
     clusters.find_map(|nodes| mistake_of(programs, nodes, seed..seed + runs, interrupted))
@@ -51,7 +51,7 @@ fn mistake_of(
     nodes: u64,
     seeds: Range<u64>,
     interrupted: &AtomicBool,
-) -> Option<Mistake> {
+) -> Option<FailedRun> {
     let campaign = Campaign {
         first: seeds.start,
         end: Some(seeds.end),
@@ -102,7 +102,7 @@ fn mistake_of(
         Broken::WrongStep(rule) => Some(format!("{}: {}.", rule.section(), rule.sentence())),
         _ => None,
     };
-    Some(Mistake {
+    Some(FailedRun {
         is_protocol: failure.broken == Broken::Property(Property::ProgramAnswers),
         sentence: format!("{} (at {} s, seed {})", failure.detail, failure.at, plan.seed),
         wrong_steps,

@@ -1,7 +1,7 @@
 //! Runs a program in a situation, and finds its first mistake.
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{Player, Stop};
+use raft_play_files::__private::player::{CommandPlayer, StopReason};
 use raft_play_files::lesson::{Condition, Watch};
 use raft_play_files::save::script::Script;
 use raft_server::machine::KeyValue;
@@ -10,13 +10,13 @@ use raft_simulator::playground::{
     Command, HostKind, ProgramSource, Settings, TimedCommand, World, WorldError, WorldOptions, WrongStep,
 };
 
-use super::stages::{Situation, stage_of};
+use super::stages::{LabSituation, stage_of};
 use crate::programs::Programs;
 use crate::programs::observed::has_clock;
 
 /// Why a cluster of the user's programs can't start.
 #[derive(Debug, thiserror::Error)]
-pub enum StartError {
+pub enum LabStartError {
     #[error("{0}")]
     Programs(String),
     #[error(transparent)]
@@ -24,7 +24,7 @@ pub enum StartError {
 }
 
 /// A run in which the program made a mistake.
-pub struct Mistake {
+pub struct FailedRun {
     /// What is wrong, in a sentence.
     pub sentence: String,
     /// The steps that broke a rule of Figure 2. They led to the mistake.
@@ -39,7 +39,7 @@ pub struct Mistake {
     pub script: Script,
 }
 
-impl Situation {
+impl LabSituation {
     /// Runs the situation. Returns the first mistake of the program, if it makes one. Adds the steps
     /// that break a rule of a later stage to `wrong_steps`.
     pub fn mistake(
@@ -47,7 +47,7 @@ impl Situation {
         programs: &Programs,
         (stage, seed): (usize, u64),
         wrong_steps: &mut Vec<WrongStep>,
-    ) -> Result<Option<Mistake>, StartError> {
+    ) -> Result<Option<FailedRun>, LabStartError> {
         let mut commands = self.script();
         let mut attempt = self.attempt(programs, seed, &commands)?;
         wrong_steps.extend_from_slice(attempt.world.wrong_steps());
@@ -71,7 +71,7 @@ impl Situation {
                 }
             }
         }
-        let Attempt {
+        let SituationAttempt {
             world,
             executed,
             wrong,
@@ -85,7 +85,7 @@ impl Situation {
         let rule = rule.map(|step| format!("{}: {}.", step.rule.section(), step.rule.sentence()));
         let step = cause.filter(|_| wrong.is_none());
         let at = step.map_or(world.now(), |step| step.at);
-        Ok(wrong.or(step.map(ToString::to_string)).map(|sentence| Mistake {
+        Ok(wrong.or(step.map(ToString::to_string)).map(|sentence| FailedRun {
             is_protocol,
             sentence: format!("{sentence} (at {at} s, seed {seed})"),
             wrong_steps: world.wrong_steps().to_vec(),
@@ -133,7 +133,7 @@ impl Situation {
         programs: &Programs,
         seed: u64,
         commands: &[TimedCommand],
-    ) -> Result<Attempt, StartError> {
+    ) -> Result<SituationAttempt, LabStartError> {
         let options = WorldOptions {
             nodes: self.nodes,
             seed,
@@ -141,11 +141,11 @@ impl Situation {
             host: HostKind::Inline,
             data_dir: None,
         };
-        let started = programs.start(self.nodes).map_err(StartError::Programs)?;
+        let started = programs.start(self.nodes).map_err(LabStartError::Programs)?;
         let mut world = World::with_programs(options, started)?;
         let mut executed = 0;
         let wrong = self.play(&mut world, commands, &mut executed, self.is_staged(programs));
-        Ok(Attempt {
+        Ok(SituationAttempt {
             world,
             executed,
             wrong,
@@ -164,12 +164,12 @@ impl Situation {
         for &(millis, fact) in self.facts {
             let at = VirtualTime::from_nanos(millis * 1_000_000);
             let due = commands[*executed..].iter().take_while(|timed| timed.at < at);
-            let mut player = Player::through(at)
+            let mut player = CommandPlayer::through(at)
                 .after(due.cloned())
                 .stopping_at_violations(true);
 
             let planned = *executed + player.commands_left();
-            while let Stop::Refused(_, error) = player.play(world) {
+            while let StopReason::Refused(_, error) = player.play(world) {
                 if is_staged {
                     *executed = planned - player.commands_left() - 1;
                     // For example, there is no leader.
@@ -200,7 +200,7 @@ fn wrong_step(world: &World<KeyValue>, stage: usize) -> Option<&WrongStep> {
 }
 
 /// A cluster after the commands of a situation.
-struct Attempt {
+struct SituationAttempt {
     world: World<KeyValue>,
     /// Number of commands up to the first mistake.
     executed: usize,
@@ -208,7 +208,7 @@ struct Attempt {
     wrong: Option<String>,
 }
 
-impl Attempt {
+impl SituationAttempt {
     fn violated(&self) -> Option<Property> {
         self.world.violation().map(|violation| violation.property)
     }

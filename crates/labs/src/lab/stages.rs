@@ -10,17 +10,17 @@ use raft_simulator::playground::StepRule;
 pub const REVISION: u8 = 4;
 
 /// A part of Raft, which can be tested without the later ones.
-pub struct Stage {
+pub struct LabStage {
     pub title: &'static str,
     /// Abilities that the program needs.
     pub task: &'static str,
-    pub situations: &'static [Situation],
+    pub situations: &'static [LabSituation],
     /// Number of additional runs with random faults.
     pub random_runs: u64,
 }
 
 /// Commands, and what must be true afterwards.
-pub struct Situation {
+pub struct LabSituation {
     /// Behaviour of a correct program.
     pub expected: &'static str,
     /// The first revision of the lab that has this situation.
@@ -43,7 +43,7 @@ pub struct Situation {
 /// The situations leave all freedom that the paper leaves. For example, a server may ignore candidates
 /// while it has a leader (§6). So before `FireTimer`, the voters that have heard from a leader restart:
 /// they forget it.
-pub const STAGES: &[Stage] = &[
+pub const STAGES: &[LabStage] = &[
     elections::VOTE,
     elections::ELECT,
     elections::KEEP,

@@ -12,15 +12,15 @@ use strsim::osa_distance;
 
 /// A struct from an object whose field names were checked. A name is an error if it is similar to
 /// that of a missing field.
-pub(crate) struct Checked<T> {
+pub(crate) struct CheckedObject<T> {
     pub(crate) value: T,
     /// The other unknown names, and the known ones. Some objects can have further fields.
-    unknown: Option<Unknown>,
+    unknown: Option<UnknownFields>,
 }
 
-type Unknown = (Vec<String>, &'static [&'static str]);
+type UnknownFields = (Vec<String>, &'static [&'static str]);
 
-impl<T> Checked<T> {
+impl<T> CheckedObject<T> {
     /// Returns the names of the fields that the struct does not have.
     pub(crate) fn unknown(&self) -> &[String] {
         self.unknown.as_ref().map_or(&[], |(names, _)| names)
@@ -42,10 +42,10 @@ impl<T> Checked<T> {
     }
 }
 
-impl<'de, T: Deserialize<'de>> Deserialize<'de> for Checked<T> {
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for CheckedObject<T> {
     fn deserialize<D: Deserializer<'de>>(object: D) -> Result<Self, D::Error> {
         let mut unknown = None;
-        let value = T::deserialize(Object {
+        let value = T::deserialize(ObjectDeserializer {
             object,
             unknown: &mut unknown,
         })?;
@@ -54,12 +54,12 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Checked<T> {
 }
 
 /// Deserializes a struct, and checks the names of its fields.
-struct Object<'a, D> {
+struct ObjectDeserializer<'a, D> {
     object: D,
-    unknown: &'a mut Option<Unknown>,
+    unknown: &'a mut Option<UnknownFields>,
 }
 
-impl<'de, D: Deserializer<'de>> Deserializer<'de> for Object<'_, D> {
+impl<'de, D: Deserializer<'de>> Deserializer<'de> for ObjectDeserializer<'_, D> {
     type Error = D::Error;
 
     fn deserialize_struct<V: Visitor<'de>>(
@@ -90,7 +90,7 @@ impl<'de, D: Deserializer<'de>> Deserializer<'de> for Object<'_, D> {
 struct StructVisitor<'a, V> {
     visitor: V,
     known: &'static [&'static str],
-    unknown: &'a mut Option<Unknown>,
+    unknown: &'a mut Option<UnknownFields>,
 }
 
 impl<'de, V: Visitor<'de>> Visitor<'de> for StructVisitor<'_, V> {
@@ -102,13 +102,13 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for StructVisitor<'_, V> {
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<V::Value, A::Error> {
         let known = self.known;
-        let mut names = Names {
+        let mut names = ObjectFieldNames {
             known,
             present: 0,
             unknown: Vec::new(),
             is_complete: false,
         };
-        let fields = Fields {
+        let fields = ObjectFields {
             map,
             names: &mut names,
         };
@@ -126,7 +126,7 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for StructVisitor<'_, V> {
 }
 
 /// The names of an object's fields.
-struct Names<'de> {
+struct ObjectFieldNames<'de> {
     known: &'static [&'static str],
     /// One bit for each known name that the object has.
     present: u64,
@@ -135,7 +135,7 @@ struct Names<'de> {
     is_complete: bool,
 }
 
-impl Names<'_> {
+impl ObjectFieldNames<'_> {
     /// Returns an unknown name that is similar to a missing one, and the missing one.
     fn misspelled(&self) -> Option<(&str, &'static str)> {
         self.unknown.iter().find_map(|written| {
@@ -155,12 +155,12 @@ fn is_misspelled(written: &str, known: &str) -> bool {
 }
 
 /// The fields of an object. Notes their names.
-struct Fields<'a, 'de, A> {
+struct ObjectFields<'a, 'de, A> {
     map: A,
-    names: &'a mut Names<'de>,
+    names: &'a mut ObjectFieldNames<'de>,
 }
 
-impl<'de, A: MapAccess<'de>> MapAccess<'de> for Fields<'_, 'de, A> {
+impl<'de, A: MapAccess<'de>> MapAccess<'de> for ObjectFields<'_, 'de, A> {
     type Error = A::Error;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, key: K) -> Result<Option<K::Value>, A::Error> {
@@ -216,7 +216,7 @@ mod tests {
             term: u64,
             granted: Option<bool>,
         }
-        let read = |text| serde_json::from_str::<Checked<Vote>>(text);
+        let read = |text| serde_json::from_str::<CheckedObject<Vote>>(text);
         let wrong = |text| read(text).err().expect(text).to_string();
         let error = wrong(r#"{"term": 1, "grantd": true}"#);
         assert!(

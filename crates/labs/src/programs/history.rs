@@ -15,7 +15,7 @@ use raft_simulator::playground::{
 };
 
 use super::lines::{self, ReportedLog};
-use super::process::{Launcher, Process, shortened};
+use super::process::{ProgramLauncher, ProgramProcess, shortened};
 
 /// Number of events between two dumps of a program, at the beginning.
 const EVENTS_PER_DUMP: u32 = 200;
@@ -28,16 +28,16 @@ const ANSWERS_MAX: u64 = 64 << 20;
 const BATCH_MAX: usize = 16 << 10;
 
 /// A running program, and how far it is.
-struct Live {
-    process: Process,
+struct LiveProgram {
+    process: ProgramProcess,
     /// The last event that it handled. `None` for a new process.
     at: Option<EventId>,
     /// The log that it last reported.
     log: ReportedLog,
 }
 
-impl Live {
-    fn start(launcher: &Launcher) -> Result<Self, String> {
+impl LiveProgram {
+    fn start(launcher: &ProgramLauncher) -> Result<Self, String> {
         Ok(Self {
             process: launcher.launch()?,
             at: None,
@@ -48,41 +48,41 @@ impl Live {
     /// Passes an event to the program. After a failure, the process is of no use any more.
     fn ask(
         &mut self,
-        launcher: &Launcher,
+        launcher: &ProgramLauncher,
         (event, now): (&ProgramEvent, Option<Duration>),
     ) -> Result<(Arc<ProgramAnswer>, Option<ProgramClock>), ProgramFailure> {
         let line = self
             .process
             .ask(lines::name_of(event, now), &lines::line_at(event, now));
         let read = line.and_then(|line| lines::answer_at((event, now), &line, &mut self.log));
-        let read = read.map_err(|what| self.failure(launcher, &what))?;
-        if now.is_none() && read.clock.is_some() {
+        let parsed = read.map_err(|what| self.failure(launcher, &what))?;
+        if now.is_none() && parsed.clock.is_some() {
             launcher.has_clock.store(true, Ordering::Relaxed);
             launcher
                 .is_for_labrpc
-                .store(read.is_for_labrpc, Ordering::Relaxed);
+                .store(parsed.is_for_labrpc, Ordering::Relaxed);
         }
         let printed = self.process.printed();
         Ok((
             Arc::new(ProgramAnswer {
                 printed,
-                ..read.answer
+                ..parsed.answer
             }),
-            read.clock,
+            parsed.clock,
         ))
     }
 
     /// Returns the program at this moment.
-    fn dump(&mut self, launcher: &Launcher) -> Result<Dump, ProgramFailure> {
+    fn dump(&mut self, launcher: &ProgramLauncher) -> Result<ProgramDump, ProgramFailure> {
         let line = self.process.ask("dump", lines::DUMP);
         let text = line.and_then(|line| lines::dump_of(&line));
         let text = text.map_err(|what| self.failure(launcher, &what))?;
         let log = self.log.clone();
-        Ok(Dump { text, log })
+        Ok(ProgramDump { text, log })
     }
 
     /// Returns the program to an earlier moment, or to one of another branch.
-    fn restore(&mut self, launcher: &Launcher, dump: &Dump) -> Result<(), ProgramFailure> {
+    fn restore(&mut self, launcher: &ProgramLauncher, dump: &ProgramDump) -> Result<(), ProgramFailure> {
         let line = self.process.ask("restore", &lines::restoring(&dump.text));
         let restored = line.and_then(|line| lines::check_restored(&line));
         restored.map_err(|what| self.failure(launcher, &what))?;
@@ -92,7 +92,7 @@ impl Live {
 
     /// Adds the subject to the description of a mistake, and what the program printed to standard
     /// error.
-    fn failure(&mut self, launcher: &Launcher, what: &str) -> ProgramFailure {
+    fn failure(&mut self, launcher: &ProgramLauncher, what: &str) -> ProgramFailure {
         let printed = self.process.printed();
         launcher.last_words.get_or_init(|| printed.clone());
         // Node.js, for example, prints its version after the error.
@@ -114,8 +114,8 @@ impl Live {
 
 /// A program in a run that only moves forward.
 pub(super) struct ForwardProgram {
-    launcher: Launcher,
-    live: Option<Live>,
+    launcher: ProgramLauncher,
+    live: Option<LiveProgram>,
     last: u32,
     has_clock: bool,
 }
@@ -126,8 +126,8 @@ impl ForwardProgram {
     /// # Errors
     ///
     /// Returns a sentence for the user if it can't start.
-    pub(super) fn start(launcher: Launcher) -> Result<Self, String> {
-        let live = Some(Live::start(&launcher)?);
+    pub(super) fn start(launcher: ProgramLauncher) -> Result<Self, String> {
+        let live = Some(LiveProgram::start(&launcher)?);
         Ok(Self {
             launcher,
             live,
@@ -155,7 +155,7 @@ impl Program for ForwardProgram {
     ) -> Result<TimedAnswer, ProgramFailure> {
         let mut live = match self.live.take().filter(|live| live.at == after) {
             Some(live) => live,
-            None if after.is_none() => Live::start(&self.launcher)?,
+            None if after.is_none() => LiveProgram::start(&self.launcher)?,
             None => return Err(format!("{}'s program can't go back in time", self.launcher.server()).into()),
         };
         let now = (self.has_clock && after.is_some()).then_some(now);
@@ -170,7 +170,7 @@ impl Program for ForwardProgram {
 }
 
 /// An event with its answer.
-struct Known {
+struct KnownAnswer {
     after: Option<EventId>,
     event: ProgramEvent,
     /// The time of the event, and the clock after it, if the program has one.
@@ -181,18 +181,18 @@ struct Known {
     /// Events that followed, in each branch of the run another one.
     next: Vec<EventId>,
     /// The program after this event.
-    dump: Option<Dump>,
+    dump: Option<ProgramDump>,
     /// Number of events since the last dump, or since the start of the process.
     since_dump: u32,
 }
 
 /// A program at one moment, and the log that it had reported.
-struct Dump {
+struct ProgramDump {
     text: Arc<str>,
     log: ReportedLog,
 }
 
-impl Dump {
+impl ProgramDump {
     /// Returns the approximate size in memory, in bytes. The contents of entries are shared.
     fn weight(&self) -> u64 {
         self.text.len() as u64 + self.log.weight()
@@ -201,10 +201,10 @@ impl Dump {
 
 /// A program whose answers are remembered.
 pub(super) struct RewindableProgram {
-    launcher: Launcher,
-    live: Option<Live>,
+    launcher: ProgramLauncher,
+    live: Option<LiveProgram>,
     /// All events so far. An [`EventId`] is a position in this list.
-    known: Vec<Known>,
+    known: Vec<KnownAnswer>,
     /// The first events of all processes.
     first: Vec<EventId>,
     /// Events with a remembered answer, oldest first, and the approximate size of each answer in
@@ -225,8 +225,8 @@ impl RewindableProgram {
     /// # Errors
     ///
     /// Returns a sentence for the user if it can't start.
-    pub(super) fn start(launcher: Launcher) -> Result<Self, String> {
-        let live = Some(Live::start(&launcher)?);
+    pub(super) fn start(launcher: ProgramLauncher) -> Result<Self, String> {
+        let live = Some(LiveProgram::start(&launcher)?);
         Ok(Self {
             launcher,
             live,
@@ -241,11 +241,11 @@ impl RewindableProgram {
         })
     }
 
-    fn known(&self, id: EventId) -> &Known {
+    fn known(&self, id: EventId) -> &KnownAnswer {
         &self.known[id.0 as usize]
     }
 
-    fn known_mut(&mut self, id: EventId) -> &mut Known {
+    fn known_mut(&mut self, id: EventId) -> &mut KnownAnswer {
         &mut self.known[id.0 as usize]
     }
 
@@ -276,7 +276,7 @@ impl RewindableProgram {
 
     /// Returns a process that has handled the events up to `after`, and no others. It continues from
     /// the last dump before, or repeats all events.
-    fn process_after(&mut self, after: Option<EventId>) -> Result<Live, ProgramFailure> {
+    fn process_after(&mut self, after: Option<EventId>) -> Result<LiveProgram, ProgramFailure> {
         let live = self.live.take();
         let at = live.as_ref().and_then(|live| live.at);
         let (from, events) = self.events_until(after, |id| at == Some(id) || self.known(id).dump.is_some());
@@ -284,12 +284,12 @@ impl RewindableProgram {
         let (mut live, is_restored) = match (live, dump) {
             (Some(live), _) if live.at == from => (live, false),
             (live, Some(dump)) => {
-                let mut live = live.map_or_else(|| Live::start(&self.launcher), Ok)?;
+                let mut live = live.map_or_else(|| LiveProgram::start(&self.launcher), Ok)?;
                 live.restore(&self.launcher, dump)?;
                 live.at = from;
                 (live, true)
             }
-            (_, None) => (Live::start(&self.launcher)?, false),
+            (_, None) => (LiveProgram::start(&self.launcher)?, false),
         };
         let Some(other) = self.repeat(&mut live, &events)? else {
             if is_restored || !events.is_empty() {
@@ -301,7 +301,8 @@ impl RewindableProgram {
         // Without `restore`, a new process shows if the program always gives the same answers.
         let is_repeatable = is_restored && {
             let (_, all) = self.events_until(Some(other), |_| false);
-            self.repeat(&mut Live::start(&self.launcher)?, &all)?.is_none()
+            self.repeat(&mut LiveProgram::start(&self.launcher)?, &all)?
+                .is_none()
         };
         let (server, event) = (self.launcher.server(), self.known(other).event.name());
         let reason = if is_repeatable {
@@ -317,7 +318,7 @@ impl RewindableProgram {
     }
 
     /// Passes known events to a process. Returns the first event with another answer than before.
-    fn repeat(&self, live: &mut Live, events: &[EventId]) -> Result<Option<EventId>, ProgramFailure> {
+    fn repeat(&self, live: &mut LiveProgram, events: &[EventId]) -> Result<Option<EventId>, ProgramFailure> {
         let mut rest = events;
         while let [first, ..] = rest {
             let (mut lines, mut bytes) = (Vec::new(), 0);
@@ -334,7 +335,7 @@ impl RewindableProgram {
             let sent = live.process.send(self.known(*first).event.name(), &lines);
             sent.map_err(|what| live.failure(&self.launcher, &what))?;
             for id in batch {
-                let Known {
+                let KnownAnswer {
                     event,
                     now,
                     clock,
@@ -382,7 +383,7 @@ impl RewindableProgram {
     }
 
     /// Asks for a dump if there was none for some time, and if the program supports dumps.
-    fn dump_if_due(&mut self, id: EventId, live: &mut Live) -> Result<(), ProgramFailure> {
+    fn dump_if_due(&mut self, id: EventId, live: &mut LiveProgram) -> Result<(), ProgramFailure> {
         let known = self.known(id);
         if self.can_dump && known.dump.is_none() && known.since_dump >= self.events_per_dump {
             let dump = live.dump(&self.launcher)?;
@@ -465,7 +466,7 @@ impl RewindableProgram {
             Some(_) => 0,
             None => before.since_dump,
         });
-        self.known.push(Known {
+        self.known.push(KnownAnswer {
             after,
             event: event.clone(),
             now,

@@ -54,27 +54,27 @@ pub(super) fn quoted(text: &str) -> String {
 }
 
 /// Reads a part of a line. `place` names it, after a space.
-pub(super) fn read<'a, T: Deserialize<'a>>(text: &'a str, place: &str) -> Result<T, Mistake> {
+pub(super) fn read<'a, T: Deserialize<'a>>(text: &'a str, place: &str) -> Result<T, JsonLineError> {
     serde_json::from_str(text).map_err(|error| match error.classify() {
-        Category::Io | Category::Syntax | Category::Eof => Mistake::NotJson,
+        Category::Io | Category::Syntax | Category::Eof => JsonLineError::NotJson,
         Category::Data => {
             let what = error.to_string();
             let position = format!(" at line {} column {}", error.line(), error.column());
             let what = what.strip_suffix(&position).unwrap_or(&what);
             let read = text.get(..error.column()).map(str::to_owned);
-            Mistake::Wrong(format!("{what}{place}"), read)
+            JsonLineError::Wrong(format!("{what}{place}"), read)
         }
     })
 }
 
 /// A mistake in a line.
-pub(super) enum Mistake {
+pub(super) enum JsonLineError {
     NotJson,
     /// The mistake, and a part of the line that ends at the mistake.
     Wrong(String, Option<String>),
 }
 
-impl Mistake {
+impl JsonLineError {
     pub(super) fn wrong(what: impl Into<String>) -> Self {
         Self::Wrong(what.into(), None)
     }

@@ -13,8 +13,8 @@ use raft_simulator::playground::{
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use super::fields::Checked;
-use super::json::{Mistake, Number, null_or, quoted, read};
+use super::fields::CheckedObject;
+use super::json::{JsonLineError, Number, null_or, quoted, read};
 use super::message::{LogEntry, list_or_null, message_of, text_of_rpc};
 
 /// The log that a program has reported.
@@ -105,8 +105,8 @@ fn text_of(message: &MessageBody) -> Cow<'_, str> {
 #[derive(Deserialize)]
 struct AnswerLine<'a> {
     #[serde(borrow)]
-    send: Option<Vec<Checked<SentLine<'a>>>>,
-    timers: Option<Checked<Timers>>,
+    send: Option<Vec<CheckedObject<SentLine<'a>>>>,
+    timers: Option<CheckedObject<Timers>>,
     #[serde(borrow)]
     save: Option<&'a RawValue>,
     #[serde(borrow)]
@@ -119,7 +119,7 @@ struct AnswerLine<'a> {
 
 /// An answer, with the parts of the protocol that [`ProgramAnswer`] does not have.
 #[derive(Debug)]
-pub(super) struct Read {
+pub(super) struct ParsedAnswer {
     pub(super) answer: ProgramAnswer,
     pub(super) clock: Option<ProgramClock>,
     /// True if the program was written for the network of the Go lab.
@@ -155,7 +155,7 @@ pub(super) fn dump_of(line: &str) -> Result<Arc<str>, String> {
         #[serde(borrow)]
         dump: &'a RawValue,
     }
-    let answer: Checked<DumpLine<'_>> = read(line, "").map_err(|mistake| mistake.explain("dump", line))?;
+    let answer: CheckedObject<DumpLine<'_>> = read(line, "").map_err(|error| error.explain("dump", line))?;
     Ok(Arc::from(answer.value.dump.get()))
 }
 
@@ -167,7 +167,7 @@ pub(super) fn dump_of(line: &str) -> Result<Arc<str>, String> {
 pub(super) fn check_restored(line: &str) -> Result<(), String> {
     #[derive(Deserialize)]
     struct RestoreLine {}
-    let RestoreLine {} = read(line, "").map_err(|mistake| mistake.explain("restore", line))?;
+    let RestoreLine {} = read(line, "").map_err(|error| error.explain("restore", line))?;
     Ok(())
 }
 
@@ -219,7 +219,7 @@ struct State {
     #[serde(rename = "log_from")]
     log_from: Option<Number>,
     #[serde(deserialize_with = "list_or_null")]
-    log: Vec<Checked<LogEntry>>,
+    log: Vec<CheckedObject<LogEntry>>,
     commit_index: Number,
     next_index: Option<BTreeMap<u64, Number>>,
     match_index: Option<BTreeMap<u64, Number>>,
@@ -236,9 +236,9 @@ enum Role {
 impl ReportedLog {
     /// Forgets the entries that a new snapshot covers. If the log differs from the snapshot, it
     /// forgets all entries.
-    fn begin_after(&mut self, base: LogPosition) -> Result<(), Mistake> {
+    fn begin_after(&mut self, base: LogPosition) -> Result<(), JsonLineError> {
         if base.index < self.base.index {
-            return Err(Mistake::wrong(format!(
+            return Err(JsonLineError::wrong(format!(
                 "`lastIncludedIndex` is {}, but was {} in the last answer. Report it in every answer",
                 base.index, self.base.index
             )));
@@ -265,13 +265,13 @@ pub(super) fn answer_at(
     (event, now): (&ProgramEvent, Option<Duration>),
     line: &str,
     log: &mut ReportedLog,
-) -> Result<Read, String> {
-    let explain = |mistake: Mistake| mistake.explain(name_of(event, now), line);
-    let answer: Checked<AnswerLine<'_>> = read(line, "").map_err(explain)?;
+) -> Result<ParsedAnswer, String> {
+    let explain = |error: JsonLineError| error.explain(name_of(event, now), line);
+    let answer: CheckedObject<AnswerLine<'_>> = read(line, "").map_err(explain)?;
     let state = answer.value.state;
-    let state = state.ok_or_else(|| explain(Mistake::wrong("there is no `state`")))?;
+    let state = state.ok_or_else(|| explain(JsonLineError::wrong("there is no `state`")))?;
     // A state can have more fields, for example the program's other variables.
-    let state: Checked<State> = read(state.get(), " in `state`").map_err(explain)?;
+    let state: CheckedObject<State> = read(state.get(), " in `state`").map_err(explain)?;
     let answer = only_known(answer).map_err(explain)?;
     let messages = answer.send.unwrap_or_default().into_iter().map(|sent| {
         let sent = only_known(sent)?;
@@ -290,7 +290,7 @@ pub(super) fn answer_at(
     if has_clock && answer.timers.is_some() || !has_clock && answer.wake_at.is_some() {
         let what =
             "a program has `wake_at` if its answer to `start` supports \"clock\", and otherwise `timers`";
-        return Err(explain(Mistake::wrong(what)));
+        return Err(explain(JsonLineError::wrong(what)));
     }
     let timers = answer.timers.map(only_known).transpose().map_err(explain)?;
     let Timers { election, heartbeat } = timers.unwrap_or_default();
@@ -311,7 +311,7 @@ pub(super) fn answer_at(
         can_dump: supports.contains(&Feature::Dump),
         printed: Vec::new(),
     };
-    Ok(Read {
+    Ok(ParsedAnswer {
         answer,
         clock: has_clock.then_some(clock),
         is_for_labrpc: supports.contains(&Feature::Labrpc),
@@ -319,14 +319,15 @@ pub(super) fn answer_at(
 }
 
 /// Returns a part of an answer that has no unknown fields. They would have no effect.
-fn only_known<T>(part: Checked<T>) -> Result<T, Mistake> {
+fn only_known<T>(part: CheckedObject<T>) -> Result<T, JsonLineError> {
     let field = part.unknown().first().map(|name| format!("\"{name}\""));
-    part.only_known().map_err(|what| Mistake::Wrong(what, field))
+    part.only_known()
+        .map_err(|what| JsonLineError::Wrong(what, field))
 }
 
 /// Converts a reported state. Only the changed end of the log is kept, because most programs report
 /// the whole log every time.
-fn reported(state: State, log: &mut ReportedLog, is_start: bool) -> Result<ReportedState, Mistake> {
+fn reported(state: State, log: &mut ReportedLog, is_start: bool) -> Result<ReportedState, JsonLineError> {
     if is_start {
         *log = ReportedLog::default();
     }
@@ -341,7 +342,7 @@ fn reported(state: State, log: &mut ReportedLog, is_start: bool) -> Result<Repor
     let known = from.number().checked_sub(first.number());
     let known = known.and_then(|known| usize::try_from(known).ok());
     let Some(known) = known.filter(|known| *known <= entries.len()) else {
-        return Err(Mistake::wrong(if is_start {
+        return Err(JsonLineError::wrong(if is_start {
             "the answer to `start` must contain the whole log, so leave out `log_from`".to_owned()
         } else {
             format!(

@@ -9,8 +9,8 @@ use raft_simulator::playground::Rpc;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};
 
-use super::fields::Checked;
-use super::json::{Mistake, Number, null_or, quoted, read};
+use super::fields::CheckedObject;
+use super::json::{JsonLineError, Number, null_or, quoted, read};
 
 pub(super) fn text_of_rpc(rpc: &Rpc) -> String {
     let name = rpc.name();
@@ -83,7 +83,7 @@ pub(super) fn text_of_rpc(rpc: &Rpc) -> String {
 ///
 /// Says what is wrong with it.
 pub(crate) fn read_message(text: &str) -> Result<Rpc, String> {
-    message_of(text).map_err(Mistake::into_text)
+    message_of(text).map_err(JsonLineError::into_text)
 }
 
 /// Reads the entries of a log.
@@ -92,14 +92,14 @@ pub(crate) fn read_message(text: &str) -> Result<Rpc, String> {
 ///
 /// Says what is wrong with them.
 pub(crate) fn read_log(text: &str) -> Result<Vec<Entry>, String> {
-    let entries: Vec<Checked<LogEntry>> = read(text, " in `log`").map_err(Mistake::into_text)?;
+    let entries: Vec<CheckedObject<LogEntry>> = read(text, " in `log`").map_err(JsonLineError::into_text)?;
     Ok(entries.into_iter().map(Entry::from).collect())
 }
 
 /// Reads a message. Programs can add fields for each other.
-pub(super) fn message_of(text: &str) -> Result<Rpc, Mistake> {
-    fn fields<'a, T: Deserialize<'a>>(text: &'a str) -> Result<T, Mistake> {
-        read(text, " in `message`").map(|message: Checked<T>| message.value)
+pub(super) fn message_of(text: &str) -> Result<Rpc, JsonLineError> {
+    fn fields<'a, T: Deserialize<'a>>(text: &'a str) -> Result<T, JsonLineError> {
+        read(text, " in `message`").map(|message: CheckedObject<T>| message.value)
     }
     let MessageType { r#type } = fields(text)?;
     Ok(match r#type {
@@ -195,7 +195,7 @@ struct AppendEntries {
     prev_log_index: Number,
     prev_log_term: Number,
     #[serde(deserialize_with = "list_or_null")]
-    entries: Vec<Checked<LogEntry>>,
+    entries: Vec<CheckedObject<LogEntry>>,
     leader_commit: Number,
 }
 
@@ -233,8 +233,8 @@ pub(super) struct LogEntry {
     command: Option<String>,
 }
 
-impl From<Checked<LogEntry>> for Entry {
-    fn from(entry: Checked<LogEntry>) -> Self {
+impl From<CheckedObject<LogEntry>> for Entry {
+    fn from(entry: CheckedObject<LogEntry>) -> Self {
         let LogEntry { term, command } = entry.value;
         Self {
             term: term.into(),
@@ -247,6 +247,8 @@ impl From<Checked<LogEntry>> for Entry {
 }
 
 /// Reads a list. Some languages, such as Go, write an empty one as `null`.
-pub(super) fn list_or_null<'de, D: Deserializer<'de>>(value: D) -> Result<Vec<Checked<LogEntry>>, D::Error> {
+pub(super) fn list_or_null<'de, D: Deserializer<'de>>(
+    value: D,
+) -> Result<Vec<CheckedObject<LogEntry>>, D::Error> {
     Ok(Option::deserialize(value)?.unwrap_or_default())
 }

@@ -40,7 +40,7 @@ const ERRORS_EMPTIED_AT: u64 = 16 << 20;
 
 /// Starts the processes of a server's program.
 #[derive(Clone, Debug)]
-pub(super) struct Launcher {
+pub(super) struct ProgramLauncher {
     server: NodeId,
     words: Vec<String>,
     interrupted: Arc<AtomicBool>,
@@ -50,7 +50,7 @@ pub(super) struct Launcher {
     pub(super) is_for_labrpc: Arc<AtomicBool>,
 }
 
-impl Launcher {
+impl ProgramLauncher {
     /// Creates a launcher. `words` are the program and its arguments.
     pub(super) fn new(server: NodeId, words: Vec<String>, programs: &Programs) -> Self {
         Self {
@@ -74,9 +74,9 @@ impl Launcher {
     /// # Errors
     ///
     /// Returns a sentence for the user if the program can't start.
-    pub(super) fn launch(&self) -> Result<Process, String> {
-        let started =
-            error_file().and_then(|errors| Process::start(self, errors).map_err(|error| self.reason(&error)));
+    pub(super) fn launch(&self) -> Result<ProgramProcess, String> {
+        let started = error_file()
+            .and_then(|errors| ProgramProcess::start(self, errors).map_err(|error| self.reason(&error)));
         started.map_err(|reason| {
             let sentence = format!("can't start `{}`: {reason}", SHELL.join(&self.words));
             self.failed_start.get_or_init(|| sentence.clone());
@@ -141,13 +141,13 @@ fn ascii_lines(lines: &[impl AsRef<str>]) -> String {
 }
 
 /// Lines of events that a program gets at once.
-struct Batch {
+struct EventBatch {
     lines: String,
     count: usize,
 }
 
 /// What a program wrote to standard output after an event.
-enum Output {
+enum ProgramOutput {
     /// A line, without the line break.
     Line(String),
     /// A line that is not the answer, because there is another line.
@@ -159,10 +159,10 @@ enum Output {
 }
 
 /// A running program.
-pub(super) struct Process {
+pub(super) struct ProgramProcess {
     child: ProcessGroup,
-    events: Sender<Batch>,
-    outputs: Receiver<Output>,
+    events: Sender<EventBatch>,
+    outputs: Receiver<ProgramOutput>,
     /// File that receives the standard error.
     errors: File,
     /// The end of what was read from this file, in bytes.
@@ -171,8 +171,8 @@ pub(super) struct Process {
     interrupted: Arc<AtomicBool>,
 }
 
-impl Process {
-    fn start(launcher: &Launcher, (errors, to_read): (File, File)) -> io::Result<Self> {
+impl ProgramProcess {
+    fn start(launcher: &ProgramLauncher, (errors, to_read): (File, File)) -> io::Result<Self> {
         let mut command = Command::new(&launcher.words[0]);
         command
             .args(&launcher.words[1..])
@@ -220,7 +220,7 @@ impl Process {
     ///
     /// As for [`ask`](Self::ask). `event` is the first event.
     pub(super) fn send(&mut self, event: &str, lines: &[impl AsRef<str>]) -> Result<(), String> {
-        let batch = Batch {
+        let batch = EventBatch {
             lines: ascii_lines(lines),
             count: lines.len(),
         };
@@ -236,26 +236,26 @@ impl Process {
     pub(super) fn answer(&mut self, event: &str) -> Result<String, String> {
         let limit = if self.answers == 0 { FIRST_ANSWER } else { ANSWER };
         match self.wait(event, limit)? {
-            Output::Line(line) => {
+            ProgramOutput::Line(line) => {
                 self.answers += 1;
                 if self.answers.is_multiple_of(ANSWERS_PER_CHECK) {
                     self.check_memory()?;
                 }
                 Ok(line)
             }
-            Output::Surplus(line) => Err(format!(
+            ProgramOutput::Surplus(line) => Err(format!(
                 "printed more than its answer to `{event}`. Print everything else to standard error. The line: {}",
                 shortened(&line)
             )),
-            Output::TooLong => Err(format!(
+            ProgramOutput::TooLong => Err(format!(
                 "answered `{event}` with a line of more than {} MiB",
                 LINE_MAX >> 20
             )),
-            Output::End => Err(self.describe_end(event)),
+            ProgramOutput::End => Err(self.describe_end(event)),
         }
     }
 
-    fn wait(&mut self, event: &str, limit: Duration) -> Result<Output, String> {
+    fn wait(&mut self, event: &str, limit: Duration) -> Result<ProgramOutput, String> {
         let begun = Instant::now();
         loop {
             if self.interrupted.load(Ordering::Relaxed) {
@@ -263,7 +263,7 @@ impl Process {
             }
             match self.outputs.recv_timeout(CHECK) {
                 Ok(output) => return Ok(output),
-                Err(RecvTimeoutError::Disconnected) => return Ok(Output::End),
+                Err(RecvTimeoutError::Disconnected) => return Ok(ProgramOutput::End),
                 Err(RecvTimeoutError::Timeout) => self.check_memory()?,
             }
             if begun.elapsed() >= limit {
@@ -330,14 +330,19 @@ impl Process {
 
 /// Writes the lines of events to a program, and reads a line for each. A thread of its own does this,
 /// because both can block.
-fn talk(mut input: ChildStdin, output: ChildStdout, events: &Receiver<Batch>, outputs: &Sender<Output>) {
+fn talk(
+    mut input: ChildStdin,
+    output: ChildStdout,
+    events: &Receiver<EventBatch>,
+    outputs: &Sender<ProgramOutput>,
+) {
     let mut output = BufReader::new(output);
-    for Batch { lines, count } in events {
+    for EventBatch { lines, count } in events {
         // If the program has ended, reading shows it.
         let _ = input.write_all(lines.as_bytes());
         for others in (0..count).rev() {
             let found = read_line(&mut output, others);
-            let is_last = !matches!(found, Output::Line(_));
+            let is_last = !matches!(found, ProgramOutput::Line(_));
             if outputs.send(found).is_err() || is_last {
                 return;
             }
@@ -346,21 +351,21 @@ fn talk(mut input: ChildStdin, output: ChildStdout, events: &Receiver<Batch>, ou
 }
 
 /// Reads an answer. The program can already have written `others` more.
-fn read_line(output: &mut BufReader<ChildStdout>, others: usize) -> Output {
+fn read_line(output: &mut BufReader<ChildStdout>, others: usize) -> ProgramOutput {
     let mut line = Vec::new();
     let read = output.by_ref().take(LINE_MAX).read_until(b'\n', &mut line);
     if read.is_err() || line.is_empty() {
-        return Output::End;
+        return ProgramOutput::End;
     }
     if line.last() != Some(&b'\n') && line.len() as u64 == LINE_MAX {
-        return Output::TooLong;
+        return ProgramOutput::TooLong;
     }
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).trim_end().to_owned();
     match output.buffer() {
-        [] => Output::Line(text(&line)),
-        _ if others > 0 => Output::Line(text(&line)),
-        rest if line.starts_with(b"{") => Output::Surplus(text(rest)),
-        _ => Output::Surplus(text(&line)),
+        [] => ProgramOutput::Line(text(&line)),
+        _ if others > 0 => ProgramOutput::Line(text(&line)),
+        rest if line.starts_with(b"{") => ProgramOutput::Surplus(text(rest)),
+        _ => ProgramOutput::Surplus(text(&line)),
     }
 }
 

@@ -12,16 +12,16 @@ use raft_simulator::playground::{
     Cause, RecordedMessage, RecordedPrint, RecordedStep, Recording, ReportedState, Rpc, Unknown,
 };
 
-use super::logs::Run;
-use super::names::Names;
-use super::suspicion::Source;
+use super::logs::LoggedRun;
+use super::names::LoggedServerNames;
+use super::suspicion::LineSource;
 
 /// Later times are counted from 1970.
 const FIRST_MAX: f64 = 1e6;
 const NANOS: f64 = 1e9;
 
 /// An event of a log, with the numbers of servers as in the log.
-pub(super) struct Event {
+pub(super) struct LoggedEvent {
     /// Time in seconds, or in units of the mapping.
     pub(super) seconds: Option<f64>,
     /// True if the line itself names the unit of its time.
@@ -31,37 +31,37 @@ pub(super) struct Event {
     pub(super) voters: Vec<u64>,
     /// The voters of the old configuration, in a joint configuration.
     pub(super) outgoing: Vec<u64>,
-    pub(super) what: What,
-    pub(super) sent: Vec<Sent>,
+    pub(super) kind: LoggedEventKind,
+    pub(super) sent: Vec<LoggedMessage>,
     pub(super) state: KnownState,
-    pub(super) told: Option<Told>,
+    pub(super) details: Option<LineDetails>,
     /// The Raft group, if the program has several.
     pub(super) group: Option<String>,
     /// `None` unless the line is from the text log of a library.
-    pub(super) source: Option<Box<Source>>,
+    pub(super) source: Option<Box<LineSource>>,
 }
 
 /// The news of a line besides the state.
-pub(super) struct Told {
+pub(super) struct LineDetails {
     /// A sentence without its subject. `@` is replaced by the other server.
     pub(super) words: String,
     pub(super) other: Option<u64>,
 }
 
 /// The event.
-pub(super) enum What {
+pub(super) enum LoggedEventKind {
     Start,
     Stop,
     ElectionTimeout,
     HeartbeatTimeout,
     Propose(String),
     Snapshot,
-    Receive(Sent),
+    Receive(LoggedMessage),
     Unknown,
 }
 
 /// A message in a log.
-pub(super) struct Sent {
+pub(super) struct LoggedMessage {
     pub(super) from: u64,
     pub(super) to: u64,
     /// A hash that is equal for the sender's and the receiver's line.
@@ -95,20 +95,20 @@ pub(super) struct LogEnd {
 }
 
 /// An event with its place in a file, and its time.
-pub(super) struct Placed {
+pub(super) struct LocatedEvent {
     pub(super) file: usize,
     /// Number of the part of the file. Logs of several servers can follow each other.
     pub(super) part: usize,
     pub(super) line: usize,
     pub(super) seconds: f64,
-    pub(super) event: Event,
+    pub(super) event: LoggedEvent,
 }
 
 /// A wrong line: its number, and what is wrong.
 pub(super) type WrongLine = (usize, String);
 
 /// Known state of a server.
-struct Server {
+struct KnownServer {
     is_stopped: bool,
     configuration: Option<Arc<Configuration>>,
     unknown: Unknown,
@@ -125,14 +125,23 @@ struct Server {
 
 /// Makes the recording of a run. An error has the number
 /// of its file.
-pub(super) fn build(name: &str, events: Vec<Placed>, names: &Names) -> Result<Run, (usize, WrongLine)> {
-    let numbers = events.iter().flat_map(|placed| placed.event.numbers()).collect();
+pub(super) fn build(
+    name: &str,
+    events: Vec<LocatedEvent>,
+    names: &LoggedServerNames,
+) -> Result<LoggedRun, (usize, WrongLine)> {
+    let numbers = events
+        .iter()
+        .flat_map(|located| located.event.numbers())
+        .collect();
     let (ids, own_names) = names.ids(&numbers).map_err(|problem| (0, (0, problem)))?;
     let has_one_clock = events
         .iter()
-        .all(|placed| (placed.file, placed.part) == (events[0].file, events[0].part));
-    let mut making = Making {
-        configuration: events.iter().find_map(|placed| placed.event.configuration(&ids)),
+        .all(|located| (located.file, located.part) == (events[0].file, events[0].part));
+    let mut builder = StepBuilder {
+        configuration: events
+            .iter()
+            .find_map(|located| located.event.configuration(&ids)),
         ids,
         servers: BTreeMap::new(),
         under_way: BTreeMap::new(),
@@ -155,9 +164,9 @@ pub(super) fn build(name: &str, events: Vec<Placed>, names: &Names) -> Result<Ru
         }
     };
     let (mut steps, mut prints) = (Vec::with_capacity(events.len()), Vec::new());
-    let is_text = events.iter().any(|placed| placed.event.source.is_some());
+    let is_text = events.iter().any(|located| located.event.source.is_some());
     let mut sources = Vec::new();
-    for Placed {
+    for LocatedEvent {
         file,
         line,
         seconds,
@@ -172,42 +181,43 @@ pub(super) fn build(name: &str, events: Vec<Placed>, names: &Names) -> Result<Ru
         )]
         let at = VirtualTime::from_nanos((since_begin(seconds) * NANOS + 0.5) as u64);
         if is_text {
-            sources.push(making.source(file, &mut event));
+            sources.push(builder.source(file, &mut event));
         }
-        if let Some(Told { words, other }) = event.told.take().or_else(|| making.following(&event)) {
+        if let Some(LineDetails { words, other }) = event.details.take().or_else(|| builder.following(&event))
+        {
             let other = other.map(|other| {
-                making
+                builder
                     .ids
                     .get(&other)
                     .map_or_else(|| names.name(other), ToString::to_string)
             });
             let sentence = format!(
                 "{} {}",
-                making.id(event.server),
+                builder.id(event.server),
                 words.replace('@', &other.unwrap_or_default())
             );
             prints.push(RecordedPrint::new(at, steps.len(), None, sentence));
         }
         steps.push(
-            making
+            builder
                 .step(line, at, event)
                 .map_err(|problem| (file, (line, problem)))?,
         );
     }
     for message in steps.iter_mut().flat_map(|step| &mut step.sent) {
-        message.arrives = making.arrivals[message.number];
+        message.arrives = builder.arrivals[message.number];
     }
-    if !making.has_receipts {
+    if !builder.has_receipts {
         // The fate of all messages is unknown, so they can't be shown.
         for step in &mut steps {
             step.sent.clear();
         }
     }
-    let is_complete = making.is_complete && making.has_receipts;
+    let is_complete = builder.is_complete && builder.has_receipts;
     // With several clocks, only messages show which entries the other servers had at a moment.
-    making.unknown.log |= !has_one_clock && !is_complete;
-    let servers = making.ids.len() as u64;
-    Ok(Run {
+    builder.unknown.log |= !has_one_clock && !is_complete;
+    let servers = builder.ids.len() as u64;
+    Ok(LoggedRun {
         title: None,
         is_text,
         dispute: None,
@@ -221,18 +231,18 @@ pub(super) fn build(name: &str, events: Vec<Placed>, names: &Names) -> Result<Ru
             name: name.to_owned(),
             servers,
             steps,
-            unknown: making.unknown,
+            unknown: builder.unknown,
             is_complete,
         },
         names: own_names,
     })
 }
 
-impl Event {
+impl LoggedEvent {
     /// Returns the numbers of all servers in the event.
     fn numbers(&self) -> impl Iterator<Item = u64> {
-        let received = match &self.what {
-            What::Receive(message) => Some(message.from),
+        let received = match &self.kind {
+            LoggedEventKind::Receive(message) => Some(message.from),
             _ => None,
         };
         let to = self.sent.iter().map(|message| message.to);
@@ -260,10 +270,10 @@ impl Event {
 }
 
 /// The state while the steps are made.
-struct Making {
+struct StepBuilder {
     /// The ID on the screen for each number in the log.
     ids: BTreeMap<u64, NodeId>,
-    servers: BTreeMap<u64, Server>,
+    servers: BTreeMap<u64, KnownServer>,
     /// The configuration of servers that have not named one. It is the latest that any server has.
     configuration: Option<Arc<Configuration>>,
     /// The messages without a receipt, for each sender, receiver and content so far.
@@ -276,13 +286,13 @@ struct Making {
     unknown: Unknown,
 }
 
-impl Making {
+impl StepBuilder {
     fn id(&self, number: u64) -> NodeId {
         self.ids.get(&number).copied().unwrap_or(NodeId::new(number))
     }
 
     /// Takes the source of an event. If its line begins a term without naming it, the term becomes unknown.
-    fn source(&mut self, file: usize, event: &mut Event) -> Source {
+    fn source(&mut self, file: usize, event: &mut LoggedEvent) -> LineSource {
         let KnownState { role, term, .. } = event.state;
         if let Some(server) = self.servers.get_mut(&event.server) {
             let was_follower = server.role == RoleName::Follower && !server.unknown.role;
@@ -290,8 +300,8 @@ impl Making {
                 role == Some(RoleName::Candidate) || role == Some(RoleName::Leader) && was_follower;
         }
 
-        let other = event.told.as_ref().and_then(|told| told.other);
-        Source {
+        let other = event.details.as_ref().and_then(|details| details.other);
+        LineSource {
             file,
             seconds: event.seconds,
             has_state: role.is_some() || term.is_some(),
@@ -301,7 +311,7 @@ impl Making {
     }
 
     /// Tells that a server becomes a follower, or that its log begins in a role. No message explains that.
-    fn following(&self, event: &Event) -> Option<Told> {
+    fn following(&self, event: &LoggedEvent) -> Option<LineDetails> {
         let before = self
             .servers
             .get(&event.server)
@@ -310,46 +320,50 @@ impl Making {
         let is_new_term = before
             .zip(term)
             .is_some_and(|(before, term)| before.term.number() != term);
-        let words = match (&event.what, before.map(|before| before.role), role) {
-            (What::Unknown, Some(RoleName::Leader), RoleName::Follower) => "steps down: follower",
-            (What::Unknown, Some(RoleName::Candidate), RoleName::Follower) => {
+        let words = match (&event.kind, before.map(|before| before.role), role) {
+            (LoggedEventKind::Unknown, Some(RoleName::Leader), RoleName::Follower) => "steps down: follower",
+            (LoggedEventKind::Unknown, Some(RoleName::Candidate), RoleName::Follower) => {
                 "gives up its election: follower"
             }
-            (What::Unknown, before, RoleName::Follower) if is_new_term || before.is_none() => "is a follower",
-            (What::Unknown, _, RoleName::Leader) if !self.servers.contains_key(&event.server) => {
+            (LoggedEventKind::Unknown, before, RoleName::Follower) if is_new_term || before.is_none() => {
+                "is a follower"
+            }
+            (LoggedEventKind::Unknown, _, RoleName::Leader) if !self.servers.contains_key(&event.server) => {
                 "is the leader"
             }
-            (What::ElectionTimeout, _, RoleName::Candidate) if !self.servers.contains_key(&event.server) => {
+            (LoggedEventKind::ElectionTimeout, _, RoleName::Candidate)
+                if !self.servers.contains_key(&event.server) =>
+            {
                 "is a candidate"
             }
-            (What::ElectionTimeout, _, RoleName::Candidate) if term.is_none() => "is a candidate",
+            (LoggedEventKind::ElectionTimeout, _, RoleName::Candidate) if term.is_none() => "is a candidate",
             // The Story takes this for a first start.
-            (What::Start, Some(_), _) if term == Some(0) => "starts again",
+            (LoggedEventKind::Start, Some(_), _) if term == Some(0) => "starts again",
             _ => return None,
         };
         let term = term.map(|term| format!(" in term {term}")).unwrap_or_default();
-        Some(Told {
+        Some(LineDetails {
             words: format!("{words}{term}"),
             other: None,
         })
     }
 
-    fn step(&mut self, line: usize, at: VirtualTime, event: Event) -> Result<RecordedStep, String> {
+    fn step(&mut self, line: usize, at: VirtualTime, event: LoggedEvent) -> Result<RecordedStep, String> {
         let node = self.id(event.server);
         let named = event.configuration(&self.ids);
         let mut sent = Vec::new();
-        let cause = match event.what {
-            What::Start => Cause::Start,
-            What::Stop => Cause::Stop,
-            What::ElectionTimeout => Cause::ElectionTimeout,
-            What::HeartbeatTimeout => Cause::HeartbeatTimeout,
-            What::Propose(command) => Cause::Propose(command),
-            What::Snapshot => Cause::Snapshot,
-            What::Unknown => {
+        let cause = match event.kind {
+            LoggedEventKind::Start => Cause::Start,
+            LoggedEventKind::Stop => Cause::Stop,
+            LoggedEventKind::ElectionTimeout => Cause::ElectionTimeout,
+            LoggedEventKind::HeartbeatTimeout => Cause::HeartbeatTimeout,
+            LoggedEventKind::Propose(command) => Cause::Propose(command),
+            LoggedEventKind::Snapshot => Cause::Snapshot,
+            LoggedEventKind::Unknown => {
                 self.is_complete = false;
                 Cause::Unknown
             }
-            What::Receive(message) => Cause::Receive(self.receive(at, message, &mut sent)),
+            LoggedEventKind::Receive(message) => Cause::Receive(self.receive(at, message, &mut sent)),
         };
         for message in event.sent {
             let message = self.send(message);
@@ -380,7 +394,7 @@ impl Making {
         })
     }
 
-    fn send(&mut self, message: Sent) -> RecordedMessage {
+    fn send(&mut self, message: LoggedMessage) -> RecordedMessage {
         let number = self.arrivals.len();
         self.arrivals.push(None);
         let key = (message.from, message.to, message.key);
@@ -395,7 +409,7 @@ impl Making {
     }
 
     /// Returns the number of a received message. If no line says that it was sent, it is sent now.
-    fn receive(&mut self, at: VirtualTime, message: Sent, sent: &mut Vec<RecordedMessage>) -> usize {
+    fn receive(&mut self, at: VirtualTime, message: LoggedMessage, sent: &mut Vec<RecordedMessage>) -> usize {
         self.has_receipts = true;
         let key = (message.from, message.to, message.key);
         let number = self.under_way.get_mut(&key).and_then(VecDeque::pop_front);
@@ -433,7 +447,7 @@ impl Making {
     ) -> Result<(ReportedState, Unknown), String> {
         let id_of = |number: u64| self.ids.get(&number).copied();
         let is_new = !self.servers.contains_key(&number);
-        let server = self.servers.entry(number).or_insert_with(Server::new);
+        let server = self.servers.entry(number).or_insert_with(KnownServer::new);
         let is_start = matches!(cause, Cause::Start) || server.is_stopped;
         server.is_stopped = matches!(cause, Cause::Stop);
         if is_start && !is_new {
@@ -490,7 +504,7 @@ impl Making {
     }
 }
 
-impl Server {
+impl KnownServer {
     fn new() -> Self {
         Self {
             is_stopped: false,

@@ -12,7 +12,7 @@ use raft_play_files::digest::digest;
 use raft_simulator::playground::Rpc;
 use serde::Deserialize;
 
-use super::builder::{Event, KnownState, LogEnd, Sent, What};
+use super::builder::{KnownState, LogEnd, LoggedEvent, LoggedEventKind, LoggedMessage};
 
 /// Lines of one server belong to the same step if they follow each other within this time, in
 /// seconds.
@@ -73,20 +73,20 @@ struct TracingMessage {
 
 /// Collects the lines of a trace.
 #[derive(Default)]
-pub(super) struct Reader {
-    steps: Vec<Step>,
-    nodes: BTreeMap<u64, Node>,
+pub(super) struct EtcdTraceReader {
+    steps: Vec<EtcdStep>,
+    nodes: BTreeMap<u64, EtcdNode>,
 }
 
 /// A step of a server.
-struct Step {
+struct EtcdStep {
     line: usize,
     ts: Option<f64>,
     node: u64,
     voters: Vec<u64>,
     outgoing: Vec<u64>,
-    what: What,
-    sent: Vec<Sent>,
+    kind: LoggedEventKind,
+    sent: Vec<LoggedMessage>,
     role: RoleName,
     state: HardState,
     /// The end of the log that the step has changed, and its place.
@@ -94,7 +94,7 @@ struct Step {
 }
 
 #[derive(Default)]
-struct Node {
+struct EtcdNode {
     log: Vec<Entry>,
     /// Position of its latest step.
     step: Option<usize>,
@@ -102,7 +102,7 @@ struct Node {
     received: Option<(u64, Vec<Entry>)>,
 }
 
-impl Reader {
+impl EtcdTraceReader {
     /// Reads a line. Returns false if it has no event.
     pub(super) fn read(&mut self, number: usize, line: &str) -> Result<bool, String> {
         let Line { ts, event } = serde_json::from_str(line).map_err(|error| error.to_string())?;
@@ -136,7 +136,7 @@ impl Reader {
         let is_received = event.name.starts_with("Receive");
         let changed = self.fit_log(node, event, role);
         if is_received
-            && let Some(Sent {
+            && let Some(LoggedMessage {
                 rpc: Rpc::AppendEntries {
                     previous, entries, ..
                 },
@@ -147,11 +147,15 @@ impl Reader {
             let is_heartbeat = previous.index == LogIndex::GENESIS && received.1.is_empty();
             self.node(node).received = Some(received).filter(|_| !is_heartbeat);
         }
-        let what = match &*event.name {
-            "InitState" => Some(What::Start),
-            "BecomeCandidate" => Some(What::ElectionTimeout),
-            _ if is_received => Some(message.take().map_or(What::Unknown, What::Receive)),
-            "Replicate" if !self.has_just_won(node) => Some(What::Propose("?".to_owned())),
+        let kind = match &*event.name {
+            "InitState" => Some(LoggedEventKind::Start),
+            "BecomeCandidate" => Some(LoggedEventKind::ElectionTimeout),
+            _ if is_received => Some(
+                message
+                    .take()
+                    .map_or(LoggedEventKind::Unknown, LoggedEventKind::Receive),
+            ),
+            "Replicate" if !self.has_just_won(node) => Some(LoggedEventKind::Propose("?".to_owned())),
             _ => None,
         };
         let numbers = |half: usize| -> Result<Vec<u64>, String> {
@@ -159,26 +163,26 @@ impl Reader {
             servers.map(|server| number(server)).collect()
         };
         let (voters, outgoing) = (numbers(0)?, numbers(1)?);
-        let is_late = |step: &Step| match (step.ts, event.ts) {
+        let is_late = |step: &EtcdStep| match (step.ts, event.ts) {
             (Some(begun), Some(now)) => now - begun > STEP_MAX,
             _ => false,
         };
         let open = self.nodes.get(&node).and_then(|node| node.step);
-        let has_other_voters = |step: &Step| (&step.voters, &step.outgoing) != (&voters, &outgoing);
+        let has_other_voters = |step: &EtcdStep| (&step.voters, &step.outgoing) != (&voters, &outgoing);
         let open = open.filter(|place| {
             let step = &self.steps[*place];
-            what.is_none() && !is_late(step) && !has_other_voters(step)
+            kind.is_none() && !is_late(step) && !has_other_voters(step)
         });
         let place = open.unwrap_or(self.steps.len());
         if open.is_none() {
             self.node(node).step = Some(place);
-            self.steps.push(Step {
+            self.steps.push(EtcdStep {
                 line,
                 ts: event.ts,
                 node,
                 voters,
                 outgoing,
-                what: what.unwrap_or(What::Unknown),
+                kind: kind.unwrap_or(LoggedEventKind::Unknown),
                 sent: Vec::new(),
                 role,
                 state,
@@ -195,11 +199,11 @@ impl Reader {
     }
 
     /// Returns the event of each step, with its line.
-    pub(super) fn finish(self) -> impl Iterator<Item = (usize, Event)> {
+    pub(super) fn finish(self) -> impl Iterator<Item = (usize, LoggedEvent)> {
         self.steps.into_iter().map(|step| {
             let HardState { term, vote, commit } = step.state;
-            let event = Event {
-                told: None,
+            let event = LoggedEvent {
+                details: None,
                 group: None,
                 source: None,
                 seconds: step.ts,
@@ -207,7 +211,7 @@ impl Reader {
                 server: step.node,
                 voters: step.voters,
                 outgoing: step.outgoing,
-                what: step.what,
+                kind: step.kind,
                 sent: step.sent,
                 state: KnownState {
                     role: Some(step.role),
@@ -225,7 +229,7 @@ impl Reader {
         })
     }
 
-    fn node(&mut self, id: u64) -> &mut Node {
+    fn node(&mut self, id: u64) -> &mut EtcdNode {
         self.nodes.entry(id).or_default()
     }
 
@@ -234,8 +238,8 @@ impl Reader {
         let node = self.nodes.get(&id);
         let step = node.and_then(|node| Some(&self.steps[node.step?]));
         step.is_some_and(|step| {
-            let is_vote = |message: &Sent| matches!(message.rpc, Rpc::RequestVoteResponse { .. });
-            let has_counted = matches!(&step.what, What::Receive(message) if is_vote(message));
+            let is_vote = |message: &LoggedMessage| matches!(message.rpc, Rpc::RequestVoteResponse { .. });
+            let has_counted = matches!(&step.kind, LoggedEventKind::Receive(message) if is_vote(message));
             has_counted && step.role == RoleName::Leader
         })
     }
@@ -278,7 +282,7 @@ impl Reader {
     }
 
     /// Converts a message. Returns `None` if the protocol does not have it.
-    fn message(&self, message: &TracingMessage) -> Result<Option<Sent>, String> {
+    fn message(&self, message: &TracingMessage) -> Result<Option<LoggedMessage>, String> {
         let (from, to) = (number(&message.from)?, number(&message.to)?);
         let term = Term::new(message.term);
         let previous = LogPosition::new(LogIndex::new(message.index), Term::new(message.log_term));
@@ -319,7 +323,7 @@ impl Reader {
             "{} {term} {previous} {} {} {}",
             message.kind, message.entries, message.commit, message.reject
         );
-        Ok(Some(Sent {
+        Ok(Some(LoggedMessage {
             from,
             to,
             key: digest(&key),

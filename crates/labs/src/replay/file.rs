@@ -2,18 +2,18 @@
 
 use std::collections::BTreeSet;
 
-use super::builder::{Event, WrongLine};
-use super::names::Names;
+use super::builder::{LoggedEvent, WrongLine};
+use super::names::LoggedServerNames;
 use super::{Mapping, beginning, etcd, libraries, words};
 
 /// A line that announces a test.
 #[derive(Clone)]
-pub(super) struct Title {
+pub(super) struct TestTitle {
     pub(super) text: String,
     pub(super) line: usize,
 }
 
-impl Title {
+impl TestTitle {
     /// True if no test runner writes this form, so that a server may have printed the line. An example is
     /// `Testing connection...`.
     pub(super) fn is_informal(&self) -> bool {
@@ -29,15 +29,15 @@ impl Title {
 }
 
 /// A title, and the events up to the next title, each with the number of its line.
-pub(super) struct Section {
+pub(super) struct TestSection {
     /// `None` for the first section of a file, and only for that one.
-    pub(super) title: Option<Title>,
-    pub(super) events: Vec<(usize, Event)>,
+    pub(super) title: Option<TestTitle>,
+    pub(super) events: Vec<(usize, LoggedEvent)>,
 }
 
 pub(super) struct LogFile {
     /// A section can be without events.
-    pub(super) sections: Vec<Section>,
+    pub(super) sections: Vec<TestSection>,
     /// Numbers of the lines without an event.
     pub(super) skipped: Vec<usize>,
 }
@@ -48,13 +48,16 @@ impl LogFile {
         own: Option<u64>,
         text: &str,
         mapping: Option<&Mapping>,
-        (names, unknown_fields): (&mut Names, &mut BTreeSet<String>),
+        (names, unknown_fields): (&mut LoggedServerNames, &mut BTreeSet<String>),
     ) -> Result<Self, WrongLine> {
         let mut file = Self {
             sections: Vec::new(),
             skipped: Vec::new(),
         };
-        let (mut traces, mut plain) = (etcd::Reader::default(), libraries::Reader::new(own, text, names));
+        let (mut traces, mut plain) = (
+            etcd::EtcdTraceReader::default(),
+            libraries::LibraryLogReader::new(own, text, names),
+        );
         let (mut title, mut events) = (None, Vec::new());
         let mut has_own_words = false;
         for (number, whole) in (1..)
@@ -66,11 +69,11 @@ impl LogFile {
             let line = translated.as_deref().unwrap_or(whole).trim();
             if translated.is_none() && is_title(line) {
                 events.extend(std::mem::take(&mut traces).finish());
-                let next_title = Title {
+                let next_title = TestTitle {
                     text: beginning(line),
                     line: number,
                 };
-                file.sections.push(Section {
+                file.sections.push(TestSection {
                     title: title.replace(next_title),
                     events: std::mem::take(&mut events),
                 });
@@ -125,7 +128,7 @@ impl LogFile {
             file.skipped.sort_unstable();
         }
         events.extend(traces.finish());
-        file.sections.push(Section { title, events });
+        file.sections.push(TestSection { title, events });
         Ok(file)
     }
 }

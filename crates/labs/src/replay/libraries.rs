@@ -8,10 +8,10 @@ use raft_play_files::digest::digest;
 use regex::{Captures, Regex};
 use serde_json::Value;
 
-use super::builder::{Event, KnownState, Told, What};
-use super::names::Names;
+use super::builder::{KnownState, LineDetails, LoggedEvent, LoggedEventKind};
+use super::names::LoggedServerNames;
 use super::order::STEP_BACK_MAX;
-use super::suspicion::Source;
+use super::suspicion::LineSource;
 use super::{beginning, time};
 
 /// Patterns, and what their lines say besides a state. `$name` is a group, and `@` the server `other`.
@@ -199,14 +199,14 @@ fn origin(line: &str) -> Option<&str> {
 }
 
 /// A line that fits a pattern.
-struct Line<'a> {
+struct MatchedLine<'a> {
     found: Captures<'a>,
     words: &'static str,
     group: Option<String>,
     server: Option<&'a str>,
 }
 
-impl<'a> Line<'a> {
+impl<'a> MatchedLine<'a> {
     fn of(text: &'a str) -> Option<Self> {
         let mut patterns = REGEXES.iter().zip(PATTERNS);
         let (found, words) =
@@ -228,7 +228,7 @@ impl<'a> Line<'a> {
     }
 
     /// Returns what the whole text of this line says besides its event.
-    fn source(&self, text: &str) -> Source {
+    fn source(&self, text: &str) -> LineSource {
         // The server, the term, the level and the place in the library's code differ within one cluster, too.
         static KNOWN: LazyLock<Regex> = LazyLock::new(|| {
             regex(
@@ -242,18 +242,18 @@ impl<'a> Line<'a> {
             .split(|sign: char| !sign.is_alphanumeric())
             .filter(|word| !word.is_empty())
             .collect();
-        Source {
+        LineSource {
             text: beginning(text),
             frame: digest(&words.join(" ")),
             origin: origin(text).map(str::to_owned),
             names_server: self.server.is_some(),
             names_group: self.group.is_some(),
-            ..Source::default()
+            ..LineSource::default()
         }
     }
 
     /// The servers of a group have any numbers, so a gap is no silent server.
-    fn number(&self, name: &str, names: &mut Names) -> u64 {
+    fn number(&self, name: &str, names: &mut LoggedServerNames) -> u64 {
         match self.group {
             Some(_) => names.number(&format!("peer {name}")),
             None => names.number(name),
@@ -267,7 +267,7 @@ fn plain(line: &str) -> Option<(String, Option<f64>)> {
     has_hint.then(|| flattened(line).unwrap_or_else(|| (line.to_owned(), None)))
 }
 
-pub(super) struct Reader {
+pub(super) struct LibraryLogReader {
     /// The first line of each part of the file, and the servers that the part names. Time goes back
     /// between two parts, so they can be the logs of different servers.
     parts: BTreeMap<usize, BTreeSet<u64>>,
@@ -279,16 +279,18 @@ pub(super) struct Reader {
     asking: BTreeSet<u64>,
 }
 
-impl Reader {
+impl LibraryLogReader {
     /// A file that names no server is that of `own`, or of one without a name.
-    pub(super) fn new(own: Option<u64>, text: &str, names: &mut Names) -> Self {
+    pub(super) fn new(own: Option<u64>, text: &str, names: &mut LoggedServerNames) -> Self {
         let (mut parts, mut origins) = (BTreeMap::<usize, BTreeSet<u64>>::new(), BTreeMap::new());
         let (mut part, mut latest, mut has_state) = (0, f64::MIN, false);
         for (number, line) in (1..).zip(text.lines()) {
             let Some((text, epoch)) = plain(line) else {
                 continue;
             };
-            let Some(line) = Line::of(&text) else { continue };
+            let Some(line) = MatchedLine::of(&text) else {
+                continue;
+            };
             has_state |= line.found.name("crash").is_none();
             let at = epoch.or_else(|| time::find(&text)).unwrap_or(latest);
             if at < latest - STEP_BACK_MAX {
@@ -316,7 +318,7 @@ impl Reader {
     }
 
     /// Returns the server of a line that names none, if only one can have written it.
-    fn author(&self, number: usize, text: &str, names: &mut Names) -> Option<u64> {
+    fn author(&self, number: usize, text: &str, names: &mut LoggedServerNames) -> Option<u64> {
         let (_, servers) = self.parts.range(..=number).next_back()?;
         let server = if servers.len() == 1 {
             servers.first().copied()
@@ -339,13 +341,15 @@ impl Reader {
         &mut self,
         number: usize,
         line: &str,
-        names: &mut Names,
-        events: &mut Vec<(usize, Event)>,
+        names: &mut LoggedServerNames,
+        events: &mut Vec<(usize, LoggedEvent)>,
     ) -> bool {
         let Some((text, epoch)) = plain(line) else {
             return false;
         };
-        let Some(line) = Line::of(&text) else { return false };
+        let Some(line) = MatchedLine::of(&text) else {
+            return false;
+        };
         let stated = line.server.map(|name| line.number(name, names));
         let Some(server) = stated.or_else(|| self.author(number, &text, names)) else {
             return false;
@@ -355,21 +359,24 @@ impl Reader {
         event.source = Some(Box::new(line.source(&text)));
         if event.state.role.is_some() {
             self.asking.remove(&server);
-        } else if let Some(told) = event.told.as_mut().filter(|_| line.found.name("again").is_some())
+        } else if let Some(details) = event
+            .details
+            .as_mut()
+            .filter(|_| line.found.name("again").is_some())
             && !self.asking.insert(server)
         {
-            told.words.insert_str(0, "has not got enough pre-votes. It ");
+            details.words.insert_str(0, "has not got enough pre-votes. It ");
         }
         // A server that starts says first that it became a follower.
         let earlier = events.iter_mut().rev().map(|(_, event)| event);
         let mut earlier = earlier
             .take(STARTS_AT_ONCE)
             .filter(|earlier| earlier.server == server && earlier.group == event.group);
-        match matches!(event.what, What::Start)
+        match matches!(event.kind, LoggedEventKind::Start)
             .then(|| earlier.next())
             .flatten()
         {
-            Some(last) if last.state.role == Some(RoleName::Follower) => last.what = What::Start,
+            Some(last) if last.state.role == Some(RoleName::Follower) => last.kind = LoggedEventKind::Start,
             _ => events.push((number, event)),
         }
         true
@@ -379,12 +386,12 @@ impl Reader {
 /// Maximum number of events between the two lines of a start.
 const STARTS_AT_ONCE: usize = 1_000;
 
-fn event_of(line: &Line<'_>, server: u64, names: &mut Names) -> Event {
+fn event_of(line: &MatchedLine<'_>, server: u64, names: &mut LoggedServerNames) -> LoggedEvent {
     let found = &line.found;
-    let told = (!line.words.is_empty()).then(|| {
+    let details = (!line.words.is_empty()).then(|| {
         let mut words = String::new();
         found.expand(line.words, &mut words);
-        Told {
+        LineDetails {
             words,
             other: found
                 .name("other")
@@ -401,8 +408,8 @@ fn event_of(line: &Line<'_>, server: u64, names: &mut Names) -> Event {
     let is_candidate = role == Some(RoleName::Candidate);
     // hashicorp/raft says "entering" before a pre-vote, too.
     let own_vote = (is_candidate && found[0].contains("became")).then_some(server);
-    Event {
-        told,
+    LoggedEvent {
+        details,
         group: line.group.clone(),
         source: None,
         seconds: None,
@@ -410,11 +417,11 @@ fn event_of(line: &Line<'_>, server: u64, names: &mut Names) -> Event {
         server,
         voters: Vec::new(),
         outgoing: Vec::new(),
-        what: match found.name("start") {
-            Some(_) => What::Start,
-            None if found.name("crash").is_some() => What::Stop,
-            None if is_candidate => What::ElectionTimeout,
-            None => What::Unknown,
+        kind: match found.name("start") {
+            Some(_) => LoggedEventKind::Start,
+            None if found.name("crash").is_some() => LoggedEventKind::Stop,
+            None if is_candidate => LoggedEventKind::ElectionTimeout,
+            None => LoggedEventKind::Unknown,
         },
         sent: Vec::new(),
         state: KnownState {

@@ -6,12 +6,12 @@ use std::path::PathBuf;
 
 use raft_simulator::playground::{RecordedPrint, Recording};
 
-use super::builder::Placed;
+use super::builder::LocatedEvent;
 use super::file::LogFile;
-use super::names::Names;
+use super::names::LoggedServerNames;
 use super::outline::outline_files;
 use super::pairing::pair_runs;
-use super::suspicion::{Dispute, Source};
+use super::suspicion::{LineSource, RunDispute};
 use super::{Mapping, ReplayError, beginning, builder};
 use crate::output;
 
@@ -19,9 +19,9 @@ use crate::output;
 const BYTES_MAX: u64 = 512 << 20;
 
 /// The content of one or several files.
-pub struct Logs {
+pub struct ParsedLogs {
     /// At least one run.
-    pub runs: Vec<Run>,
+    pub runs: Vec<LoggedRun>,
     /// The name of each file, and the numbers of its lines without an event.
     pub skipped: Vec<(String, Vec<usize>)>,
     /// Names of fields that were ignored.
@@ -31,7 +31,7 @@ pub struct Logs {
 }
 
 /// One run of a cluster. The output of a test suite has several.
-pub struct Run {
+pub struct LoggedRun {
     /// The line that announces it.
     pub title: Option<String>,
     /// Its steps.
@@ -41,11 +41,11 @@ pub struct Run {
     /// True if some line is from the text log of a library.
     pub is_text: bool,
     /// Why the files leave open which events belong to this run.
-    pub dispute: Option<Dispute>,
+    pub dispute: Option<RunDispute>,
     /// Number of steps at the beginning that certainly belong to one run.
     pub(super) undisputed_steps: usize,
     /// The source of each step. Empty unless `is_text` is true or there is a dispute.
-    pub(super) sources: Vec<Source>,
+    pub(super) sources: Vec<LineSource>,
     /// Lines for the Story.
     pub prints: Vec<RecordedPrint>,
     /// True if the text goes on after a violation, because the prints say how the run ended.
@@ -57,7 +57,7 @@ pub struct Run {
 }
 
 /// Reads the logs of one cluster, and orders their events by time.
-pub fn read_all(paths: &[PathBuf], mapping: Option<&Mapping>) -> Result<Logs, ReplayError> {
+pub fn read_all(paths: &[PathBuf], mapping: Option<&Mapping>) -> Result<ParsedLogs, ReplayError> {
     let texts = paths.iter().map(|path| {
         let name = path.display().to_string();
         match output::read(path, BYTES_MAX) {
@@ -79,7 +79,7 @@ pub fn read_all(paths: &[PathBuf], mapping: Option<&Mapping>) -> Result<Logs, Re
 }
 
 /// Like [`read_all`], for the name and the text of each log.
-pub fn parse_all(texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Result<Logs, ReplayError> {
+pub fn parse_all(texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Result<ParsedLogs, ReplayError> {
     let wrong = |file: usize, (line, problem): builder::WrongLine| {
         let (path, text) = (texts[file].0.to_owned(), texts[file].1);
         match line.checked_sub(1).and_then(|before| text.lines().nth(before)) {
@@ -92,7 +92,8 @@ pub fn parse_all(texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Result<Lo
             None => ReplayError::File { path, problem },
         }
     };
-    let (mut names, mut unknown_fields, mut files) = (Names::default(), BTreeSet::new(), Vec::new());
+    let (mut names, mut unknown_fields, mut files) =
+        (LoggedServerNames::default(), BTreeSet::new(), Vec::new());
     for (place, (name, text)) in texts.iter().enumerate() {
         // If each server has a file, its lines need not name it.
         let own = (texts.len() > 1).then(|| names.number(name));
@@ -111,16 +112,19 @@ pub fn parse_all(texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Result<Lo
     let mut runs = Vec::new();
     for paired in pair_runs(outlines, &file_names) {
         let mut groups = BTreeMap::<_, Vec<_>>::new();
-        for mut placed in paired.events {
-            groups.entry(placed.event.group.take()).or_default().push(placed);
+        for mut located in paired.events {
+            groups
+                .entry(located.event.group.take())
+                .or_default()
+                .push(located);
         }
 
         for (group, events) in groups {
             let undisputed_steps = match &paired.dispute {
                 None => events.len(),
-                Some(Dispute::Boundaries { .. }) => 0,
-                Some(Dispute::StrayTitle { seconds, .. }) => {
-                    events.partition_point(|placed| placed.seconds < *seconds)
+                Some(RunDispute::Boundaries { .. }) => 0,
+                Some(RunDispute::StrayTitle { seconds, .. }) => {
+                    events.partition_point(|located| located.seconds < *seconds)
                 }
             };
             let quoted_lines = paired
@@ -151,7 +155,7 @@ pub fn parse_all(texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Result<Lo
         .iter()
         .zip(files)
         .map(|((name, _), file)| ((*name).to_owned(), file.skipped));
-    Ok(Logs {
+    Ok(ParsedLogs {
         runs,
         skipped: skipped.collect(),
         unknown_fields,
@@ -160,16 +164,16 @@ pub fn parse_all(texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Result<Lo
 }
 
 /// Returns the line of each event, so that a suspicion can quote it.
-fn quote_lines(events: &[Placed], lines_by_file: &[Vec<&str>]) -> Vec<Source> {
-    let quote_line = |placed: &Placed| Source {
-        text: beginning(lines_by_file[placed.file][placed.line - 1]),
+fn quote_lines(events: &[LocatedEvent], lines_by_file: &[Vec<&str>]) -> Vec<LineSource> {
+    let quote_line = |located: &LocatedEvent| LineSource {
+        text: beginning(lines_by_file[located.file][located.line - 1]),
         has_state: true,
-        ..Source::default()
+        ..LineSource::default()
     };
     events.iter().map(quote_line).collect()
 }
 
-impl Logs {
+impl ParsedLogs {
     pub(super) fn only_run(mut self) -> Result<Recording, ReplayError> {
         let first = self.runs.remove(0).recording;
         match self.runs.first() {

@@ -10,12 +10,12 @@ use raft_simulator::playground::NODES_MAX;
 const FIRST: u64 = 1 << 52;
 
 #[derive(Default)]
-pub(super) struct Names {
+pub(super) struct LoggedServerNames {
     numbers: BTreeMap<String, u64>,
     names: Vec<String>,
 }
 
-impl Names {
+impl LoggedServerNames {
     pub(super) fn number(&mut self, name: &str) -> u64 {
         let known = name
             .parse()

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use raft_consensus::RoleName;
 
-use super::builder::{Event, Placed};
+use super::builder::{LocatedEvent, LoggedEvent};
 use super::time;
 
 /// Times in different threads and on different computers differ a little. A larger step back in time,
@@ -16,10 +16,10 @@ pub(super) const STEP_BACK_MAX: f64 = 1.0;
 /// Gives each event a time in seconds. An event without one has that of its predecessor.
 pub(super) fn split_by_time(
     file: usize,
-    events: Vec<(usize, Event)>,
+    events: Vec<(usize, LoggedEvent)>,
     unit_us: Option<f64>,
-) -> Vec<Vec<Placed>> {
-    let seconds = |event: &Event| {
+) -> Vec<Vec<LocatedEvent>> {
+    let seconds = |event: &LoggedEvent| {
         event.seconds.map(|time| match unit_us {
             _ if event.has_own_unit => time,
             Some(unit) => time * unit / 1e6,
@@ -46,7 +46,7 @@ pub(super) fn split_by_time(
         }
         latest = latest.max(at);
         let part = parts.len() - 1;
-        parts[part].push(Placed {
+        parts[part].push(LocatedEvent {
             file,
             part,
             line,
@@ -59,16 +59,16 @@ pub(super) fn split_by_time(
     let mut runs = Vec::new();
     let (mut run, mut reached) = (Vec::new(), BTreeMap::new());
     for part in parts {
-        let goes_back = |placed: &Placed| {
+        let goes_back = |located: &LocatedEvent| {
             reached
-                .get(&placed.event.server)
-                .is_some_and(|at| placed.seconds < at - STEP_BACK_MAX)
+                .get(&located.event.server)
+                .is_some_and(|at| located.seconds < at - STEP_BACK_MAX)
         };
         if part.iter().any(goes_back) {
             runs.push(std::mem::take(&mut run));
             reached.clear();
         }
-        reached.extend(part.iter().map(|placed| (placed.event.server, placed.seconds)));
+        reached.extend(part.iter().map(|located| (located.event.server, located.seconds)));
         run.extend(part);
     }
     if !run.is_empty() {
@@ -82,10 +82,10 @@ pub(super) fn split_by_time(
 }
 
 /// Merges the events that several files have for one run. Each file keeps its own order.
-pub(super) fn merge_by_time(mut files: Vec<VecDeque<Placed>>) -> Vec<Placed> {
+pub(super) fn merge_by_time(mut files: Vec<VecDeque<LocatedEvent>>) -> Vec<LocatedEvent> {
     // Some logs have only whole seconds. Then an election has its usual order.
-    let order = |placed: &Placed| {
-        let state = &placed.event.state;
+    let order = |located: &LocatedEvent| {
+        let state = &located.event.state;
         (
             state.term,
             state.role == Some(RoleName::Leader),

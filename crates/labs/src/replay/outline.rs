@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use super::builder::Placed;
-use super::file::{LogFile, Section, Title};
+use super::builder::LocatedEvent;
+use super::file::{LogFile, TestSection, TestTitle};
 use super::order::split_by_time;
 
 /// Identifies a test across files.
@@ -21,11 +21,11 @@ pub(super) struct FileRun {
     /// Position among the runs of its test. A test has several if the time goes back.
     pub(super) number: usize,
     /// The last title before its events.
-    pub(super) title: Option<Title>,
+    pub(super) title: Option<TestTitle>,
     /// The line of a stray title at which another run may begin.
     pub(super) stray_line: Option<usize>,
     /// Never empty, and ordered by time.
-    pub(super) events: Vec<Placed>,
+    pub(super) events: Vec<LocatedEvent>,
 }
 
 impl FileRun {
@@ -39,7 +39,7 @@ impl FileRun {
 }
 
 /// The tests and the runs of a file that has events.
-pub(super) struct Outline {
+pub(super) struct FileOutline {
     /// Position of the file among all files.
     pub(super) file: usize,
     /// In the order of the file, including the tests without events. The first is `Untitled`.
@@ -55,14 +55,14 @@ pub(super) struct Outline {
 ///
 /// A title is *stray* if it is informal, and the files don't all have it equally often. It begins no test,
 /// and is added to the skipped lines.
-pub(super) fn outline_files(files: &mut [LogFile], unit_us: Option<f64>) -> Vec<Outline> {
+pub(super) fn outline_files(files: &mut [LogFile], unit_us: Option<f64>) -> Vec<FileOutline> {
     let has_events = |file: &LogFile| file.sections.iter().any(|section| !section.events.is_empty());
     let title_counts: Vec<_> = files
         .iter()
         .filter(|file| has_events(file))
         .map(count_titles)
         .collect();
-    let is_stray = |title: &Title| {
+    let is_stray = |title: &TestTitle| {
         let first_count = title_counts[0].get(&title.text);
         title.is_informal()
             && title_counts
@@ -76,13 +76,13 @@ pub(super) fn outline_files(files: &mut [LogFile], unit_us: Option<f64>) -> Vec<
 
     let mut outlines = Vec::new();
     for (position, file) in files.iter_mut().enumerate().filter(|(_, file)| has_events(file)) {
-        let titles: Vec<Title> = titles_in(file).cloned().collect();
+        let titles: Vec<TestTitle> = titles_in(file).cloned().collect();
         let strays = titles.iter().filter(|title| is_stray(title));
         let stray_lines: Vec<usize> = strays.map(|title| title.line).collect();
         file.skipped.extend(&stray_lines);
         file.skipped.sort_unstable();
 
-        let mut sections: Vec<Section> = Vec::new();
+        let mut sections: Vec<TestSection> = Vec::new();
         for section in std::mem::take(&mut file.sections) {
             match sections.last_mut() {
                 Some(last) if section.title.as_ref().is_some_and(is_stray) => {
@@ -92,9 +92,9 @@ pub(super) fn outline_files(files: &mut [LogFile], unit_us: Option<f64>) -> Vec<
             }
         }
 
-        let mut outline = Outline::from_sections(position, sections, unit_us);
+        let mut outline = FileOutline::from_sections(position, sections, unit_us);
         for run in &mut outline.runs {
-            let lines = || run.events.iter().map(|placed| placed.line);
+            let lines = || run.events.iter().map(|located| located.line);
             let first_line = lines().min().unwrap_or_default();
             let last_line = lines().max().unwrap_or_default();
             run.title = titles[..titles.partition_point(|title| title.line < first_line)]
@@ -117,7 +117,7 @@ pub(super) fn outline_files(files: &mut [LogFile], unit_us: Option<f64>) -> Vec<
     outlines
 }
 
-fn titles_in(file: &LogFile) -> impl Iterator<Item = &Title> {
+fn titles_in(file: &LogFile) -> impl Iterator<Item = &TestTitle> {
     file.sections.iter().filter_map(|section| section.title.as_ref())
 }
 
@@ -129,8 +129,8 @@ fn count_titles(file: &LogFile) -> BTreeMap<String, usize> {
     counts
 }
 
-impl Outline {
-    fn from_sections(file: usize, sections: Vec<Section>, unit_us: Option<f64>) -> Self {
+impl FileOutline {
+    fn from_sections(file: usize, sections: Vec<TestSection>, unit_us: Option<f64>) -> Self {
         let mut outline = Self {
             file,
             tests: Vec::new(),
@@ -140,7 +140,7 @@ impl Outline {
         };
         for section in sections {
             let test = match section.title {
-                Some(Title { text: title, .. }) => {
+                Some(TestTitle { text: title, .. }) => {
                     let count = outline.title_counts.entry(title.clone()).or_default();
                     let repetition = *count;
                     *count += 1;

@@ -5,35 +5,35 @@
 
 use std::collections::BTreeMap;
 
-use super::builder::Placed;
-use super::file::Title;
+use super::builder::LocatedEvent;
+use super::file::TestTitle;
 use super::order::{STEP_BACK_MAX, merge_by_time};
-use super::outline::{FileRun, Outline, TestId};
-use super::suspicion::Dispute;
+use super::outline::{FileOutline, FileRun, TestId};
+use super::suspicion::RunDispute;
 
 /// The events of all files for one run.
 pub(super) struct PairedRun {
     pub(super) title: Option<String>,
-    pub(super) events: Vec<Placed>,
-    pub(super) dispute: Option<Dispute>,
+    pub(super) events: Vec<LocatedEvent>,
+    pub(super) dispute: Option<RunDispute>,
 }
 
 /// Identifies a run of a file: `outlines[outline].runs[run]`.
 #[derive(Clone, Copy)]
-struct Member {
+struct FileRunId {
     outline: usize,
     run: usize,
 }
 
 /// The runs of different files that belong together.
-struct Pairing {
-    members: Vec<Member>,
+struct RunPairing {
+    members: Vec<FileRunId>,
     /// The positions of two files that disagree about this run.
     disagreeing_files: Option<[usize; 2]>,
 }
 
 /// Returns the runs of the cluster. `names` has the name of each file.
-pub(super) fn pair_runs(mut outlines: Vec<Outline>, names: &[&str]) -> Vec<PairedRun> {
+pub(super) fn pair_runs(mut outlines: Vec<FileOutline>, names: &[&str]) -> Vec<PairedRun> {
     let mut pairings = pair_by_position(&outlines).unwrap_or_else(|| pair_by_title(&outlines));
     dispute_overlapping_runs(&outlines, &mut pairings);
 
@@ -41,7 +41,7 @@ pub(super) fn pair_runs(mut outlines: Vec<Outline>, names: &[&str]) -> Vec<Paire
     for pairing in pairings {
         let mut title = None;
         let mut events_by_file = Vec::new();
-        let mut dispute = pairing.disagreeing_files.map(|files| Dispute::Boundaries {
+        let mut dispute = pairing.disagreeing_files.map(|files| RunDispute::Boundaries {
             files: files.map(|file| names[file].to_owned()),
         });
         let mut strays = Vec::new();
@@ -68,15 +68,19 @@ pub(super) fn pair_runs(mut outlines: Vec<Outline>, names: &[&str]) -> Vec<Paire
 }
 
 /// Returns a dispute about the stray title that comes first in a run. Each stray is a file and a line.
-fn dispute_first_stray(events: &[Placed], strays: &[(usize, usize)], names: &[&str]) -> Option<Dispute> {
-    events.iter().find_map(|placed| {
+fn dispute_first_stray(
+    events: &[LocatedEvent],
+    strays: &[(usize, usize)],
+    names: &[&str],
+) -> Option<RunDispute> {
+    events.iter().find_map(|located| {
         let (file, line) = *strays
             .iter()
-            .find(|(file, line)| placed.file == *file && placed.line > *line)?;
-        Some(Dispute::StrayTitle {
+            .find(|(file, line)| located.file == *file && located.line > *line)?;
+        Some(RunDispute::StrayTitle {
             file: names[file].to_owned(),
             line,
-            seconds: placed.seconds,
+            seconds: located.seconds,
         })
     })
 }
@@ -84,11 +88,11 @@ fn dispute_first_stray(events: &[Placed], strays: &[(usize, usize)], names: &[&s
 /// Pairs the first runs of all files, then the second ones, and so on. This is for files that lack titles.
 ///
 /// Returns `None` if the files have different numbers of runs, or if a title contradicts that pairing.
-fn pair_by_position(outlines: &[Outline]) -> Option<Vec<Pairing>> {
+fn pair_by_position(outlines: &[FileOutline]) -> Option<Vec<RunPairing>> {
     let run_count = outlines.first()?.runs.len();
     let has_equal_counts = outlines.iter().all(|outline| outline.runs.len() == run_count);
     // A run without a title could belong to the test in which another server was silent.
-    if !has_equal_counts || outlines.iter().any(Outline::has_silent_test) {
+    if !has_equal_counts || outlines.iter().any(FileOutline::has_silent_test) {
         return None;
     }
 
@@ -103,9 +107,9 @@ fn pair_by_position(outlines: &[Outline]) -> Option<Vec<Pairing>> {
             return None;
         }
 
-        pairings.push(Pairing {
+        pairings.push(RunPairing {
             members: (0..outlines.len())
-                .map(|outline| Member { outline, run })
+                .map(|outline| FileRunId { outline, run })
                 .collect(),
             disagreeing_files: None,
         });
@@ -114,7 +118,7 @@ fn pair_by_position(outlines: &[Outline]) -> Option<Vec<Pairing>> {
 }
 
 /// Pairs the runs that have the same title.
-fn pair_by_title(outlines: &[Outline]) -> Vec<Pairing> {
+fn pair_by_title(outlines: &[FileOutline]) -> Vec<RunPairing> {
     let mut disputed_tests = BTreeMap::new();
     for outline in outlines {
         for other in outlines.iter().filter(|other| other.file != outline.file) {
@@ -126,7 +130,7 @@ fn pair_by_title(outlines: &[Outline]) -> Vec<Pairing> {
     }
 
     let mut order = Vec::new();
-    let mut members = BTreeMap::<_, Vec<Member>>::new();
+    let mut members = BTreeMap::<_, Vec<FileRunId>>::new();
     for (position, outline) in outlines.iter().enumerate() {
         // A run that the earlier files lack goes before the next run that they have.
         let mut new_keys = Vec::new();
@@ -137,7 +141,7 @@ fn pair_by_title(outlines: &[Outline]) -> Vec<Pairing> {
             } else if let Some(next) = order.iter().position(|known| *known == key) {
                 order.splice(next..next, new_keys.drain(..));
             }
-            members.entry(key).or_default().push(Member {
+            members.entry(key).or_default().push(FileRunId {
                 outline: position,
                 run,
             });
@@ -145,7 +149,7 @@ fn pair_by_title(outlines: &[Outline]) -> Vec<Pairing> {
         order.append(&mut new_keys);
     }
 
-    let to_pairing = |key: (&TestId, usize)| Pairing {
+    let to_pairing = |key: (&TestId, usize)| RunPairing {
         members: members[&key].clone(),
         disagreeing_files: disputed_tests.get(key.0).copied(),
     };
@@ -153,7 +157,11 @@ fn pair_by_title(outlines: &[Outline]) -> Vec<Pairing> {
 }
 
 /// Returns the tests of `outline` for which the titles don't show which events of `other` belong to them.
-fn find_disputed_tests<'a>(outline: &'a Outline, other: &Outline, all: &[Outline]) -> Vec<&'a TestId> {
+fn find_disputed_tests<'a>(
+    outline: &'a FileOutline,
+    other: &FileOutline,
+    all: &[FileOutline],
+) -> Vec<&'a TestId> {
     let shares_title = outline
         .title_counts
         .keys()
@@ -190,7 +198,7 @@ fn find_disputed_tests<'a>(outline: &'a Outline, other: &Outline, all: &[Outline
             }
 
             // Two titles in the same place can name one test, unless some file has both.
-            let has_both = |file: &Outline, rival: &TestId| file.has_test(test) && file.has_test(rival);
+            let has_both = |file: &FileOutline, rival: &TestId| file.has_test(test) && file.has_test(rival);
             let mut rivals = unshared_tests_after(other, last_shared, outline);
             if rivals.any(|rival| !all.iter().any(|file| has_both(file, rival))) {
                 disputed.push(test);
@@ -202,9 +210,9 @@ fn find_disputed_tests<'a>(outline: &'a Outline, other: &Outline, all: &[Outline
 
 /// Returns the tests with events that `outline` has between `shared` and the next test that `other` has too.
 fn unshared_tests_after<'a>(
-    outline: &'a Outline,
+    outline: &'a FileOutline,
     shared: &'a TestId,
-    other: &'a Outline,
+    other: &'a FileOutline,
 ) -> impl Iterator<Item = &'a TestId> {
     let later_tests = outline
         .tests
@@ -217,9 +225,9 @@ fn unshared_tests_after<'a>(
 }
 
 /// Disputes two runs if one file is still in the first, while another file has begun the second.
-fn dispute_overlapping_runs(outlines: &[Outline], pairings: &mut [Pairing]) {
+fn dispute_overlapping_runs(outlines: &[FileOutline], pairings: &mut [RunPairing]) {
     // If the clocks restart, the times of different runs can't be compared.
-    let has_steady_clock = |outline: &Outline| {
+    let has_steady_clock = |outline: &FileOutline| {
         let mut neighbours = outline.runs.windows(2);
         neighbours.all(|runs| runs[0].end_seconds() < runs[1].start_seconds())
     };
@@ -240,8 +248,8 @@ fn dispute_overlapping_runs(outlines: &[Outline], pairings: &mut [Pairing]) {
         };
 
         // A test runner's title outweighs a small difference between the clocks, if both files have it.
-        let is_informal = next_run.title.as_ref().is_some_and(Title::is_informal);
-        let is_late = |member: &&Member| {
+        let is_informal = next_run.title.as_ref().is_some_and(TestTitle::is_informal);
+        let is_late = |member: &&FileRunId| {
             let file = &outlines[member.outline];
             let trusts_title = !is_informal && file.has_test(&next_run.test);
             let tolerance = if trusts_title { STEP_BACK_MAX } else { 0.0 };

@@ -20,11 +20,11 @@ use raft_simulator::check::{Property, Violation};
 use raft_simulator::playground::{Cause, RecordedStep};
 use serde::Serialize;
 
-use super::logs::Run;
+use super::logs::LoggedRun;
 
 /// What a line of a library says besides its event.
 #[derive(Default)]
-pub struct Source {
+pub struct LineSource {
     /// Position of its file among all files.
     pub(super) file: usize,
     /// The beginning of the line.
@@ -44,7 +44,7 @@ pub struct Source {
 
 #[derive(Clone, Copy, Debug, Serialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
-pub enum Doubt {
+pub enum SuspicionReason {
     #[error("the order of these lines is not certain")]
     Order,
     #[error("these lines may come from different clusters")]
@@ -53,7 +53,7 @@ pub enum Doubt {
 
 /// Why it is not certain which events belong to a run.
 #[derive(Clone, Debug, thiserror::Error)]
-pub enum Dispute {
+pub enum RunDispute {
     /// The run may have events of another run, and may lack some of its own.
     #[error(
         "{} and {} disagree about where runs begin. Begin each run with the same title in all files, such as \
@@ -69,33 +69,33 @@ pub enum Dispute {
 
 /// A violation that may come from reading the log wrongly.
 #[derive(Serialize)]
-pub struct Suspicion {
+pub struct DoubtfulViolation {
     pub(crate) property: Property,
     pub detail: String,
-    pub doubt: Doubt,
-    pub lines: [Quote; 2],
+    pub doubt: SuspicionReason,
+    pub lines: [QuotedLine; 2],
     /// Position of the step that would violate the property.
     #[serde(skip)]
     pub step: usize,
 }
 
 #[derive(Serialize)]
-pub struct Quote {
+pub struct QuotedLine {
     pub line: usize,
     pub text: String,
 }
 
 /// The steps of a run, each with its source.
-struct Evidence<'a> {
+struct RunEvidence<'a> {
     steps: &'a [RecordedStep],
-    sources: &'a [Source],
+    sources: &'a [LineSource],
 }
 
-impl Run {
+impl LoggedRun {
     /// Returns `None` if the violation, which was found at this time, is certain.
-    pub fn find_suspicion(&self, violation: &Violation, at: VirtualTime) -> Option<Suspicion> {
+    pub fn find_suspicion(&self, violation: &Violation, at: VirtualTime) -> Option<DoubtfulViolation> {
         let steps = &self.recording.steps;
-        let evidence = Evidence {
+        let evidence = RunEvidence {
             steps,
             sources: &self.sources,
         };
@@ -111,46 +111,46 @@ impl Run {
     }
 }
 
-impl Evidence<'_> {
+impl RunEvidence<'_> {
     /// Returns `None` if the violation, which was found at this time, is certain.
-    fn suspicion(&self, violation: &Violation, at: VirtualTime) -> Option<Suspicion> {
+    fn suspicion(&self, violation: &Violation, at: VirtualTime) -> Option<DoubtfulViolation> {
         let pair = self.pair(violation);
         let found = self.steps.iter().position(|step| step.at == at)?;
-        let doubt = match pair {
-            Some(pair) if !self.is_ordered(pair) => Doubt::Order,
+        let reason = match pair {
+            Some(pair) if !self.is_ordered(pair) => SuspicionReason::Order,
             Some(pair) if self.is_one_cluster(pair) => return None,
-            Some(_) | None => Doubt::Cluster,
+            Some(_) | None => SuspicionReason::Cluster,
         };
 
         let pair = pair.unwrap_or([found.saturating_sub(1), found]);
-        Some(Suspicion {
+        Some(DoubtfulViolation {
             property: violation.property,
             detail: violation.detail.clone(),
-            doubt,
+            doubt: reason,
             lines: pair.map(|place| self.quote(place)),
             step: pair[1],
         })
     }
 
     /// Returns the suspicion for a violation whose lines may come from different runs.
-    fn suspect_mixed_runs(&self, violation: &Violation, at: VirtualTime) -> Suspicion {
+    fn suspect_mixed_runs(&self, violation: &Violation, at: VirtualTime) -> DoubtfulViolation {
         // Several steps can have this time, and any of them can be the cause. So all of them are cut off.
         let first_step = self.steps.partition_point(|step| step.at < at);
         let last_step = self.steps.partition_point(|step| step.at <= at).saturating_sub(1);
         let pair = self.pair(violation).filter(|pair| pair[1] <= last_step);
         let pair = pair.unwrap_or([last_step.saturating_sub(1), last_step]);
 
-        Suspicion {
+        DoubtfulViolation {
             property: violation.property,
             detail: violation.detail.clone(),
-            doubt: Doubt::Cluster,
+            doubt: SuspicionReason::Cluster,
             lines: pair.map(|place| self.quote(place)),
             step: first_step.max(1),
         }
     }
 
-    fn quote(&self, place: usize) -> Quote {
-        Quote {
+    fn quote(&self, place: usize) -> QuotedLine {
+        QuotedLine {
             line: self.steps[place].line,
             text: self.sources[place].text.clone(),
         }

@@ -10,16 +10,16 @@ use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::builder::{Event, KnownState, LogEnd, Sent, What};
-use super::names::Names;
+use super::builder::{KnownState, LogEnd, LoggedEvent, LoggedEventKind, LoggedMessage};
+use super::names::LoggedServerNames;
 use super::time;
-use crate::programs::{Checked, read_log, read_message};
+use crate::programs::{CheckedObject, read_log, read_message};
 
 /// A number, or a text that contains one.
 #[derive(Clone, Copy, Debug)]
-struct Number(f64);
+struct LenientNumber(f64);
 
-impl<'de> Deserialize<'de> for Number {
+impl<'de> Deserialize<'de> for LenientNumber {
     fn deserialize<D: Deserializer<'de>>(value: D) -> Result<Self, D::Error> {
         let value = Value::deserialize(value)?;
         let number = match &value {
@@ -34,7 +34,7 @@ impl<'de> Deserialize<'de> for Number {
     }
 }
 
-impl Number {
+impl LenientNumber {
     /// Returns the number of a server, a term or an index.
     fn whole(self) -> Result<u64, String> {
         const MOST: f64 = 9_007_199_254_740_991.0;
@@ -55,22 +55,22 @@ impl Number {
 
 #[derive(Deserialize)]
 struct Line<'a> {
-    time: Option<Number>,
-    time_ms: Option<Number>,
-    time_us: Option<Number>,
-    server: Option<Number>,
+    time: Option<LenientNumber>,
+    time_ms: Option<LenientNumber>,
+    time_us: Option<LenientNumber>,
+    server: Option<LenientNumber>,
     /// The event `start` names the server in this way.
-    id: Option<Number>,
+    id: Option<LenientNumber>,
     event: Option<String>,
-    servers: Option<Vec<Number>>,
+    servers: Option<Vec<LenientNumber>>,
     command: Option<String>,
-    from: Option<Number>,
+    from: Option<LenientNumber>,
     #[serde(borrow)]
     message: Option<&'a RawValue>,
     #[serde(borrow)]
-    send: Option<Vec<Checked<SentLine<'a>>>>,
+    send: Option<Vec<CheckedObject<SentLine<'a>>>>,
     #[serde(borrow)]
-    state: Option<Checked<State<'a>>>,
+    state: Option<CheckedObject<State<'a>>>,
     /// Programs answer with it. It is no misspelling of `time_ms`.
     #[serde(rename = "timers")]
     _timers: Option<IgnoredAny>,
@@ -78,7 +78,7 @@ struct Line<'a> {
 
 #[derive(Deserialize)]
 struct SentLine<'a> {
-    to: Number,
+    to: LenientNumber,
     #[serde(borrow)]
     message: &'a RawValue,
 }
@@ -87,24 +87,24 @@ struct SentLine<'a> {
 #[serde(rename_all = "camelCase")]
 struct State<'a> {
     role: Option<String>,
-    current_term: Option<Number>,
+    current_term: Option<LenientNumber>,
     /// The outer option is `None` if the field is missing, and the inner one if it is `null`.
     #[expect(clippy::option_option, reason = "missing, `null`, or a vote")]
     #[serde(default, deserialize_with = "present")]
-    voted_for: Option<Option<Number>>,
-    last_included_index: Option<Number>,
-    last_included_term: Option<Number>,
+    voted_for: Option<Option<LenientNumber>>,
+    last_included_index: Option<LenientNumber>,
+    last_included_term: Option<LenientNumber>,
     #[serde(rename = "log_from")]
-    log_from: Option<Number>,
+    log_from: Option<LenientNumber>,
     #[serde(borrow)]
     log: Option<&'a RawValue>,
-    commit_index: Option<Number>,
-    next_index: Option<BTreeMap<u64, Number>>,
-    match_index: Option<BTreeMap<u64, Number>>,
+    commit_index: Option<LenientNumber>,
+    next_index: Option<BTreeMap<u64, LenientNumber>>,
+    match_index: Option<BTreeMap<u64, LenientNumber>>,
 }
 
 #[expect(clippy::option_option, reason = "missing, `null`, or a vote")]
-fn present<'de, D: Deserializer<'de>>(value: D) -> Result<Option<Option<Number>>, D::Error> {
+fn present<'de, D: Deserializer<'de>>(value: D) -> Result<Option<Option<LenientNumber>>, D::Error> {
     Option::deserialize(value).map(Some)
 }
 
@@ -136,9 +136,9 @@ pub(super) fn is_of_logger(line: &str) -> bool {
 pub(super) fn read(
     text: &str,
     own: Option<u64>,
-    names: &mut Names,
+    names: &mut LoggedServerNames,
     unknown: &mut BTreeSet<String>,
-) -> Result<Event, String> {
+) -> Result<LoggedEvent, String> {
     read_plain(text, own, unknown).or_else(|problem| {
         let mut line = serde_json::from_str(text).map_err(|_| problem)?;
         make_plain(&mut line, names);
@@ -147,7 +147,7 @@ pub(super) fn read(
 }
 
 /// Replaces names by numbers, dates by seconds, and commands that are no strings by their JSON.
-fn make_plain(value: &mut Value, names: &mut Names) {
+fn make_plain(value: &mut Value, names: &mut LoggedServerNames) {
     let Value::Object(fields) = value else {
         return value
             .as_array_mut()
@@ -186,9 +186,9 @@ fn make_plain(value: &mut Value, names: &mut Names) {
     }
 }
 
-fn read_plain(text: &str, own: Option<u64>, unknown: &mut BTreeSet<String>) -> Result<Event, String> {
+fn read_plain(text: &str, own: Option<u64>, unknown: &mut BTreeSet<String>) -> Result<LoggedEvent, String> {
     // A log can have more fields than those of the protocol.
-    let line: Checked<Line<'_>> = serde_json::from_str(text).map_err(|error| {
+    let line: CheckedObject<Line<'_>> = serde_json::from_str(text).map_err(|error| {
         let what = error.to_string();
         let position = format!(" at line {} column {}", error.line(), error.column());
         let what = what.strip_suffix(&position).unwrap_or(&what);
@@ -198,17 +198,17 @@ fn read_plain(text: &str, own: Option<u64>, unknown: &mut BTreeSet<String>) -> R
             format!("this is not JSON: {what}. --mapping translates other lines")
         }
     })?;
-    let in_state = line.value.state.iter().flat_map(Checked::unknown);
+    let in_state = line.value.state.iter().flat_map(CheckedObject::unknown);
     unknown.extend(line.unknown().iter().chain(in_state).cloned());
     let line = line.value;
     let server = line.server.or(line.id).map_or(
         own.ok_or_else(|| "there is no `server`".to_owned()),
-        Number::whole,
+        LenientNumber::whole,
     )?;
     let what = what_of(&line, server)?;
     let sent = line.send.as_deref().unwrap_or_default().iter().map(|sent| {
         let sent = &sent.value;
-        Ok(Sent {
+        Ok(LoggedMessage {
             from: server,
             to: sent.to.whole()?,
             key: key_of(sent.message)?,
@@ -218,16 +218,19 @@ fn read_plain(text: &str, own: Option<u64>, unknown: &mut BTreeSet<String>) -> R
     let seconds = [(line.time, 1.0), (line.time_ms, 1e3), (line.time_us, 1e6)];
     let seconds = seconds.iter().find_map(|(time, unit)| Some((*time)?.0 / unit));
     let servers = line.servers.unwrap_or_default();
-    Ok(Event {
-        told: None,
+    Ok(LoggedEvent {
+        details: None,
         group: None,
         source: None,
         seconds,
         has_own_unit: line.time.is_none(),
         server,
-        voters: servers.into_iter().map(Number::whole).collect::<Result<_, _>>()?,
+        voters: servers
+            .into_iter()
+            .map(LenientNumber::whole)
+            .collect::<Result<_, _>>()?,
         outgoing: Vec::new(),
-        what,
+        kind: what,
         sent: sent.collect::<Result<_, String>>()?,
         state: line
             .state
@@ -235,29 +238,29 @@ fn read_plain(text: &str, own: Option<u64>, unknown: &mut BTreeSet<String>) -> R
     })
 }
 
-fn what_of(line: &Line<'_>, server: u64) -> Result<What, String> {
+fn what_of(line: &Line<'_>, server: u64) -> Result<LoggedEventKind, String> {
     let Some(event) = &line.event else {
-        return Ok(What::Unknown);
+        return Ok(LoggedEventKind::Unknown);
     };
     Ok(match &**event {
-        "start" => What::Start,
-        "crash" | "stop" => What::Stop,
-        "election_timeout" => What::ElectionTimeout,
-        "heartbeat_timeout" => What::HeartbeatTimeout,
-        "propose" => What::Propose(line.command.clone().unwrap_or_else(|| "?".to_owned())),
-        "state" => What::Unknown,
+        "start" => LoggedEventKind::Start,
+        "crash" | "stop" => LoggedEventKind::Stop,
+        "election_timeout" => LoggedEventKind::ElectionTimeout,
+        "heartbeat_timeout" => LoggedEventKind::HeartbeatTimeout,
+        "propose" => LoggedEventKind::Propose(line.command.clone().unwrap_or_else(|| "?".to_owned())),
+        "state" => LoggedEventKind::Unknown,
         "receive" => {
             let (Some(from), Some(message)) = (line.from, line.message) else {
                 return Err("`receive` needs `from` and `message`".to_owned());
             };
-            What::Receive(Sent {
+            LoggedEventKind::Receive(LoggedMessage {
                 from: from.whole()?,
                 to: server,
                 key: key_of(message)?,
                 rpc: read_message(message.get())?,
             })
         }
-        "snapshot" => What::Snapshot,
+        "snapshot" => LoggedEventKind::Snapshot,
         other => {
             return Err(format!(
                 "there is no event `{other}`. The events are start, crash, election_timeout, heartbeat_timeout, propose, snapshot, receive and state"
@@ -284,7 +287,7 @@ fn state_of(state: State<'_>) -> Result<KnownState, String> {
             ));
         }
     };
-    let whole = |number: Option<Number>| number.map(Number::whole).transpose();
+    let whole = |number: Option<LenientNumber>| number.map(LenientNumber::whole).transpose();
     // Programs in Go often write -1 for `null`.
     let vote = state
         .voted_for
@@ -305,8 +308,9 @@ fn state_of(state: State<'_>) -> Result<KnownState, String> {
     );
     let others = next.keys().chain(matched.keys()).copied();
     let progress = others.map(|id| {
-        let index =
-            |map: &BTreeMap<u64, Number>, missing| map.get(&id).map_or(Ok(missing), |index| index.whole());
+        let index = |map: &BTreeMap<u64, LenientNumber>, missing| {
+            map.get(&id).map_or(Ok(missing), |index| index.whole())
+        };
         Ok((id, (index(&next, 1)?, index(&matched, 0)?)))
     });
     Ok(KnownState {

@@ -7,20 +7,20 @@ use super::super::words::quoted;
 
 /// Event in a line of a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Event {
+pub(super) enum LogEventKind {
     /// Call of an operation on a key.
     Invoke(String, Action),
     /// Success. For a read it contains the value.
-    Ok(Ended),
+    Ok(OperationEnd),
     /// Failure without effect.
-    Fail(Ended),
+    Fail(OperationEnd),
     /// Unknown outcome.
-    Info(Ended),
+    Info(OperationEnd),
 }
 
 /// End of an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Ended {
+pub(super) struct OperationEnd {
     /// Name of the function in the log.
     pub(super) function: &'static str,
     pub(super) key: String,
@@ -30,12 +30,12 @@ pub(super) struct Ended {
 
 /// Collects events, and combines each call with its end.
 #[derive(Debug, Default)]
-pub(super) struct Events {
+pub(super) struct HistoryBuilder {
     history: History,
     open: BTreeMap<u64, (&'static str, Operation)>,
 }
 
-impl Events {
+impl HistoryBuilder {
     pub(super) fn reading(unwritten: Option<&str>) -> Self {
         Self {
             history: History {
@@ -52,10 +52,10 @@ impl Events {
         at: Moment,
         process: u64,
         function: &'static str,
-        event: Event,
+        event: LogEventKind,
     ) -> Result<(), String> {
         match event {
-            Event::Invoke(key, action) => {
+            LogEventKind::Invoke(key, action) => {
                 let operation = Operation::of(process, key, action).called(at);
                 match self.open.insert(process, (function, operation)) {
                     None => Ok(()),
@@ -64,7 +64,7 @@ impl Events {
                     )),
                 }
             }
-            Event::Ok(ended) => {
+            LogEventKind::Ok(ended) => {
                 let operation = self.end(process, &ended)?;
                 let answer = match operation.action {
                     Action::Get => Answer::Value(ended.value),
@@ -75,8 +75,8 @@ impl Events {
                 self.history.operations.push(operation.answered(at, answer));
                 Ok(())
             }
-            Event::Fail(ended) => self.end(process, &ended).map(drop),
-            Event::Info(ended) => {
+            LogEventKind::Fail(ended) => self.end(process, &ended).map(drop),
+            LogEventKind::Info(ended) => {
                 let operation = self.end(process, &ended)?;
                 self.history.operations.push(operation);
                 Ok(())
@@ -84,7 +84,7 @@ impl Events {
         }
     }
 
-    fn end(&mut self, process: u64, ended: &Ended) -> Result<Operation, String> {
+    fn end(&mut self, process: u64, ended: &OperationEnd) -> Result<Operation, String> {
         let Some((function, operation)) = self.open.remove(&process) else {
             return Err(format!("process {process} ends what it has not called"));
         };

@@ -7,7 +7,7 @@ use clojure_reader::edn::{self, Edn};
 use super::super::history::{Action, Answer, History, Outcome};
 use super::super::words::quoted;
 use super::ReadError;
-use super::events::{Ended, Event, Events};
+use super::events::{HistoryBuilder, LogEventKind, OperationEnd};
 
 /// Key of the register, which has no name in the log.
 const KEY: &str = "register";
@@ -17,7 +17,7 @@ const ONE_VALUE: &str =
     "a register is written and read one value at a time, as in `:write 3`, or `:write [0 3]` for the key 0";
 
 /// An event of a client.
-struct Line<'a> {
+struct JepsenLine<'a> {
     process: u64,
     kind: &'a str,
     function: &'a str,
@@ -30,8 +30,8 @@ const NIL_TEXT: &str = "nil";
 
 /// Combines events, whatever their form in the file.
 #[derive(Default)]
-struct Reader {
-    events: Events,
+struct JepsenReader {
+    builder: HistoryBuilder,
     /// The key of each pending operation, and whether its values are pairs of a key and a value.
     keys: BTreeMap<u64, (String, bool)>,
     /// Whether the first call had such a pair. All others must be the same.
@@ -44,8 +44,8 @@ struct Reader {
     has_empty_get: bool,
 }
 
-impl Reader {
-    fn take(&mut self, at: u64, line: &Line<'_>) -> Result<(), String> {
+impl JepsenReader {
+    fn take(&mut self, at: u64, line: &JepsenLine<'_>) -> Result<(), String> {
         let function = ["read", "write", "cas", "get", "put", "append"]
             .into_iter()
             .find(|name| *name == line.function);
@@ -60,10 +60,10 @@ impl Reader {
         } else {
             self.end(function, line)?
         };
-        self.events.take(at, line.process, function, event)
+        self.builder.take(at, line.process, function, event)
     }
 
-    fn call(&mut self, function: &str, line: &Line<'_>) -> Result<Event, String> {
+    fn call(&mut self, function: &str, line: &JepsenLine<'_>) -> Result<LogEventKind, String> {
         let keyed = pair(line.value)
             .filter(|(_, value)| line.key.is_none() && (function != "cas" || pair(value).is_some()));
         if *self.has_pairs.get_or_insert(keyed.is_some()) != keyed.is_some() {
@@ -92,7 +92,7 @@ impl Reader {
         }
 
         self.keys.insert(line.process, (key.clone(), keyed.is_some()));
-        Ok(Event::Invoke(key, action))
+        Ok(LogEventKind::Invoke(key, action))
     }
 
     fn expected(&mut self, value: &Edn<'_>) -> Result<String, String> {
@@ -110,7 +110,7 @@ impl Reader {
     }
 
     fn finish(self) -> History {
-        let mut history = self.events.finish();
+        let mut history = self.builder.finish();
         if self.has_empty_get {
             let has_nil_read = history
                 .operations
@@ -138,7 +138,7 @@ impl Reader {
         history
     }
 
-    fn end(&mut self, function: &'static str, line: &Line<'_>) -> Result<Event, String> {
+    fn end(&mut self, function: &'static str, line: &JepsenLine<'_>) -> Result<LogEventKind, String> {
         // After a failure, the value can be the error.
         let (mut key, is_pair) = self.keys.remove(&line.process).unwrap_or_default();
         let mut value = None;
@@ -151,11 +151,11 @@ impl Reader {
             value = (*read != Edn::Nil).then(|| atom(read)).transpose()?;
             self.has_empty_get |= function == "get" && value.as_deref() == Some("");
         }
-        let ended = Ended { function, key, value };
+        let ended = OperationEnd { function, key, value };
         Ok(match line.kind {
-            "ok" => Event::Ok(ended),
-            "fail" => Event::Fail(ended),
-            _info => Event::Info(ended),
+            "ok" => LogEventKind::Ok(ended),
+            "fail" => LogEventKind::Fail(ended),
+            _info => LogEventKind::Info(ended),
         })
     }
 }
@@ -237,7 +237,7 @@ pub(super) fn is_event(line: &str) -> bool {
 
 /// Reads a log. Adds the numbers of the lines without an event of a client to `skipped`.
 pub(super) fn read_log(text: &str, skipped: &mut Vec<usize>) -> Result<History, ReadError> {
-    let mut reader = Reader::default();
+    let mut reader = JepsenReader::default();
     for (number, whole) in (1..)
         .zip(text.split_inclusive('\n'))
         .filter(|(_, line)| !line.trim().is_empty())
@@ -258,7 +258,7 @@ pub(super) fn read_log(text: &str, skipped: &mut Vec<usize>) -> Result<History, 
                 let value = value.as_ref().unwrap_or(&NIL);
                 reader.take(
                     number as u64,
-                    &Line {
+                    &JepsenLine {
                         process,
                         kind,
                         function,
@@ -272,7 +272,7 @@ pub(super) fn read_log(text: &str, skipped: &mut Vec<usize>) -> Result<History, 
             {
                 reader.take(
                     number as u64,
-                    &Line {
+                    &JepsenLine {
                         process,
                         kind,
                         function,
@@ -300,7 +300,7 @@ pub(super) fn read_log(text: &str, skipped: &mut Vec<usize>) -> Result<History, 
 /// Reads `history.edn`: a map for each event, all of which can be in a vector.
 pub(super) fn read_edn(text: &str, skipped: &mut Vec<usize>) -> Result<History, ReadError> {
     let blank = |letter: char| letter.is_whitespace() || ",[]()".contains(letter);
-    let (mut reader, mut rest, mut line) = (Reader::default(), text, 1);
+    let (mut reader, mut rest, mut line) = (JepsenReader::default(), text, 1);
     for at in 1.. {
         let start = rest.trim_start_matches(blank);
         line += rest[..rest.len() - start.len()].matches('\n').count();
@@ -340,7 +340,7 @@ pub(super) fn read_edn(text: &str, skipped: &mut Vec<usize>) -> Result<History, 
                 reader
                     .take(
                         at,
-                        &Line {
+                        &JepsenLine {
                             process,
                             kind,
                             function,

@@ -3,11 +3,11 @@
 use super::super::history::{Action, History};
 use super::super::words::quoted;
 use super::ReadError;
-use super::events::{Ended, Event, Events};
+use super::events::{HistoryBuilder, LogEventKind, OperationEnd};
 
 /// A value in a map.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Value<'a> {
+enum EdnValue<'a> {
     Nil,
     Number(u64),
     Keyword(&'a str),
@@ -15,12 +15,12 @@ enum Value<'a> {
 }
 
 /// Reader of a line.
-struct Reader<'a> {
+struct PorcupineReader<'a> {
     line: &'a str,
     at: usize,
 }
 
-impl<'a> Reader<'a> {
+impl<'a> PorcupineReader<'a> {
     fn rest(&self) -> &'a str {
         &self.line[self.at..]
     }
@@ -46,19 +46,19 @@ impl<'a> Reader<'a> {
         word
     }
 
-    fn value(&mut self) -> Result<Value<'a>, String> {
+    fn value(&mut self) -> Result<EdnValue<'a>, String> {
         if self.takes('"') {
-            return self.text().map(Value::Text);
+            return self.text().map(EdnValue::Text);
         }
         if self.takes(':') {
-            return Ok(Value::Keyword(self.word()));
+            return Ok(EdnValue::Keyword(self.word()));
         }
         let from = self.at;
         let word = self.word();
         if word == "nil" {
-            return Ok(Value::Nil);
+            return Ok(EdnValue::Nil);
         }
-        word.parse().map(Value::Number).map_err(|_| {
+        word.parse().map(EdnValue::Number).map_err(|_| {
             self.at = from;
             "a value is nil, a number, a :keyword or a \"text\"".to_owned()
         })
@@ -89,14 +89,14 @@ impl<'a> Reader<'a> {
         Err("the text does not end in this line".to_owned())
     }
 
-    fn line(&mut self) -> Result<Line<'a>, String> {
+    fn line(&mut self) -> Result<PorcupineLine<'a>, String> {
         if !self.takes('{') {
             return Err(
                 "each line is a map, as in `{:process 0, :type :invoke, :f :get, :key \"x\", :value nil}`"
                     .to_owned(),
             );
         }
-        let mut line = Line::default();
+        let mut line = PorcupineLine::default();
         while !self.takes('}') {
             if !self.takes(':') {
                 return Err("a map has keys like :process, and ends with }".to_owned());
@@ -117,22 +117,22 @@ impl<'a> Reader<'a> {
 
 /// Contents of a line.
 #[derive(Debug, Default)]
-struct Line<'a> {
+struct PorcupineLine<'a> {
     process: Option<u64>,
     kind: Option<&'a str>,
     function: Option<&'a str>,
     key: Option<String>,
-    value: Option<Value<'a>>,
+    value: Option<EdnValue<'a>>,
 }
 
-impl<'a> Line<'a> {
-    fn set(&mut self, key: &str, value: Value<'a>) -> Result<(), String> {
+impl<'a> PorcupineLine<'a> {
+    fn set(&mut self, key: &str, value: EdnValue<'a>) -> Result<(), String> {
         let was_there = match (key, value) {
-            ("process", Value::Number(process)) => self.process.replace(process).is_some(),
-            ("type", Value::Keyword(kind)) => self.kind.replace(kind).is_some(),
-            ("f", Value::Keyword(function)) => self.function.replace(function).is_some(),
-            ("key", Value::Text(key)) => self.key.replace(key).is_some(),
-            ("value", value @ (Value::Nil | Value::Text(_))) => self.value.replace(value).is_some(),
+            ("process", EdnValue::Number(process)) => self.process.replace(process).is_some(),
+            ("type", EdnValue::Keyword(kind)) => self.kind.replace(kind).is_some(),
+            ("f", EdnValue::Keyword(function)) => self.function.replace(function).is_some(),
+            ("key", EdnValue::Text(key)) => self.key.replace(key).is_some(),
+            ("value", value @ (EdnValue::Nil | EdnValue::Text(_))) => self.value.replace(value).is_some(),
             (key, _) => {
                 return Err(format!(
                     "`:{}` does not fit: there are a number as :process, a :type, an :f, a \"text\" as :key, and a \"text\" or nil as :value",
@@ -148,7 +148,7 @@ impl<'a> Line<'a> {
     }
 
     /// Returns the process, the function and the event.
-    fn event(self) -> Result<(u64, &'static str, Event), String> {
+    fn event(self) -> Result<(u64, &'static str, LogEventKind), String> {
         let lacks = |name: &str| format!("the map has no :{name}");
         let process = self.process.ok_or_else(|| lacks("process"))?;
         let kind = self.kind.ok_or_else(|| lacks("type"))?;
@@ -165,8 +165,8 @@ impl<'a> Line<'a> {
             }
         };
         let value = match self.value {
-            Some(Value::Text(text)) => Some(text),
-            Some(Value::Nil | Value::Number(_) | Value::Keyword(_)) | None => None,
+            Some(EdnValue::Text(text)) => Some(text),
+            Some(EdnValue::Nil | EdnValue::Number(_) | EdnValue::Keyword(_)) | None => None,
         };
         let text =
             |value: Option<String>| value.ok_or_else(|| format!("a :{function} has a \"text\" as :value"));
@@ -177,7 +177,7 @@ impl<'a> Line<'a> {
                     "put" => Action::Set(text(value)?),
                     _append => Action::Append(text(value)?),
                 };
-                Event::Invoke(key, action)
+                LogEventKind::Invoke(key, action)
             }
             "ok" => {
                 let value = if function == "get" {
@@ -185,10 +185,10 @@ impl<'a> Line<'a> {
                 } else {
                     None
                 };
-                Event::Ok(Ended { function, key, value })
+                LogEventKind::Ok(OperationEnd { function, key, value })
             }
-            "fail" => Event::Fail(Ended { function, key, value }),
-            "info" => Event::Info(Ended { function, key, value }),
+            "fail" => LogEventKind::Fail(OperationEnd { function, key, value }),
+            "info" => LogEventKind::Info(OperationEnd { function, key, value }),
             other => {
                 return Err(format!(
                     "`:{}` is no type; there are :invoke, :ok, :fail and :info",
@@ -201,29 +201,34 @@ impl<'a> Line<'a> {
 }
 
 pub(super) fn read(text: &str) -> Result<History, ReadError> {
-    let mut events = Events::reading(Some(""));
+    let mut builder = HistoryBuilder::reading(Some(""));
     for (number, line) in (1..).zip(text.lines()) {
         if line.trim().is_empty() {
             continue;
         }
-        let mut reader = Reader {
+        let mut reader = PorcupineReader {
             line: line.trim_start_matches('\u{feff}'),
             at: 0,
         };
-        let event = reader.line().and_then(Line::event);
+        let event = reader.line().and_then(PorcupineLine::event);
         let taken =
-            event.and_then(|(process, function, event)| events.take(number, process, function, event));
+            event.and_then(|(process, function, event)| builder.take(number, process, function, event));
         taken.map_err(|problem| ReadError::At {
             line: usize::try_from(number).unwrap_or(usize::MAX),
             column: reader.line[..reader.at].chars().count() + 1,
             problem,
         })?;
     }
-    Ok(events.finish())
+    Ok(builder.finish())
 }
 
 /// True if each line has only the fields of this format. Jepsen's maps have others.
 pub(super) fn is_whole(text: &str) -> bool {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
-    lines.all(|line| Reader { line, at: 0 }.line().and_then(Line::event).is_ok())
+    lines.all(|line| {
+        PorcupineReader { line, at: 0 }
+            .line()
+            .and_then(PorcupineLine::event)
+            .is_ok()
+    })
 }

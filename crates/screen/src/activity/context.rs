@@ -3,15 +3,15 @@
 use std::time::Duration;
 
 use raft_consensus::types::LogIndex;
-use raft_simulator::playground::Snapshot;
+use raft_simulator::playground::ClusterView;
 
-use super::keeping::Keeping;
+use super::autosave::AutosaveState;
 use super::notes::with_steps;
-use crate::cluster::session::{Playable, Recovery, Session};
+use crate::cluster::session::{PastRecovery, Playable, Session};
 use crate::input::keymap::key_for;
 use crate::state::view::{Pace, Selection, Toast, View};
-use crate::store::files::{Files, Opened};
-use crate::store::history::Version;
+use crate::store::files::{OpenedCluster, ScreenFiles};
+use crate::store::history::SaveHash;
 
 /// How long a toast is visible.
 pub(crate) const TOAST: Duration = Duration::from_secs(4);
@@ -19,25 +19,25 @@ pub(crate) const TOAST: Duration = Duration::from_secs(4);
 const LONG_TOAST: Duration = Duration::from_secs(60);
 
 /// The parts of the application besides its activity.
-pub(crate) struct Context<'a, W: Playable> {
+pub(crate) struct ActivityContext<'a, W: Playable> {
     pub(crate) session: &'a mut Session<W>,
     pub(crate) view: &'a mut View,
-    pub(crate) files: &'a mut dyn Files<W>,
-    pub(crate) messages: &'a mut Messages,
-    pub(crate) keeping: &'a mut Keeping,
-    pub(crate) recovery: &'a mut Option<Box<Recovery<W>>>,
+    pub(crate) files: &'a mut dyn ScreenFiles<W>,
+    pub(crate) toast_state: &'a mut ToastState,
+    pub(crate) autosave: &'a mut AutosaveState,
+    pub(crate) recovery: &'a mut Option<Box<PastRecovery<W>>>,
     /// The number in the user's last proposal of `x`.
     pub(crate) proposed: &'a mut u64,
 }
 
 /// The state of the toast, besides its text.
 #[derive(Default)]
-pub(crate) struct Messages {
+pub(crate) struct ToastState {
     pub(crate) time_left: Duration,
     /// Lines for the log file. `None` if logging is off.
     pub(crate) journal: Option<Vec<String>>,
     /// The parts of the toast, if it says what is possible.
-    pub(crate) verdict: Option<Verdict>,
+    pub(crate) verdict: Option<PossibilityVerdict>,
     /// True if the toast says that there is no leader. It must not outlast an election.
     pub(crate) misses_leader: bool,
     /// True if the user can only type lines, and has no keys.
@@ -48,7 +48,7 @@ pub(crate) struct Messages {
     pub(crate) openings: u64,
 }
 
-impl Messages {
+impl ToastState {
     /// Names the key for a command, or the command itself if the user has no key for it.
     pub(crate) fn way_to(&self, command: &str) -> String {
         match key_for(command) {
@@ -61,13 +61,13 @@ impl Messages {
 /// An answer to "Can this happen?".
 #[derive(Clone, Debug, serde::Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Verdict {
+pub(crate) struct PossibilityVerdict {
     pub(crate) headline: String,
     pub(crate) reason: String,
     pub(crate) is_bad: bool,
 }
 
-impl<W: Playable> Context<'_, W> {
+impl<W: Playable> ActivityContext<'_, W> {
     pub(crate) fn tell(&mut self, text: impl Into<String>) {
         self.toast(text.into(), false);
     }
@@ -95,12 +95,12 @@ impl<W: Playable> Context<'_, W> {
     }
 
     pub(crate) fn prolong(&mut self) {
-        self.messages.time_left = LONG_TOAST;
+        self.toast_state.time_left = LONG_TOAST;
     }
 
     fn toast(&mut self, text: String, is_error: bool) {
         self.note_story();
-        if let Some(journal) = &mut self.messages.journal {
+        if let Some(journal) = &mut self.toast_state.journal {
             let now = self.session.snapshot().now;
             let sign = if is_error { '!' } else { '-' };
             journal.push(format!("{now:>9}  {sign} {text}"));
@@ -110,14 +110,14 @@ impl<W: Playable> Context<'_, W> {
             for_buttons: None,
             is_error,
         });
-        (self.messages.time_left, self.messages.verdict) = (TOAST, None);
-        self.messages.misses_leader = false;
+        (self.toast_state.time_left, self.toast_state.verdict) = (TOAST, None);
+        self.toast_state.misses_leader = false;
     }
 
     /// Moves the new lines of the story to the journal.
     pub(crate) fn note_story(&mut self) {
         let lines = self.session.drain_journal();
-        if let Some(journal) = &mut self.messages.journal {
+        if let Some(journal) = &mut self.toast_state.journal {
             journal.extend(lines.iter().map(|line| format!("{:>9}  {}", line.at, line.long)));
         }
     }
@@ -137,13 +137,13 @@ impl<W: Playable> Context<'_, W> {
 
     /// Replaces the cluster, and pauses. The caller has [kept](Self::keep_before_opening) the current
     /// one. `continues` is the saved work that the new one was opened from.
-    pub(crate) fn show(&mut self, opened: Opened<W>, continues: Option<Version>) {
-        let Opened {
+    pub(crate) fn show(&mut self, opened: OpenedCluster<W>, continues: Option<SaveHash>) {
+        let OpenedCluster {
             world, title, notes, ..
         } = opened;
         self.note_story();
         let mut session = Session::new(world);
-        if self.messages.journal.is_some() {
+        if self.toast_state.journal.is_some() {
             session.keep_journal();
         }
         let before = std::mem::replace(self.session, session);
@@ -151,8 +151,8 @@ impl<W: Playable> Context<'_, W> {
         self.session.sync_files();
         self.session.end_at(self.files.ends_at());
         (*self.proposed, *self.recovery) = (0, None);
-        self.keeping.own_save = None;
-        self.messages.openings += 1;
+        self.autosave.own_save = None;
+        self.toast_state.openings += 1;
         let view = &mut *self.view;
         (view.title, view.notes, view.permitted) = (title, with_steps(notes), self.files.permitted());
         (view.selection, view.last_leader, view.welcomes) = (Selection::Leader, None, false);
@@ -164,8 +164,8 @@ impl<W: Playable> Context<'_, W> {
 }
 
 /// Returns the highest number in a proposal `x=…` of any log. New proposals continue from there.
-pub(super) fn highest_proposed(snapshot: &Snapshot) -> u64 {
-    let numbers = snapshot.nodes.iter().flat_map(|node| {
+pub(super) fn highest_proposed(cluster: &ClusterView) -> u64 {
+    let numbers = cluster.nodes.iter().flat_map(|node| {
         let first = node.log.first_index();
         let last = node.log.last_index().number();
         (first.number()..=last).filter_map(|index| {

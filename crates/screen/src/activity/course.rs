@@ -11,29 +11,29 @@ mod hint;
 mod level;
 mod lists;
 mod marks;
-mod news;
 mod panel;
 mod reason;
 mod report;
 mod tools;
+mod turn_events;
 mod wording;
 
 use std::collections::BTreeMap;
 
 use raft_consensus::__private::AnyRule;
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::lessons::Part;
-use raft_play_files::__private::{Level, story_of};
+use raft_play_files::__private::slides::LecturePart;
+use raft_play_files::__private::{CourseLevel, story_of};
 use raft_play_files::course::{Chapter, Course, CourseStep, Progress};
 use raft_play_files::quiz::Plan;
 
-use self::attack::{Attack, State};
-use self::game::Move;
-use self::lists::ListKind;
+use self::attack::{AttemptState, LevelAttempt};
+use self::game::LevelMove;
+use self::lists::CourseListKind;
 pub(crate) use self::tools::make_ordinary;
-use super::context::Context;
-use super::lecture::Lecturing;
-use super::playback::{Playback, Position};
+use super::context::ActivityContext;
+use super::lecture::LectureActivity;
+use super::playback::{ScenePlayback, SlidePosition};
 use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
 use crate::state::course::{Learn, Panel, Tool};
@@ -43,11 +43,11 @@ use crate::state::view::{Pace, Selection};
 
 /// The learner in the course, a quiz or a story.
 #[derive(Clone, Debug)]
-pub(crate) struct Learning {
-    pub(super) playback: Playback<Course>,
-    subject: Subject,
+pub(crate) struct CourseActivity {
+    pub(super) playback: ScenePlayback<Course>,
+    subject: CourseSubject,
     /// The lecture that goes on after this story.
-    pub(crate) lecture: Option<Box<Lecturing>>,
+    pub(crate) lecture: Option<Box<LectureActivity>>,
     /// The chapter that a search has opened, by index. The learner's place in the course stays until they go
     /// beyond it, or use the map.
     pub(crate) looked_up: Option<usize>,
@@ -57,17 +57,17 @@ pub(crate) struct Learning {
     prediction: Option<usize>,
     shows_hint: bool,
     /// The win that the last hint of this level has led towards.
-    advised: Option<Vec<Move>>,
+    advised: Option<Vec<LevelMove>>,
     /// True if the learner has not chosen the moves of the attack.
     is_shown: bool,
     /// The state of the step's puzzle.
-    attack: Option<Attack>,
+    attempt: Option<LevelAttempt>,
     /// The last chapter whose puzzle was solved, by index, and the moves.
-    solution: Option<(usize, Vec<Move>)>,
+    solution: Option<(usize, Vec<LevelMove>)>,
     /// The position for which the server of the step was selected.
-    pointed: Option<Position>,
+    pointed: Option<SlidePosition>,
     /// The open list, and its selected row.
-    list: Option<(ListKind, usize)>,
+    list: Option<(CourseListKind, usize)>,
     progress: Progress,
     /// In a quiz: for each answered question, true if the first answer was right.
     score: BTreeMap<usize, bool>,
@@ -77,18 +77,18 @@ pub(crate) struct Learning {
 }
 
 /// A request of the learner to the application.
-pub(crate) enum Request {
+pub(crate) enum CourseRequest {
     Pick(NodeId),
     Open(Opening),
     /// Show the main screen, with the current cluster.
     Leave,
 }
 
-type Done = Result<Option<Request>, String>;
+type CourseResult = Result<Option<CourseRequest>, String>;
 
 /// The subject of the chapters.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Subject {
+pub(crate) enum CourseSubject {
     Course,
     Quiz(Plan),
     Story(AnyRule),
@@ -96,7 +96,7 @@ pub(crate) enum Subject {
 
 /// The part of a step that the learner is in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Phase {
+enum StepPhase {
     /// The learner reads, and then goes on.
     Reading,
     /// The learner must choose a prediction.
@@ -120,25 +120,26 @@ fn tool_of(step: &CourseStep) -> Option<(Tool, Option<NodeId>)> {
     first.and_then(Tool::of)
 }
 
-impl Learning {
+impl CourseActivity {
     /// Begins at a chapter and a step, by index. The screen must show the start of that chapter.
     pub(crate) fn begin<W: Playable>(
-        cx: &mut Context<'_, W>,
-        subject: Subject,
+        cx: &mut ActivityContext<'_, W>,
+        subject: CourseSubject,
         course: Course,
         at: (usize, usize),
         progress: Result<Progress, String>,
     ) -> Self {
-        let part =
-            |chapter: &Chapter| Part::of(chapter.title.clone(), chapter.steps.iter().map(CourseStep::note));
+        let part = |chapter: &Chapter| {
+            LecturePart::of(chapter.title.clone(), chapter.steps.iter().map(CourseStep::note))
+        };
         let parts = course.chapters.iter().map(part).collect();
         if let Err(reason) = &progress {
             cx.complain(format!("Your progress can't be read: {reason}. None is stored until you upgrade, or delete course.ron"));
         }
         cx.view.presents = false;
         Self {
-            stores: matches!(subject, Subject::Course) && progress.is_ok(),
-            playback: Playback::begin(cx, course, parts, at),
+            stores: matches!(subject, CourseSubject::Course) && progress.is_ok(),
+            playback: ScenePlayback::begin(cx, course, parts, at),
             subject,
             lecture: None,
             looked_up: None,
@@ -147,7 +148,7 @@ impl Learning {
             seen: None,
             prediction: None,
             shows_hint: false,
-            attack: None,
+            attempt: None,
             solution: None,
             pointed: None,
             list: None,
@@ -170,26 +171,32 @@ impl Learning {
 
     pub(super) fn position(&self) -> Opening {
         match self.subject {
-            Subject::Story(rule) => Opening::Story(rule.to_string()),
-            Subject::Quiz(plan) => Opening::Quiz(Some(plan), self.course().chapters.len()),
-            Subject::Course => Opening::Course(Some(format!("{}.{}", self.chapter().name, self.step().name))),
+            CourseSubject::Story(rule) => Opening::Story(rule.to_string()),
+            CourseSubject::Quiz(plan) => Opening::Quiz(Some(plan), self.course().chapters.len()),
+            CourseSubject::Course => {
+                Opening::Course(Some(format!("{}.{}", self.chapter().name, self.step().name)))
+            }
         }
     }
 
     /// True in a result of the search, unless the learner has made a move there.
     pub(crate) fn only_looks(&self) -> bool {
-        self.looked_up.is_some() && self.attack.as_ref().is_none_or(|attack| attack.made().is_empty())
+        self.looked_up.is_some()
+            && self
+                .attempt
+                .as_ref()
+                .is_none_or(|attempt| attempt.made().is_empty())
     }
 
     /// Goes to the end of the step that is playing. It could not go on after a look at another cluster.
-    pub(crate) fn finish_step<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
+    pub(crate) fn finish_step<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         if self.playback.is_playing() {
             self.playback.skip_to_end(cx);
         }
     }
 
     fn is_course(&self) -> bool {
-        matches!(self.subject, Subject::Course)
+        matches!(self.subject, CourseSubject::Course)
     }
 
     /// True while the course waits for its first command. Its cluster runs meanwhile.
@@ -218,22 +225,22 @@ impl Learning {
                 && (self.is_right() || self.exercise().is_some())
     }
 
-    fn phase(&self) -> Phase {
+    fn phase(&self) -> StepPhase {
         let step = self.step();
         if self.playback.is_playing() {
-            Phase::Playing
+            StepPhase::Playing
         } else if self.playback.at.is_played {
-            Phase::Done
+            StepPhase::Done
         } else if !step.choices.is_empty() && self.prediction.is_none() {
-            Phase::Predicting
+            StepPhase::Predicting
         } else if step.task.is_none() {
-            Phase::Reading
+            StepPhase::Reading
         } else {
-            tool_of(step).map_or(Phase::Starting, |(tool, id)| Phase::Acting(tool, id))
+            tool_of(step).map_or(StepPhase::Starting, |(tool, id)| StepPhase::Acting(tool, id))
         }
     }
 
-    pub(super) fn turn<W: Playable>(&mut self, cx: &mut Context<'_, W>, step: Step) {
+    pub(super) fn turn<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
         let was_to_play = self.playback.is_to_play();
         self.playback.turn(cx, step);
         if step == Step::Back || !self.is_story() {
@@ -251,7 +258,11 @@ impl Learning {
     }
 
     /// Executes an action of the learner.
-    pub(crate) fn act<W: Playable>(&mut self, cx: &mut Context<'_, W>, action: Learn) -> Done {
+    pub(crate) fn act<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        action: Learn,
+    ) -> CourseResult {
         let Some(panel) = cx.view.course.clone() else {
             return Ok(None);
         };
@@ -259,39 +270,48 @@ impl Learning {
             return self.do_step(cx, action, &panel);
         };
         match (action, kind) {
-            (Learn::Move(step), ListKind::Words | ListKind::Map | ListKind::Rules) => {
+            (Learn::Move(step), CourseListKind::Words | CourseListKind::Map | CourseListKind::Rules) => {
                 prompt::choose(&mut row, list.rows.len(), step);
                 self.list = Some((kind, row));
             }
-            (Learn::Next, ListKind::Map) => {
+            (Learn::Next, CourseListKind::Map) => {
                 self.looked_up = None;
                 self.go_to_chapter(cx, self.chapter_of(row))?;
             }
-            (Learn::Reset, ListKind::Map) => self.list = Some((ListKind::Reset, row)),
-            (Learn::Reset, ListKind::Reset) => self.reset_progress(cx)?,
-            (_, ListKind::Reset) => self.list = Some((ListKind::Map, row)),
+            (Learn::Reset, CourseListKind::Map) => self.list = Some((CourseListKind::Reset, row)),
+            (Learn::Reset, CourseListKind::Reset) => self.reset_progress(cx)?,
+            (_, CourseListKind::Reset) => self.list = Some((CourseListKind::Map, row)),
             (Learn::Next | Learn::Back | Learn::Number(_), _)
-            | (Learn::Words, ListKind::Words)
-            | (Learn::Rules, ListKind::Rules)
-            | (Learn::Chapters, ListKind::Map) => {}
+            | (Learn::Words, CourseListKind::Words)
+            | (Learn::Rules, CourseListKind::Rules)
+            | (Learn::Chapters, CourseListKind::Map) => {}
             _ => return self.do_step(cx, action, &panel),
         }
         Ok(None)
     }
 
-    fn go_to_chapter<W: Playable>(&mut self, cx: &mut Context<'_, W>, scene: usize) -> Result<(), String> {
+    fn go_to_chapter<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        scene: usize,
+    ) -> Result<(), String> {
         // The current chapter begins again, too.
         self.seen = None;
         self.playback.restore(
             cx,
-            Position {
+            SlidePosition {
                 scene,
-                ..Position::default()
+                ..SlidePosition::default()
             },
         )
     }
 
-    fn do_step<W: Playable>(&mut self, cx: &mut Context<'_, W>, action: Learn, panel: &Panel) -> Done {
+    fn do_step<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        action: Learn,
+        panel: &Panel,
+    ) -> CourseResult {
         let (at, phase, selected) = (
             self.playback.at,
             self.phase(),
@@ -299,21 +319,23 @@ impl Learning {
         );
         let is_disturbed = self.is_disturbed(cx);
         // A hint stays while the learner selects the server that it names, or asks for the next one.
-        self.shows_hint &= self.attack.is_some() && matches!(action, Learn::Number(_) | Learn::Hint);
+        self.shows_hint &= self.attempt.is_some() && matches!(action, Learn::Number(_) | Learn::Hint);
         if let Some(done) = self.do_in_level(cx, action) {
             return done.map(|()| None);
         }
         match (action, phase) {
-            (Learn::Show, Phase::Predicting) if self.exercise().is_some() => self.shows_hint = true,
+            (Learn::Show, StepPhase::Predicting) if self.exercise().is_some() => self.shows_hint = true,
             (Learn::Next, _) if is_disturbed => self.playback.restore(cx, at)?,
             // A clicker has no digits.
-            (Learn::Next, Phase::Predicting) if self.lecture.is_some() => self.turn(cx, Step::Forward),
+            (Learn::Next, StepPhase::Predicting) if self.lecture.is_some() => self.turn(cx, Step::Forward),
             (Learn::Next, _) if panel.next.is_none() => self.shows_hint = true,
-            (Learn::Next, Phase::Done | Phase::Reading) if self.is_at_end() => return self.end_chapter(cx),
-            (Learn::Show, Phase::Done) if panel.quiz.is_none() || panel.step.0 >= panel.step.1 => {
+            (Learn::Next, StepPhase::Done | StepPhase::Reading) if self.is_at_end() => {
+                return self.end_chapter(cx);
+            }
+            (Learn::Show, StepPhase::Done) if panel.quiz.is_none() || panel.step.0 >= panel.step.1 => {
                 self.playback.restore(
                     cx,
-                    Position {
+                    SlidePosition {
                         is_played: false,
                         ..at
                     },
@@ -323,15 +345,16 @@ impl Learning {
             (Learn::Next | Learn::Show, _) => self.turn(cx, Step::Forward),
             // The playback would only undo the time that has passed on this screen.
             (Learn::Back, _) if self.is_opening() && !is_disturbed => self.go_to_chapter(cx, 0)?,
-            (Learn::Back, _) if at == Position::default() && phase != Phase::Playing && !is_disturbed => {}
+            (Learn::Back, _)
+                if at == SlidePosition::default() && phase != StepPhase::Playing && !is_disturbed => {}
             (Learn::Back, _) => {
-                let takes_prediction_back =
-                    self.prediction.take().is_some() && matches!(phase, Phase::Acting(..) | Phase::Starting);
+                let takes_prediction_back = self.prediction.take().is_some()
+                    && matches!(phase, StepPhase::Acting(..) | StepPhase::Starting);
                 if !takes_prediction_back || is_disturbed {
                     self.turn(cx, Step::Back);
                 }
             }
-            (Learn::Number(number), Phase::Predicting) if (1..=panel.choices.len()).contains(&number) => {
+            (Learn::Number(number), StepPhase::Predicting) if (1..=panel.choices.len()).contains(&number) => {
                 self.prediction = Some(number - 1);
                 let is_right = self.is_right();
                 self.score.entry(at.scene).or_insert(is_right);
@@ -339,17 +362,17 @@ impl Learning {
                     self.turn(cx, Step::Forward);
                 }
             }
-            (Learn::Hint, _) | (Learn::Number(_), Phase::Predicting) => self.shows_hint = true,
-            (Learn::Number(number), _) => return Ok(Some(Request::Pick(NodeId::new(number as u64)))),
+            (Learn::Hint, _) | (Learn::Number(_), StepPhase::Predicting) => self.shows_hint = true,
+            (Learn::Number(number), _) => return Ok(Some(CourseRequest::Pick(NodeId::new(number as u64)))),
             (Learn::Use(tool), _) if !panel.tools.contains(&tool.button()) => self.shows_hint = true,
-            (Learn::Use(tool), Phase::Acting(wanted, id))
+            (Learn::Use(tool), StepPhase::Acting(wanted, id))
                 if tool == wanted && id.is_none_or(|id| Some(id) == selected) =>
             {
                 self.turn(cx, Step::Forward);
             }
-            (Learn::Use(_), Phase::Predicting) => cx.tell("Choose your prediction first."),
+            (Learn::Use(_), StepPhase::Predicting) => cx.tell("Choose your prediction first."),
             (Learn::Use(tool), _) => {
-                if phase == Phase::Playing {
+                if phase == StepPhase::Playing {
                     self.playback.skip_to_end(cx);
                 }
                 selected.map_or(Ok(()), |id| tools::try_tool(cx, tool, id))?;
@@ -360,15 +383,15 @@ impl Learning {
             (Learn::Pause, _) if self.is_playing() => cx.pause(),
             (Learn::Step, _) if self.is_playing() => cx.view.pace = Pace::ToNextLine,
             (Learn::Pause | Learn::Step, _) => cx.tell("Nothing is being played."),
-            (Learn::Words, _) => self.list = Some((ListKind::Words, 0)),
+            (Learn::Words, _) => self.list = Some((CourseListKind::Words, 0)),
             (Learn::Chapters, _) if self.is_course() => {
-                self.list = Some((ListKind::Map, self.current_row()));
+                self.list = Some((CourseListKind::Map, self.current_row()));
             }
-            (Learn::Rules, _) if self.is_course() => self.list = Some((ListKind::Rules, 0)),
+            (Learn::Rules, _) if self.is_course() => self.list = Some((CourseListKind::Rules, 0)),
             (Learn::Leave | Learn::Close, _) if self.is_story() && panel.quiz.is_some() => {
                 return self.end_chapter(cx);
             }
-            (Learn::Leave, _) => return Ok(Some(Request::Leave)),
+            (Learn::Leave, _) => return Ok(Some(CourseRequest::Leave)),
             (
                 Learn::Chapters
                 | Learn::Rules
@@ -389,33 +412,33 @@ impl Learning {
         self.ends_chapter() && !self.playback.is_to_play()
     }
 
-    fn end_chapter<W: Playable>(&mut self, cx: &mut Context<'_, W>) -> Done {
+    fn end_chapter<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> CourseResult {
         let next = self.playback.at.scene + 1;
         let count = self.course().chapters.len();
         match self.subject {
-            Subject::Story(_) if self.lecture.is_some() => return Ok(Some(Request::Leave)),
-            Subject::Story(rule) => {
+            CourseSubject::Story(_) if self.lecture.is_some() => return Ok(Some(CourseRequest::Leave)),
+            CourseSubject::Story(rule) => {
                 let scene = story_of(rule).scene()?;
-                return Ok(Some(Request::Open(Opening::Run(Box::new(scene)))));
+                return Ok(Some(CourseRequest::Open(Opening::Run(Box::new(scene)))));
             }
-            Subject::Quiz(plan) if next == count => {
+            CourseSubject::Quiz(plan) if next == count => {
                 let next = self
                     .next_drill(plan)
                     .unwrap_or(Opening::Quiz(Some(plan.next()), count));
-                return Ok(Some(Request::Open(next)));
+                return Ok(Some(CourseRequest::Open(next)));
             }
-            Subject::Course if self.is_last_chapter() => self.open_map_at_next(),
-            Subject::Course | Subject::Quiz(_) => self.go_to_chapter(cx, next)?,
+            CourseSubject::Course if self.is_last_chapter() => self.open_map_at_next(),
+            CourseSubject::Course | CourseSubject::Quiz(_) => self.go_to_chapter(cx, next)?,
         }
         Ok(None)
     }
 
     /// Ends a try at its goal, and lets time go on after a violation. Returns false for everything else.
-    pub(super) fn handles<W: Playable>(&mut self, cx: &mut Context<'_, W>, ticked: Ticked) -> bool {
-        match (ticked, &mut self.attack) {
+    pub(super) fn handles<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, ticked: Ticked) -> bool {
+        match (ticked, &mut self.attempt) {
             _ if self.playback.is_playing() => return self.playback.handles(cx, ticked),
-            (Ticked::Goal, Some(attack)) => {
-                attack.end_turn(cx.session);
+            (Ticked::Goal, Some(attempt)) => {
+                attempt.end_turn(cx.session);
                 self.show_attack(cx);
             }
             (Ticked::Goal, None) => {
@@ -429,14 +452,14 @@ impl Learning {
     }
 
     /// Updates the panel, and stores the progress if the learner sees another step.
-    pub(super) fn follow<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
-        let Position { scene, note, .. } = self.playback.at;
+    pub(super) fn follow<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
+        let SlidePosition { scene, note, .. } = self.playback.at;
         if self.seen.replace((scene, note)) != Some((scene, note)) {
             self.prediction = None;
             self.shows_hint = false;
             self.advised = None;
-            self.attack = None;
-            if Level::of(self.chapter()).is_some()
+            self.attempt = None;
+            if CourseLevel::of(self.chapter()).is_some()
                 && let Err(sentence) = self.begin_level(cx)
             {
                 cx.complain(sentence);
@@ -454,7 +477,7 @@ impl Learning {
         if self.is_opening() && !is_disturbed {
             cx.view.pace = Pace::Running;
         }
-        if let Phase::Acting(_, Some(id)) = self.phase() {
+        if let StepPhase::Acting(_, Some(id)) = self.phase() {
             let is_new = self.pointed.replace(self.playback.at) != Some(self.playback.at);
             if is_new || cx.view.selection == Selection::Leader {
                 cx.view.selection = Selection::Node(id);
@@ -466,7 +489,7 @@ impl Learning {
             is_disturbed,
             cx.view.pace == Pace::Paused,
         );
-        if self.attack.is_none() && !is_disturbed {
+        if self.attempt.is_none() && !is_disturbed {
             panel.marks = self.marks(cx.session.snapshot(), cx.session.story());
         }
         cx.view.course = Some(Box::new(panel));
@@ -475,21 +498,21 @@ impl Learning {
     fn is_playing(&self) -> bool {
         self.playback.is_playing()
             || self
-                .attack
+                .attempt
                 .as_ref()
-                .is_some_and(|attack| attack.state == State::Running)
+                .is_some_and(|attempt| attempt.state == AttemptState::Running)
     }
 
     /// True if the learner has tried something that the step did not ask for.
-    fn is_disturbed<W: Playable>(&self, cx: &Context<'_, W>) -> bool {
+    fn is_disturbed<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
         if self.is_opening() {
             return cx.session.work_done() > 0;
         }
-        self.attack.is_none() && !self.playback.is_playing() && self.playback.is_disturbed(cx)
+        self.attempt.is_none() && !self.playback.is_playing() && self.playback.is_disturbed(cx)
     }
 
     /// Forgets what the learner has finished, and begins the course again.
-    fn reset_progress<W: Playable>(&mut self, cx: &mut Context<'_, W>) -> Result<(), String> {
+    fn reset_progress<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
         self.progress = Progress::default();
         self.looked_up = None;
         if self.stores {
@@ -499,7 +522,7 @@ impl Learning {
         self.go_to_chapter(cx, 0)
     }
 
-    fn store_progress<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
+    fn store_progress<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         if !self.stores {
             return;
         }

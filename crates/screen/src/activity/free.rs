@@ -5,8 +5,8 @@ use std::time::Duration;
 use raft_play_files::lesson::{Guide, Step as Note};
 use raft_simulator::playground::BranchId;
 
-use super::context::Context;
-use super::lecture::Lecturing;
+use super::context::ActivityContext;
+use super::lecture::LectureActivity;
 use super::notes;
 use crate::cluster::session::Playable;
 use crate::state::first_steps::FirstSteps;
@@ -14,12 +14,12 @@ use crate::state::overlay::Mode;
 use crate::state::view::{Notes, View};
 
 #[derive(Default)]
-pub(crate) struct Free {
+pub(crate) struct FreePlay {
     /// The hints for a user's first cluster. They are its notes.
     pub(crate) first_steps: Option<FirstSteps>,
     pub(crate) guide: Guide,
     /// The lecture that goes on after this look at another cluster.
-    pub(crate) lecture: Option<Box<Lecturing>>,
+    pub(crate) lecture: Option<Box<LectureActivity>>,
     /// True if the cluster began with logs that the user typed or edited.
     pub(crate) has_typed_logs: bool,
     /// True if the whole cluster is the run of an answer to "Can this happen?".
@@ -30,7 +30,7 @@ pub(crate) struct Free {
     shown: Option<(usize, Notes)>,
 }
 
-impl Free {
+impl FreePlay {
     /// True if the run of an answer is on the screen, and has not reached its last note.
     pub(super) const fn has_more_of_answer(&self, view: &View) -> bool {
         let notes = &view.notes;
@@ -38,7 +38,7 @@ impl Free {
     }
 
     /// Gives the current branch notes of its own.
-    pub(crate) fn explain_branch<W: Playable>(&mut self, cx: &mut Context<'_, W>, steps: Vec<Note>) {
+    pub(crate) fn explain_branch<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, steps: Vec<Note>) {
         if self.first_steps.take().is_some() {
             cx.view.notes = Notes::default();
         }
@@ -48,7 +48,7 @@ impl Free {
     }
 
     /// Shows the notes that belong to the current branch.
-    fn follow_branch<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
+    fn follow_branch<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         let line = cx.session.lineage(cx.session.journey().branch);
         let answer_of = |id: &BranchId| self.answers.iter().rposition(|(answer, _)| answer == id);
         let wanted = line.iter().find_map(answer_of);
@@ -66,13 +66,13 @@ impl Free {
         if own.steps.is_empty() {
             cx.files.replace_notes(&cx.view.notes.steps);
         }
-        cx.keeping.own_note =
+        cx.autosave.own_note =
             (wanted.is_some() && !own.steps.is_empty()).then_some((own.current, own.is_answered));
         (self.shown, self.guide) = (wanted.map(|place| (place, own)), Guide::default());
         self.guide.look(cx.session.snapshot());
     }
 
-    pub(super) fn follow<W: Playable>(&mut self, cx: &mut Context<'_, W>, wall: Option<Duration>) {
+    pub(super) fn follow<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, wall: Option<Duration>) {
         match (wall, &mut self.lecture) {
             (Some(wall), Some(lecture)) => lecture.pass_time(wall),
             (Some(_), None) => {}
@@ -85,7 +85,7 @@ impl Free {
 
     /// Shows the next note if the condition of the current one is met. `has_run` is true if time has
     /// passed since the last call.
-    pub(super) fn follow_notes<W: Playable>(&mut self, cx: &mut Context<'_, W>, has_run: bool) {
+    pub(super) fn follow_notes<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, has_run: bool) {
         let Some(first_steps) = &mut self.first_steps else {
             return notes::follow(&mut self.guide, cx, has_run);
         };

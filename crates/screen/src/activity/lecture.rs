@@ -5,74 +5,78 @@ mod showing;
 
 use std::time::Duration;
 
-use raft_play_files::__private::lessons::{Finding, Loss, Place};
+use raft_play_files::__private::slides::{AuthorFinding, ContentLoss, SlideAddress};
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
 
-use self::editing::Editing;
+use self::editing::WatchedLessonFile;
 pub(crate) use self::showing::each_slide;
-use super::context::Context;
-use super::playback::Playback;
+use super::context::ActivityContext;
+use super::playback::ScenePlayback;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
-use crate::state::opening::{Address, Opening};
-use crate::state::slide::{Chosen, Position, ShownSlide};
+use crate::state::opening::{Opening, PageAddress};
+use crate::state::slide::{ChosenAnswer, ShownSlide, SlidePosition};
 use crate::state::view::Host;
 use crate::store::error::FileError;
-use crate::store::lesson::{LessonFile, Origin};
-use crate::store::open::lecture::{Talk, position_in};
+use crate::store::lesson::{LessonOrigin, OpenLessonFile};
+use crate::store::open::lecture::{PreparedLecture, position_in};
 
 #[derive(Clone, Debug)]
-pub(crate) struct Lecturing {
-    pub(super) playback: Playback<Lecture>,
+pub(crate) struct LectureActivity {
+    pub(super) playback: ScenePlayback<Lecture>,
     /// Time since the first `PgDn`.
     elapsed: Option<Duration>,
     /// True if the screen has said that the speaker notes can't be written.
     is_speaker_warned: bool,
     /// `None` for a list of scenes.
-    lesson: Option<LessonFile>,
-    editing: Option<Editing>,
+    lesson: Option<OpenLessonFile>,
+    watched_file: Option<WatchedLessonFile>,
     /// The audience must not see these. The author sees each one that an edit adds.
-    warnings: Vec<Finding>,
+    warnings: Vec<AuthorFinding>,
     is_deck: bool,
     shown: ShownSlide,
     /// The last answer of a student.
-    chosen: Option<Chosen>,
+    chosen: Option<ChosenAnswer>,
 }
 
-impl Lecturing {
+impl LectureActivity {
     /// Begins a lecture. The screen must show the start of its first part.
-    pub(crate) fn begin<W: Playable>(cx: &mut Context<'_, W>, talk: Talk) -> Self {
-        let mut lecturing = Self {
-            playback: Playback::begin(cx, talk.lecture, talk.parts, talk.at),
+    pub(crate) fn begin<W: Playable>(cx: &mut ActivityContext<'_, W>, prepared: PreparedLecture) -> Self {
+        let mut lecture = Self {
+            playback: ScenePlayback::begin(cx, prepared.lecture, prepared.parts, prepared.at),
             elapsed: None,
             is_speaker_warned: false,
-            editing: talk
+            watched_file: prepared
                 .lesson
                 .as_ref()
-                .and_then(|lesson| Editing::of(lesson, cx.view.host)),
-            lesson: talk.lesson,
-            warnings: talk.warnings,
-            is_deck: talk.is_deck,
+                .and_then(|lesson| WatchedLessonFile::of(lesson, cx.view.host)),
+            lesson: prepared.lesson,
+            warnings: prepared.warnings,
+            is_deck: prepared.is_deck,
             shown: ShownSlide::default(),
             chosen: None,
         };
-        cx.view.presents = !lecturing.is_alone();
-        lecturing.compose();
-        lecturing.tell_of_losses(cx);
-        lecturing.inform_speaker(cx);
-        lecturing
+        cx.view.presents = !lecture.is_alone();
+        lecture.compose();
+        lecture.tell_of_losses(cx);
+        lecture.inform_speaker(cx);
+        lecture
     }
 
     /// Tells the lecturer what the audience will miss. A page shows pictures, and makes long texts fit.
-    fn tell_of_losses<W: Playable>(&self, cx: &mut Context<'_, W>) {
-        let about_files = self.warnings.iter().filter(|it| it.loss == Some(Loss::OtherFile));
-        cx.messages.file_warnings = about_files.map(|it| it.text.clone()).collect();
+    fn tell_of_losses<W: Playable>(&self, cx: &mut ActivityContext<'_, W>) {
+        let about_files = self
+            .warnings
+            .iter()
+            .filter(|it| it.loss == Some(ContentLoss::OtherFile));
+        cx.toast_state.file_warnings = about_files.map(|it| it.text.clone()).collect();
 
         let is_terminal = cx.view.host == Host::Terminal;
-        let is_missed =
-            |it: &&Finding| is_terminal || !matches!(it.loss, Some(Loss::Picture | Loss::TooLong));
+        let is_missed = |it: &&AuthorFinding| {
+            is_terminal || !matches!(it.loss, Some(ContentLoss::Picture | ContentLoss::TooLong))
+        };
         let mut losses = self.warnings.iter().filter(is_missed);
-        let Some(summary) = Loss::summary(&losses).filter(|_| !self.is_alone()) else {
+        let Some(summary) = ContentLoss::summary(&losses).filter(|_| !self.is_alone()) else {
             return;
         };
 
@@ -91,25 +95,25 @@ impl Lecturing {
     }
 
     /// Returns the current position, as a link names it.
-    pub(crate) fn place(&self) -> Place {
-        self.playback.place()
+    pub(crate) fn slide_address(&self) -> SlideAddress {
+        self.playback.slide_address()
     }
 
     /// Shows the position that a link names.
     pub(crate) fn go_to<W: Playable>(
         &mut self,
-        cx: &mut Context<'_, W>,
-        place: Place,
+        cx: &mut ActivityContext<'_, W>,
+        address: SlideAddress,
     ) -> Result<(), FileError> {
         let playback = &mut self.playback;
-        let (scene, note) = position_in(&playback.source, &playback.scenes, place.numbers)?;
-        playback.at = Position {
+        let (scene, note) = position_in(&playback.source, &playback.scenes, address.numbers)?;
+        playback.at = SlidePosition {
             scene,
             note,
             is_played: false,
         };
 
-        let is_played = place.is_played && playback.is_to_play();
+        let is_played = address.is_played && playback.is_to_play();
         let to = if is_played { playback.played() } else { playback.at };
         let toast = cx.view.toast.take();
         playback.restore(cx, to).map_err(FileError::Replay)?;
@@ -120,34 +124,34 @@ impl Lecturing {
 
     /// Returns the command that continues at the current slide, in the same role.
     pub(crate) fn command_line(&self) -> String {
-        let from = Place::before(self.place().numbers);
+        let from = SlideAddress::before(self.slide_address().numbers);
         let name = &self.playback.source.name;
         match self.lesson.as_ref().map(|lesson| &lesson.origin) {
-            Some(Origin::Code(_)) => format!("raft-play --share CODE --from {from}"),
-            Some(Origin::Name(_)) if self.is_alone() => format!("raft-play {name} --from {from}"),
-            Some(Origin::Name(_)) | None => format!("raft-play --lecture {name} --from {from}"),
+            Some(LessonOrigin::Code(_)) => format!("raft-play --share CODE --from {from}"),
+            Some(LessonOrigin::Name(_)) if self.is_alone() => format!("raft-play {name} --from {from}"),
+            Some(LessonOrigin::Name(_)) | None => format!("raft-play --lecture {name} --from {from}"),
         }
     }
 
     /// Returns the address of the current position.
-    pub(crate) fn address(&self) -> Address {
+    pub(crate) fn address(&self) -> PageAddress {
         let mut address = self.position().address();
         address.retain(|(name, _)| *name != "from");
 
-        let place = self.place();
-        address.extend((place != Place::FIRST).then(|| ("from", place.to_string())));
+        let slide_address = self.slide_address();
+        address.extend((slide_address != SlideAddress::FIRST).then(|| ("from", slide_address.to_string())));
         address
     }
 
     /// Shows the current slide again, after something else was on the screen.
-    pub(crate) fn resume<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
+    pub(crate) fn resume<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         cx.view.presents = !self.is_alone();
         if let Err(sentence) = self.playback.restore(cx, self.playback.at) {
             cx.complain(sentence);
         }
     }
 
-    pub(crate) const fn lesson(&self) -> Option<&LessonFile> {
+    pub(crate) const fn lesson(&self) -> Option<&OpenLessonFile> {
         self.lesson.as_ref()
     }
 
@@ -157,7 +161,7 @@ impl Lecturing {
 
     /// Returns the time until the file of the lesson must be read again.
     pub(super) fn rests_for(&self) -> Option<Duration> {
-        self.editing.as_ref().map(Editing::rests_for)
+        self.watched_file.as_ref().map(WatchedLessonFile::rests_for)
     }
 
     /// Returns the lecture as it goes on after a look at another cluster.
@@ -168,14 +172,14 @@ impl Lecturing {
     }
 
     pub(crate) fn position(&self) -> Opening {
-        if let Some(Origin::Code(code)) = self.lesson.as_ref().map(|lesson| &lesson.origin) {
+        if let Some(LessonOrigin::Code(code)) = self.lesson.as_ref().map(|lesson| &lesson.origin) {
             return Opening::Code(code.clone());
         }
 
-        Opening::Lecture(self.playback.source.name.clone(), self.place().numbers)
+        Opening::Lecture(self.playback.source.name.clone(), self.slide_address().numbers)
     }
 
-    pub(super) fn turn<W: Playable>(&mut self, cx: &mut Context<'_, W>, step: Step) {
+    pub(super) fn turn<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
         self.elapsed.get_or_insert(Duration::ZERO);
         let before = self.playback.at;
         self.playback.turn(cx, step);
@@ -191,13 +195,13 @@ impl Lecturing {
         self.inform_speaker(cx);
     }
 
-    pub(super) fn has_run<W: Playable>(&mut self, cx: &mut Context<'_, W>, is_met: bool) {
+    pub(super) fn has_run<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, is_met: bool) {
         if self.playback.has_run(cx, is_met) {
             self.inform_speaker(cx);
         }
     }
 
-    pub(super) fn follow<W: Playable>(&mut self, cx: &mut Context<'_, W>, wall: Option<Duration>) {
+    pub(super) fn follow<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, wall: Option<Duration>) {
         self.pass_time(wall.unwrap_or_default());
         self.follow_file(cx, wall.unwrap_or_default());
         self.follow_playback(cx);
@@ -217,7 +221,7 @@ impl Lecturing {
 
     /// Updates the speaker notes in the other window. A failure is shown only once, because the audience
     /// sees it.
-    fn inform_speaker<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
+    fn inform_speaker<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         if self.is_alone() {
             return;
         }
@@ -231,15 +235,15 @@ impl Lecturing {
     }
 }
 
-impl Playback<Lecture> {
+impl ScenePlayback<Lecture> {
     /// Returns the numbers by which a link names the slide at a position from 1.
     fn numbers_of(&self, (part, slide): (usize, usize)) -> (usize, usize) {
         self.source
             .numbers_of((self.scenes[part - 1].number_at(part), slide))
     }
 
-    fn place(&self) -> Place {
-        Place {
+    fn slide_address(&self) -> SlideAddress {
+        SlideAddress {
             numbers: self.numbers_of((self.at.scene + 1, self.at.note + 1)),
             is_played: self.at.is_played,
         }

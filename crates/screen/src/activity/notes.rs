@@ -5,28 +5,28 @@ use raft_play_files::__private::language::time_of;
 use raft_play_files::__private::player::watches;
 use raft_play_files::lesson::{Guide, Step as Note};
 
-use super::context::Context;
+use super::context::ActivityContext;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::state::view::{Notes, Pace};
 
 /// Shows the next note if the condition of the current one is met. `has_run` is true if time has passed
 /// since the last call.
-pub(super) fn follow<W: Playable>(guide: &mut Guide, cx: &mut Context<'_, W>, has_run: bool) {
+pub(super) fn follow<W: Playable>(guide: &mut Guide, cx: &mut ActivityContext<'_, W>, has_run: bool) {
     // The guide has seen each event. A check between two of them would make a duration depend on the frames.
     if has_run && watches(guide).is_some_and(|until| time_of(until).is_none()) {
         return;
     }
 
-    let (snapshot, commands) = (cx.session.snapshot(), cx.session.commands());
+    let (cluster, commands) = (cx.session.snapshot(), cx.session.commands());
     let notes = &mut cx.view.notes;
-    if guide.follow(&notes.steps, notes.current, snapshot, commands) {
+    if guide.follow(&notes.steps, notes.current, cluster, commands) {
         notes.turn(Step::Forward);
         // Pause, because the next note may ask the user to predict what happens next.
         if cx.view.pace != Pace::Paused || has_run {
             cx.pause();
             cx.tell_keys(
-                format!("Next note. {} continues", cx.messages.way_to("run")),
+                format!("Next note. {} continues", cx.toast_state.way_to("run")),
                 "Read the next note. ▶ continues.",
             );
         }
@@ -34,7 +34,7 @@ pub(super) fn follow<W: Playable>(guide: &mut Guide, cx: &mut Context<'_, W>, ha
 }
 
 /// Returns the time for which the current note waits, if that is still to come.
-fn awaited_time<W: Playable>(cx: &Context<'_, W>) -> Option<VirtualTime> {
+fn awaited_time<W: Playable>(cx: &ActivityContext<'_, W>) -> Option<VirtualTime> {
     let notes = &cx.view.notes;
     let step = notes
         .steps
@@ -44,7 +44,7 @@ fn awaited_time<W: Playable>(cx: &Context<'_, W>) -> Option<VirtualTime> {
 }
 
 /// Plays up to a time, as a slide does. If time runs already, goes there at once.
-fn play<W: Playable>(guide: &mut Guide, cx: &mut Context<'_, W>, until: VirtualTime) {
+fn play<W: Playable>(guide: &mut Guide, cx: &mut ActivityContext<'_, W>, until: VirtualTime) {
     cx.session.go_on();
     cx.view.violation = None;
     if cx.view.pace == Pace::Paused {
@@ -60,7 +60,7 @@ fn play<W: Playable>(guide: &mut Guide, cx: &mut Context<'_, W>, until: VirtualT
     follow(guide, cx, true);
 }
 
-pub(super) fn turn<W: Playable>(guide: &mut Guide, cx: &mut Context<'_, W>, step: Step) {
+pub(super) fn turn<W: Playable>(guide: &mut Guide, cx: &mut ActivityContext<'_, W>, step: Step) {
     // Such a note needs nothing from the user, so a clicker is enough.
     if let (Step::Forward, Some(until)) = (step, awaited_time(cx)) {
         return play(guide, cx, until);
@@ -79,7 +79,7 @@ pub(super) fn turn<W: Playable>(guide: &mut Guide, cx: &mut Context<'_, W>, step
             cx.tell_keys(
                 format!(
                     "Skipped. What the next note describes may not have happened. {} returns",
-                    cx.messages.way_to("notes back")
+                    cx.toast_state.way_to("notes back")
                 ),
                 "Skipped. What the next note describes may not have happened. ‹ returns",
             );
@@ -89,7 +89,7 @@ pub(super) fn turn<W: Playable>(guide: &mut Guide, cx: &mut Context<'_, W>, step
                 Step::Forward => cx.tell_keys(
                     format!(
                         "This is the last note. {} opens another scene.",
-                        cx.messages.way_to("open")
+                        cx.toast_state.way_to("open")
                     ),
                     "This is the last note.",
                 ),

@@ -9,26 +9,26 @@ use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::WAIT_MAX;
-use raft_play_files::__private::lessons::{Backdrop, Part, Slide};
+use raft_play_files::__private::slides::{ClusterVisibility, LecturePart, LectureSlide};
 use raft_play_files::lesson::LectureNote;
 use serde::Serialize;
 
-use super::context::Context;
+use super::context::ActivityContext;
 use crate::cluster::session::{Playable, Ticked};
 use crate::cluster::story::Step;
-pub(super) use crate::state::slide::Position;
+pub(super) use crate::state::slide::SlidePosition;
 use crate::state::view::{Notes, Pace, View};
 use crate::store::lesson::change_view;
-use crate::store::open::Starts;
+use crate::store::open::LectureClusters;
 use crate::store::open::lecture::open_part;
 
 /// Scenes with their notes, and a position in them.
 #[derive(Clone, Debug)]
-pub(crate) struct Playback<S> {
+pub(crate) struct ScenePlayback<S> {
     /// Opens the scenes.
     pub(super) source: S,
-    pub(super) scenes: Vec<Part>,
-    pub(super) at: Position,
+    pub(super) scenes: Vec<LecturePart>,
+    pub(super) at: SlidePosition,
     /// The run at which the playback has left the cluster. `None` if another cluster was opened.
     left: Option<(VirtualTime, u128)>,
     /// While time runs towards the end of a note, the time at which this is given up.
@@ -51,13 +51,16 @@ pub enum NextTurn {
     End,
 }
 
-fn here<W: Playable>(cx: &Context<'_, W>) -> (VirtualTime, u128) {
-    let snapshot = cx.session.snapshot();
-    (snapshot.now, snapshot.trace_hash)
+fn here<W: Playable>(cx: &ActivityContext<'_, W>) -> (VirtualTime, u128) {
+    let cluster = cx.session.snapshot();
+    (cluster.now, cluster.trace_hash)
 }
 
 /// Executes the commands of a slide, and sets the goal that it waits for.
-fn perform<W: Playable>(cx: &mut Context<'_, W>, Slide { note, run, .. }: &Slide) -> Result<(), String> {
+fn perform<W: Playable>(
+    cx: &mut ActivityContext<'_, W>,
+    LectureSlide { note, run, .. }: &LectureSlide,
+) -> Result<(), String> {
     cx.session.go_on();
     cx.view.violation = None;
     if let Some(run) = run {
@@ -75,15 +78,15 @@ fn perform<W: Playable>(cx: &mut Context<'_, W>, Slide { note, run, .. }: &Slide
     Ok(())
 }
 
-impl<S: Starts> Playback<S> {
+impl<S: LectureClusters> ScenePlayback<S> {
     /// Begins at a scene and a note, by index. The screen must show the start of that scene.
     pub(super) fn begin<W: Playable>(
-        cx: &mut Context<'_, W>,
+        cx: &mut ActivityContext<'_, W>,
         source: S,
-        scenes: Vec<Part>,
+        scenes: Vec<LecturePart>,
         (scene, note): (usize, usize),
     ) -> Self {
-        let at = Position {
+        let at = SlidePosition {
             scene,
             note,
             is_played: false,
@@ -114,7 +117,7 @@ impl<S: Starts> Playback<S> {
         (self.left, self.until) = (None, None);
     }
 
-    pub(super) fn scene(&self) -> &Part {
+    pub(super) fn scene(&self) -> &LecturePart {
         &self.scenes[self.at.scene]
     }
 
@@ -122,7 +125,7 @@ impl<S: Starts> Playback<S> {
         &self.slide().note
     }
 
-    fn slide(&self) -> &Slide {
+    fn slide(&self) -> &LectureSlide {
         &self.scene().slides[self.at.note]
     }
 
@@ -133,15 +136,15 @@ impl<S: Starts> Playback<S> {
 
     /// Returns the position after a note was played. If it shows nothing then, the next note
     /// follows at once.
-    pub(super) fn played(&self) -> Position {
+    pub(super) fn played(&self) -> SlidePosition {
         let is_last = self.at.note + 1 == self.scene().slides.len();
         if is_last || self.note().then.is_some() {
-            Position {
+            SlidePosition {
                 is_played: true,
                 ..self.at
             }
         } else {
-            Position {
+            SlidePosition {
                 note: self.at.note + 1,
                 ..self.at
             }
@@ -149,32 +152,32 @@ impl<S: Starts> Playback<S> {
     }
 
     /// Returns the position after the current one. `None` at the end of the lecture.
-    pub(super) fn next(&self) -> Option<Position> {
+    pub(super) fn next(&self) -> Option<SlidePosition> {
         if self.is_to_play() {
             return Some(self.played());
         }
-        let Position { scene, note, .. } = self.at;
+        let SlidePosition { scene, note, .. } = self.at;
         if note + 1 < self.scene().slides.len() {
-            return Some(Position {
+            return Some(SlidePosition {
                 scene,
                 note: note + 1,
                 is_played: false,
             });
         }
-        (scene + 1 < self.scenes.len()).then(|| Position {
+        (scene + 1 < self.scenes.len()).then(|| SlidePosition {
             scene: scene + 1,
-            ..Position::default()
+            ..SlidePosition::default()
         })
     }
 
-    fn previous(&self) -> Option<Position> {
-        let Position {
+    fn previous(&self) -> Option<SlidePosition> {
+        let SlidePosition {
             scene,
             note,
             is_played,
         } = self.at;
         if is_played {
-            return Some(Position {
+            return Some(SlidePosition {
                 is_played: false,
                 ..self.at
             });
@@ -187,7 +190,7 @@ impl<S: Starts> Playback<S> {
         };
         let notes = &self.scenes[scene].slides;
         let is_last = note + 1 == notes.len();
-        Some(Position {
+        Some(SlidePosition {
             scene,
             note,
             is_played: notes[note].note.then.is_some() || (is_last && notes[note].plays()),
@@ -207,7 +210,7 @@ impl<S: Starts> Playback<S> {
     }
 
     /// Goes to the next or the previous position.
-    pub(super) fn turn<W: Playable>(&mut self, cx: &mut Context<'_, W>, step: Step) {
+    pub(super) fn turn<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, step: Step) {
         let turned = match step {
             Step::Forward if self.is_playing() => return self.skip_to_end(cx),
             Step::Forward => self.go_on(cx),
@@ -218,7 +221,7 @@ impl<S: Starts> Playback<S> {
         }
     }
 
-    fn go_on<W: Playable>(&mut self, cx: &mut Context<'_, W>) -> Result<(), String> {
+    fn go_on<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
         let is_disturbed = self.is_disturbed(cx);
         if self.is_to_play() {
             if is_disturbed {
@@ -233,7 +236,7 @@ impl<S: Starts> Playback<S> {
             None => cx.tell_keys(
                 format!(
                     "The lecture ends here. {} goes back",
-                    cx.messages.way_to("notes back")
+                    cx.toast_state.way_to("notes back")
                 ),
                 "The lecture ends here. ‹ goes back",
             ),
@@ -242,7 +245,7 @@ impl<S: Starts> Playback<S> {
     }
 
     /// Restores the current position if the cluster has changed. Otherwise goes to the previous one.
-    fn go_back<W: Playable>(&mut self, cx: &mut Context<'_, W>) -> Result<(), String> {
+    fn go_back<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
         if self.is_disturbed(cx) || self.is_playing() {
             return self.restore(cx, self.at);
         }
@@ -255,18 +258,19 @@ impl<S: Starts> Playback<S> {
 
     /// Returns true if the cluster is not in the state in which the playback has left it. In scenes
     /// without a script, the user changes the cluster, so only another cluster counts.
-    pub(super) fn is_disturbed<W: Playable>(&self, cx: &Context<'_, W>) -> bool {
-        let is_scripted = || self.scene().beginning.is_some() || self.scene().slides.iter().any(Slide::plays);
+    pub(super) fn is_disturbed<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
+        let is_scripted =
+            || self.scene().setup.is_some() || self.scene().slides.iter().any(LectureSlide::plays);
         self.left.is_none() || (is_scripted() && self.has_moved(cx))
     }
 
     /// Like [`is_disturbed`](Self::is_disturbed), in any scene.
-    pub(super) fn has_moved<W: Playable>(&self, cx: &Context<'_, W>) -> bool {
+    pub(super) fn has_moved<W: Playable>(&self, cx: &ActivityContext<'_, W>) -> bool {
         self.left != Some(here(cx))
     }
 
     /// Starts what belongs to the current note. If it needs no time, it is done afterwards.
-    fn play<W: Playable>(&mut self, cx: &mut Context<'_, W>) -> Result<(), String> {
+    fn play<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) -> Result<(), String> {
         if self.note().again {
             self.open_scene(cx, self.at.scene, self.at.note + 1)?;
             self.prepare(cx, self.at.scene, self.at.note + 1);
@@ -287,13 +291,13 @@ impl<S: Starts> Playback<S> {
     }
 
     /// Goes to the end of the current note at once.
-    pub(super) fn skip_to_end<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
+    pub(super) fn skip_to_end<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         let is_met = cx.session.finish_goal(self.until.unwrap_or_default());
         self.finish_note(cx, is_met);
     }
 
     /// Pauses at the end of the current note.
-    fn end_note<W: Playable>(&mut self, cx: &mut Context<'_, W>) {
+    fn end_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>) {
         cx.session.forget_goal();
         cx.pause();
         self.until = None;
@@ -305,12 +309,12 @@ impl<S: Starts> Playback<S> {
     }
 
     /// True if a later part continues the cluster of a position, and has a question.
-    fn is_asked_after(&self, at: Position) -> bool {
+    fn is_asked_after(&self, at: SlidePosition) -> bool {
         let Some(own) = self.scenes[at.scene].beginning_after(at.note + usize::from(at.is_played)) else {
             return false;
         };
-        let continues = |part: &&Part| {
-            part.beginning
+        let continues = |part: &&LecturePart| {
+            part.setup
                 .as_ref()
                 .is_some_and(|later| Arc::ptr_eq(&later.start, &own.start))
         };
@@ -318,18 +322,18 @@ impl<S: Starts> Playback<S> {
         let later = self.scenes[at.scene + 1..].iter().take_while(continues);
         later
             .flat_map(|part| &part.slides)
-            .any(|slide| slide.backdrop != Backdrop::Hidden && slide.step().is_question())
+            .any(|slide| slide.visibility != ClusterVisibility::Hidden && slide.step().is_question())
     }
 
     /// Shows the checker's message, unless the slides name the harm themselves.
-    fn show_violation<W: Playable>(&self, cx: &mut Context<'_, W>, at: Position) {
+    fn show_violation<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, at: SlidePosition) {
         let beginning = self.scenes[at.scene].beginning_after(at.note + usize::from(at.is_played));
-        let is_story = beginning.is_some_and(|beginning| beginning.is_story);
+        let is_story = beginning.is_some_and(|setup| setup.is_story);
         cx.view.violation = cx.session.violation().filter(|_| !is_story);
     }
 
     /// Gives the view the settings of a slide. A lesson without any leaves them to the lecturer.
-    fn set_view<W: Playable>(&self, cx: &mut Context<'_, W>, at: Position) {
+    fn set_view<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, at: SlidePosition) {
         let mut slides = self.scenes.iter().flat_map(|scene| &scene.slides);
         if slides.all(|slide| slide.view.is_empty()) {
             return;
@@ -345,15 +349,15 @@ impl<S: Starts> Playback<S> {
     }
 
     /// Plays the run that leads from a new cluster to its first slide.
-    fn prepare<W: Playable>(&self, cx: &mut Context<'_, W>, scene: usize, played: usize) {
-        if let Some(beginning) = self.scenes[scene].beginning_after(played) {
-            cx.session.aim_along(&beginning.run);
-            cx.session.finish_goal(beginning.run.until);
+    fn prepare<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, scene: usize, played: usize) {
+        if let Some(setup) = self.scenes[scene].beginning_after(played) {
+            cx.session.aim_along(&setup.run);
+            cx.session.finish_goal(setup.run.until);
         }
     }
 
     /// Shows a violation during a note, and lets time go on. Returns false for everything else.
-    pub(super) fn handles<W: Playable>(&self, cx: &mut Context<'_, W>, ticked: Ticked) -> bool {
+    pub(super) fn handles<W: Playable>(&self, cx: &mut ActivityContext<'_, W>, ticked: Ticked) -> bool {
         let goes_on = ticked == Ticked::Violation && self.is_playing();
         if goes_on {
             self.show_violation(cx, self.played());
@@ -363,7 +367,7 @@ impl<S: Starts> Playback<S> {
     }
 
     /// Must be called after time has passed. Returns true if the current note has ended.
-    pub(super) fn has_run<W: Playable>(&mut self, cx: &mut Context<'_, W>, is_met: bool) -> bool {
+    pub(super) fn has_run<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, is_met: bool) -> bool {
         let ends = self
             .until
             .is_some_and(|until| is_met || cx.session.snapshot().now >= until);
@@ -374,7 +378,7 @@ impl<S: Starts> Playback<S> {
     }
 
     /// Ends the current note, and says so if its goal is not met.
-    fn finish_note<W: Playable>(&mut self, cx: &mut Context<'_, W>, is_met: bool) {
+    fn finish_note<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, is_met: bool) {
         let until = self
             .note()
             .until
@@ -383,7 +387,7 @@ impl<S: Starts> Playback<S> {
         self.end_note(cx);
         if !is_met {
             let missed = format!("Did not happen within {} s: {until}.", WAIT_MAX.as_secs());
-            cx.complain(format!("{missed} {} goes on", cx.messages.way_to("notes on")));
+            cx.complain(format!("{missed} {} goes on", cx.toast_state.way_to("notes on")));
             cx.reword_for_buttons(format!("{missed} “Next” goes on"));
         }
     }
@@ -392,7 +396,7 @@ impl<S: Starts> Playback<S> {
     /// note.
     pub(super) fn open_scene<W: Playable>(
         &mut self,
-        cx: &mut Context<'_, W>,
+        cx: &mut ActivityContext<'_, W>,
         scene: usize,
         played: usize,
     ) -> Result<(), String> {
@@ -411,8 +415,8 @@ impl<S: Starts> Playback<S> {
     /// Restores the state of the cluster at a position.
     pub(super) fn restore<W: Playable>(
         &mut self,
-        cx: &mut Context<'_, W>,
-        to: Position,
+        cx: &mut ActivityContext<'_, W>,
+        to: SlidePosition,
     ) -> Result<(), String> {
         self.open_scene(cx, to.scene, to.note + usize::from(to.is_played))?;
         self.catch_up(cx, to);
@@ -420,7 +424,7 @@ impl<S: Starts> Playback<S> {
     }
 
     /// Plays the notes before a position, from the last start of its scene.
-    fn catch_up<W: Playable>(&mut self, cx: &mut Context<'_, W>, to: Position) {
+    fn catch_up<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, to: SlidePosition) {
         let before = &self.scenes[to.scene].slides[..to.note + usize::from(to.is_played)];
         self.prepare(cx, to.scene, before.len());
         for slide in &before[before.iter().rposition(|slide| slide.note.again).unwrap_or(0)..] {
@@ -436,7 +440,7 @@ impl<S: Starts> Playback<S> {
     }
 
     /// Shows a position, for the current state of the cluster.
-    fn stand_at<W: Playable>(&mut self, cx: &mut Context<'_, W>, at: Position) {
+    fn stand_at<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, at: SlidePosition) {
         (self.at, self.left) = (at, Some(here(cx)));
         self.show_violation(cx, at);
         self.set_view(cx, at);
@@ -446,7 +450,7 @@ impl<S: Starts> Playback<S> {
             .point_at_answer(played.and_then(|slide| slide.run.as_ref()?.decider));
         cx.session.expect_question(self.is_asked_after(at));
         cx.view.notes = Notes {
-            steps: self.scene().slides.iter().map(Slide::step).collect(),
+            steps: self.scene().slides.iter().map(LectureSlide::step).collect(),
             current: at.note,
             is_answered: at.is_played,
             hidden: false,

@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::lesson::Guide;
 
-use super::context::Context;
+use super::context::ActivityContext;
 use super::notes;
 use crate::cluster::session::Playable;
 use crate::state::view::{Overlay, Pace};
@@ -14,7 +14,7 @@ use crate::state::view::{Overlay, Pace};
 const INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
-pub(crate) struct Solving {
+pub(crate) struct TaskActivity {
     pub(super) guide: Guide,
     /// The trace, the time and the work at the last grading.
     graded: Option<(u128, VirtualTime, u64)>,
@@ -22,15 +22,15 @@ pub(crate) struct Solving {
     age: Duration,
 }
 
-impl Solving {
+impl TaskActivity {
     /// Updates the panel if the run has changed. `wall` is the time of a tick, or `None` after an action.
-    pub(super) fn follow<W: Playable>(&mut self, cx: &mut Context<'_, W>, wall: Option<Duration>) {
+    pub(super) fn follow<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, wall: Option<Duration>) {
         match wall {
             Some(wall) => self.age += wall,
             None => notes::follow(&mut self.guide, cx, false),
         }
-        let snapshot = cx.session.snapshot();
-        let moment = Some((snapshot.trace_hash, snapshot.now, cx.session.work_done()));
+        let cluster = cx.session.snapshot();
+        let moment = Some((cluster.trace_hash, cluster.now, cx.session.work_done()));
         let can_wait = wall.is_some() && cx.view.pace != Pace::Paused && self.age < INTERVAL;
         if self.graded == moment || can_wait || cx.recovery.is_some() {
             return;

@@ -3,18 +3,18 @@
 use std::path::{Path, PathBuf};
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::Export;
-use raft_play_files::__private::lessons::Place;
+use raft_play_files::__private::ExportKind;
+use raft_play_files::__private::slides::SlideAddress;
 use raft_play_files::save::Fingerprint;
 
 use super::{App, AppRequest};
 use crate::cluster::session::Playable;
 use crate::export::animation::Shot;
 use crate::export::screenshot;
-use crate::state::frame::Frame;
+use crate::state::frame::FrameInput;
 use crate::state::view::{Host, View};
 use crate::store::error::FileError;
-use crate::store::files::{Rerun, Screenshot};
+use crate::store::files::{RunToReplay, Screenshot};
 
 /// Length of a space-time diagram if the user gives no times. Enough for an election and its
 /// consequences.
@@ -34,12 +34,12 @@ impl<W: Playable> App<W> {
             .get_mut()
             .script(name, self.session.run_so_far(), Some(state));
         if written.is_ok() && !self.files.get().saves_last() {
-            self.keeping.keeper.settled = Some(self.session.work_done());
+            self.autosave.saver.settled = Some(self.session.work_done());
         }
         // Otherwise a user who looks at the past could hand in half of a solution.
         let is_past = self.session.journey().past.is_some();
         let now = self.session.snapshot().now;
-        self.report(written, Export::Text, &if is_past {
+        self.report(written, ExportKind::Text, &if is_past {
             format!("This is the past, so only your commands up to {now} s are saved. End goes to the end. The file is")
         } else {
             "Your commands are saved in".to_owned()
@@ -65,7 +65,7 @@ impl<W: Playable> App<W> {
         } else {
             Err(format!(
                 "This run is too long for a share code. Save it with {}, and share the file",
-                self.messages.way_to("save")
+                self.toast_state.way_to("save")
             ))
         };
         let is_whole = whole.is_ok();
@@ -88,7 +88,7 @@ impl<W: Playable> App<W> {
             } else {
                 "The run is too long. A share code that begins at this moment is in"
             };
-            return self.report(written, Export::Text, what);
+            return self.report(written, ExportKind::Text, what);
         }
         if self.view.host == Host::Page {
             // The web page itself tells the user whether the browser has copied the link.
@@ -100,10 +100,12 @@ impl<W: Playable> App<W> {
             self.request = Some(AppRequest::Copy(code));
             return;
         }
-        let place = self.shared_place().filter(|place| *place != Place::FIRST);
-        let from = place.map(|place| format!(" --from {place}"));
+        let address = self
+            .shared_place()
+            .filter(|address| *address != SlideAddress::FIRST);
+        let from = address.map(|address| format!(" --from {address}"));
         let from = from.unwrap_or_default();
-        if self.messages.is_at_prompt {
+        if self.toast_state.is_at_prompt {
             return self.tell(format!("raft-play --share {code}{from}\n{}", past.trim_start()));
         }
 
@@ -129,7 +131,7 @@ impl<W: Playable> App<W> {
             });
         }
         let stretch = (from, to.min(now));
-        let run = Rerun {
+        let run = RunToReplay {
             recording: self.session.run_so_far(),
             labels: self.session.story().labels(),
             slide: None,
@@ -137,7 +139,7 @@ impl<W: Playable> App<W> {
         let drawn = self.files.get_mut().diagram(file, run, stretch);
         self.report(
             drawn,
-            Export::Picture,
+            ExportKind::Picture,
             &format!("The diagram of {from} to {} is in", stretch.1),
         );
     }
@@ -161,7 +163,7 @@ impl<W: Playable> App<W> {
         };
 
         let slide = self.shown_slide().cloned();
-        let run = Rerun {
+        let run = RunToReplay {
             recording: self.session.run_so_far(),
             labels: self.session.story().labels(),
             slide: slide.as_ref(),
@@ -169,7 +171,7 @@ impl<W: Playable> App<W> {
         let recorded = self.files.get_mut().animation(file, run, shot);
         self.report(
             recorded,
-            Export::Picture,
+            ExportKind::Picture,
             &format!("The recording of {from} to {to} is in"),
         );
     }
@@ -186,17 +188,17 @@ impl<W: Playable> App<W> {
         let screenshot = Screenshot {
             svg: &svg,
             becomes_png: is_png && self.view.host == Host::Page,
-            scene: Frame::of(&self.session, &self.view).scene,
+            pane_input: FrameInput::of(&self.session, &self.view).pane_input,
             size: self.size,
         };
         let written = self.files.get_mut().screenshot(name, &screenshot);
 
         let file = written.as_ref().ok().and_then(|path| path.file_name());
         self.exported = file.map(|file| file.to_string_lossy().into_owned());
-        self.report(written, Export::Picture, "The picture is in");
+        self.report(written, ExportKind::Picture, "The picture is in");
     }
 
-    fn report(&mut self, written: Result<PathBuf, FileError>, export: Export, what: &str) {
+    fn report(&mut self, written: Result<PathBuf, FileError>, export: ExportKind, what: &str) {
         match written {
             Ok(path) => {
                 let warning = export.warning(&path).map(|warning| format!(", but {warning}"));

@@ -1,6 +1,6 @@
 //! A lecture or a lesson as pictures and a printable page, for a teacher's own slides.
 
-use raft_play_files::__private::lessons::{included_text, pack_lesson};
+use raft_play_files::__private::slides::{included_text, pack_lesson};
 use raft_play_files::lecture::Lecture;
 use raft_play_files::save::shipped_text;
 use raft_server::machine::KeyValue;
@@ -11,12 +11,12 @@ use crate::activity::lecture::each_slide;
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::describe::request;
-use crate::export::handout::{Handout, Links};
-use crate::state::frame::Frame;
+use crate::export::handout::{LectureHandout, SlideLinks};
+use crate::state::frame::FrameInput;
 use crate::state::opening::Opening;
 use crate::state::view::ThemeName;
-use crate::store::open::lecture::Talk;
-use crate::store::open::{Found, OpenError, Purpose};
+use crate::store::open::lecture::PreparedLecture;
+use crate::store::open::{OpenError, OpeningPurpose, ResolvedOpening};
 use crate::store::simulated::{Desk, Store};
 
 /// Plays a lecture or a lesson without a screen. `page` is the address of the web page, for the links.
@@ -28,7 +28,7 @@ pub fn handout<S: Store + 'static>(
     opening: Opening,
     desk: Desk<S>,
     page: &str,
-) -> Result<Handout, OpenError> {
+) -> Result<LectureHandout, OpenError> {
     let start = Start {
         theme: ThemeName::Light,
         ..Start::default()
@@ -37,9 +37,9 @@ pub fn handout<S: Store + 'static>(
         showing(Opening::New(Some(1), Some(1)), desk, None, None, start)?;
 
     let mut cx = app.cx();
-    let Found {
+    let ResolvedOpening {
         opened,
-        purpose: Purpose::Lecture(talk),
+        purpose: OpeningPurpose::Lecture(prepared),
         ..
     } = cx.files.find(opening)?
     else {
@@ -48,17 +48,17 @@ pub fn handout<S: Store + 'static>(
     cx.show(opened, None);
     cx.view.presents = true;
 
-    let mut handout = Handout::new(&talk.lecture.title, links_of(&talk, page));
-    if let Some(lesson) = &talk.lesson {
+    let mut handout = LectureHandout::new(&prepared.lecture.title, links_of(&prepared, page));
+    if let Some(lesson) = &prepared.lesson {
         handout.describes_pictures = lesson.reads_pictures;
         handout.source = (lesson.opens_file.is_none() && !lesson.reads_pictures).then(|| lesson.text.clone());
     }
 
-    each_slide(&mut cx, *talk, |cx, slide, place| {
+    each_slide(&mut cx, *prepared, |cx, slide, place| {
         cx.view.last_leader = cx.view.followed_leader(cx.session.snapshot());
         cx.view.requests = cx.session.requests(request::SHOWN);
         cx.view.toast = None;
-        handout.add(&Frame::of(cx.session, cx.view), slide, place);
+        handout.add(&FrameInput::of(cx.session, cx.view), slide, place);
     });
     Ok(handout)
 }
@@ -72,15 +72,15 @@ pub fn lecture_on<W: Playable>(app: &App<W>) -> Option<Opening> {
 }
 
 /// A link can contain a lesson or name included scenes, but it can't reach the author's other files.
-fn links_of(talk: &Talk, page: &str) -> Links {
-    let name = &talk.lecture.name;
-    let fragment = match &talk.lesson {
+fn links_of(prepared: &PreparedLecture, page: &str) -> SlideLinks {
+    let name = &prepared.lecture.name;
+    let fragment = match &prepared.lesson {
         Some(lesson) if lesson.opens_file.is_some() => None,
         Some(lesson) if included_text(name) == Some(&lesson.text) => Some(format!("lecture={name}")),
         Some(lesson) => pack_lesson(&lesson.text).ok().map(|code| format!("share={code}")),
         None => {
-            let listed = Lecture::listed(name).is_ok_and(|listed| listed == talk.lecture);
-            let is_included = talk
+            let listed = Lecture::listed(name).is_ok_and(|listed| listed == prepared.lecture);
+            let is_included = prepared
                 .lecture
                 .scenes
                 .iter()
@@ -90,7 +90,7 @@ fn links_of(talk: &Talk, page: &str) -> Links {
     };
 
     match fragment {
-        Some(fragment) => Links::Page(format!("{page}#{fragment}")),
-        None => Links::Command(name.clone()),
+        Some(fragment) => SlideLinks::Page(format!("{page}#{fragment}")),
+        None => SlideLinks::Command(name.clone()),
     }
 }

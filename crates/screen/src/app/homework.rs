@@ -8,7 +8,7 @@ use crate::state::assignment::{Asked, Assignment};
 use crate::state::view::{Overlay, Palette, PaletteRow};
 
 /// An answer that the user has replaced. It can be empty.
-pub(super) struct Replaced {
+pub(super) struct ReplacedAnswer {
     question: usize,
     answer: String,
     /// The number of commands at that time.
@@ -28,7 +28,7 @@ impl<W: Playable> App<W> {
 
     pub(super) fn answer(&mut self, question: usize, text: &str) {
         // Without the panel, the letters of the next answer would run as keys.
-        let is_from_panel = std::mem::take(&mut self.trail.is_answering);
+        let is_from_panel = std::mem::take(&mut self.openings.is_answering);
         if let Some(assignment) = self.view.assignment.as_ref().filter(|_| is_from_panel) {
             self.view.overlay = Some(Overlay::Task(Box::new(assignment.progress())));
         }
@@ -36,7 +36,7 @@ impl<W: Playable> App<W> {
         let before = self.asked(question).map(|asked| asked.answer.clone());
         match self.files.get_mut().answer(question, text) {
             Ok(sentence) => {
-                self.trail.answers.push(Replaced {
+                self.openings.answers.push(ReplacedAnswer {
                     question,
                     answer: before.unwrap_or_default(),
                     commands: self.session.commands().len(),
@@ -50,12 +50,12 @@ impl<W: Playable> App<W> {
 
     /// True if the user has answered a question after the last command.
     pub(super) fn can_undo_answer(&self) -> bool {
-        let last = self.trail.answers.last();
+        let last = self.openings.answers.last();
         last.is_some_and(|last| last.commands == self.session.commands().len())
     }
 
     pub(super) fn undo_answer(&mut self) {
-        let Some(Replaced { question, answer, .. }) = self.trail.answers.pop() else {
+        let Some(ReplacedAnswer { question, answer, .. }) = self.openings.answers.pop() else {
             return;
         };
         let undone = self.asked(question).map(|asked| asked.answer.clone());
@@ -129,7 +129,7 @@ impl<W: Playable> App<W> {
                 let mut palette = palette::begun_with(&line, &self.scope());
                 self.remark_in(&mut palette);
                 self.covered = self.view.overlay.replace(Overlay::Palette(palette));
-                self.trail.is_answering = true;
+                self.openings.is_answering = true;
                 self.tell(question);
             }
             None => self.complain(format!("There is no question {number}")),

@@ -20,21 +20,21 @@ const SECOND_DIGIT: Duration = Duration::from_secs(1);
 
 /// The input that earlier keys have begun.
 #[derive(Default)]
-pub(super) struct Keys {
-    digit: Option<Digit>,
+pub(super) struct PendingKeys {
+    digit: Option<PendingDigit>,
     /// The first digit of a link's other end. A cut cannot be corrected like a selection, so it waits.
     far_end: Option<u64>,
 }
 
 /// A digit that a second one can follow.
-struct Digit {
+struct PendingDigit {
     number: u64,
     time_left: Duration,
     /// The draft before the digit moved a server.
     draft: Option<PartitionDraft>,
 }
 
-impl Keys {
+impl PendingKeys {
     pub(super) fn pass_time(&mut self, wall: Duration) {
         self.digit.take_if(|digit| {
             digit.time_left = digit.time_left.saturating_sub(wall);
@@ -86,7 +86,12 @@ impl<W: Playable> App<W> {
     }
 
     /// Lets `1` `2` name S12, if there is such a server.
-    fn with_digits(&mut self, first: Option<Digit>, key: KeyPress, action: Option<Action>) -> Option<Action> {
+    fn with_digits(
+        &mut self,
+        first: Option<PendingDigit>,
+        key: KeyPress,
+        action: Option<Action>,
+    ) -> Option<Action> {
         let both = first
             .as_ref()
             .zip(digit_of(key))
@@ -99,7 +104,7 @@ impl<W: Playable> App<W> {
             return Some(Action::MoveIntoGroup(id));
         }
         if let Some(Action::Pick(id) | Action::MoveIntoGroup(id)) = action {
-            self.keys.digit = Some(Digit {
+            self.keys.digit = Some(PendingDigit {
                 number: id.number(),
                 time_left: SECOND_DIGIT,
                 draft: self.view.draft().cloned(),

@@ -2,18 +2,20 @@
 
 use std::path::PathBuf;
 
-use raft_play_files::__private::lessons::{First, Place, Written, pack_lesson, write_lesson};
+use raft_play_files::__private::slides::{
+    FirstSlideMoment, SlideAddress, WrittenLesson, pack_lesson, write_lesson,
+};
 use raft_play_files::save::scalar::brief;
 use raft_play_files::save::share::ShareError;
 
 use super::App;
-use crate::activity::Activity;
-use crate::activity::lecture::Lecturing;
+use crate::activity::UserActivity;
+use crate::activity::lecture::LectureActivity;
 use crate::cluster::session::Playable;
 use crate::state::view::{Host, Notes};
-use crate::store::error::{FileError, TaskError, Unsupported};
+use crate::store::error::{FileError, TaskError, UnsupportedError};
 use crate::store::host::Overwrite;
-use crate::store::lesson::{LessonFile, read_written};
+use crate::store::lesson::{OpenLessonFile, read_written};
 
 impl<W: Playable> App<W> {
     /// Puts a slide at this moment. Without a text, deletes the last one.
@@ -28,7 +30,7 @@ impl<W: Playable> App<W> {
         self.pause();
         self.session.note(text);
         // The hints for a first cluster would look like the slide.
-        if let Activity::Free(free) = &mut self.activity
+        if let UserActivity::Free(free) = &mut self.activity
             && free.first_steps.take().is_some()
         {
             self.view.notes = Notes::default();
@@ -43,28 +45,28 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns the open lesson, unless the user has made something else of its cluster.
-    pub(super) fn shown_lesson(&self) -> Option<&LessonFile> {
+    pub(super) fn shown_lesson(&self) -> Option<&OpenLessonFile> {
         match &self.activity {
-            Activity::Lecture(lecture) if self.session.work_done() == 0 => lecture.lesson(),
+            UserActivity::Lecture(lecture) if self.session.work_done() == 0 => lecture.lesson(),
             _ => None,
         }
     }
 
     /// Returns the slide at which the code of the open lesson should begin.
-    pub(super) fn shared_place(&self) -> Option<Place> {
+    pub(super) fn shared_place(&self) -> Option<SlideAddress> {
         self.shown_lesson()
             .and(self.activity.lecture())
-            .map(Lecturing::place)
+            .map(LectureActivity::slide_address)
     }
 
     /// Writes the open lesson, or else the current branch as a lesson.
     pub(super) fn save_lesson(&mut self, name: &str, overwrite: Overwrite) -> Result<PathBuf, FileError> {
-        if self.played().is_own() {
-            return Err(Unsupported::OwnMachine.into());
+        if self.machine_vtable().is_own() {
+            return Err(UnsupportedError::OwnMachine.into());
         }
 
         let written = match self.shown_lesson() {
-            Some(lesson) => Written {
+            Some(lesson) => WrittenLesson {
                 text: lesson.text.clone(),
                 start: None,
             },
@@ -73,14 +75,19 @@ impl<W: Playable> App<W> {
         self.files.get_mut().lesson(name, &written, overwrite)
     }
 
-    fn run_as_lesson(&mut self, name: &str) -> Result<Written, FileError> {
+    fn run_as_lesson(&mut self, name: &str) -> Result<WrittenLesson, FileError> {
         if self.view.assignment.is_some() {
             return Err(TaskError::NoLesson.into());
         }
 
         let past = self.cx().current_run().and_then(|run| run.past);
-        let past = past.ok_or(Unsupported::LessonOfPrograms)?;
-        let written = write_lesson(&past, self.session.story().labels(), name, First::Bookmark)?;
+        let past = past.ok_or(UnsupportedError::LessonOfPrograms)?;
+        let written = write_lesson(
+            &past,
+            self.session.story().labels(),
+            name,
+            FirstSlideMoment::Bookmark,
+        )?;
 
         // A run beyond the limits of a lesson must fail now, and not in front of the class.
         read_written(&written, name).map_err(FileError::Invalid)?;

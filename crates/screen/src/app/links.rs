@@ -24,9 +24,9 @@ const LEAST: Duration = Duration::from_millis(1);
 impl<W: Playable> App<W> {
     /// Opens the table. Selects the link from the selected server to the first other one.
     pub(super) fn link_table(&self) -> Option<Overlay> {
-        let snapshot = self.session.snapshot();
-        let from = self.view.selected(snapshot)?;
-        let mut others = snapshot.nodes.iter().map(|node| node.id).filter(|id| *id != from);
+        let cluster = self.session.snapshot();
+        let from = self.view.selected(cluster)?;
+        let mut others = cluster.nodes.iter().map(|node| node.id).filter(|id| *id != from);
         let to = others.next()?;
         Some(Overlay::Links(LinkChoice { from, to }))
     }
@@ -66,7 +66,7 @@ impl<W: Playable> App<W> {
         let Some(Overlay::Links(LinkChoice { from, to })) = self.view.overlay else {
             return;
         };
-        let snapshot = self.session.snapshot();
+        let cluster = self.session.snapshot();
         if from == to {
             return self.complain(format!("{} has no link to itself", self.names().of(from)));
         }
@@ -74,13 +74,13 @@ impl<W: Playable> App<W> {
             Ok(Command::Link {
                 from: Some(from),
                 to: Some(to),
-                settings: change(snapshot.link(from, to)),
+                settings: change(cluster.link(from, to)),
             })
         };
         let command = match verb {
-            LinkVerb::Cut => prompt::toggle_link(snapshot, self.session.story().names(), from, to, true),
+            LinkVerb::Cut => prompt::toggle_link(cluster, self.session.story().names(), from, to, true),
             LinkVerb::CutBothWays => {
-                prompt::toggle_link(snapshot, self.session.story().names(), from, to, false)
+                prompt::toggle_link(cluster, self.session.story().names(), from, to, false)
             }
             LinkVerb::Slower => changed(|settings| LinkSettings {
                 latency: scaled(settings.latency, |part| part.max(LEAST) * 2),

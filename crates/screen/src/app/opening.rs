@@ -1,7 +1,7 @@
 //! The one way in which something replaces the cluster on the screen, and the way back.
 //!
-//! The command line, a link and the palette only build an `Opening`. `Files::find` turns it into a cluster,
-//! and `App::open` keeps the work that is left, changes the `Activity`, and tells the page its address. An
+//! The command line, a link and the palette only build an `Opening`. `ScreenFiles::find` turns it into a cluster,
+//! and `App::open` keeps the work that is left, changes the `UserActivity`, and tells the page its address. An
 //! activity sees only a `Context`, never the `App`. A new kind of exercise is one variant of each enum.
 
 mod look_up;
@@ -11,22 +11,22 @@ use raft_play_files::quiz::Plan;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::{BYTES_MAX, SavedRun};
 
-use self::look_up::{Look, WayBack};
+use self::look_up::{ResultVisit, ReturnPath};
 use super::App;
-use super::homework::Replaced;
-use crate::activity::Activity;
-use crate::activity::course::{Learning, Subject, make_ordinary};
-use crate::activity::free::Free;
-use crate::activity::lecture::Lecturing;
-use crate::cluster::session::{Mirrored, Playable};
+use super::homework::ReplacedAnswer;
+use crate::activity::UserActivity;
+use crate::activity::course::{CourseActivity, CourseSubject, make_ordinary};
+use crate::activity::free::FreePlay;
+use crate::activity::lecture::LectureActivity;
+use crate::cluster::session::{MirrorTarget, Playable};
 use crate::state::action::Action;
-use crate::state::opening::{Address, Opening};
+use crate::state::opening::{Opening, PageAddress};
 use crate::state::overlay::Mode;
 use crate::state::view::{Host, Notes, Pace, Selection};
 use crate::store::error::FileError;
-use crate::store::files::{Files, OwnSave};
-use crate::store::history::{Slots, Version};
-use crate::store::open::{Found, Purpose};
+use crate::store::files::{OwnSave, ScreenFiles};
+use crate::store::history::{SaveHash, Slots};
+use crate::store::open::{OpeningPurpose, ResolvedOpening};
 
 /// Maximum number of edits in a series that `u` takes back.
 const EDITS_UNDONE: usize = 200;
@@ -43,55 +43,55 @@ pub struct Navigation {
 
 /// The current opening, and those that were left for it.
 #[derive(Default)]
-pub(super) struct Trail {
+pub(super) struct OpeningHistory {
     /// The address of what is open.
-    pub(super) address: Address,
+    pub(super) address: PageAddress,
     /// The states that `u` returns to, newest last. Only a series of edits leaves more than one.
-    left: Vec<Left>,
+    left: Vec<LeftScreen>,
     /// `None` unless the user has come here from a search.
-    look: Option<Look>,
+    visit: Option<ResultVisit>,
     /// The number of commands that a lecture had given before the user's first one.
     commands_of_slide: usize,
     /// The edits that `u` has taken back, the next one last.
-    undone: Vec<Left>,
+    undone: Vec<LeftScreen>,
     /// True while the first cluster, whose files are in the user's data folder, is on the screen.
     pub(super) is_in_data_folder: bool,
     /// The number of actions since the opening, besides typing and closing.
     pub(super) actions: u64,
     /// The answers that `u` takes back, the newest last.
-    pub(super) answers: Vec<Replaced>,
+    pub(super) answers: Vec<ReplacedAnswer>,
     /// True while the user types an answer that began in the panel of the task.
     pub(super) is_answering: bool,
     pub(super) navigation: Option<Navigation>,
 }
 
-impl Trail {
+impl OpeningHistory {
     fn leads_to_data_folder(&self) -> bool {
         self.left.iter().any(|left| left.origin().is_in_data_folder)
     }
 }
 
 /// A screen that the user has left.
-struct Left {
+struct LeftScreen {
     run: SavedRun,
-    activity: Activity,
-    address: Address,
+    activity: UserActivity,
+    address: PageAddress,
     title: Option<String>,
     notes: (Notes, Option<(usize, bool)>),
     presents: bool,
     selection: Selection,
     has_work: bool,
-    version: Option<Version>,
+    version: Option<SaveHash>,
     own_save: Option<OwnSave>,
-    mirrored: Mirrored,
+    mirror_target: MirrorTarget,
     is_in_data_folder: bool,
     /// Its own way back, if it is a result of the search that the user has changed.
-    way_back: Option<WayBack>,
+    return_path: Option<ReturnPath>,
 }
 
 /// How an opening relates to the current cluster, if it is not simply another one.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Relation {
+pub(crate) enum OpeningRelation {
     /// It continues a series of edits.
     NextEdit,
     /// It is what the user has left before.
@@ -99,11 +99,11 @@ pub(crate) enum Relation {
 }
 
 /// Returns the saved work that an opening continues.
-pub(super) fn version_of(opening: &Opening, slots: &(dyn Slots + 'static)) -> Option<Version> {
+pub(super) fn version_of(opening: &Opening, slots: &(dyn Slots + 'static)) -> Option<SaveHash> {
     match opening {
         Opening::Name(name) => slots.version(name),
         Opening::Run(run) => {
-            Some(Version::of(&run.text(BYTES_MAX).ok()?)).filter(|version| slots.has(*version))
+            Some(SaveHash::of(&run.text(BYTES_MAX).ok()?)).filter(|version| slots.has(*version))
         }
         _ => None,
     }
@@ -137,8 +137,8 @@ impl<W: Playable> App<W> {
 
     /// Shows a warning about the file that was just opened, and keeps the message about the opening.
     fn show_file_warning(&mut self, warning: String) {
-        if self.messages.is_at_prompt {
-            self.messages.file_warnings.push(warning);
+        if self.toast_state.is_at_prompt {
+            self.toast_state.file_warnings.push(warning);
             return;
         }
 
@@ -158,38 +158,38 @@ impl<W: Playable> App<W> {
 
     pub(crate) fn replace(
         &mut self,
-        find: impl FnOnce(&mut dyn Files<W>) -> Result<Found<W>, FileError>,
-        relation: Option<Relation>,
+        find: impl FnOnce(&mut dyn ScreenFiles<W>) -> Result<ResolvedOpening<W>, FileError>,
+        relation: Option<OpeningRelation>,
     ) -> Result<(), String> {
-        let is_next_edit = relation == Some(Relation::NextEdit);
+        let is_next_edit = relation == Some(OpeningRelation::NextEdit);
         let mut cx = self.cx();
         let work = if is_next_edit {
-            cx.keeping.keeper.wait();
+            cx.autosave.saver.wait();
             None
         } else {
             cx.keep_before_opening()?;
             cx.work_to_leave()
         };
         let run = cx.current_run();
-        let Found {
+        let ResolvedOpening {
             mut opened,
             opening,
             purpose,
         } = find(cx.files)?;
         let pose = opened.pose.take();
-        let continues = match (relation, &cx.keeping.keeper.slots, &opening) {
-            (Some(Relation::NextEdit), ..) => cx.keeping.keeper.continues,
+        let continues = match (relation, &cx.autosave.saver.slots, &opening) {
+            (Some(OpeningRelation::NextEdit), ..) => cx.autosave.saver.continues,
             (None, Some(slots), Opening::Name(name)) => slots.version(name),
             _ => None,
         };
         let kept = work.map(|work| cx.leave_work(&work));
-        let lecture = self.activity.lecture().map(Lecturing::set_aside);
+        let lecture = self.activity.lecture().map(LectureActivity::set_aside);
         let is_new_entry =
             relation.is_none() && !matches!(opening, Opening::Student(_)) && !self.goes_on_with(&opening);
         let resumed = run
             .clone()
             .filter(|_| !self.activity.is_scripted() && lecture.is_none());
-        let forgets_folder = relation.is_none() && self.trail.leads_to_data_folder();
+        let forgets_folder = relation.is_none() && self.openings.leads_to_data_folder();
         self.leave_screen(run, relation);
 
         opened.title = opened.title.or_else(|| title_of(&opening));
@@ -197,13 +197,13 @@ impl<W: Playable> App<W> {
         if pose.as_ref().is_some_and(|pose| pose.is_running) {
             self.view.pace = Pace::Running;
         }
-        if matches!(purpose, Purpose::Play | Purpose::Repeat(_)) {
+        if matches!(purpose, OpeningPurpose::Play | OpeningPurpose::Repeat(_)) {
             self.tell_of_opening();
         }
         self.begin(opening, pose, purpose);
         self.catch_up();
         self.hold_lecture(lecture);
-        if std::mem::take(&mut self.trail.is_in_data_folder) {
+        if std::mem::take(&mut self.openings.is_in_data_folder) {
             self.tell(format!(
                 "This cluster runs without files, and your data folder stays as it is. {} returns to it",
                 self.way_back()
@@ -219,10 +219,11 @@ impl<W: Playable> App<W> {
             self.complain(sentence);
         }
         // The address of a lecture stays during a look at another cluster.
-        let is_aside = self.activity.lecture().is_some() && !matches!(self.activity, Activity::Lecture(_));
+        let is_aside =
+            self.activity.lecture().is_some() && !matches!(self.activity, UserActivity::Lecture(_));
         if self.view.host == Host::Page && is_new_entry && !is_aside {
-            let address = self.trail.address.clone();
-            self.trail.navigation = Some(Navigation {
+            let address = self.openings.address.clone();
+            self.openings.navigation = Some(Navigation {
                 address,
                 left: resumed,
             });
@@ -237,94 +238,103 @@ impl<W: Playable> App<W> {
         } else {
             ""
         };
-        format!("{first}{}", self.messages.way_to("undo"))
+        format!("{first}{}", self.toast_state.way_to("undo"))
     }
 
     /// True if the opening is only another place in the course or another quiz.
     fn goes_on_with(&self, opening: &Opening) -> bool {
-        if self.trail.look == Some(Look::Opening) {
+        if self.openings.visit == Some(ResultVisit::Opening) {
             return false;
         }
 
         matches!(
             (&self.activity, opening),
             (
-                Activity::Course(_) | Activity::Quiz(_),
+                UserActivity::Course(_) | UserActivity::Quiz(_),
                 Opening::Course(_) | Opening::Quiz(..)
             )
         )
     }
 
     /// Ends the activity, and remembers the screen for `u`.
-    fn leave_screen(&mut self, run: Option<SavedRun>, relation: Option<Relation>) {
+    fn leave_screen(&mut self, run: Option<SavedRun>, relation: Option<OpeningRelation>) {
         self.activity.interrupt();
-        self.trail.undone.clear();
-        self.trail.look.take_if(|look| *look == Look::Shown);
-        self.trail.commands_of_slide = 0;
-        let left = run.map(|run| Left {
+        self.openings.undone.clear();
+        self.openings.visit.take_if(|visit| *visit == ResultVisit::Shown);
+        self.openings.commands_of_slide = 0;
+        let left = run.map(|run| LeftScreen {
             run,
             has_work: self.cx().has_work(),
             activity: std::mem::take(&mut self.activity),
-            address: self.trail.address.clone(),
+            address: self.openings.address.clone(),
             title: self.view.title.clone(),
-            notes: (self.view.notes.clone(), self.keeping.own_note),
+            notes: (self.view.notes.clone(), self.autosave.own_note),
             presents: self.view.presents,
             selection: self.view.selection,
-            version: self.keeping.keeper.continues,
-            own_save: self.keeping.own_save.clone(),
-            mirrored: self.session.mirrored_again(),
-            is_in_data_folder: self.trail.is_in_data_folder,
-            way_back: None,
+            version: self.autosave.saver.continues,
+            own_save: self.autosave.own_save.clone(),
+            mirror_target: self.session.mirrored_again(),
+            is_in_data_folder: self.openings.is_in_data_folder,
+            return_path: None,
         });
         match relation {
-            None => self.trail.left = left.into_iter().collect(),
-            Some(Relation::NextEdit) if self.trail.left.len() < EDITS_UNDONE => self.trail.left.extend(left),
-            Some(Relation::NextEdit | Relation::Return) => {}
+            None => self.openings.left = left.into_iter().collect(),
+            Some(OpeningRelation::NextEdit) if self.openings.left.len() < EDITS_UNDONE => {
+                self.openings.left.extend(left)
+            }
+            Some(OpeningRelation::NextEdit | OpeningRelation::Return) => {}
         }
-        (self.activity, self.trail.actions) = (Activity::default(), 0);
+        (self.activity, self.openings.actions) = (UserActivity::default(), 0);
         (self.to_repeat, self.repeated) = (None, None);
-        self.trail.answers.clear();
-        if let Some(saving) = &mut self.saving {
-            saving.work = None;
+        self.openings.answers.clear();
+        if let Some(background_save) = &mut self.background_save {
+            background_save.work = None;
         }
     }
 
     /// Begins the activity for a cluster that has just been shown.
-    pub(super) fn begin(&mut self, opening: Opening, pose: Option<Pose>, purpose: Purpose) {
+    pub(super) fn begin(&mut self, opening: Opening, pose: Option<Pose>, purpose: OpeningPurpose) {
         if !matches!(opening, Opening::Student(_)) {
-            self.trail.address = opening.address();
+            self.openings.address = opening.address();
         }
         // A file without a past can be a scene that a person wrote, and saving would drop its comments.
-        if let (Opening::Name(name), Purpose::Play, Some(_)) = (&opening, &purpose, &pose) {
-            self.keeping.own_save = self.files.get().own_save(name);
+        if let (Opening::Name(name), OpeningPurpose::Play, Some(_)) = (&opening, &purpose, &pose) {
+            self.autosave.own_save = self.files.get().own_save(name);
         }
         match purpose {
-            Purpose::Play => self.begin_play(pose),
-            Purpose::Repeat(script) => {
+            OpeningPurpose::Play => self.begin_play(pose),
+            OpeningPurpose::Repeat(script) => {
                 self.begin_play(pose);
                 self.repeat_script(*script);
             }
-            Purpose::Lecture(talk) => {
-                self.activity = Activity::Lecture(Box::new(Lecturing::begin(&mut self.cx(), *talk)));
+            OpeningPurpose::Lecture(prepared) => {
+                self.activity =
+                    UserActivity::Lecture(Box::new(LectureActivity::begin(&mut self.cx(), *prepared)));
             }
-            Purpose::Course(course, at, progress) => {
+            OpeningPurpose::Course(course, at, progress) => {
                 let subject = match opening {
-                    Opening::Quiz(plan, _) => Subject::Quiz(plan.unwrap_or(Plan::new(0))),
-                    _ => opening.rule().map_or(Subject::Course, Subject::Story),
+                    Opening::Quiz(plan, _) => CourseSubject::Quiz(plan.unwrap_or(Plan::new(0))),
+                    _ => opening.rule().map_or(CourseSubject::Course, CourseSubject::Story),
                 };
-                let mut learning = Box::new(Learning::begin(&mut self.cx(), subject, *course, at, progress));
-                learning.looked_up = self.trail.look.is_some().then_some(at.0);
+                let mut course_activity = Box::new(CourseActivity::begin(
+                    &mut self.cx(),
+                    subject,
+                    *course,
+                    at,
+                    progress,
+                ));
+                course_activity.looked_up = self.openings.visit.is_some().then_some(at.0);
                 self.activity = match subject {
-                    Subject::Course => Activity::Course(learning),
-                    Subject::Quiz(_) => Activity::Quiz(learning),
-                    Subject::Story(_) => Activity::Story(learning),
+                    CourseSubject::Course => UserActivity::Course(course_activity),
+                    CourseSubject::Quiz(_) => UserActivity::Quiz(course_activity),
+                    CourseSubject::Story(_) => UserActivity::Story(course_activity),
                 };
             }
         }
         if let Opening::Logs(state, question) = opening {
-            let mut free = Box::<Free>::default();
+            let mut free = Box::<FreePlay>::default();
             free.has_typed_logs = true;
-            self.activity = Activity::Free(free);
+            self.activity = UserActivity::Free(free);
             self.judge(&state);
             if let Some(question) = question {
                 self.ask_possible(question);
@@ -338,7 +348,7 @@ impl<W: Playable> App<W> {
     pub(super) fn begin_play(&mut self, pose: Option<Pose>) {
         let files = self.files.get_mut();
         if files.ends_at().is_some() || files.assignment(self.session.run_so_far()).is_some() {
-            self.activity = Activity::Task(Box::default());
+            self.activity = UserActivity::Task(Box::default());
         }
         self.to_repeat = files.take_run();
         self.warn_of_start();
@@ -347,17 +357,17 @@ impl<W: Playable> App<W> {
     }
 
     /// Lets a lecture go on after a look at another cluster, or after a story. Any other activity ends it.
-    fn hold_lecture(&mut self, lecture: Option<Box<Lecturing>>) {
+    fn hold_lecture(&mut self, lecture: Option<Box<LectureActivity>>) {
         match (&mut self.activity, lecture) {
-            (Activity::Free(free), lecture) => free.lecture = lecture,
-            (Activity::Story(story), lecture) => story.lecture = lecture,
-            (Activity::Task(_), Some(lecture)) => {
+            (UserActivity::Free(free), lecture) => free.lecture = lecture,
+            (UserActivity::Story(story), lecture) => story.lecture = lecture,
+            (UserActivity::Task(_), Some(lecture)) => {
                 let command = lecture.command_line();
                 self.view.presents = false;
                 self.tell_keys(
                     format!(
                         "The task ends the lecture. {} returns to it now. Later: {command}",
-                        self.messages.way_to("undo")
+                        self.toast_state.way_to("undo")
                     ),
                     "The task ends the lecture. Your browser's Back returns to it.",
                 );
@@ -369,7 +379,7 @@ impl<W: Playable> App<W> {
 
     fn tell_of_opening(&mut self) {
         let text = match (self.view.pace, self.view.notes.steps.is_empty()) {
-            _ if self.messages.is_at_prompt => "Opened",
+            _ if self.toast_state.is_at_prompt => "Opened",
             (Pace::Paused, true) => "Opened. Space starts it",
             (Pace::Paused, false) => "Opened. Follow the notes",
             _ => "Opened",
@@ -385,7 +395,7 @@ impl<W: Playable> App<W> {
             text => format!("{text}. {more}"),
         };
         let back = if self.view.course.is_none() {
-            format!(", and {} returns to it", self.messages.way_to("undo"))
+            format!(", and {} returns to it", self.toast_state.way_to("undo"))
         } else {
             String::new()
         };
@@ -399,7 +409,7 @@ impl<W: Playable> App<W> {
             ));
             toast.text = joined(&toast.text, &format!("Your cluster is saved as `previous`{back}"));
         }
-        if let Some(verdict) = &mut self.messages.verdict {
+        if let Some(verdict) = &mut self.toast_state.verdict {
             verdict.reason = joined(&verdict.reason, FOR_BUTTONS);
         }
     }
@@ -421,11 +431,11 @@ impl<W: Playable> App<W> {
             | Action::Words(_) => true,
             _ => false,
         };
-        self.trail.actions += u64::from(!is_passive);
+        self.openings.actions += u64::from(!is_passive);
 
-        if matches!(self.activity, Activity::Lecture(_)) && self.session.work_done() == 0 {
+        if matches!(self.activity, UserActivity::Lecture(_)) && self.session.work_done() == 0 {
             let (_, shown, _) = self.session.extent();
-            self.trail.commands_of_slide = shown.commands;
+            self.openings.commands_of_slide = shown.commands;
         }
     }
 
@@ -442,8 +452,8 @@ impl<W: Playable> App<W> {
             .flat_map(|recovery| &recovery.past().branches);
         let has_commands =
             self.session.extent().2.commands > 0 || { recovered }.any(|branch| !branch.commands.is_empty());
-        let is_direct = self.trail.actions <= 1;
-        self.trail.left.last().is_some_and(|left| {
+        let is_direct = self.openings.actions <= 1;
+        self.openings.left.last().is_some_and(|left| {
             if has_commands {
                 is_direct && left.has_work
             } else {
@@ -454,63 +464,63 @@ impl<W: Playable> App<W> {
 
     /// Opens the screen again that the user has left.
     pub(super) fn return_to_left(&mut self) {
-        let Some(left) = self.trail.left.pop() else {
+        let Some(left) = self.openings.left.pop() else {
             return;
         };
-        let is_edit = !self.trail.left.is_empty();
+        let is_edit = !self.openings.left.is_empty();
         match self.show_again(left, is_edit) {
             Ok(current) => {
-                self.trail.undone.extend(current);
+                self.openings.undone.extend(current);
                 self.tell(if is_edit {
                     "The edit is undone · U redoes it"
                 } else {
                     "Back at what you left"
                 });
             }
-            Err(left) => self.trail.left.push(*left),
+            Err(left) => self.openings.left.push(*left),
         }
     }
 
     pub(super) fn can_redo_edit(&self) -> bool {
-        !self.trail.undone.is_empty() && self.session.extent().2.commands == 0
+        !self.openings.undone.is_empty() && self.session.extent().2.commands == 0
     }
 
     pub(super) fn redo_edit(&mut self) {
-        match self.trail.undone.pop().map(|edit| self.show_again(edit, true)) {
+        match self.openings.undone.pop().map(|edit| self.show_again(edit, true)) {
             Some(Ok(current)) => {
-                self.trail.left.extend(current);
+                self.openings.left.extend(current);
                 self.tell("The edit is redone");
             }
-            Some(Err(edit)) => self.trail.undone.push(*edit),
+            Some(Err(edit)) => self.openings.undone.push(*edit),
             None => {}
         }
     }
 
     /// Returns the screen that it replaces, within a series of edits. If it fails, it shows why.
-    fn show_again(&mut self, left: Left, is_edit: bool) -> Result<Option<Left>, Box<Left>> {
+    fn show_again(&mut self, left: LeftScreen, is_edit: bool) -> Result<Option<LeftScreen>, Box<LeftScreen>> {
         let resumed = self.changed_run();
         let opening = Opening::Run(Box::new(left.run.clone()));
         let relation = if is_edit {
-            Relation::NextEdit
+            OpeningRelation::NextEdit
         } else {
-            Relation::Return
+            OpeningRelation::Return
         };
         let (earlier, undone) = (
-            std::mem::take(&mut self.trail.left),
-            std::mem::take(&mut self.trail.undone),
+            std::mem::take(&mut self.openings.left),
+            std::mem::take(&mut self.openings.undone),
         );
         let returned = self.replace(|files| files.find(opening), Some(relation));
-        let current = std::mem::replace(&mut self.trail.left, earlier).pop();
+        let current = std::mem::replace(&mut self.openings.left, earlier).pop();
         if is_edit || returned.is_err() {
-            self.trail.undone = undone;
+            self.openings.undone = undone;
         }
         if let Err(sentence) = returned {
             self.complain(sentence);
             return Err(Box::new(left));
         }
-        self.trail.is_in_data_folder = left.is_in_data_folder;
+        self.openings.is_in_data_folder = left.is_in_data_folder;
         self.activity = match left.activity {
-            Activity::Task(_) => Activity::Task(Box::default()),
+            UserActivity::Task(_) => UserActivity::Task(Box::default()),
             activity => activity,
         };
         (self.view.title, self.view.notes, self.view.presents) = (left.title, left.notes.0, left.presents);
@@ -518,30 +528,30 @@ impl<W: Playable> App<W> {
         if self.activity.is_scripted() {
             self.view.pace = Pace::Paused;
         }
-        self.session.mirror(left.mirrored);
+        self.session.mirror(left.mirror_target);
         let version = if is_edit {
-            self.keeping.keeper.continues
+            self.autosave.saver.continues
         } else {
             left.version
         };
         self.cx().begin_keeping(version);
-        self.keeping.own_note = left.notes.1;
-        self.keeping.own_save = left.own_save;
+        self.autosave.own_note = left.notes.1;
+        self.autosave.own_save = left.own_save;
         if left.has_work {
             self.session.note_work();
         }
-        self.trail.address = self
+        self.openings.address = self
             .activity
             .position()
             .map_or(left.address, |position| position.address());
         // A further `u` undoes a command of this run.
-        self.trail.actions = u64::from(self.trail.left.is_empty());
-        if let Some(way_back) = left.way_back {
-            self.trail.resume_look(way_back);
+        self.openings.actions = u64::from(self.openings.left.is_empty());
+        if let Some(return_path) = left.return_path {
+            self.openings.resume_look(return_path);
         }
         if self.view.host == Host::Page && !is_edit {
-            let address = self.trail.address.clone();
-            self.trail.navigation = Some(Navigation {
+            let address = self.openings.address.clone();
+            self.openings.navigation = Some(Navigation {
                 address,
                 left: resumed,
             });
@@ -552,15 +562,15 @@ impl<W: Playable> App<W> {
     /// Shows the main screen, with the cluster of the course.
     pub(super) fn leave_course(&mut self) {
         self.session.forget_goal();
-        if let Activity::Story(story) = &mut self.activity
+        if let UserActivity::Story(story) = &mut self.activity
             && let Some(mut lecture) = story.lecture.take()
         {
             lecture.resume(&mut self.cx());
-            self.activity = Activity::Lecture(lecture);
+            self.activity = UserActivity::Lecture(lecture);
             return;
         }
 
-        let is_story = matches!(self.activity, Activity::Story(_));
+        let is_story = matches!(self.activity, UserActivity::Story(_));
         // The level without majorities shows learners as followers. The playground would contradict it.
         let has_learners = self
             .session
@@ -569,14 +579,15 @@ impl<W: Playable> App<W> {
             .iter()
             .any(|node| !node.log.configuration().learners.is_empty());
         let is_disguised = has_learners && self.view.vocabulary().is_some_and(|knows| !knows.has("voter"));
-        if matches!(self.activity, Activity::Course(_)) {
+        if matches!(self.activity, UserActivity::Course(_)) {
             make_ordinary(&mut self.cx());
         }
         self.cx().pause();
-        (self.activity, self.view.course, self.view.notes) = (Activity::default(), None, Notes::default());
+        (self.activity, self.view.course, self.view.notes) =
+            (UserActivity::default(), None, Notes::default());
         self.view.violation = self.session.violation();
         if self.only_looks() && self.view.host == Host::Terminal && !is_disguised {
-            let way = self.messages.way_to("undo");
+            let way = self.toast_state.way_to("undo");
             return self.tell(format!("This is the playground. {way} returns to where you were"));
         }
         if is_story {

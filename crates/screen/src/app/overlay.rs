@@ -15,16 +15,16 @@ use crate::state::explanation::AskedIn;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::prompt;
-use crate::state::search::Search;
+use crate::state::search::SearchSession;
 use crate::state::sliders::Slider;
 use crate::state::view::{Host, OpenDialog, OpenRow, Overlay, SaveDialog};
 
 /// Input for an overlay.
-pub(super) enum Touch<'a> {
+pub(super) enum OverlayInput<'a> {
     /// Moves the selection.
     Choose(Step),
     /// Changes the typed line.
-    Type(Typed<'a>),
+    Type(LineEdit<'a>),
     /// A click on a server.
     Node(NodeId),
     /// A click on a row.
@@ -34,14 +34,14 @@ pub(super) enum Touch<'a> {
 }
 
 /// A change of the typed line.
-pub(super) enum Typed<'a> {
+pub(super) enum LineEdit<'a> {
     /// A key press.
     Key(InputRequest),
     /// Pasted text.
     Text(&'a str),
 }
 
-impl Typed<'_> {
+impl LineEdit<'_> {
     pub(super) fn into_line(self, line: &mut Input) {
         match self {
             Self::Key(request) => {
@@ -53,21 +53,25 @@ impl Typed<'_> {
 }
 
 /// Says why pasted text can't be inserted or used.
-fn refusal(overlay: &Overlay, search: Option<&Search>, touch: &Touch<'_>) -> Option<String> {
+fn refusal(
+    overlay: &Overlay,
+    search: Option<&SearchSession>,
+    overlay_input: &OverlayInput<'_>,
+) -> Option<String> {
     let input = match (overlay, search) {
         (Overlay::Help(_), Some(search)) => &search.input,
         (Overlay::Help(_), None) => &Input::default(),
         _ => overlay.input()?,
     };
-    match (touch, overlay) {
-        (Touch::Type(Typed::Text(text)), _) if !prompt::has_room(input, text) => Some(format!(
+    match (overlay_input, overlay) {
+        (OverlayInput::Type(LineEdit::Text(text)), _) if !prompt::has_room(input, text) => Some(format!(
             "Nothing is pasted, because a line has up to {} characters.",
             prompt::PASTE_LIMIT
         )),
         // Some commands take several lines, and a question can have them, too.
         (_, Overlay::Palette(_)) => None,
         _ if search.is_some_and(|search| !search.results.is_empty()) => None,
-        (Touch::Confirm, _) if input.value().contains(prompt::LINE_END) => {
+        (OverlayInput::Confirm, _) if input.value().contains(prompt::LINE_END) => {
             Some(prompt::SEVERAL_LINES.to_owned())
         }
         _ => None,
@@ -113,14 +117,14 @@ impl<W: Playable> App<W> {
 
     fn open_dialog(&mut self) -> OpenDialog {
         // The names in the history must not move while the user chooses. The header shows a failure.
-        if self.keeping.keeper.clock.is_some() && self.cx().has_work() && self.files.get().saves_last() {
+        if self.autosave.saver.clock.is_some() && self.cx().has_work() && self.files.get().saves_last() {
             let _ = self.cx().flush();
         }
         self.shelf = self.list_saves();
 
         // A page lists the lectures itself.
         if self.view.host == Host::Terminal
-            && !self.played().is_own()
+            && !self.machine_vtable().is_own()
             && let Some(first) = self.shelf.iter().position(|row| !row.is_own())
         {
             self.shelf.splice(first..first, OpenRow::lectures());
@@ -194,37 +198,43 @@ impl<W: Playable> App<W> {
     }
 
     /// Handles input for the open overlay. Overlays ignore input that they don't need.
-    pub(super) fn touch(&mut self, touch: Touch<'_>) {
-        match (self.mode(), &touch) {
-            (Mode::Why, Touch::Choose(step)) => return self.explain_next(*step),
-            (Mode::Why, Touch::Confirm) => return self.go_to_explained(),
+    pub(super) fn touch(&mut self, input: OverlayInput<'_>) {
+        match (self.mode(), &input) {
+            (Mode::Why, OverlayInput::Choose(step)) => return self.explain_next(*step),
+            (Mode::Why, OverlayInput::Confirm) => return self.go_to_explained(),
             _ => {}
         }
 
         let overlay = self.view.overlay.as_ref();
-        if let Some(refusal) = overlay.and_then(|overlay| refusal(overlay, self.search(), &touch)) {
+        if let Some(refusal) = overlay.and_then(|overlay| refusal(overlay, self.search(), &input)) {
             self.complain(refusal);
-        } else if let Some(touch) = self.touch_search(touch) {
-            self.pass_to_overlay(touch);
+        } else if let Some(input) = self.touch_search(input) {
+            self.pass_to_overlay(input);
         }
     }
 
-    fn pass_to_overlay(&mut self, touch: Touch<'_>) {
+    fn pass_to_overlay(&mut self, overlay_input: OverlayInput<'_>) {
         let pages = self.help_pages();
         let typed_before = self.typed.entry(self.mode()).or_default();
-        let snapshot = self.session.snapshot();
+        let cluster = self.session.snapshot();
         let Some(overlay) = &mut self.view.overlay else {
             return;
         };
-        match (&touch, overlay.input()) {
-            (Touch::Type(_), _) => typed_before.restart(),
-            (Touch::Confirm, Some(input)) => typed_before.remember(input.value()),
-            (Touch::Choose(_) | Touch::Node(_) | Touch::Row(_) | Touch::Confirm, _) => {}
+        match (&overlay_input, overlay.input()) {
+            (OverlayInput::Type(_), _) => typed_before.restart(),
+            (OverlayInput::Confirm, Some(input)) => typed_before.remember(input.value()),
+            (
+                OverlayInput::Choose(_)
+                | OverlayInput::Node(_)
+                | OverlayInput::Row(_)
+                | OverlayInput::Confirm,
+                _,
+            ) => {}
         }
-        match (overlay, touch) {
-            (Overlay::Help(page), Touch::Choose(step)) => prompt::choose(page, pages, step),
+        match (overlay, overlay_input) {
+            (Overlay::Help(page), OverlayInput::Choose(step)) => prompt::choose(page, pages, step),
 
-            (Overlay::Palette(palette), Touch::Choose(step)) => {
+            (Overlay::Palette(palette), OverlayInput::Choose(step)) => {
                 // The input history is above the list. While it is shown, the arrow keys walk
                 // through it.
                 let is_selecting = palette.selected.is_some();
@@ -235,87 +245,94 @@ impl<W: Playable> App<W> {
                 }
                 self.with_palette(palette::list_candidates);
             }
-            (Overlay::Palette(palette), Touch::Type(typed)) => {
-                typed.into_line(&mut palette.input);
+            (Overlay::Palette(palette), OverlayInput::Type(edit)) => {
+                edit.into_line(&mut palette.input);
                 self.with_palette(palette::list_candidates);
             }
-            (Overlay::Palette(palette), Touch::Row(row)) if row < palette.candidates.len() => {
+            (Overlay::Palette(palette), OverlayInput::Row(row)) if row < palette.candidates.len() => {
                 let before = palette.selected.replace(row);
                 self.confirm_second(before == Some(row));
             }
-            (Overlay::Palette(_), Touch::Confirm) => self.enter_palette(),
+            (Overlay::Palette(_), OverlayInput::Confirm) => self.enter_palette(),
 
-            (Overlay::Open(dialog), Touch::Choose(step)) => {
+            (Overlay::Open(dialog), OverlayInput::Choose(step)) => {
                 prompt::choose(&mut dialog.chosen, dialog.rows.len(), step);
                 self.refresh_preview();
             }
-            (Overlay::Open(dialog), Touch::Type(typed)) => {
-                typed.into_line(&mut dialog.filter);
+            (Overlay::Open(dialog), OverlayInput::Type(edit)) => {
+                edit.into_line(&mut dialog.filter);
                 prompt::filter(dialog, &self.shelf);
                 let dialog = dialog.clone();
                 self.search_beyond(&dialog);
                 self.refresh_preview();
             }
-            (Overlay::Open(dialog), Touch::Row(row)) if row < dialog.rows.len() => {
+            (Overlay::Open(dialog), OverlayInput::Row(row)) if row < dialog.rows.len() => {
                 let before = std::mem::replace(&mut dialog.chosen, row);
                 self.confirm_second(before == row);
             }
-            (Overlay::Open(dialog), Touch::Confirm) => {
+            (Overlay::Open(dialog), OverlayInput::Confirm) => {
                 let dialog = dialog.clone();
                 self.open_chosen(&dialog);
             }
 
-            (Overlay::Save(dialog), Touch::Choose(step)) => {
+            (Overlay::Save(dialog), OverlayInput::Choose(step)) => {
                 self.is_name_offered &= !typed_before.walk(step, &mut dialog.name);
                 dialog.overwrite = None;
             }
-            (Overlay::Save(dialog), Touch::Type(typed)) => {
-                type_name(typed, dialog, std::mem::take(&mut self.is_name_offered));
+            (Overlay::Save(dialog), OverlayInput::Type(edit)) => {
+                type_name(edit, dialog, std::mem::take(&mut self.is_name_offered));
             }
-            (Overlay::Save(dialog), Touch::Confirm) => {
+            (Overlay::Save(dialog), OverlayInput::Confirm) => {
                 let dialog = dialog.clone();
                 self.save_as(&dialog);
             }
 
-            (Overlay::Propose(input), Touch::Type(typed)) => typed.into_line(input),
-            (Overlay::Propose(input) | Overlay::Filter(input), Touch::Choose(step)) => {
+            (Overlay::Propose(input), OverlayInput::Type(edit)) => edit.into_line(input),
+            (Overlay::Propose(input) | Overlay::Filter(input), OverlayInput::Choose(step)) => {
                 if typed_before.walk(step, input) {
                     self.filter_as_typed();
                 }
             }
-            (Overlay::Propose(input), Touch::Confirm) => {
+            (Overlay::Propose(input), OverlayInput::Confirm) => {
                 let command = input.value().to_owned();
                 if self.propose(None, &command) {
                     self.view.overlay = None;
                 }
             }
 
-            (Overlay::Filter(input), Touch::Type(typed)) => {
-                typed.into_line(input);
+            (Overlay::Filter(input), OverlayInput::Type(edit)) => {
+                edit.into_line(input);
                 self.filter_as_typed();
             }
-            (Overlay::Filter(_), Touch::Confirm) => self.view.overlay = None,
+            (Overlay::Filter(_), OverlayInput::Confirm) => self.view.overlay = None,
 
-            (Overlay::Partition(draft), Touch::Confirm) => {
+            (Overlay::Partition(draft), OverlayInput::Confirm) => {
                 let command = prompt::partition(draft);
                 self.enter_partition(command);
             }
-            (Overlay::Partition(_), Touch::Node(id)) => self.move_into_group(id),
+            (Overlay::Partition(_), OverlayInput::Node(id)) => self.move_into_group(id),
 
-            (Overlay::Link { .. }, Touch::Node(id)) => self.link_to(id),
+            (Overlay::Link { .. }, OverlayInput::Node(id)) => self.link_to(id),
 
-            (Overlay::Messages(hand), Touch::Choose(step)) => hand.step(snapshot, step),
-            (Overlay::Messages(_), Touch::Node(id)) => self.list_only(id),
-            (Overlay::Messages(_), Touch::Row(row)) => self.press_message(row),
+            (Overlay::Messages(hand), OverlayInput::Choose(step)) => hand.step(cluster, step),
+            (Overlay::Messages(_), OverlayInput::Node(id)) => self.list_only(id),
+            (Overlay::Messages(_), OverlayInput::Row(row)) => self.press_message(row),
 
-            (Overlay::Sliders(slider), Touch::Choose(step)) => {
+            (Overlay::Sliders(slider), OverlayInput::Choose(step)) => {
                 *slider = slider.neighbour(step);
             }
 
-            (Overlay::Compare(_), Touch::Choose(step)) => self.compare_at(step),
-            (Overlay::Compare(_), Touch::Confirm) => self.show_compared(),
+            (Overlay::Compare(_), OverlayInput::Choose(step)) => self.compare_at(step),
+            (Overlay::Compare(_), OverlayInput::Confirm) => self.show_compared(),
 
-            (_, Touch::Choose(_) | Touch::Type(_) | Touch::Node(_) | Touch::Row(_) | Touch::Confirm) => {}
+            (
+                _,
+                OverlayInput::Choose(_)
+                | OverlayInput::Type(_)
+                | OverlayInput::Node(_)
+                | OverlayInput::Row(_)
+                | OverlayInput::Confirm,
+            ) => {}
         }
     }
 
@@ -330,7 +347,7 @@ impl<W: Playable> App<W> {
     /// Confirms the overlay if the clicked row was selected already.
     fn confirm_second(&mut self, was_chosen: bool) {
         if was_chosen {
-            self.touch(Touch::Confirm);
+            self.touch(OverlayInput::Confirm);
         }
     }
 
@@ -342,7 +359,7 @@ impl<W: Playable> App<W> {
     /// of the view.
     fn with_palette<T>(
         &mut self,
-        work: impl FnOnce(&mut crate::state::view::Palette, &palette::Scope<'_>) -> T,
+        work: impl FnOnce(&mut crate::state::view::Palette, &palette::CommandScope<'_>) -> T,
     ) -> Option<T> {
         match self.view.overlay.take() {
             Some(Overlay::Palette(mut palette)) => {
@@ -363,15 +380,15 @@ impl<W: Playable> App<W> {
             return;
         };
         let palette = self.view.overlay.take();
-        let mut answer = match &palette {
+        let mut feedback = match &palette {
             Some(Overlay::Palette(palette)) if palette.selected.is_none() => {
                 palette::answer_to(palette.input.value(), &self.scope())
             }
-            _ => palette::Answer::default(),
+            _ => palette::LineFeedback::default(),
         };
         // That advice is to crash a server and restart it.
         if !(self.view.permits(CommandKind::Crash) && self.view.permits(CommandKind::Restart)) {
-            answer.refused = None;
+            feedback.refused = None;
         }
         if matches!(action, Action::Export(_)) {
             match self.covered.clone() {
@@ -387,12 +404,12 @@ impl<W: Playable> App<W> {
             Some(_) | None => "",
         };
         self.as_typed(line, |app| app.carry_out(action));
-        self.add_answer(answer);
+        self.add_answer(feedback);
 
         // If a command was refused, the palette stays open and shows the reason, so that the user
         // can correct the command. Logs that Raft can't reach are not refused: they open with a verdict.
         if self.view.overlay.is_none()
-            && self.messages.verdict.is_none()
+            && self.toast_state.verdict.is_none()
             && let Some(Overlay::Palette(mut palette)) = palette
             && let Some(refusal) = self.view.toast.take_if(|toast| toast.is_error)
         {
@@ -402,10 +419,14 @@ impl<W: Playable> App<W> {
     }
 
     /// Adds our own words for a typed line to the message that it has caused.
-    fn add_answer(&mut self, answer: palette::Answer) {
+    fn add_answer(&mut self, feedback: palette::LineFeedback) {
         let toast = self.view.toast.as_ref();
         let is_refused = toast.is_some_and(|toast| toast.is_error);
-        let Some(sentence) = (if is_refused { answer.refused } else { answer.done }) else {
+        let Some(sentence) = (if is_refused {
+            feedback.refused
+        } else {
+            feedback.done
+        }) else {
             return;
         };
 
@@ -477,10 +498,15 @@ impl<W: Playable> App<W> {
 }
 
 /// Types into the dialog for saving. A name that the dialog has offered is like selected text.
-fn type_name(typed: Typed<'_>, dialog: &mut SaveDialog, is_offered: bool) {
-    if is_offered && matches!(typed, Typed::Text(_) | Typed::Key(InputRequest::InsertChar(_))) {
+fn type_name(edit: LineEdit<'_>, dialog: &mut SaveDialog, is_offered: bool) {
+    if is_offered
+        && matches!(
+            edit,
+            LineEdit::Text(_) | LineEdit::Key(InputRequest::InsertChar(_))
+        )
+    {
         dialog.name.reset();
     }
-    typed.into_line(&mut dialog.name);
+    edit.into_line(&mut dialog.name);
     dialog.overwrite = None;
 }

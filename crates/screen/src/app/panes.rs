@@ -47,9 +47,9 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn pick_leader(&mut self) {
-        let snapshot = self.session.snapshot();
-        let leaders = snapshot.leaders();
-        let selected = self.view.selected(snapshot);
+        let cluster = self.session.snapshot();
+        let leaders = cluster.leaders();
+        let selected = self.view.selected(cluster);
         let at = leaders.iter().position(|leader| Some(leader.id) == selected);
         let next = at.map_or(0, |at| (at + 1) % leaders.len());
         match leaders.get(next).map(|leader| leader.id) {

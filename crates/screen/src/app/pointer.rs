@@ -6,7 +6,7 @@ use raft_consensus::types::NodeId;
 use ratatui::layout::Position;
 
 use super::App;
-use super::overlay::Touch;
+use super::overlay::OverlayInput;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::Layout;
@@ -19,7 +19,7 @@ use crate::state::sliders::Slider;
 use crate::state::view::{Overlay, Pane, Selection, Tab};
 
 /// What was under the mouse when the button was pressed.
-pub(super) enum Press {
+pub(super) enum PressedTarget {
     /// A server.
     Node {
         /// The server.
@@ -57,7 +57,7 @@ impl<W: Playable> App<W> {
             && !self.lists_commands()
         {
             if let Some(row) = draw::search::result_at(search, self.area(), position) {
-                self.touch(Touch::Row(row));
+                self.touch(OverlayInput::Row(row));
             }
             return;
         }
@@ -79,14 +79,14 @@ impl<W: Playable> App<W> {
             Hit::Node(id) => self.press_node(id, Explainable::Node(id), place),
             Hit::Entry { node, index } => self.press_node(node, Explainable::Entry { node, index }, place),
             Hit::Line(line) => self.why_line(line),
-            Hit::Row(row) => self.touch(Touch::Row(row)),
+            Hit::Row(row) => self.touch(OverlayInput::Row(row)),
             Hit::Time(at) => {
-                self.pressed = Some(Press::Time);
+                self.pressed = Some(PressedTarget::Time);
                 self.go_to_time(at);
             }
             Hit::Link(link) => self.press_link(link),
             Hit::Slider(slider, value) => {
-                self.pressed = Some(Press::Slider(slider));
+                self.pressed = Some(PressedTarget::Slider(slider));
                 self.press_slider(slider, value);
             }
             Hit::Pane(_) | Hit::Nothing => {}
@@ -102,25 +102,25 @@ impl<W: Playable> App<W> {
             self.view.overlay = None;
         }
         if self.view.overlay.is_some() {
-            self.touch(Touch::Node(id));
+            self.touch(OverlayInput::Node(id));
         } else {
             let again = (self.view.selection == Selection::Node(id)).then_some(thing);
             self.pick(id);
-            self.pressed = Some(Press::Node { from: id, at, again });
+            self.pressed = Some(PressedTarget::Node { from: id, at, again });
         }
     }
 
     /// Moves through time while the user drags along the timeline, even if the pointer leaves its
     /// row. Moves a slider while the user drags along it.
     pub(super) fn drag(&mut self, place: Place) {
-        if let Some(Press::Slider(pressed)) = self.pressed
+        if let Some(PressedTarget::Slider(pressed)) = self.pressed
             && let Hit::Slider(slider, value) = self.hit(place)
             && slider == pressed
         {
             return self.press_slider(slider, value);
         }
         let layout = Layout::of_frame(self.area(), &self.frame());
-        if let (Some(Press::Time), Some(layout)) = (&self.pressed, layout) {
+        if let (Some(PressedTarget::Time), Some(layout)) = (&self.pressed, layout) {
             let row = layout.timeline.y;
             if let Hit::Time(at) = self.hit(Place { row, ..place }) {
                 self.go_to_time(at);
@@ -129,7 +129,7 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn release(&mut self, place: Place) {
-        let Some(Press::Node { from, at, again }) = self.pressed.take() else {
+        let Some(PressedTarget::Node { from, at, again }) = self.pressed.take() else {
             return;
         };
         let hit = self.hit(place);
@@ -156,7 +156,7 @@ impl<W: Playable> App<W> {
 
     pub(super) fn wheel(&mut self, place: Place, step: Step) {
         if self.view.overlay.is_some() {
-            return self.touch(Touch::Choose(step));
+            return self.touch(OverlayInput::Choose(step));
         }
         match self.hit(place) {
             Hit::Entry { .. } | Hit::Pane(Pane::Logs) => self.scroll_logs(step),

@@ -9,17 +9,17 @@ use raft_play_files::possible::{Answer, Question, State, Verdict};
 use raft_play_files::save::SavedRun;
 
 use super::App;
-use super::opening::Relation;
-use crate::activity::free::Free;
-use crate::activity::{Activity, context};
+use super::opening::OpeningRelation;
+use crate::activity::free::FreePlay;
+use crate::activity::{UserActivity, context};
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::state::action::{LogEdit, Outcome};
 use crate::state::explanation::{Because, Cause};
 use crate::state::opening::Opening;
 use crate::state::view::{Host, Overlay, Pace, Selection};
-use crate::store::files::Source;
-use crate::store::open::Found;
+use crate::store::files::ClusterSource;
+use crate::store::open::ResolvedOpening;
 
 /// Wall time for a search on a page, which hears no `Esc` meanwhile.
 const PAGE_LIMIT: Duration = Duration::from_secs(3);
@@ -55,7 +55,7 @@ impl<W: Playable> App<W> {
 
     /// True if the cluster began with logs that the user typed or edited.
     pub(super) fn has_typed_logs(&self) -> bool {
-        matches!(&self.activity, Activity::Free(free) if free.has_typed_logs)
+        matches!(&self.activity, UserActivity::Free(free) if free.has_typed_logs)
     }
 
     /// Gives a state the labels of the current run.
@@ -111,7 +111,7 @@ impl<W: Playable> App<W> {
 
     /// Gives a page the parts of the toast.
     fn give_verdict(&mut self, headline: &str, reason: &str) {
-        self.messages.verdict = self.view.toast.as_ref().map(|toast| context::Verdict {
+        self.toast_state.verdict = self.view.toast.as_ref().map(|toast| context::PossibilityVerdict {
             headline: headline.to_owned(),
             reason: reason.to_owned(),
             is_bad: toast.is_error,
@@ -160,18 +160,19 @@ impl<W: Playable> App<W> {
     fn open_edited(&mut self, server: &EditedServer, state: State) -> Result<(), String> {
         let before = self.files.get_mut().current_run(self.session.world_mut());
         let before = before.ok_or("The logs of your own programs can't be edited")?;
-        let mut save = edited(&before.save, server, self.played()).map_err(|error| error.to_string())?;
+        let mut save =
+            edited(&before.save, server, self.machine_vtable()).map_err(|error| error.to_string())?;
         save.title.get_or_insert_with(|| possible::TITLE.to_owned());
 
         // A series of edits is one piece of work, and one entry in the browser's history.
-        let relation = self.is_editing_logs().then_some(Relation::NextEdit);
+        let relation = self.is_editing_logs().then_some(OpeningRelation::NextEdit);
         let notes = self.view.notes.clone();
         let is_board = self.session.story().labels().is_some();
         self.replace(
             |files| {
                 let labels = is_board.then(|| typed::labels_of(&state));
-                let opened = files.open(Source::state(save, labels))?;
-                Ok(Found::plain(opened, Opening::Logs(state, None)))
+                let opened = files.open(ClusterSource::state(save, labels))?;
+                Ok(ResolvedOpening::plain(opened, Opening::Logs(state, None)))
             },
             relation,
         )?;
@@ -182,8 +183,8 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn ask_here(&mut self, outcome: Outcome) {
-        let snapshot = self.session.snapshot();
-        let Some(node) = self.view.selected(snapshot).and_then(|id| snapshot.node(id)) else {
+        let cluster = self.session.snapshot();
+        let Some(node) = self.view.selected(cluster).and_then(|id| cluster.node(id)) else {
             return;
         };
         let position = self
@@ -209,7 +210,7 @@ impl<W: Playable> App<W> {
     /// Answers a question that the palette could not read.
     pub(super) fn ask_in_words(&mut self, text: &str) {
         match typed::asked_of(&self.labelled(State::default()), text) {
-            Ok(asked) => self.show_answer(asked.question, asked.remark()),
+            Ok(parsed) => self.show_answer(parsed.question, parsed.remark()),
             Err(sentence) => self.complain(sentence),
         }
     }
@@ -246,7 +247,7 @@ impl<W: Playable> App<W> {
             ""
         };
         let key = if answer.run.is_some() {
-            format!(" {} plays the run", self.messages.way_to("notes on"))
+            format!(" {} plays the run", self.toast_state.way_to("notes on"))
         } else {
             String::new()
         };
@@ -279,14 +280,14 @@ impl<W: Playable> App<W> {
             return Ok(());
         };
         // A lecture goes on after the answer, as after a look at another cluster.
-        if let (Activity::Lecture(lecture), true) = (&self.activity, can_branch) {
-            let mut free = Box::<Free>::default();
+        if let (UserActivity::Lecture(lecture), true) = (&self.activity, can_branch) {
+            let mut free = Box::<FreePlay>::default();
             free.lecture = Some(lecture.set_aside());
-            self.activity = Activity::Free(free);
+            self.activity = UserActivity::Free(free);
         }
         if can_branch && self.session.add_branch(&save.then) {
             (self.view.overlay, self.view.pace) = (None, Pace::Paused);
-            if let (Activity::Free(free), mut cx) = self.parts() {
+            if let (UserActivity::Free(free), mut cx) = self.parts() {
                 free.explain_branch(&mut cx, save.notes);
             }
             return Ok(());
@@ -296,12 +297,12 @@ impl<W: Playable> App<W> {
             .map(|state| Opening::Logs(self.labelled(state), Some(question)));
         let run = labelled(SavedRun::from(save), self.session.story().labels().cloned());
         self.open(Opening::Run(Box::new(run)))?;
-        if let Activity::Free(free) = &mut self.activity {
+        if let UserActivity::Free(free) = &mut self.activity {
             free.is_answer = true;
         }
-        self.trail.address = asked.map(|opening| opening.address()).unwrap_or_default();
-        if let Some(navigation) = &mut self.trail.navigation {
-            navigation.address.clone_from(&self.trail.address);
+        self.openings.address = asked.map(|opening| opening.address()).unwrap_or_default();
+        if let Some(navigation) = &mut self.openings.navigation {
+            navigation.address.clone_from(&self.openings.address);
         }
         Ok(())
     }

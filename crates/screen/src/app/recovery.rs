@@ -8,9 +8,9 @@ use raft_play_files::save::script::Script;
 use raft_play_files::save::{Fingerprint, Past};
 
 use super::{App, Repeat};
-use crate::activity::Activity;
+use crate::activity::UserActivity;
 use crate::cluster::details::label;
-use crate::cluster::session::{Playable, Recovery};
+use crate::cluster::session::{PastRecovery, Playable};
 use crate::state::action::Action;
 use crate::state::view::{Pace, Toast};
 
@@ -32,7 +32,7 @@ impl<W: Playable> App<W> {
         match self.files.get().begin_past(&past) {
             Ok(mut start) => {
                 label(&mut start, self.session.story().labels().cloned());
-                self.recovery = Some(Box::new(Recovery::new(start, past, pose)));
+                self.recovery = Some(Box::new(PastRecovery::new(start, past, pose)));
             }
             Err(error) => self.end_recovery(Err(error.to_string())),
         }
@@ -54,7 +54,7 @@ impl<W: Playable> App<W> {
 
     /// Removes the message about the progress of the recovery, as the next frame would.
     pub(super) fn drop_progress(&mut self) {
-        if self.messages.time_left.is_zero() {
+        if self.toast_state.time_left.is_zero() {
             self.view.toast = None;
         }
     }
@@ -99,7 +99,7 @@ impl<W: Playable> App<W> {
                 let (now, end) = recovery.progress();
                 let text = format!("Recovering the past: {now} of {end} s. Esc continues without it");
                 // It lasts until the next frame, and is not written to the journal.
-                (self.view.toast, self.messages.time_left) = (
+                (self.view.toast, self.toast_state.time_left) = (
                     Some(Toast {
                         for_buttons: None,
                         text,
@@ -118,12 +118,12 @@ impl<W: Playable> App<W> {
         self.files.get_mut().adopt_past(past.as_ref().ok());
         if past.is_err() {
             // This run lacks what its save has, so it must not replace that.
-            self.keeping.keeper.continues = None;
-            if let Some(own) = &mut self.keeping.own_save {
+            self.autosave.saver.continues = None;
+            if let Some(own) = &mut self.autosave.own_save {
                 own.stamp = None;
             }
-            if matches!(self.activity, Activity::Task(_)) {
-                (self.activity, self.view.assignment) = (Activity::default(), None);
+            if matches!(self.activity, UserActivity::Task(_)) {
+                (self.activity, self.view.assignment) = (UserActivity::default(), None);
             }
         }
         self.view.permitted = self.files.get().permitted();
@@ -134,7 +134,7 @@ impl<W: Playable> App<W> {
             self.view.pace = Pace::Paused;
         }
         if self.session.work_done() == 0 {
-            let continues = self.keeping.keeper.continues;
+            let continues = self.autosave.saver.continues;
             self.cx().begin_keeping(continues);
         }
         if let Err(reason) = past {

@@ -4,28 +4,28 @@ use std::path::PathBuf;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
-use raft_play_files::__private::lessons::is_lesson_name;
+use raft_play_files::__private::slides::is_lesson_name;
 
 use super::App;
 use crate::cluster::session::Playable;
 use crate::state::view::{Overlay, SaveDialog};
+use crate::store::autosaver::POLL;
 use crate::store::error::FileError;
 use crate::store::files::OwnSave;
 use crate::store::host::{Overwrite, Refusal};
-use crate::store::keeper::POLL;
 
 /// Time for which the screen waits for a save before it goes on.
 const PATIENCE: Duration = Duration::from_millis(200);
 
 /// A save that another thread writes.
-pub(super) struct Saving {
+pub(super) struct BackgroundSave {
     name: String,
     /// The work that it contains. `None` if another cluster has been opened since.
     pub(super) work: Option<u64>,
     result: Receiver<Result<PathBuf, Refusal>>,
 }
 
-impl Drop for Saving {
+impl Drop for BackgroundSave {
     /// The program must not end in the middle of a save.
     fn drop(&mut self) {
         let _ = self.result.recv();
@@ -35,7 +35,7 @@ impl Drop for Saving {
 impl<W: Playable> App<W> {
     /// Returns the prompt for a name. It offers that of the cluster's own save.
     pub(super) fn save_dialog(&mut self) -> SaveDialog {
-        let name = self.keeping.own_save.as_ref().map(|own| own.name.clone());
+        let name = self.autosave.own_save.as_ref().map(|own| own.name.clone());
         self.is_name_offered = name.is_some();
         SaveDialog {
             name: name.unwrap_or_default().into(),
@@ -63,7 +63,7 @@ impl<W: Playable> App<W> {
     /// True if this is the cluster's own save, and neither another window nor an editor has changed it.
     pub(super) fn is_own_save(&self, name: &str) -> bool {
         let stored = self.files.get().own_save(name);
-        stored.is_some() && stored == self.keeping.own_save
+        stored.is_some() && stored == self.autosave.own_save
     }
 
     /// Saves the cluster. If the file exists and must not be overwritten, asks the user first.
@@ -97,10 +97,10 @@ impl<W: Playable> App<W> {
 
     /// Returns `None` if the host or the cluster allows no save on another thread.
     fn begin_save(&mut self, name: &str, overwrite: Overwrite) -> Option<()> {
-        let slots = self.keeping.keeper.slots.clone()?;
+        let slots = self.autosave.saver.slots.clone()?;
         let (mut store, run) = (slots.store()?, self.cx().current_run()?);
         let (sender, result) = channel();
-        self.saving = Some(Saving {
+        self.background_save = Some(BackgroundSave {
             name: name.to_owned(),
             work: Some(self.session.work_done()),
             result,
@@ -115,31 +115,35 @@ impl<W: Playable> App<W> {
     /// Waits for the save that is being written, and reports its result. Returns true if it is written,
     /// and `None` if no save has ended in this time.
     pub(super) fn await_save(&mut self, limit: Duration) -> Option<bool> {
-        let (saving, keeper) = (self.saving.as_ref()?, &self.keeping.keeper);
-        let begun = keeper.now();
+        let (background_save, saver) = (self.background_save.as_ref()?, &self.autosave.saver);
+        let begun = saver.now();
         let saved = loop {
-            match saving.result.recv_timeout(limit.min(POLL)) {
+            match background_save.result.recv_timeout(limit.min(POLL)) {
                 Ok(saved) => break saved,
-                Err(RecvTimeoutError::Timeout) if keeper.now().saturating_sub(begun) < limit => {}
+                Err(RecvTimeoutError::Timeout) if saver.now().saturating_sub(begun) < limit => {}
                 Err(RecvTimeoutError::Timeout) => return None,
                 Err(RecvTimeoutError::Disconnected) => {
                     break Err(Refusal::Failed("The thread that saves has failed".to_owned()));
                 }
             }
         };
-        let (saving, is_written) = (self.saving.take()?, saved.is_ok());
-        self.report_save(&saving.name, saving.work, saved.map_err(FileError::from));
+        let (background_save, is_written) = (self.background_save.take()?, saved.is_ok());
+        self.report_save(
+            &background_save.name,
+            background_save.work,
+            saved.map_err(FileError::from),
+        );
         Some(is_written)
     }
 
     fn report_save(&mut self, name: &str, work: Option<u64>, saved: Result<PathBuf, FileError>) {
         match saved {
             Ok(path) => {
-                self.keeping.keeper.settled = work.or(self.keeping.keeper.settled);
+                self.autosave.saver.settled = work.or(self.autosave.saver.settled);
                 if work.is_some() {
                     let name = name.to_owned();
                     let stored = self.files.get().own_save(&name);
-                    self.keeping.own_save = stored.or(Some(OwnSave { name, stamp: None }));
+                    self.autosave.own_save = stored.or(Some(OwnSave { name, stamp: None }));
                 }
                 let is_its_dialog = |overlay: &mut Overlay| matches!(overlay, Overlay::Save(_));
                 self.view.overlay.take_if(is_its_dialog);

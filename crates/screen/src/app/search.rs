@@ -6,7 +6,7 @@ use serde::Serialize;
 use tui_input::Input;
 
 use super::App;
-use super::overlay::Touch;
+use super::overlay::OverlayInput;
 use crate::cluster::session::Playable;
 use crate::draw;
 use crate::input::key::{KeyCode, KeyPress};
@@ -14,7 +14,7 @@ use crate::input::keymap::{self, KeyHint};
 use crate::input::palette;
 use crate::state::overlay::Mode;
 use crate::state::prompt;
-use crate::state::search::{Link, Search, SearchResult};
+use crate::state::search::{ResultLink, SearchResult, SearchSession};
 use crate::state::view::{OpenDialog, OpenRow, Overlay};
 
 /// Returns the results for a field of the page, for its JSON.
@@ -41,7 +41,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns the search that is on the screen.
-    pub(crate) fn search(&self) -> Option<&Search> {
+    pub(crate) fn search(&self) -> Option<&SearchSession> {
         match self.mode() {
             Mode::Help | Mode::Open => self.search.as_ref(),
             _ => None,
@@ -50,7 +50,7 @@ impl<W: Playable> App<W> {
 
     /// True if the help shows all commands instead of results.
     pub(crate) fn lists_commands(&self) -> bool {
-        let asks = |search: &Search| palette::asks_for_commands(search.input.value());
+        let asks = |search: &SearchSession| palette::asks_for_commands(search.input.value());
         self.mode() == Mode::Help && self.search().is_some_and(asks)
     }
 
@@ -64,14 +64,14 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn help_pages(&self) -> usize {
-        let help = draw::Help {
+        let help = draw::HelpContent {
             rows: &self.help_rows(&self.keys()),
             lists_commands: self.lists_commands(),
         };
         help.pages(self.area())
     }
 
-    fn search_for(&self, input: Input) -> Search {
+    fn search_for(&self, input: Input) -> SearchSession {
         let is_course = self.view.course.is_some();
         let keys = if is_course {
             keymap::of_course()
@@ -81,17 +81,17 @@ impl<W: Playable> App<W> {
         let mut results = palette::found(input.value(), &keys, &self.scope());
 
         // The course has no palette.
-        results.retain(|result| !(is_course && matches!(result.link, Some(Link::Types(_)))));
+        results.retain(|result| !(is_course && matches!(result.link, Some(ResultLink::Types(_)))));
         results.extend(draw::signs_with(input.value().trim()).map(|sign| SearchResult {
             title: sign.to_owned(),
             source: "sign".to_owned(),
             ..SearchResult::default()
         }));
 
-        Search {
+        SearchSession {
             input,
             results,
-            ..Search::default()
+            ..SearchSession::default()
         }
     }
 
@@ -103,9 +103,9 @@ impl<W: Playable> App<W> {
 
         match (&self.search, key.code) {
             (None, KeyCode::Char('/')) => {
-                self.search = Some(Search {
+                self.search = Some(SearchSession {
                     returns_to_keys: true,
-                    ..Search::default()
+                    ..SearchSession::default()
                 });
             }
             (None, _) => return false,
@@ -123,32 +123,32 @@ impl<W: Playable> App<W> {
     }
 
     /// Handles input for the search. Returns it if it is for the window instead.
-    pub(super) fn touch_search<'t>(&mut self, touch: Touch<'t>) -> Option<Touch<'t>> {
+    pub(super) fn touch_search<'t>(&mut self, input: OverlayInput<'t>) -> Option<OverlayInput<'t>> {
         let chosen = self.search().map(|search| (search.chosen, search.results.len()));
-        match (touch, chosen) {
-            (Touch::Type(typed), _) if self.mode() == Mode::Help => {
+        match (input, chosen) {
+            (OverlayInput::Type(typed), _) if self.mode() == Mode::Help => {
                 let mut before = self.search.take().unwrap_or_default();
                 typed.into_line(&mut before.input);
 
                 self.view.overlay = Some(Overlay::Help(0));
-                self.search = Some(Search {
+                self.search = Some(SearchSession {
                     returns_to_keys: before.returns_to_keys,
                     ..self.search_for(before.input)
                 });
             }
-            (Touch::Confirm, _) if self.lists_commands() => self.view.overlay = None,
-            (touch, _) if self.lists_commands() => return Some(touch),
+            (OverlayInput::Confirm, _) if self.lists_commands() => self.view.overlay = None,
+            (input, _) if self.lists_commands() => return Some(input),
 
-            (Touch::Choose(step), Some((mut chosen, count))) => {
+            (OverlayInput::Choose(step), Some((mut chosen, count))) => {
                 prompt::choose(&mut chosen, count, step);
                 self.choose_result(chosen);
             }
-            (Touch::Row(row), Some((chosen, _))) if row != chosen => self.choose_result(row),
-            (Touch::Confirm | Touch::Row(_), Some((chosen, _))) if self.means_save(chosen) => {
-                return Some(Touch::Confirm);
+            (OverlayInput::Row(row), Some((chosen, _))) if row != chosen => self.choose_result(row),
+            (OverlayInput::Confirm | OverlayInput::Row(_), Some((chosen, _))) if self.means_save(chosen) => {
+                return Some(OverlayInput::Confirm);
             }
-            (Touch::Confirm | Touch::Row(_), Some(_)) => self.follow_link(),
-            (touch, _) => return Some(touch),
+            (OverlayInput::Confirm | OverlayInput::Row(_), Some(_)) => self.follow_link(),
+            (input, _) => return Some(input),
         }
         None
     }
@@ -217,11 +217,11 @@ impl<W: Playable> App<W> {
             .get(search.chosen)
             .and_then(|result| result.link.clone())
         {
-            Some(Link::Opens(line)) => {
+            Some(ResultLink::Opens(line)) => {
                 self.view.overlay = None;
                 self.look_up(line);
             }
-            Some(Link::Types(beginning)) => {
+            Some(ResultLink::Types(beginning)) => {
                 self.covered = None;
                 self.view.overlay = Some(Overlay::Palette(palette::begun_with(&beginning, &self.scope())));
             }
@@ -247,6 +247,6 @@ fn of_save(row: &OpenRow) -> SearchResult {
         source: source.to_owned(),
         text: text.to_owned(),
         details: Vec::new(),
-        link: Some(Link::Opens(format!("open {}", row.name))),
+        link: Some(ResultLink::Opens(format!("open {}", row.name))),
     }
 }

@@ -1,13 +1,13 @@
 //! The slide on the screen: turning it, answering its question, and going to the one that a link names.
 
-use raft_play_files::__private::lessons::Place;
+use raft_play_files::__private::slides::SlideAddress;
 
 use super::App;
-use crate::activity::Activity;
+use crate::activity::UserActivity;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::plan_of;
-use crate::export::html::{self, Pictures};
+use crate::export::html::{self, PictureMode};
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::state::slide::ShownSlide;
 
@@ -16,11 +16,11 @@ use crate::state::slide::ShownSlide;
 /// # Errors
 ///
 /// Returns a message for the user if there is no such slide.
-pub fn show_place<W: Playable>(app: &mut App<W>, place: Place) -> Result<(), String> {
-    let (Activity::Lecture(lecture), mut cx) = app.parts() else {
+pub fn show_place<W: Playable>(app: &mut App<W>, address: SlideAddress) -> Result<(), String> {
+    let (UserActivity::Lecture(lecture), mut cx) = app.parts() else {
         return Err("Only a lecture has slides. Leave out `from`".to_owned());
     };
-    lecture.go_to(&mut cx, place)?;
+    lecture.go_to(&mut cx, address)?;
 
     app.follow_servers();
     app.follow(None);
@@ -35,7 +35,7 @@ pub const fn lay_out_by_host<W: Playable>(app: &mut App<W>, is_by_host: bool) {
 /// Returns the text of the current slide as HTML, with its pictures.
 pub fn slide_html<W: Playable>(app: &App<W>) -> String {
     app.shown_slide()
-        .map(|slide| html::of_slide(slide, Pictures::Included))
+        .map(|slide| html::of_slide(slide, PictureMode::Included))
         .unwrap_or_default()
 }
 
@@ -43,7 +43,7 @@ impl<W: Playable> App<W> {
     /// Returns the slide of a lecture, unless the user has hidden it.
     pub(super) const fn shown_slide(&self) -> Option<&ShownSlide> {
         match &self.activity {
-            Activity::Lecture(lecture) if !self.view.notes.hidden => Some(lecture.shown()),
+            UserActivity::Lecture(lecture) if !self.view.notes.hidden => Some(lecture.shown()),
             _ => None,
         }
     }
@@ -52,7 +52,7 @@ impl<W: Playable> App<W> {
     pub(super) fn turn_notes(&mut self, step: Step) {
         let screenful = self.next_screenful(step);
         match (self.parts(), screenful) {
-            ((Activity::Lecture(lecture), _), Some(screenful)) => lecture.scroll_to(screenful),
+            ((UserActivity::Lecture(lecture), _), Some(screenful)) => lecture.scroll_to(screenful),
             ((activity, mut cx), _) => activity.turn(&mut cx, step),
         }
     }
@@ -83,7 +83,7 @@ impl<W: Playable> App<W> {
         };
 
         self.view.toast = None;
-        if let (Activity::Lecture(lecture), mut cx) = self.parts() {
+        if let (UserActivity::Lecture(lecture), mut cx) = self.parts() {
             lecture.choose(&mut cx, choice);
         }
         self.follow_servers();

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_play_files::__private::{Labels, latest_plan};
+use raft_play_files::__private::{LogLabels, latest_plan};
 use raft_play_files::possible::State;
 use raft_server::machine::{Inspect, KeyValue};
 
@@ -14,10 +14,10 @@ use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::state::opening::Opening;
 use crate::store::begin::DataFolder;
-use crate::store::files::{Opened, Owner};
+use crate::store::files::{OpenedCluster, Owner};
 use crate::store::history::Slots;
 use crate::store::lesson::change_view;
-use crate::store::open::{Found, OpenError, Purpose};
+use crate::store::open::{OpenError, OpeningPurpose, ResolvedOpening};
 use crate::store::simulated::{Desk, Store};
 
 impl App<NarratedWorld<KeyValue>> {
@@ -67,13 +67,13 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
 ) -> Result<App<NarratedWorld<M>>, OpenError> {
     let continues = history.as_deref().and_then(|slots| version_of(&opening, slots));
     let is_in_data_folder = data_dir.is_some();
-    let (mut files, found) = open_first(opening, desk, data_dir)?;
-    let Found {
+    let (mut files, resolved) = open_first(opening, desk, data_dir)?;
+    let ResolvedOpening {
         opened,
         opening,
         purpose,
-    } = found;
-    let Opened {
+    } = resolved;
+    let OpenedCluster {
         world,
         title,
         mut notes,
@@ -101,17 +101,17 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
             ..start
         },
     );
-    app.keeping.keeper.slots = history;
+    app.autosave.saver.slots = history;
     app.cx().begin_keeping(continues);
     app.begin(opening, pose, purpose);
 
     // The browser has an entry for the first address already.
-    app.trail.navigation = None;
-    app.trail.is_in_data_folder = is_in_data_folder;
+    app.openings.navigation = None;
+    app.openings.is_in_data_folder = is_in_data_folder;
     Ok(app)
 }
 
-type FirstCluster<W> = (Owner<W>, Found<W>);
+type FirstCluster<W> = (Owner<W>, ResolvedOpening<W>);
 
 /// Opens the first cluster. Only that one can have a data folder.
 fn open_first<M: Inspect + Default, S: Store + 'static>(
@@ -125,7 +125,7 @@ fn open_first<M: Inspect + Default, S: Store + 'static>(
         let opened = desk.open_folder(folder.clone(), nodes, seed)?;
         return Ok((
             Owner::new(desk),
-            Found::plain(opened, Opening::New(nodes, Some(seed))),
+            ResolvedOpening::plain(opened, Opening::New(nodes, Some(seed))),
         ));
     }
 
@@ -134,11 +134,11 @@ fn open_first<M: Inspect + Default, S: Store + 'static>(
         opening => opening,
     };
     let mut files = Owner::<NarratedWorld<M>>::new(desk);
-    let mut found = files.get_mut().find(opening)?;
+    let mut resolved = files.get_mut().find(opening)?;
     if let Some(folder) = data_dir {
-        found.opened.world.move_to_folder(folder.path)?;
+        resolved.opened.world.move_to_folder(folder.path)?;
     }
-    Ok((files, found))
+    Ok((files, resolved))
 }
 
 /// Creates an application that shows a real cluster, or the recording of one.
@@ -153,7 +153,7 @@ pub fn observing<S: Store + 'static>(
 
 /// Treats the first cluster as these typed logs, although it has another seed or other rules.
 pub fn show_as_typed<W: Playable>(app: &mut App<W>, state: State) {
-    app.begin(Opening::Logs(state, None), None, Purpose::Play);
+    app.begin(Opening::Logs(state, None), None, OpeningPurpose::Play);
 }
 
 /// Executes the lines of a script that are about the view. They can name servers that join in it, so the
@@ -168,7 +168,7 @@ pub fn arrange_view<W: Playable>(app: &mut App<W>, lines: &[String]) {
 }
 
 /// Returns the labels of the cluster on a screen.
-pub fn labels_on<W: Playable>(app: &App<W>) -> Option<&Labels> {
+pub fn labels_on<W: Playable>(app: &App<W>) -> Option<&LogLabels> {
     app.session.story().labels()
 }
 

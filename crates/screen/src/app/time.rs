@@ -3,18 +3,18 @@
 use std::time::Duration;
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::language::Wait;
+use raft_play_files::__private::language::WaitCommand;
 use raft_simulator::playground::NodeView;
 
 use super::App;
 use crate::cluster::clock::Clock;
-use crate::cluster::session::{Playable, Session, Ticked, Waited};
+use crate::cluster::session::{Playable, Session, Ticked, WaitOutcome};
 use crate::cluster::speed;
 use crate::cluster::speed::Speed;
 use crate::cluster::story::Step;
 use crate::state::servers::Servers;
 use crate::state::view::{Motion, Pace};
-use crate::store::keeper::POLL;
+use crate::store::autosaver::POLL;
 
 /// The message at the end of a recording.
 const END_OF_RECORDING: &str = "This is the end of the recording. Home goes to the beginning";
@@ -44,16 +44,16 @@ impl<W: Playable> App<W> {
         // A real cluster runs on while the screen shows its past.
         let is_live = self.session.is_live().then_some(SLOW_FRAME);
         let frame = is_live.or_else(|| self.runs().then(|| self.frame_time()));
-        let toast = self.view.toast.is_some().then_some(self.messages.time_left);
+        let toast = self.view.toast.is_some().then_some(self.toast_state.time_left);
         let recovery = self.recovery.is_some().then_some(Duration::ZERO);
-        let saving = self.saving.as_ref().map(|_| POLL);
+        let saving = self.background_save.as_ref().map(|_| POLL);
         [
             frame,
             toast,
             recovery,
             saving,
             self.activity.rests_for(),
-            self.keeping.keeper.rests_for(),
+            self.autosave.saver.rests_for(),
         ]
         .into_iter()
         .flatten()
@@ -88,8 +88,8 @@ impl<W: Playable> App<W> {
     }
 
     fn pass_time(&mut self, wall: Duration) {
-        self.messages.time_left = self.messages.time_left.saturating_sub(wall);
-        if self.messages.time_left.is_zero() {
+        self.toast_state.time_left = self.toast_state.time_left.saturating_sub(wall);
+        if self.toast_state.time_left.is_zero() {
             self.view.toast = None;
         }
         self.recover_for_a_frame();
@@ -163,7 +163,7 @@ impl<W: Playable> App<W> {
                     Servers::Simulated | Servers::Live => self.tell_keys(
                         format!(
                             "Only heartbeats for 2 s. {} sends a value",
-                            self.messages.way_to("propose")
+                            self.toast_state.way_to("propose")
                         ),
                         "Only heartbeats for 2 s. Write a value",
                     ),
@@ -190,15 +190,15 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn tell_of_end(&mut self) {
-        let back = self.messages.way_to("previous-row");
+        let back = self.toast_state.way_to("previous-row");
         self.tell(format!(
             "The time of this task is over. {back} goes back, and :grade checks your goals"
         ));
     }
 
     fn tell_of_manual_mode(&mut self) {
-        let list = self.messages.way_to("messages");
-        let end = self.messages.way_to("manual");
+        let list = self.toast_state.way_to("messages");
+        let end = self.toast_state.way_to("manual");
         self.tell(format!(
             "Manual mode: time stands still. {list} lists the next events, {end} ends it"
         ));
@@ -206,7 +206,7 @@ impl<W: Playable> App<W> {
 
     /// Lets time run at once, as a line of a lesson does. `leader` is the latest one, which may be down by
     /// now.
-    pub(super) fn wait(&mut self, wait: &Wait, leader: Option<NodeId>) {
+    pub(super) fn wait(&mut self, wait: &WaitCommand, leader: Option<NodeId>) {
         if self.session.is_manual() {
             return self.tell_of_manual_mode();
         }
@@ -214,23 +214,23 @@ impl<W: Playable> App<W> {
         self.activity.interrupt();
         let before = self.session.extent();
 
-        let waited = self.let_time_run(|session| session.wait(wait, leader));
+        let outcome = self.let_time_run(|session| session.wait(wait, leader));
         self.pause();
         self.view.violation = self.session.violation();
 
-        match waited {
-            Waited::Met if self.session.is_over() => self.tell_of_end(),
-            Waited::Met if matches!(wait, Wait::Until(_)) && self.session.extent() == before => {
+        match outcome {
+            WaitOutcome::Met if self.session.is_over() => self.tell_of_end(),
+            WaitOutcome::Met if matches!(wait, WaitCommand::Until(_)) && self.session.extent() == before => {
                 self.tell("This is true already");
             }
-            Waited::Met | Waited::Violation => self.tell_of_branch(),
-            Waited::Stopped => {
+            WaitOutcome::Met | WaitOutcome::Violation => self.tell_of_branch(),
+            WaitOutcome::Stopped => {
                 let now = self.session.snapshot().now;
                 self.complain(format!(
                     "This takes too long, and has stopped at {now} s. Give the command again to go on"
                 ));
             }
-            Waited::Unmet(mishap) => self.complain(mishap.to_string()),
+            WaitOutcome::Unmet(error) => self.complain(error.to_string()),
         }
     }
 
@@ -261,7 +261,7 @@ impl<W: Playable> App<W> {
             self.tell_keys(
                 format!(
                     "Nothing can happen: every server is down or frozen. {} restarts one",
-                    self.messages.way_to("restart")
+                    self.toast_state.way_to("restart")
                 ),
                 "Nothing can happen: every server is down or frozen. Restart one.",
             );

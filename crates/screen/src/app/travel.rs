@@ -9,7 +9,7 @@ use crate::describe::why::subject;
 use crate::state::action::Action;
 use crate::state::overlay::Mode;
 use crate::state::servers::Servers;
-use crate::state::view::{Overlay, Pace, Scene};
+use crate::state::view::{Overlay, Pace, PaneInput};
 
 /// The message for a moment that is no longer stored.
 const LOST: &str = "This moment is too long ago. It is no longer stored";
@@ -20,7 +20,7 @@ pub fn visit<W: Playable>(app: &mut App<W>, line: usize) {
 }
 
 /// The place to which `↑` or `↓` leads.
-enum Goal {
+enum CursorTarget {
     Row(usize),
     Event(usize),
     /// The beginning or the end of the run.
@@ -28,11 +28,14 @@ enum Goal {
 }
 
 /// Returns `None` if the key steps by one event.
-fn goal_of(scene: &Scene<'_>, step: Step) -> Option<Goal> {
-    let (story, journey) = (scene.story, scene.journey);
+fn goal_of(input: &PaneInput<'_>, step: Step) -> Option<CursorTarget> {
+    let (story, journey) = (input.story, input.journey);
     let rows = story.rows().all();
     let passed = journey.passed(story.len());
-    let row_or_edge = |row: Option<usize>| row.filter(|row| *row < rows.len()).map_or(Goal::Edge, Goal::Row);
+    let row_or_edge = |row: Option<usize>| {
+        row.filter(|row| *row < rows.len())
+            .map_or(CursorTarget::Edge, CursorTarget::Row)
+    };
 
     let open = journey.cursor.filter(|_| story.chosen_row().is_none());
     let current = story.chosen_row().or_else(|| Some(story.row_at(open?)));
@@ -41,22 +44,22 @@ fn goal_of(scene: &Scene<'_>, step: Step) -> Option<Goal> {
         Step::Back => {
             journey.here(story.len())?;
             if let Some(line) = events.iter().rfind(|line| Some(**line) < open) {
-                return Some(Goal::Event(*line));
+                return Some(CursorTarget::Event(*line));
             }
-            let next = current.unwrap_or_else(|| story.chronicle().begun(passed));
+            let next = current.unwrap_or_else(|| story.history().begun(passed));
             Some(row_or_edge(next.checked_sub(1)))
         }
         Step::Forward => {
             if let Some(line) = events.iter().find(|line| Some(**line) > open) {
-                return Some(Goal::Event(*line));
+                return Some(CursorTarget::Event(*line));
             }
             let first_undecided = || (0..rows.len()).find(|row| subject::stop_of(story, *row) >= passed);
             let next = current.map(|row| row + 1).or_else(first_undecided);
             match row_or_edge(next) {
-                Goal::Edge if journey.past.is_none() => None,
+                CursorTarget::Edge if journey.past.is_none() => None,
                 // The user steps through what happens, and stays at the present.
-                Goal::Row(_) if journey.past.is_none() && story.chosen_row().is_none() => None,
-                goal => Some(goal),
+                CursorTarget::Row(_) if journey.past.is_none() && story.chosen_row().is_none() => None,
+                target => Some(target),
             }
         }
     }
@@ -97,22 +100,22 @@ impl<W: Playable> App<W> {
             return self.explain_neighbour(step);
         }
 
-        let goal = Some(self.scene())
-            .filter(Scene::steps_by_rows)
-            .and_then(|scene| goal_of(&scene, step));
-        let has_arrived = match (goal, step) {
-            (Some(Goal::Row(row)), _) => {
+        let target = Some(self.scene())
+            .filter(PaneInput::steps_by_rows)
+            .and_then(|input| goal_of(&input, step));
+        let has_arrived = match (target, step) {
+            (Some(CursorTarget::Row(row)), _) => {
                 let line = subject::stop_of(self.session.story(), row);
                 self.session.go_to_row(row, line)
             }
-            (Some(Goal::Event(line)), _) => self.session.go_to_line(line),
-            (Some(Goal::Edge), Step::Back) => self.session.go_home(),
-            (Some(Goal::Edge), Step::Forward) => self.session.go_to_end(),
+            (Some(CursorTarget::Event(line)), _) => self.session.go_to_line(line),
+            (Some(CursorTarget::Edge), Step::Back) => self.session.go_home(),
+            (Some(CursorTarget::Edge), Step::Forward) => self.session.go_to_end(),
             (None, Step::Back) => return self.carry_out(Action::PreviousLine),
             // The next row is not known before it has happened, so time runs to the next event.
             (None, Step::Forward) => return self.carry_out(Action::NextLine),
         };
-        self.trail.actions += 1;
+        self.openings.actions += 1;
         self.arrive(has_arrived);
     }
 
@@ -145,7 +148,10 @@ impl<W: Playable> App<W> {
             (None, Step::Forward) if self.session.journey().past.is_some() => self.session.go_to_end(),
             (None, Step::Forward) => {
                 return self.tell_keys(
-                    format!("This is the last mark. {} continues", self.messages.way_to("run")),
+                    format!(
+                        "This is the last mark. {} continues",
+                        self.toast_state.way_to("run")
+                    ),
                     "This is the last mark. ▶ continues",
                 );
             }
@@ -179,7 +185,7 @@ impl<W: Playable> App<W> {
                 Servers::Recorded => self.tell(end),
                 Servers::Simulated | Servers::Live => {
                     self.tell_keys(
-                        format!("{end}. {} continues", self.messages.way_to("run")),
+                        format!("{end}. {} continues", self.toast_state.way_to("run")),
                         format!("{end}. ▶ continues"),
                     );
                 }
@@ -209,7 +215,10 @@ impl<W: Playable> App<W> {
                 self.arrive(true);
                 let now = self.session.snapshot().now;
                 let back = format!("back to {now} s, before: {what}");
-                self.tell_keys(format!("{back} · {} returns", self.messages.way_to("redo")), back);
+                self.tell_keys(
+                    format!("{back} · {} returns", self.toast_state.way_to("redo")),
+                    back,
+                );
             }
         }
     }

@@ -3,18 +3,18 @@
 use raft_play_files::__private::language::remedies;
 use raft_play_files::__private::{drill_plan, latest_plan};
 
-use super::overlay::{Touch, Typed};
+use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
-use crate::activity::Activity;
-use crate::activity::course::Request;
-use crate::activity::keeping::Leaving;
+use crate::activity::UserActivity;
+use crate::activity::autosave::LeaveReason;
+use crate::activity::course::CourseRequest;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::speed;
 use crate::describe::faults::left_by_healing;
 use crate::state::action::Action;
 use crate::state::course::Learn;
-use crate::state::intent::Intent;
+use crate::state::intent::TypedIntent;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::servers::{ONLY_KEY_VALUE, Servers, needs_key_value};
@@ -32,7 +32,7 @@ impl<W: Playable> App<W> {
             action => {
                 let toast = self.view.toast.take();
                 if action == Action::Back {
-                    self.keeping.asked = None;
+                    self.autosave.asked = None;
                 }
                 // If an error is shown, `Esc` only closes it.
                 let is_read = action == Action::Back
@@ -64,24 +64,26 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn carry_out(&mut self, action: Action) {
-        if self.played().is_own() && needs_key_value(&action) {
+        if self.machine_vtable().is_own() && needs_key_value(&action) {
             return self.complain(ONLY_KEY_VALUE);
         }
         if !self.view.servers.allow(&action) {
             return self.complain(self.view.servers.refusal());
         }
 
-        let actions = self.trail.actions;
+        let actions = self.openings.actions;
         self.note_action(&action);
-        if self.trail.actions > actions {
+        if self.openings.actions > actions {
             // The user has gone on, and may have forgotten the warning.
-            self.keeping.asked.take_if(|asked| *asked == Leaving::Quitting);
+            self.autosave
+                .asked
+                .take_if(|asked| *asked == LeaveReason::Quitting);
         }
         if self.recover_before(&action) {
             let work = self.session.work_done();
             self.execute(action);
             if self.session.work_done() > work {
-                self.keeping.asked = None;
+                self.autosave.asked = None;
             }
         }
     }
@@ -176,11 +178,11 @@ impl<W: Playable> App<W> {
             Action::Student(name) => self.try_open(Opening::Student(name)),
             Action::HandIn => self.hand_in(),
             Action::Export(name) => self.export(&name),
-            Action::Confirm => self.touch(Touch::Confirm),
-            Action::Choose(step) => self.touch(Touch::Choose(step)),
+            Action::Confirm => self.touch(OverlayInput::Confirm),
+            Action::Choose(step) => self.touch(OverlayInput::Choose(step)),
             Action::Complete => self.complete(),
-            Action::Edit(request) => self.touch(Touch::Type(Typed::Key(request))),
-            Action::Paste(text) => self.touch(Touch::Type(Typed::Text(&text))),
+            Action::Edit(request) => self.touch(OverlayInput::Type(LineEdit::Key(request))),
+            Action::Paste(text) => self.touch(OverlayInput::Type(LineEdit::Text(&text))),
             Action::MoveIntoGroup(id) => self.move_into_group(id),
             Action::NewGroup => self.new_group(),
             Action::LinkTo(id) => self.link_to(id),
@@ -207,12 +209,12 @@ impl<W: Playable> App<W> {
         }
     }
 
-    pub(super) fn carry_out_intent(&mut self, intent: Intent) {
+    pub(super) fn carry_out_intent(&mut self, intent: TypedIntent) {
         match intent {
-            Intent::Released(action) => self.carry_out(action),
-            Intent::Help(search) => self.open_help(Some(search)),
-            Intent::Each(commands) => self.do_each(commands),
-            Intent::EndFaults => {
+            TypedIntent::Released(action) => self.carry_out(action),
+            TypedIntent::Help(search) => self.open_help(Some(search)),
+            TypedIntent::Each(commands) => self.do_each(commands),
+            TypedIntent::EndFaults => {
                 let commands = remedies(self.session.snapshot(), self.session.own_disks());
                 match left_by_healing(self.session.snapshot()) {
                     Some(left) => self.tell(left),
@@ -221,54 +223,58 @@ impl<W: Playable> App<W> {
                 }
                 self.do_each(commands);
             }
-            Intent::Open(_)
-            | Intent::Figure2(_)
-            | Intent::Possible(_)
-            | Intent::Wait(_)
-            | Intent::Seed(_)
-            | Intent::Note(_)
+            TypedIntent::Open(_)
+            | TypedIntent::Figure2(_)
+            | TypedIntent::Possible(_)
+            | TypedIntent::Wait(_)
+            | TypedIntent::Seed(_)
+            | TypedIntent::Note(_)
                 if self.view.servers != Servers::Simulated =>
             {
                 self.complain(self.view.servers.refusal());
             }
-            Intent::Open(opening) => self.try_open(opening),
-            Intent::Figure2(is_plain) => self.begin_again(is_plain),
+            TypedIntent::Open(opening) => self.try_open(opening),
+            TypedIntent::Figure2(is_plain) => self.begin_again(is_plain),
             // These are about the whole run, so its past must be there.
-            Intent::Wait(_) | Intent::Note(_) | Intent::Row(_) if !self.recover_before(&Action::Run) => {}
-            Intent::Wait(wait) => self.wait(&wait, self.view.last_leader),
-            Intent::Row(step) => self.move_by_row(step),
-            Intent::Seed(seed) => self.reseed(seed),
-            Intent::Note(text) => self.note(text.as_deref()),
-            Intent::Possible(text) => self.ask_in_words(&text),
-            Intent::Report => self.complain("Only a script and the prompt of --repl print JSON"),
+            TypedIntent::Wait(_) | TypedIntent::Note(_) | TypedIntent::Row(_)
+                if !self.recover_before(&Action::Run) => {}
+            TypedIntent::Wait(wait) => self.wait(&wait, self.view.last_leader),
+            TypedIntent::Row(step) => self.move_by_row(step),
+            TypedIntent::Seed(seed) => self.reseed(seed),
+            TypedIntent::Note(text) => self.note(text.as_deref()),
+            TypedIntent::Possible(text) => self.ask_in_words(&text),
+            TypedIntent::Report => self.complain("Only a script and the prompt of --repl print JSON"),
         }
     }
 
     fn learn(&mut self, action: Learn) {
         let seed = self.session.snapshot().seed;
         let done = match (action, self.parts()) {
-            (Learn::Drill, _) => Ok(Some(Request::Open(Opening::quiz(drill_plan(
+            (Learn::Drill, _) => Ok(Some(CourseRequest::Open(Opening::quiz(drill_plan(
                 latest_plan(seed),
                 &[],
             ))))),
             (Learn::Begin(place), _) => {
                 let place = place.map(|(chapter, step)| format!("{chapter}.{step}"));
-                Ok(Some(Request::Open(Opening::Course(place))))
+                Ok(Some(CourseRequest::Open(Opening::Course(place))))
             }
-            (Learn::Quiz(seed), _) => Ok(Some(Request::Open(Opening::Quiz(
+            (Learn::Quiz(seed), _) => Ok(Some(CourseRequest::Open(Opening::Quiz(
                 seed.map(raft_play_files::quiz::Plan::first),
                 raft_play_files::quiz::EXERCISES,
             )))),
             (
                 action,
-                (Activity::Course(learning) | Activity::Quiz(learning) | Activity::Story(learning), mut cx),
-            ) => learning.act(&mut cx, action),
+                (
+                    UserActivity::Course(course) | UserActivity::Quiz(course) | UserActivity::Story(course),
+                    mut cx,
+                ),
+            ) => course.act(&mut cx, action),
             _ => Err("The course is not open. :learn opens it".to_owned()),
         };
         match done {
-            Ok(Some(Request::Pick(id))) => self.pick(id),
-            Ok(Some(Request::Open(opening))) => self.try_open(opening),
-            Ok(Some(Request::Leave)) => self.leave_course(),
+            Ok(Some(CourseRequest::Pick(id))) => self.pick(id),
+            Ok(Some(CourseRequest::Open(opening))) => self.try_open(opening),
+            Ok(Some(CourseRequest::Leave)) => self.leave_course(),
             Ok(None) => {}
             Err(sentence) => self.complain(sentence),
         }

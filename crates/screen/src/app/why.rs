@@ -6,8 +6,8 @@ use super::App;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::describe::request;
-use crate::describe::why::{Explanation, subject};
-use crate::state::explanation::{self, Arrival, AskedIn, Because, Explainable};
+use crate::describe::why::{RowExplanation, subject};
+use crate::state::explanation::{self, ArrivalPreview, AskedIn, Because, Explainable};
 use crate::state::prompt;
 use crate::state::view::Overlay;
 
@@ -17,7 +17,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns the chain of causes, if one is open.
-    pub(super) fn open_explanation(&self) -> Option<&Explanation> {
+    pub(super) fn open_explanation(&self) -> Option<&RowExplanation> {
         let Some(Overlay::Why(line)) = self.view.overlay else {
             return None;
         };
@@ -52,7 +52,8 @@ impl<W: Playable> App<W> {
 
     pub(super) fn why_row(&mut self, row: usize) {
         self.session.end_glimpse();
-        let explanation = Explanation::of(self.session.story(), row, self.passed(), &self.scene().outlook());
+        let explanation =
+            RowExplanation::of(self.session.story(), row, self.passed(), &self.scene().outlook());
         self.show_step(explanation.last_line());
         self.explanation = Some(explanation);
     }
@@ -63,7 +64,7 @@ impl<W: Playable> App<W> {
         self.asked_at = Some(self.session.extent());
 
         // A prompt has no picture.
-        let is_shown = self.messages.is_at_prompt || self.session.begin_glimpse(line, request::SHOWN);
+        let is_shown = self.toast_state.is_at_prompt || self.session.begin_glimpse(line, request::SHOWN);
         if !is_shown {
             self.complain("This moment is no longer stored, so the picture stays as it is");
         }
@@ -95,14 +96,14 @@ impl<W: Playable> App<W> {
         self.session.end_glimpse();
         let story = self.session.story();
 
-        let has_it = |own: &Explanation| own.place_of(line).is_some();
+        let has_it = |own: &RowExplanation| own.place_of(line).is_some();
         if !self.open_explanation().is_some_and(has_it) {
             let rows = subject::rows_of(story, line).into_iter();
             let rows = rows.filter(|_| story.filter().is_none());
             let passed = self.passed().max(line + 1);
             let now = story.outlook(self.session.snapshot());
             self.explanation = rows
-                .map(|row| Explanation::of(story, row, passed, &now))
+                .map(|row| RowExplanation::of(story, row, passed, &now))
                 .find(has_it);
         }
         self.show_step(line);
@@ -118,7 +119,7 @@ impl<W: Playable> App<W> {
             &story[..self.passed()],
         ) {
             Ok(because) => {
-                self.arrival = Arrival::of(thing, self.session.snapshot());
+                self.arrival = ArrivalPreview::of(thing, self.session.snapshot());
                 self.view.overlay = Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
             }
             Err(sentence) => self.complain(sentence),
@@ -150,7 +151,7 @@ impl<W: Playable> App<W> {
     /// Explains the previous or the next outcome that a user would ask about.
     pub(super) fn explain_neighbour(&mut self, step: Step) {
         let story = self.session.story();
-        let of_line = || story.chronicle().row_of_line(self.view.explained()?);
+        let of_line = || story.history().row_of_line(self.view.explained()?);
         let Some(row) = self.open_explanation().map(|own| own.row).or_else(of_line) else {
             return;
         };

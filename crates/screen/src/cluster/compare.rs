@@ -1,8 +1,8 @@
 //! Comparison of two branches at the same time.
 
 use raft_consensus::types::VirtualTime;
-use raft_simulator::__private::story::Row;
-use raft_simulator::playground::{BranchId, ClientBar, Snapshot, StoryLine};
+use raft_simulator::__private::story::StoryRow;
+use raft_simulator::playground::{BranchId, ClientBar, ClusterView, StoryLine};
 
 use super::story::Story;
 
@@ -21,7 +21,7 @@ pub struct Side {
     /// The name of the branch.
     pub branch: BranchId,
     /// The state of the cluster at the compared time.
-    pub snapshot: Snapshot,
+    pub snapshot: ClusterView,
     /// All known lines, including those after the compared time. Starts shortly before the branches
     /// diverge.
     pub story: Vec<StoryLine>,
@@ -29,18 +29,18 @@ pub struct Side {
 
 /// The rest of a [`Side`], which is released and can't grow.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Compared {
+pub(crate) struct ComparedBranch {
     /// The Story up to the compared time, without a filter.
     pub(crate) story: Story,
     /// The latest requests.
     pub(crate) requests: Vec<ClientBar>,
 }
 
-impl Compared {
+impl ComparedBranch {
     /// Returns what a side itself knows. Each of its lines is a row, in the words of the `shown` story.
     pub(crate) fn of(side: &Side, shown: &Story) -> Self {
         let passed = side.story.partition_point(|line| line.at <= side.snapshot.now);
-        let mut story = Story::of(shown.played(), shown.labels());
+        let mut story = Story::of(shown.machine_vtable(), shown.labels());
         story.start = shown.start;
         story.extend(side.story[..passed].iter().cloned());
         Self {
@@ -55,7 +55,7 @@ impl Compared {
         let others = other.story.rows().all();
         let later = &others[others.partition_point(|row| row.head.at < own.head.at)..];
 
-        let is_same = |row: &Row| row.head.node == own.head.node && row.latest() == own.latest();
+        let is_same = |row: &StoryRow| row.head.node == own.head.node && row.latest() == own.latest();
         later
             .iter()
             .take_while(|row| row.head.at == own.head.at)
@@ -150,11 +150,11 @@ mod tests {
     use crate::testing::fixture::{stable, story_line};
 
     fn side(branch: BranchId, now: u64, lines: &[(u64, &str)]) -> Side {
-        let mut snapshot = stable(3);
-        snapshot.now = VirtualTime::from_nanos(now);
+        let mut cluster = stable(3);
+        cluster.now = VirtualTime::from_nanos(now);
         Side {
             branch,
-            snapshot,
+            snapshot: cluster,
             story: lines.iter().map(|(at, text)| story_line(*at, text)).collect(),
         }
     }
@@ -191,7 +191,7 @@ mod tests {
     #[test]
     fn the_first_own_row_is_always_shown() {
         let lines: Vec<_> = (0..).zip(["a", "b", "c", "d", "e", "f"]).collect();
-        let compared = Compared::of(&side(BranchId::MAIN, 60, &lines), &Story::new());
+        let compared = ComparedBranch::of(&side(BranchId::MAIN, 60, &lines), &Story::new());
         let shown = |room| compared.shown(Some(VirtualTime::from_nanos(2)), room);
         assert_eq!(shown(9), [0, 1, 2, 3, 4, 5]);
         assert_eq!(shown(4), [2, 3, 4, 5]);

@@ -1,28 +1,28 @@
 //! The facts that our own clusters know beyond [`Playable`], which is released and can't require them.
 
-use raft_play_files::__private::Labels;
-use raft_play_files::__private::language::Disks;
-use raft_simulator::__private::Played;
-use raft_simulator::__private::explain::{Account, Meaning};
-use raft_simulator::__private::story::Told;
-use raft_simulator::playground::{Requests, Snapshot};
+use raft_play_files::__private::LogLabels;
+use raft_play_files::__private::language::DiskOverrides;
+use raft_simulator::__private::MachineVtable;
+use raft_simulator::__private::explain::{LineFacts, TraceFacts};
+use raft_simulator::__private::story::NarratedLine;
+use raft_simulator::playground::{ClusterView, Requests};
 
 use super::machine::MachineFacts;
 use super::session::Playable;
 
 /// A cluster that explains itself. The defaults are those of real servers.
-pub trait Details {
+pub trait ClusterDetails {
     /// Returns the lines of the story since the last call, with the meaning of each.
-    fn drain_told(&mut self) -> Vec<Told>;
+    fn drain_told(&mut self) -> Vec<NarratedLine>;
 
-    /// Returns what the record adds to the current snapshot.
-    fn account(&mut self) -> Option<Account> {
+    /// Returns what the record adds to the current view of the cluster.
+    fn trace_facts(&mut self) -> Option<TraceFacts> {
         None
     }
 
     /// Returns the servers whose disks have their own settings.
-    fn own_disks(&self) -> Disks {
-        Disks::new()
+    fn own_disks(&self) -> DiskOverrides {
+        DiskOverrides::new()
     }
 
     /// Counts the requests of clients.
@@ -41,46 +41,46 @@ pub trait Details {
     }
 
     /// Returns the state machine.
-    fn played(&self) -> &'static Played {
-        Played::key_value()
+    fn played(&self) -> &'static MachineVtable {
+        MachineVtable::key_value()
     }
 
-    /// Returns the facts about a user's state machine. `snapshot` must be the current one.
-    fn machine_facts(&mut self, _snapshot: &Snapshot) -> MachineFacts {
+    /// Returns the facts about a user's state machine. `cluster` must be the current one.
+    fn machine_facts(&mut self, _cluster: &ClusterView) -> MachineFacts {
         MachineFacts::none()
     }
 
     /// Returns the labels of the typed logs with which the run began.
-    fn labels(&self) -> Option<&Labels> {
+    fn labels(&self) -> Option<&LogLabels> {
         None
     }
 
     /// Sets those labels. Later lines of the story use their names.
-    fn label(&mut self, _labels: Option<Labels>) {}
+    fn label(&mut self, _labels: Option<LogLabels>) {}
 }
 
 /// Returns `None` for the cluster of another program.
-pub(crate) fn details<W: Playable>(world: &mut W) -> Option<&mut dyn Details> {
+pub(crate) fn details<W: Playable>(world: &mut W) -> Option<&mut dyn ClusterDetails> {
     world.__private_details()
 }
 
 /// Returns the new lines of any cluster. Those of another program have no meanings.
-pub fn drain_told<W: Playable>(world: &mut W) -> Vec<Told> {
+pub fn drain_told<W: Playable>(world: &mut W) -> Vec<NarratedLine> {
     if let Some(details) = details(world) {
         return details.drain_told();
     }
 
     let lines = world.drain_story().into_iter();
-    lines.map(|line| (line, Meaning::default())).collect()
+    lines.map(|line| (line, LineFacts::default())).collect()
 }
 
 /// Returns the labels of any cluster.
-pub(crate) fn labels_of<W: Playable>(world: &mut W) -> Option<Labels> {
+pub(crate) fn labels_of<W: Playable>(world: &mut W) -> Option<LogLabels> {
     details(world)?.labels().cloned()
 }
 
 /// Sets the labels of a cluster, if it can have any.
-pub fn label<W: Playable>(world: &mut W, labels: Option<Labels>) {
+pub fn label<W: Playable>(world: &mut W, labels: Option<LogLabels>) {
     if let Some(details) = details(world) {
         details.label(labels);
     }

@@ -1,18 +1,18 @@
 //! The story filter. It can select lines by server, by kind and by text.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::{Mark, StoryLine};
 
 /// A filter for lines of the story. A line must match all parts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Filter {
     text: String,
-    parts: Vec<Part>,
+    terms: Vec<FilterTerm>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Part {
+enum FilterTerm {
     /// Lines about this server.
     Node(NodeId),
     /// Lines with this mark on the timeline, or with the name of the mark in their text.
@@ -34,21 +34,21 @@ const KINDS: [(&str, Mark); 6] = [
 impl Filter {
     /// Parses a filter. Returns `None` if the text is empty, because all lines are shown then.
     pub fn new(text: &str) -> Option<Self> {
-        let parts: Vec<Part> = text.split_whitespace().map(part).collect();
+        let terms: Vec<FilterTerm> = text.split_whitespace().map(part).collect();
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
-        (!parts.is_empty()).then_some(Self { text, parts })
+        (!terms.is_empty()).then_some(Self { text, terms })
     }
 
     /// Lets the words of the filter name servers. A name wins over a usual one, as `S1` after `S0`.
-    pub(super) fn with_names(mut self, names: &Names) -> Self {
+    pub(super) fn with_names(mut self, names: &ServerNames) -> Self {
         // The short form of a name such as Tom must not capture the word `to`.
         let short = names.shortened();
         let by_short = |word: &str| short.all().find(|(_, name)| *name == word).map(|(id, _)| id);
         let server = |word: &str| names.find(word).or_else(|| by_short(word));
 
         let words = self.text.split_whitespace();
-        self.parts = words
-            .map(|word| server(word).map_or_else(|| part(word), Part::Node))
+        self.terms = words
+            .map(|word| server(word).map_or_else(|| part(word), FilterTerm::Node))
             .collect();
         self
     }
@@ -60,25 +60,25 @@ impl Filter {
 
     /// Returns true if the line matches all parts of the filter.
     pub fn shows(&self, line: &StoryLine) -> bool {
-        self.parts.iter().all(|part| match part {
-            Part::Node(id) => line.node == Some(*id),
-            Part::Kind(mark, name) => line.mark == Some(*mark) || says(line, name),
-            Part::Text(text) => says(line, text),
+        self.terms.iter().all(|term| match term {
+            FilterTerm::Node(id) => line.node == Some(*id),
+            FilterTerm::Kind(mark, name) => line.mark == Some(*mark) || says(line, name),
+            FilterTerm::Text(text) => says(line, text),
         })
     }
 }
 
-fn part(word: &str) -> Part {
+fn part(word: &str) -> FilterTerm {
     let number = word
         .strip_prefix(['S', 's'])
         .and_then(|number| number.parse().ok());
     if let Some(number) = number {
-        return Part::Node(NodeId::new(number));
+        return FilterTerm::Node(NodeId::new(number));
     }
     let mut kinds = KINDS.iter();
     match kinds.find(|(name, _)| name.eq_ignore_ascii_case(word)) {
-        Some((name, mark)) => Part::Kind(*mark, name),
-        None => Part::Text(word.to_owned()),
+        Some((name, mark)) => FilterTerm::Kind(*mark, name),
+        None => FilterTerm::Text(word.to_owned()),
     }
 }
 
@@ -138,7 +138,7 @@ mod tests {
             ..story_line(7, "it votes for Ann")
         };
         let finds = |word: &str, names: [&str; 2]| {
-            let names: Names = names.into_iter().map(|name| Some(name.to_owned())).collect();
+            let names: ServerNames = names.into_iter().map(|name| Some(name.to_owned())).collect();
             Filter::new(word).unwrap().with_names(&names).shows(&line)
         };
         assert!(finds("bob", ["Ann", "Bob"]));

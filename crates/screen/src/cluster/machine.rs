@@ -1,19 +1,21 @@
-//! The facts about a user's state machine that a snapshot of the cluster lacks.
+//! The facts about a user's state machine that a `ClusterView` lacks.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use raft_consensus::types::NodeId;
 use raft_server::machine::Inspect;
-use raft_simulator::__private::{Change, Finding, Side, finding_in, last_change_in, played_in};
-use raft_simulator::playground::{NodeView, Snapshot, World};
+use raft_simulator::__private::{
+    FindingSide, MachineFinding, StateChange, finding_in, last_change_in, played_in,
+};
+use raft_simulator::playground::{ClusterView, NodeView, World};
 
 /// Empty for the key-value store, whose values fit on the cards.
 #[derive(Debug, Default)]
 pub struct MachineFacts {
-    changes: BTreeMap<NodeId, Arc<Change>>,
+    changes: BTreeMap<NodeId, Arc<StateChange>>,
     /// The mistake that has stopped time.
-    pub(super) finding: Option<Arc<Finding>>,
+    pub(super) finding: Option<Arc<MachineFinding>>,
 }
 
 impl MachineFacts {
@@ -24,13 +26,13 @@ impl MachineFacts {
         }
     }
 
-    pub(super) fn of<M: Inspect + Default>(world: &mut World<M>, snapshot: &Snapshot) -> Self {
+    pub(super) fn of<M: Inspect + Default>(world: &mut World<M>, cluster: &ClusterView) -> Self {
         let mut facts = Self::none();
         if !played_in(world).is_own() {
             return facts;
         }
 
-        for node in &snapshot.nodes {
+        for node in &cluster.nodes {
             // The change is from a replay. That says nothing about a server whose state has gone another way.
             let change = last_change_in(world, node).filter(|change| change.after == node.contents);
             facts.changes.extend(change.map(|change| (node.id, change)));
@@ -40,12 +42,12 @@ impl MachineFacts {
     }
 
     /// Returns what the last entry of a server has changed.
-    pub(crate) fn change_of(&self, node: &NodeView) -> Option<&Change> {
+    pub(crate) fn change_of(&self, node: &NodeView) -> Option<&StateChange> {
         self.changes.get(&node.id).map(Arc::as_ref)
     }
 
     /// Returns the two states that show the mistake.
-    pub(crate) fn sides(&self) -> Option<&[Side; 2]> {
+    pub(crate) fn sides(&self) -> Option<&[FindingSide; 2]> {
         self.finding.as_ref()?.sides.as_ref()
     }
 }

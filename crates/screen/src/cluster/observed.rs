@@ -14,14 +14,14 @@ use raft_consensus::RoleName;
 use raft_consensus::types::{LogIndex, NodeId, VirtualTime};
 use raft_play_files::recording::{Observation, Observed};
 use raft_server::{NodeState, Summary};
-use raft_simulator::__private::story::Told;
+use raft_simulator::__private::story::NarratedLine;
 use raft_simulator::check::Property;
 use raft_simulator::playground::{
-    ClientsView, Command, CommandError, DiskRecords, HostKind, NodeView, Rewind, RoleView, Snapshot,
+    ClientsView, ClusterView, Command, CommandError, DiskRecords, HostKind, NodeView, Rewind, RoleView,
     StoryLine,
 };
 
-use super::details::Details;
+use super::details::ClusterDetails;
 use super::progress::Work;
 use super::session::{Banner, Playable};
 
@@ -53,7 +53,7 @@ pub struct ObservedWorld {
     known_until: VirtualTime,
     live: Option<Box<dyn LiveCluster>>,
     view: ObservedView,
-    lines: Vec<Told>,
+    lines: Vec<NarratedLine>,
     work: Option<Work>,
 }
 
@@ -237,8 +237,8 @@ impl Rewind for ObservedWorld {
     fn run_on(&mut self, _: HostKind) {}
 }
 
-impl Details for ObservedWorld {
-    fn drain_told(&mut self) -> Vec<Told> {
+impl ClusterDetails for ObservedWorld {
+    fn drain_told(&mut self) -> Vec<NarratedLine> {
         std::mem::take(&mut self.lines)
     }
 }
@@ -262,11 +262,11 @@ impl Playable for ObservedWorld {
         self.drain_told().into_iter().map(|(line, _)| line).collect()
     }
 
-    fn __private_details(&mut self) -> Option<&mut dyn Details> {
+    fn __private_details(&mut self) -> Option<&mut dyn ClusterDetails> {
         Some(self)
     }
 
-    fn snapshot(&mut self) -> Snapshot {
+    fn snapshot(&mut self) -> ClusterView {
         self.view.snapshot()
     }
 

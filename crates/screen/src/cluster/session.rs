@@ -1,11 +1,11 @@
 //! A session: a cluster together with its story, its recorded commands and its timeline.
 
-mod ahead;
 mod commands;
 mod compare;
-mod glimpse;
 mod goal;
+mod lookahead;
 mod mirror;
+mod moment_preview;
 mod past;
 mod play;
 mod playable;
@@ -15,46 +15,46 @@ mod travel;
 mod wait;
 
 pub use self::commands::Recording;
-pub(crate) use self::mirror::Mirrored;
-pub(crate) use self::past::Recovery;
+pub(crate) use self::mirror::MirrorTarget;
+pub(crate) use self::past::PastRecovery;
 pub use self::playable::{Banner, Playable};
 pub use self::run::Ticked;
 pub use self::travel::Undone;
-pub(crate) use self::wait::Waited;
+pub(crate) use self::wait::WaitOutcome;
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::__private::language::Disks;
-use raft_play_files::__private::player::Player;
+use raft_play_files::__private::language::DiskOverrides;
+use raft_play_files::__private::player::CommandPlayer;
 use raft_play_files::lesson::Guide;
 use raft_play_files::possible;
 use raft_play_files::save::Fingerprint;
 use raft_simulator::__private::explain::credit_to_script;
-use raft_simulator::__private::story::{Chronicle, LINES_MAX};
+use raft_simulator::__private::story::{LINES_MAX, StoryHistory};
 use raft_simulator::playground::{
-    BranchId, ClientBar, ClientsView, DiskRecords, Moment, Snapshot, StoryLine, TimedCommand, Timeline,
+    BranchId, ClientBar, ClientsView, ClusterView, DiskRecords, Moment, StoryLine, TimedCommand, Timeline,
 };
 
-use self::glimpse::Glimpse;
-use self::run::{Search, WorkLimit};
-use self::travel::Travels;
+use self::moment_preview::MomentPreview;
+use self::run::{NextLineSearch, WorkLimit};
+use self::travel::TravelHistory;
 use super::clock::Clock;
-use super::compare::Compared;
-use super::details::{Details, details, drain_told};
+use super::compare::ComparedBranch;
+use super::details::{ClusterDetails, details, drain_told};
 use super::filter::Filter;
 use super::machine::MachineFacts;
 use super::position::{Journey, PRESENT};
 use super::progress::{Watcher, Work};
 use super::simulated::LostMessage;
-use super::start::Start;
+use super::start::InitialCluster;
 use super::story::Story;
 
 /// A real cluster that runs while the session shows it.
 #[derive(Clone, Copy, Debug)]
-struct Live {
+struct LiveState {
     /// Everything up to this time is known.
     known_until: VirtualTime,
     /// True if the session shows the present.
@@ -69,7 +69,7 @@ pub const REPLAY_MOST: u64 = 1_000_000;
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub struct Session<W: Playable> {
     world: W,
-    snapshot: Snapshot,
+    cluster: ClusterView,
     snapshot_at: (BranchId, Moment),
     /// The state at the end of each branch that the session has left.
     ends: BTreeMap<BranchId, (Moment, Fingerprint)>,
@@ -79,20 +79,20 @@ pub struct Session<W: Playable> {
     /// The records of the disk that the inspector shows.
     disk: Option<DiskRecords>,
     /// The servers whose disks have their own settings.
-    own_disks: Disks,
+    own_disks: DiskOverrides,
     machine: MachineFacts,
     journey: Journey,
-    glimpse: Option<Box<Glimpse>>,
+    moment_preview: Option<Box<MomentPreview>>,
     /// All known lines of the current branch, including the future.
     story: Story,
     timeline: Timeline<W::Checkpoint>,
-    travels: Travels,
+    travels: TravelHistory,
     unspent: Duration,
     /// Limit of wall time for each tick. `None` for no limit.
     work_limit: Option<WorkLimit>,
-    search: Option<Search>,
+    search: Option<NextLineSearch>,
     /// The commands that are planned, and the point at which time stops.
-    goal: Option<Player>,
+    goal: Option<CommandPlayer>,
     /// See [`guided`](Self::guided).
     guide: Option<Guide>,
     /// True if an event has met the condition of that guide's note.
@@ -106,29 +106,29 @@ pub struct Session<W: Playable> {
     /// Length of the trace at the start of the session.
     begun: u64,
     /// `None` for a simulation or a recording.
-    live: Option<Live>,
+    live: Option<LiveState>,
     /// Time at which a task ends. Time does not run past it.
     end: Option<VirtualTime>,
     /// True if the session began with a hand-written state that Raft can't reach.
     has_impossible_start: bool,
     /// The number of the user's commands, bookmarks, edits and answers.
     work: u64,
-    mirrored: Mirrored,
+    mirror_target: MirrorTarget,
     /// Both branches of the last comparison.
-    compared: [Compared; 2],
+    compared: [ComparedBranch; 2],
     /// True while the commands are those of a script.
     is_scripted: bool,
     /// True if the cluster is the recording of a test that has failed.
     pub(crate) has_failed: bool,
 }
 
-fn own_disks_of<W: Playable>(world: &mut W) -> Disks {
+fn own_disks_of<W: Playable>(world: &mut W) -> DiskOverrides {
     details(world).map(|own| own.own_disks()).unwrap_or_default()
 }
 
-fn machine_facts_of<W: Playable>(world: &mut W, snapshot: &Snapshot) -> MachineFacts {
+fn machine_facts_of<W: Playable>(world: &mut W, cluster: &ClusterView) -> MachineFacts {
     details(world)
-        .map(|own| own.machine_facts(snapshot))
+        .map(|own| own.machine_facts(cluster))
         .unwrap_or_default()
 }
 
@@ -140,28 +140,28 @@ impl<W: Playable> Session<W> {
             details(&mut world).map_or_else(Story::new, |own| Story::of(own.played(), own.labels()));
         story.extend_told(drain_told(&mut world));
         let begun = world.happened();
-        let live = world.receive().map(|known_until| Live {
+        let live = world.receive().map(|known_until| LiveState {
             known_until,
             follows: true,
         });
-        let snapshot = world.snapshot();
-        story.account = details(&mut world).and_then(Details::account);
-        story.start = Some(Start::of(&snapshot, story.labels().is_some()));
+        let cluster = world.snapshot();
+        story.trace_facts = details(&mut world).and_then(ClusterDetails::trace_facts);
+        story.start = Some(InitialCluster::of(&cluster, story.labels().is_some()));
         Self {
             live,
             end: None,
-            has_impossible_start: begun == 0 && possible::obstacle(&snapshot).is_some(),
-            machine: machine_facts_of(&mut world, &snapshot),
-            snapshot,
+            has_impossible_start: begun == 0 && possible::obstacle(&cluster).is_some(),
+            machine: machine_facts_of(&mut world, &cluster),
+            cluster,
             snapshot_at: (BranchId::MAIN, timeline.beginning()),
             ends: BTreeMap::new(),
             clients: OnceCell::new(),
             clients_at: None,
             disk: None,
             own_disks: own_disks_of(&mut world),
-            travels: Travels::new(world.told().saturating_sub(story.len() as u64)),
+            travels: TravelHistory::new(world.told().saturating_sub(story.len() as u64)),
             journey: PRESENT.clone(),
-            glimpse: None,
+            moment_preview: None,
             world,
             story,
             timeline,
@@ -179,7 +179,7 @@ impl<W: Playable> Session<W> {
             has_failed: false,
             begun,
             work: 0,
-            mirrored: Mirrored::Branch(BranchId::MAIN),
+            mirror_target: MirrorTarget::Branch(BranchId::MAIN),
         }
     }
 
@@ -235,7 +235,7 @@ impl<W: Playable> Session<W> {
         self.work_limit = before.work_limit;
         self.watcher = before.watcher;
         self.world.take_files_from(before.world);
-        self.mirrored = Mirrored::Never;
+        self.mirror_target = MirrorTarget::Never;
     }
 
     /// Makes time stop at this time, for example because a task ends. `None` removes the limit.
@@ -260,7 +260,7 @@ impl<W: Playable> Session<W> {
 
     /// Lets time continue if a rule is off, and the violation is not its first harm. Returns true if so.
     pub(crate) fn pass_side_effect(&mut self) -> bool {
-        let lacks_rule = self.snapshot.settings.rules.broken().next().is_some();
+        let lacks_rule = self.cluster.settings.rules.broken().next().is_some();
         let passes = lacks_rule
             && self.world.is_halted()
             && details(&mut self.world).is_some_and(|own| own.is_side_effect());
@@ -271,8 +271,8 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns the current state of the cluster.
-    pub fn snapshot(&self) -> &Snapshot {
-        &self.snapshot
+    pub fn snapshot(&self) -> &ClusterView {
+        &self.cluster
     }
 
     /// Returns the most recently lost messages, oldest first.
@@ -321,7 +321,7 @@ impl<W: Playable> Session<W> {
             .machine
             .finding
             .as_ref()
-            .filter(|_| banner.at == self.snapshot.now)
+            .filter(|_| banner.at == self.cluster.now)
         {
             finding
                 .violation
@@ -348,7 +348,7 @@ impl<W: Playable> Session<W> {
 
     /// Returns true in manual mode, in which the user chooses each event.
     pub fn is_manual(&self) -> bool {
-        self.snapshot.settings.manual
+        self.cluster.settings.manual
     }
 
     /// Returns true if the session shows a real cluster that is running.
@@ -386,7 +386,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns the servers whose disks have their own settings.
-    pub(crate) fn own_disks(&self) -> &Disks {
+    pub(crate) fn own_disks(&self) -> &DiskOverrides {
         &self.own_disks
     }
 
@@ -405,14 +405,14 @@ impl<W: Playable> Session<W> {
 
         let has_lines = !lines.is_empty();
         let first = self.world.told().saturating_sub(lines.len() as u64);
-        let known = self.travels.untold + self.story.chronicle().told();
+        let known = self.travels.untold + self.story.history().told();
         let known = usize::try_from(known.saturating_sub(first)).unwrap_or(usize::MAX);
         if let Some(journal) = &mut self.journal {
             journal.extend(lines.iter().skip(known).map(|(line, _)| line.clone()));
         }
         self.story.extend_told(lines.into_iter().skip(known));
         if self.story.len() > LINES_MAX {
-            self.story.rewrite(Chronicle::shorten);
+            self.story.rewrite(StoryHistory::shorten);
         }
         has_lines
     }

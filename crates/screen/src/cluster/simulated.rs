@@ -4,27 +4,27 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use raft_consensus::types::{Envelope, NodeId, VirtualTime};
-use raft_play_files::__private::Labels;
-use raft_play_files::__private::language::Disks;
-use raft_play_files::__private::player::Agenda;
+use raft_play_files::__private::LogLabels;
+use raft_play_files::__private::language::DiskOverrides;
+use raft_play_files::__private::player::CommandSchedule;
 use raft_play_files::save::Past;
 use raft_server::machine::Inspect;
 use raft_simulator::__private::explain::{
-    Account, account_of, credit_to_script, tell_with_meanings, with_names,
+    TraceFacts, credit_to_script, tell_with_meanings, trace_facts_of, with_names,
 };
-use raft_simulator::__private::story::{Told, note_in_diagram};
+use raft_simulator::__private::story::{NarratedLine, note_in_diagram};
 use raft_simulator::__private::{
-    Names, Played, begin_world, diagram_of, earlier_and_latest_violations, error_with_names, own_disks,
-    played_in, request_ids, restore_world,
+    MachineVtable, ServerNames, begin_world, diagram_of, earlier_and_latest_violations, error_with_names,
+    own_disks, played_in, request_ids, restore_world,
 };
 use raft_simulator::check::Property;
 use raft_simulator::playground::{
-    Calls, Checkpoint, ClientBar, ClientsView, Command, CommandError, DiskRecords, HostKind, ImageError,
-    Loss, MessageId, Narrator, Record, Requests, Rewind, Settings, Snapshot, Spacetime, StoryLine,
+    Calls, Checkpoint, ClientBar, ClientsView, ClusterView, Command, CommandError, DiskRecords, HostKind,
+    ImageError, Loss, MessageId, Narrator, Record, Requests, Rewind, Settings, Spacetime, StoryLine,
     TimedCommand, TraceEvent, World, WorldOptions,
 };
 
-use super::details::Details;
+use super::details::ClusterDetails;
 use super::harm;
 use super::machine::MachineFacts;
 use super::progress::Work;
@@ -55,13 +55,13 @@ pub struct NarratedWorld<M> {
     unkept: Option<String>,
     narrator: Narrator,
     /// Scheduled commands from a save.
-    agenda: Agenda,
+    schedule: CommandSchedule,
     /// Those of them that repeat commands of the user.
     users: Vec<TimedCommand>,
-    /// See [`Details::take_refusal`].
+    /// See [`ClusterDetails::take_refusal`].
     refusal: Option<String>,
     /// Lines of the story that were not returned yet.
-    lines: Vec<Told>,
+    lines: Vec<NarratedLine>,
     /// The number of all lines so far.
     told: u64,
     /// The most recently lost messages, oldest first.
@@ -74,12 +74,12 @@ pub struct NarratedWorld<M> {
     work: Option<Work>,
     /// See [`Playable::replace_past`].
     past: Option<Past>,
-    labels: Option<Labels>,
-    folder: Folder<M>,
+    labels: Option<LogLabels>,
+    folder: DataFolderState<M>,
 }
 
 /// The user's data folder. It changes only with the present of its own cluster.
-enum Folder<M> {
+enum DataFolderState<M> {
     /// There is none. Temporary files follow whatever is shown.
     None,
     /// It follows the shown cluster.
@@ -88,7 +88,7 @@ enum Folder<M> {
     HeldBy(Box<World<M>>),
 }
 
-impl<M: Inspect + Default> Folder<M> {
+impl<M: Inspect + Default> DataFolderState<M> {
     fn held_by(mut world: World<M>) -> Self {
         world.sync_mirrors();
         world.run_on(HostKind::Inline);
@@ -101,7 +101,7 @@ impl<M: Inspect + Default> Folder<M> {
 pub struct NarratedCheckpoint {
     world: Checkpoint,
     narrator: Narrator,
-    agenda: Agenda,
+    schedule: CommandSchedule,
     told: u64,
     lost: Vec<LostMessage>,
 }
@@ -114,7 +114,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
             unkept,
             narrator: raft_simulator::__private::narrator_for(&world, narrator),
             world,
-            agenda: Agenda::default(),
+            schedule: CommandSchedule::default(),
             users: Vec::new(),
             refusal: None,
             lines: Vec::new(),
@@ -125,7 +125,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
             work: None,
             past: None,
             labels: None,
-            folder: Folder::None,
+            folder: DataFolderState::None,
         }
     }
 
@@ -133,7 +133,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     #[must_use]
     pub(crate) fn in_data_folder(self) -> Self {
         Self {
-            folder: Folder::Follows,
+            folder: DataFolderState::Follows,
             ..self
         }
     }
@@ -141,7 +141,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     /// Writes the cluster to an empty data folder.
     pub(crate) fn move_to_folder(&mut self, path: PathBuf) -> Result<(), ImageError> {
         let holder = restore_world(self.played(), self.world.image()?, HostKind::Inline, Some(path))?;
-        self.folder = Folder::held_by(holder);
+        self.folder = DataFolderState::held_by(holder);
         self.resume_files();
         Ok(())
     }
@@ -162,16 +162,16 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     fn leave_folder_for(&mut self, checkpoint: &Checkpoint) -> Result<(), String> {
         let mut there = self.blank_world(self.world.host())?;
         there.return_to(checkpoint).map_err(|error| error.to_string())?;
-        self.folder = Folder::held_by(std::mem::replace(&mut self.world, there));
+        self.folder = DataFolderState::held_by(std::mem::replace(&mut self.world, there));
         Ok(())
     }
 
     /// Records a space-time diagram between two times.
     #[must_use]
     pub fn drawn(mut self, from: VirtualTime, to: VirtualTime) -> Self {
-        let snapshot = self.world.snapshot();
+        let cluster = self.world.snapshot();
         self.diagram = Some(Box::new(diagram_of::<M>(
-            &snapshot,
+            &cluster,
             from,
             to,
             self.played(),
@@ -180,8 +180,11 @@ impl<M: Inspect + Default> NarratedWorld<M> {
         self
     }
 
-    fn names(&self) -> Names {
-        self.labels.as_ref().map(Labels::shown_names).unwrap_or_default()
+    fn names(&self) -> ServerNames {
+        self.labels
+            .as_ref()
+            .map(LogLabels::shown_names)
+            .unwrap_or_default()
     }
 
     /// Returns the space-time diagram, if one was recorded.
@@ -204,7 +207,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     /// Schedules commands, for example those from a save.
     #[must_use]
     pub fn followed_by(mut self, then: Vec<TimedCommand>) -> Self {
-        self.agenda = Agenda::new(then);
+        self.schedule = CommandSchedule::new(then);
         self
     }
 
@@ -212,18 +215,18 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     #[must_use]
     pub(crate) fn repeating(mut self, commands: &[TimedCommand]) -> Self {
         self.users = commands.to_vec();
-        self.agenda.add(commands);
+        self.schedule.add(commands);
         self
     }
 
     /// Returns the scheduled commands, in order of time.
     pub fn agenda(&self) -> impl Iterator<Item = &TimedCommand> {
-        self.agenda.commands()
+        self.schedule.commands()
     }
 
     /// Executes the next scheduled command. Returns false if an event comes first.
     fn give_scheduled(&mut self) -> bool {
-        let Some(next) = self.agenda.take_due(&mut self.world) else {
+        let Some(next) = self.schedule.take_due(&mut self.world) else {
             return false;
         };
         self.tell();
@@ -308,11 +311,11 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
 
     /// Scheduled commands are counted like events.
     fn carried_out(&self) -> u32 {
-        self.agenda.carried_out(&self.world)
+        self.schedule.carried_out(&self.world)
     }
 
     fn next_event_at(&self) -> Option<VirtualTime> {
-        self.agenda.next_event_at(&self.world)
+        self.schedule.next_event_at(&self.world)
     }
 
     fn is_halted(&self) -> bool {
@@ -365,7 +368,7 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
         Some(NarratedCheckpoint {
             world: self.world.checkpoint().ok()?,
             narrator: self.narrator.clone(),
-            agenda: self.agenda.clone(),
+            schedule: self.schedule.clone(),
             told: self.told,
             lost: self.lost.clone(),
         })
@@ -377,8 +380,8 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
 
     fn return_to(&mut self, checkpoint: &NarratedCheckpoint) -> bool {
         let returned = match self.folder {
-            Folder::Follows => self.leave_folder_for(&checkpoint.world),
-            Folder::None | Folder::HeldBy(_) => self
+            DataFolderState::Follows => self.leave_folder_for(&checkpoint.world),
+            DataFolderState::None | DataFolderState::HeldBy(_) => self
                 .world
                 .return_to(&checkpoint.world)
                 .map_err(|error| error.to_string()),
@@ -389,7 +392,7 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
             return false;
         }
         self.narrator = checkpoint.narrator.clone();
-        self.agenda.clone_from(&checkpoint.agenda);
+        self.schedule.clone_from(&checkpoint.schedule);
         self.told = checkpoint.told;
         self.lost.clone_from(&checkpoint.lost);
         self.lines.clear();
@@ -405,18 +408,18 @@ impl<M: Inspect + Default> Rewind for NarratedWorld<M> {
     }
 }
 
-impl<M: Inspect + Default> Details for NarratedWorld<M> {
-    fn drain_told(&mut self) -> Vec<Told> {
+impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
+    fn drain_told(&mut self) -> Vec<NarratedLine> {
         self.tell();
         std::mem::take(&mut self.lines)
     }
 
-    fn account(&mut self) -> Option<Account> {
+    fn trace_facts(&mut self) -> Option<TraceFacts> {
         self.tell();
-        account_of(&self.narrator)
+        trace_facts_of(&self.narrator)
     }
 
-    fn own_disks(&self) -> Disks {
+    fn own_disks(&self) -> DiskOverrides {
         own_disks(&self.world)
     }
 
@@ -435,19 +438,19 @@ impl<M: Inspect + Default> Details for NarratedWorld<M> {
         self.refusal.take()
     }
 
-    fn played(&self) -> &'static Played {
+    fn played(&self) -> &'static MachineVtable {
         played_in(&self.world)
     }
 
-    fn machine_facts(&mut self, snapshot: &Snapshot) -> MachineFacts {
-        MachineFacts::of(&mut self.world, snapshot)
+    fn machine_facts(&mut self, cluster: &ClusterView) -> MachineFacts {
+        MachineFacts::of(&mut self.world, cluster)
     }
 
-    fn labels(&self) -> Option<&Labels> {
+    fn labels(&self) -> Option<&LogLabels> {
         self.labels.as_ref()
     }
 
-    fn label(&mut self, labels: Option<Labels>) {
+    fn label(&mut self, labels: Option<LogLabels>) {
         self.labels = labels;
         self.narrator = with_names(self.narrator.clone(), self.names());
     }
@@ -462,7 +465,7 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
         self.drain_told().into_iter().map(|(line, _)| line).collect()
     }
 
-    fn __private_details(&mut self) -> Option<&mut dyn Details> {
+    fn __private_details(&mut self) -> Option<&mut dyn ClusterDetails> {
         Some(self)
     }
 
@@ -474,7 +477,7 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
         self.blank_world(HostKind::Inline).ok().map(Self::from_the_start)
     }
 
-    fn snapshot(&mut self) -> Snapshot {
+    fn snapshot(&mut self) -> ClusterView {
         self.world.snapshot()
     }
 
@@ -518,15 +521,16 @@ impl<M: Inspect + Default> Playable for NarratedWorld<M> {
 
     fn take_files_from(&mut self, before: Self) {
         match before.folder {
-            Folder::None => self.world.take_files_from(before.world),
-            Folder::Follows => self.folder = Folder::held_by(before.world),
-            held @ Folder::HeldBy(_) => self.folder = held,
+            DataFolderState::None => self.world.take_files_from(before.world),
+            DataFolderState::Follows => self.folder = DataFolderState::held_by(before.world),
+            held @ DataFolderState::HeldBy(_) => self.folder = held,
         }
     }
 
     fn resume_files(&mut self) {
-        if matches!(self.folder, Folder::HeldBy(_))
-            && let Folder::HeldBy(holder) = std::mem::replace(&mut self.folder, Folder::Follows)
+        if matches!(self.folder, DataFolderState::HeldBy(_))
+            && let DataFolderState::HeldBy(holder) =
+                std::mem::replace(&mut self.folder, DataFolderState::Follows)
         {
             self.world.take_files_from(*holder);
         }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use raft_consensus::ReplicationState;
 use raft_consensus::types::{AppendEntriesResponse, InstallSnapshotResponse, Message, NodeId};
-use raft_simulator::playground::{MessageView, PeerView, RoleView, Snapshot};
+use raft_simulator::playground::{ClusterView, MessageView, PeerView, RoleView};
 
 /// The speeds that `-` and `+` select. The fastest is followed by [`Speed::Max`].
 const LADDER: [Rate; 17] = [
@@ -88,14 +88,14 @@ fn from_nanos(nanos: u128) -> Duration {
 }
 
 /// Returns the current rate for a speed, or `None` if the speed has no limit.
-pub fn rate(speed: Speed, snapshot: &Snapshot) -> Option<Rate> {
-    let (numerator, denominator) = speed.ratio(snapshot)?;
+pub fn rate(speed: Speed, cluster: &ClusterView) -> Option<Rate> {
+    let (numerator, denominator) = speed.ratio(cluster)?;
     Some(Rate::new(numerator, denominator))
 }
 
 /// Returns the next slower speed, relative to the current rate.
-pub fn slower(speed: Speed, snapshot: &Snapshot) -> Speed {
-    match rate(speed, snapshot) {
+pub fn slower(speed: Speed, cluster: &ClusterView) -> Speed {
+    match rate(speed, cluster) {
         None => LADDER[LADDER.len() - 1].into(),
         Some(now) => LADDER
             .into_iter()
@@ -107,8 +107,8 @@ pub fn slower(speed: Speed, snapshot: &Snapshot) -> Speed {
 }
 
 /// Returns the next faster speed, relative to the current rate.
-pub fn faster(speed: Speed, snapshot: &Snapshot) -> Speed {
-    let Some(now) = rate(speed, snapshot) else {
+pub fn faster(speed: Speed, cluster: &ClusterView) -> Speed {
+    let Some(now) = rate(speed, cluster) else {
         return Speed::Max;
     };
     LADDER
@@ -173,13 +173,13 @@ pub enum Speed {
 
 impl Speed {
     /// Returns the ratio of virtual time to wall time, or `None` if the speed has no limit.
-    pub fn ratio(self, snapshot: &Snapshot) -> Option<(u32, u32)> {
+    pub fn ratio(self, cluster: &ClusterView) -> Option<(u32, u32)> {
         match self {
             Self::Auto
-                if snapshot
+                if cluster
                     .messages
                     .iter()
-                    .any(|message| !is_routine(message, snapshot)) =>
+                    .any(|message| !is_routine(message, cluster)) =>
             {
                 Some((1, 40))
             }
@@ -195,15 +195,15 @@ impl Speed {
 
 /// Returns true for routine messages: heartbeats, gossip, and responses that tell the leader
 /// nothing new.
-pub fn is_routine(message: &MessageView, snapshot: &Snapshot) -> bool {
+pub fn is_routine(message: &MessageView, cluster: &ClusterView) -> bool {
     let envelope = &message.envelope;
     match &envelope.message {
         Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
-            let known = known_of(envelope.from, envelope.to, snapshot);
+            let known = known_of(envelope.from, envelope.to, cluster);
             known.is_some_and(|peer| peer.matched >= *through)
         }
         Message::InstallSnapshotResponse(InstallSnapshotResponse::Received { bytes, .. }) => {
-            let known = known_of(envelope.from, envelope.to, snapshot);
+            let known = known_of(envelope.from, envelope.to, cluster);
             known.is_some_and(|peer| match peer.flow {
                 ReplicationState::Snapshot(sending) => sending.received >= *bytes,
                 ReplicationState::Probe(_) | ReplicationState::Replicate { .. } => true,
@@ -214,8 +214,8 @@ pub fn is_routine(message: &MessageView, snapshot: &Snapshot) -> bool {
 }
 
 /// Returns the leader's replication state of a follower.
-fn known_of(follower: NodeId, leader: NodeId, snapshot: &Snapshot) -> Option<&PeerView> {
-    match &snapshot.node(leader)?.role {
+fn known_of(follower: NodeId, leader: NodeId, cluster: &ClusterView) -> Option<&PeerView> {
+    match &cluster.node(leader)?.role {
         RoleView::Leader { peers, .. } => peers.get(&follower),
         RoleView::Follower { .. } | RoleView::PreCandidate { .. } | RoleView::Candidate { .. } => None,
     }

@@ -3,14 +3,14 @@
 
 use raft_consensus::Log;
 use raft_consensus::types::{Entry, Payload, VirtualTime};
-use raft_simulator::playground::Snapshot;
+use raft_simulator::playground::ClusterView;
 
 /// The number of entries of each log that are searched for signs of an author.
 const SEARCHED: usize = 64;
 
 /// A cluster as it was opened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Start {
+pub(crate) struct InitialCluster {
     pub(crate) at: VirtualTime,
     /// The last index of the logs if an author has typed them, or else 0.
     pub(crate) typed: u64,
@@ -18,14 +18,14 @@ pub(crate) struct Start {
     pub(crate) has_only_terms: bool,
 }
 
-impl Start {
+impl InitialCluster {
     /// `has_labels` is true if the logs come from a board.
-    pub(crate) fn of(snapshot: &Snapshot, has_labels: bool) -> Self {
-        let logs = || snapshot.nodes.iter().map(|node| &node.log);
+    pub(crate) fn of(cluster: &ClusterView, has_labels: bool) -> Self {
+        let logs = || cluster.nodes.iter().map(|node| &node.log);
         let is_typed = has_labels || logs().any(repeats_no_op);
         let last = logs().map(|log| log.last_index().number()).max();
         Self {
-            at: snapshot.now,
+            at: cluster.now,
             has_only_terms: is_typed
                 && logs()
                     .flat_map(Log::iter)

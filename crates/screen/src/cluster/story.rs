@@ -6,46 +6,46 @@
 use std::ops::{Deref, Range};
 use std::sync::LazyLock;
 
-use raft_play_files::__private::Labels;
-use raft_simulator::__private::explain::{Account, Meaning, Outlook};
-use raft_simulator::__private::story::{Chronicle, Rows, Told};
-use raft_simulator::__private::{Names, Played};
-use raft_simulator::playground::{Snapshot, StoryLine};
+use raft_play_files::__private::LogLabels;
+use raft_simulator::__private::explain::{ClusterOutlook, LineFacts, TraceFacts};
+use raft_simulator::__private::story::{NarratedLine, StoryHistory, StoryRows};
+use raft_simulator::__private::{MachineVtable, ServerNames};
+use raft_simulator::playground::{ClusterView, StoryLine};
 
 use super::filter::Filter;
-use super::start::Start;
+use super::start::InitialCluster;
 
 /// The lines of a story, oldest first. All lines are identified by their index, whether the filter
 /// shows them or not.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Story {
     /// `None` while there is no line, because [`Self::new`] is `const`.
-    chronicle: Option<Box<Chronicle>>,
-    only: Option<Only>,
+    history: Option<Box<StoryHistory>>,
+    filtered: Option<FilteredLines>,
     /// The labels of the typed logs with which the run began.
-    labels: Option<Labels>,
+    labels: Option<LogLabels>,
     /// The names of the servers. `None` for the usual ones.
-    names: Option<Names>,
-    played: &'static Played,
+    names: Option<ServerNames>,
+    machine_vtable: &'static MachineVtable,
     /// The row that has the cursor, if the user has moved by rows. One line can decide several rows.
     chosen: Option<usize>,
     /// `None` if the story belongs to no session.
-    pub(crate) start: Option<Start>,
+    pub(crate) start: Option<InitialCluster>,
     /// That of the moment which the session shows. `None` if the cluster is not simulated.
-    pub(crate) account: Option<Account>,
+    pub(crate) trace_facts: Option<TraceFacts>,
     /// True if a later part of a lecture asks about this run. The notes have only the current part.
     pub(crate) is_asked_in_later_part: bool,
 }
 
 /// The lines that match the filter.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Only {
+struct FilteredLines {
     filter: Filter,
     /// Their indices, in order.
     shown: Vec<usize>,
 }
 
-impl Only {
+impl FilteredLines {
     fn take_in(&mut self, lines: &[StoryLine], from: usize) {
         let filter = &self.filter;
         let added = (from..lines.len()).filter(|line| filter.shows(&lines[*line]));
@@ -57,40 +57,40 @@ impl Story {
     /// Creates an empty story.
     pub const fn new() -> Self {
         Self {
-            chronicle: None,
-            only: None,
+            history: None,
+            filtered: None,
             labels: None,
             names: None,
-            played: Played::key_value(),
+            machine_vtable: MachineVtable::key_value(),
             chosen: None,
             start: None,
-            account: None,
+            trace_facts: None,
             is_asked_in_later_part: false,
         }
     }
 
     /// Creates an empty story of a run with this state machine, which can begin with typed logs.
-    pub(crate) fn of(played: &'static Played, labels: Option<&Labels>) -> Self {
+    pub(crate) fn of(vtable: &'static MachineVtable, labels: Option<&LogLabels>) -> Self {
         Self {
             labels: labels.cloned(),
-            names: labels.map(Labels::shown_names),
-            played,
+            names: labels.map(LogLabels::shown_names),
+            machine_vtable: vtable,
             ..Self::new()
         }
     }
 
     /// Returns the state machine, which puts commands and answers into words.
-    pub(crate) const fn played(&self) -> &'static Played {
-        self.played
+    pub(crate) const fn machine_vtable(&self) -> &'static MachineVtable {
+        self.machine_vtable
     }
 
-    pub(crate) const fn labels(&self) -> Option<&Labels> {
+    pub(crate) const fn labels(&self) -> Option<&LogLabels> {
         self.labels.as_ref()
     }
 
     /// Returns the names that the servers have on the screen.
-    pub(crate) fn names(&self) -> &Names {
-        self.names.as_ref().unwrap_or(Names::usual())
+    pub(crate) fn names(&self) -> &ServerNames {
+        self.names.as_ref().unwrap_or(ServerNames::usual())
     }
 
     /// Returns the row that has the cursor. `None` if an event has it.
@@ -104,40 +104,42 @@ impl Story {
 
     /// Returns the filter. `None` means that all lines are shown.
     pub fn filter(&self) -> Option<&Filter> {
-        self.only.as_ref().map(|only| &only.filter)
+        self.filtered.as_ref().map(|filtered| &filtered.filter)
     }
 
     /// Sets the filter. `None` shows all lines.
     pub fn show_only(&mut self, filter: Option<Filter>) {
         self.chosen = None;
-        self.only = filter.map(|filter| {
-            let mut only = Only {
+        self.filtered = filter.map(|filter| {
+            let mut filtered = FilteredLines {
                 filter: filter.with_names(self.names()),
                 shown: Vec::new(),
             };
-            only.take_in(self, 0);
-            only
+            filtered.take_in(self, 0);
+            filtered
         });
     }
 
     /// Returns the number of lines that the filter shows.
     pub fn shown_len(&self) -> usize {
-        self.only.as_ref().map_or(self.len(), |only| only.shown.len())
+        self.filtered
+            .as_ref()
+            .map_or(self.len(), |filtered| filtered.shown.len())
     }
 
     /// Returns the number of shown lines before this one.
     pub fn shown_before(&self, line: usize) -> usize {
-        match &self.only {
+        match &self.filtered {
             None => line.min(self.len()),
-            Some(only) => only.shown.partition_point(|shown| *shown < line),
+            Some(filtered) => filtered.shown.partition_point(|shown| *shown < line),
         }
     }
 
     /// Returns the index of the shown line at this place among the shown lines.
     pub fn shown_at(&self, place: usize) -> Option<usize> {
-        match &self.only {
+        match &self.filtered {
             None => (place < self.len()).then_some(place),
-            Some(only) => only.shown.get(place).copied(),
+            Some(filtered) => filtered.shown.get(place).copied(),
         }
     }
 
@@ -160,36 +162,36 @@ impl Story {
         }
     }
 
-    /// Returns what is possible at the shown moment, whose state `snapshot` must be.
-    pub(crate) fn outlook<'a>(&'a self, snapshot: &'a Snapshot) -> Outlook<'a> {
-        Outlook::new(snapshot, self.account.as_ref())
+    /// Returns what is possible at the shown moment, whose state `cluster` must be.
+    pub(crate) fn outlook<'a>(&'a self, cluster: &'a ClusterView) -> ClusterOutlook<'a> {
+        ClusterOutlook::new(cluster, self.trace_facts.as_ref())
     }
 
-    pub(crate) fn meaning(&self, line: usize) -> &Meaning {
-        &self.chronicle().meanings()[line]
+    pub(crate) fn meaning(&self, line: usize) -> &LineFacts {
+        &self.history().line_facts()[line]
     }
 
-    pub(crate) fn chronicle(&self) -> &Chronicle {
-        static EMPTY: LazyLock<Chronicle> = LazyLock::new(Chronicle::default);
-        self.chronicle.as_deref().unwrap_or(&EMPTY)
+    pub(crate) fn history(&self) -> &StoryHistory {
+        static EMPTY: LazyLock<StoryHistory> = LazyLock::new(StoryHistory::default);
+        self.history.as_deref().unwrap_or(&EMPTY)
     }
 
-    pub(crate) fn rows(&self) -> &Rows {
-        self.chronicle().rows()
+    pub(crate) fn rows(&self) -> &StoryRows {
+        self.history().rows()
     }
 
     /// Returns the number of rows on the screen. With a filter, each line that matches is a row.
     pub(crate) fn row_count(&self) -> usize {
-        self.only
+        self.filtered
             .as_ref()
-            .map_or(self.rows().all().len(), |only| only.shown.len())
+            .map_or(self.rows().all().len(), |filtered| filtered.shown.len())
     }
 
     /// Returns the row of a line. With a filter, it is that of the last match up to the line.
     pub(crate) fn row_at(&self, line: usize) -> usize {
-        match self.only {
+        match self.filtered {
             None => self
-                .chronicle()
+                .history()
                 .row_of_line(line)
                 .unwrap_or(self.row_count().saturating_sub(1)),
             Some(_) => self.shown_before(line.saturating_add(1)).saturating_sub(1),
@@ -198,51 +200,50 @@ impl Story {
 
     /// Returns the first line of a row.
     pub(crate) fn line_at(&self, row: usize) -> Option<usize> {
-        match self.only {
+        match self.filtered {
             None => Some(self.rows().all().get(row)?.first),
             Some(_) => self.shown_at(row),
         }
     }
 
     /// Returns the lines from this one on, with their meanings.
-    pub(crate) fn told_from(&self, line: usize) -> Vec<Told> {
-        let told = self.iter().zip(self.chronicle().meanings()).skip(line);
-        told.map(|(line, meaning)| (line.clone(), meaning.clone()))
-            .collect()
+    pub(crate) fn told_from(&self, line: usize) -> Vec<NarratedLine> {
+        let told = self.iter().zip(self.history().line_facts()).skip(line);
+        told.map(|(line, facts)| (line.clone(), facts.clone())).collect()
     }
 
     /// Appends lines. Each one is an outcome of its own.
     pub fn extend(&mut self, lines: impl IntoIterator<Item = StoryLine>) {
-        self.extend_told(lines.into_iter().map(|line| (line, Meaning::default())));
+        self.extend_told(lines.into_iter().map(|line| (line, LineFacts::default())));
     }
 
-    pub(crate) fn extend_told(&mut self, told: impl IntoIterator<Item = Told>) {
+    pub(crate) fn extend_told(&mut self, told: impl IntoIterator<Item = NarratedLine>) {
         let from = self.len();
         for told in told {
-            self.chronicle.get_or_insert_default().push(told);
+            self.history.get_or_insert_default().push(told);
         }
 
-        if let (Some(only), Some(chronicle)) = (&mut self.only, &self.chronicle) {
-            only.take_in(chronicle.lines(), from);
+        if let (Some(filtered), Some(history)) = (&mut self.filtered, &self.history) {
+            filtered.take_in(history.lines(), from);
         }
     }
 
     /// Changes the lines in a way that can change their indices.
-    pub(super) fn rewrite(&mut self, change: impl FnOnce(&mut Chronicle)) {
-        change(self.chronicle.get_or_insert_default());
-        self.chronicle.take_if(|chronicle| chronicle.told() == 0);
+    pub(super) fn rewrite(&mut self, change: impl FnOnce(&mut StoryHistory)) {
+        change(self.history.get_or_insert_default());
+        self.history.take_if(|history| history.told() == 0);
 
         self.chosen = None;
-        if let Some(mut only) = self.only.take() {
-            only.shown.clear();
-            only.take_in(self, 0);
-            self.only = Some(only);
+        if let Some(mut filtered) = self.filtered.take() {
+            filtered.shown.clear();
+            filtered.take_in(self, 0);
+            self.filtered = Some(filtered);
         }
     }
 
     /// Keeps only the first `lines` lines.
     pub fn truncate(&mut self, lines: usize) {
-        self.rewrite(|chronicle| chronicle.truncate(chronicle.number_of(lines)));
+        self.rewrite(|history| history.truncate(history.number_of(lines)));
     }
 
     /// Removes the first `lines` lines.
@@ -263,7 +264,7 @@ impl Deref for Story {
     type Target = [StoryLine];
 
     fn deref(&self) -> &[StoryLine] {
-        self.chronicle().lines()
+        self.history().lines()
     }
 }
 

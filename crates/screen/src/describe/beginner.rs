@@ -5,35 +5,35 @@ use std::collections::BTreeSet;
 use raft_consensus::Rule;
 use raft_consensus::types::{AppendEntriesResponse, Envelope, Message, NodeId, Payload};
 use raft_simulator::__private::explain::list_of;
-use raft_simulator::__private::{Names, Played};
-use raft_simulator::playground::{Condition, MessageView, NodeView, Place, RoleView, Snapshot};
+use raft_simulator::__private::{MachineVtable, ServerNames};
+use raft_simulator::playground::{ClusterView, Condition, MessageView, NodeView, Place, RoleView};
 use serde::Serialize;
 
 use super::{content, message, server};
 use crate::cluster::speed::is_routine;
 
 /// The course always runs the key-value store.
-const PLAYED: &Played = Played::key_value();
+const PLAYED: &MachineVtable = MachineVtable::key_value();
 
 /// The words of the glossary that the course has introduced.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
-pub(crate) struct Vocabulary {
+pub(crate) struct LearnerVocabulary {
     pub(crate) words: BTreeSet<String>,
     /// True in a quiz, whose logs have no commands.
     #[serde(skip)]
     pub(crate) has_only_terms: bool,
 }
 
-impl Vocabulary {
+impl LearnerVocabulary {
     /// True if the course has introduced this word.
     pub(crate) fn has(&self, word: &str) -> bool {
         self.words.contains(word)
     }
 
     /// Returns the role of a server, as it sees it itself. Empty if the word is not introduced.
-    pub(crate) fn role(&self, node: &NodeView, snapshot: &Snapshot) -> &'static str {
-        let role = match (node.condition, &node.role, snapshot.place_in(node.id, node)) {
+    pub(crate) fn role(&self, node: &NodeView, cluster: &ClusterView) -> &'static str {
+        let role = match (node.condition, &node.role, cluster.place_in(node.id, node)) {
             (Condition::Down | Condition::Frozen, ..) => return "down",
             (_, RoleView::Leader { .. }, _) => "leader",
             // The core explains this word as soon as it appears.
@@ -46,8 +46,8 @@ impl Vocabulary {
     }
 
     /// Returns what a server is doing: `2 votes: S1 S3`, `voted for S1`, `saving…`.
-    pub(crate) fn activity(&self, node: &NodeView, snapshot: &Snapshot) -> String {
-        let is_saving = self.has("disk") && node.is_up() && server::is_saving(node, snapshot);
+    pub(crate) fn activity(&self, node: &NodeView, cluster: &ClusterView) -> String {
+        let is_saving = self.has("disk") && node.is_up() && server::is_saving(node, cluster);
         // The first part of the course is about nothing but an election.
         let first_vote = node
             .vote
@@ -55,12 +55,12 @@ impl Vocabulary {
         // A restarted server knows no leader, but its log shows that the election is over.
         let is_over = matches!(node.role, RoleView::Follower { leader: None })
             && node.log.last_position().term == node.term;
-        let vote = server::deciding_vote(node, snapshot)
+        let vote = server::deciding_vote(node, cluster)
             .filter(|_| !is_over)
             .or(first_vote)
             .filter(|_| self.has("vote"));
-        let holds_back = snapshot.settings.rules.keeps(Rule::PersistVoteBeforeAnswering);
-        let refused = refused_by(node, snapshot).map(|candidate| format!("refused {candidate}"));
+        let holds_back = cluster.settings.rules.keeps(Rule::PersistVoteBeforeAnswering);
+        let refused = refused_by(node, cluster).map(|candidate| format!("refused {candidate}"));
         match (&node.role, vote) {
             (_, Some(vote)) if is_saving && holds_back => format!("saving, then votes for {vote}"),
             (_, Some(vote)) if is_saving => format!("voted for {vote}, saving…"),
@@ -95,7 +95,7 @@ impl Vocabulary {
             // The level without majorities has one voter. For its learner, that entry changes nothing.
             Payload::Configuration(_) if !self.has("voter") => "no-op".to_owned(),
             Payload::Configuration(own) if own.is_joint() => "old + new".to_owned(),
-            Payload::Configuration(own) => list_of(Names::usual(), &own.voters),
+            Payload::Configuration(own) => list_of(ServerNames::usual(), &own.voters),
             _ => payload.brief(PLAYED.describe),
         }
     }
@@ -110,7 +110,7 @@ impl Vocabulary {
     }
 
     /// Returns what a message carries, in a word.
-    pub(crate) fn carried(&self, envelope: &Envelope, snapshot: &Snapshot) -> String {
+    pub(crate) fn carried(&self, envelope: &Envelope, cluster: &ClusterView) -> String {
         let message = &envelope.message;
         match message {
             Message::AppendEntries(request) => {
@@ -135,12 +135,12 @@ impl Vocabulary {
                 // Without a later write, the values of the sender are those in its snapshot.
                 let has_no_write =
                     |node: &&NodeView| node.log.iter().all(|(_, entry)| entry.payload == Payload::Noop);
-                match snapshot.node(envelope.from).filter(has_no_write) {
+                match cluster.node(envelope.from).filter(has_no_write) {
                     Some(sender) => format!("snapshot {}", self.values(sender)),
                     None => message::carried(message, |_, entry| self.entry(&entry.payload)),
                 }
             }
-            Message::AppendEntriesResponse(response) => self.answer(response, envelope, snapshot),
+            Message::AppendEntriesResponse(response) => self.answer(response, envelope, cluster),
             _ => match message.result() {
                 Some(true) => "yes".to_owned(),
                 Some(false) => "no".to_owned(),
@@ -150,8 +150,8 @@ impl Vocabulary {
     }
 
     /// Returns what a follower answers to a leader.
-    fn answer(&self, response: &AppendEntriesResponse, envelope: &Envelope, snapshot: &Snapshot) -> String {
-        let log = snapshot.node(envelope.to).map(|leader| &leader.log);
+    fn answer(&self, response: &AppendEntriesResponse, envelope: &Envelope, cluster: &ClusterView) -> String {
+        let log = cluster.node(envelope.to).map(|leader| &leader.log);
         match *response {
             AppendEntriesResponse::StaleTerm => "newer term".to_owned(),
             AppendEntriesResponse::Diverged { hint, .. } => {
@@ -173,17 +173,17 @@ impl Vocabulary {
     }
 
     /// True if the picture shows this message.
-    pub(crate) fn shows(&self, message: &MessageView, snapshot: &Snapshot) -> bool {
-        self.has("heartbeat") || !is_routine(message, snapshot)
+    pub(crate) fn shows(&self, message: &MessageView, cluster: &ClusterView) -> bool {
+        self.has("heartbeat") || !is_routine(message, cluster)
     }
 }
 
 /// Returns the candidate to which a running server has refused its vote.
-pub(super) fn refused_by(voter: &NodeView, snapshot: &Snapshot) -> Option<NodeId> {
+pub(super) fn refused_by(voter: &NodeView, cluster: &ClusterView) -> Option<NodeId> {
     let is_refused = |node: &&NodeView| {
         node.is_up()
             && matches!(&node.role, RoleView::Candidate { refused, .. } if refused.contains(&voter.id))
     };
-    let candidate = snapshot.nodes.iter().find(is_refused)?;
+    let candidate = cluster.nodes.iter().find(is_refused)?;
     voter.is_up().then_some(candidate.id)
 }

@@ -4,7 +4,7 @@ use raft_consensus::Log;
 use raft_consensus::types::{Entry, LogIndex, LogPosition, Payload};
 use raft_server::machine::{KeyValueCommand, plain};
 use raft_simulator::__private::explain::{by_position, change_of_members, content_of};
-use raft_simulator::__private::{Names, Played};
+use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::NodeView;
 
 use super::values::EMPTY_MAP;
@@ -47,9 +47,9 @@ pub(crate) fn state_or_progress(node: &NodeView) -> Vec<String> {
 }
 
 /// Formats the content of an entry whose log is unknown: `x=1`, `no-op`, `voters S1 S2 S3`.
-pub(crate) fn entry(entry: &Entry, played: &Played, names: &Names) -> String {
+pub(crate) fn entry(entry: &Entry, vtable: &MachineVtable, names: &ServerNames) -> String {
     content_of(&entry.payload, names, |command| {
-        played.abbreviated((played.describe)(command))
+        vtable.abbreviated((vtable.describe)(command))
     })
 }
 
@@ -59,7 +59,7 @@ pub(crate) fn in_log(log: &Log, index: LogIndex, own: &Entry, story: &Story) -> 
         Payload::Configuration(after) if log.entry(index) == Some(own) => {
             change_of_members(Some(log.configuration_at(index.previous())), after, story.names())
         }
-        _ => entry(own, story.played(), story.names()),
+        _ => entry(own, story.machine_vtable(), story.names()),
     }
 }
 

@@ -4,8 +4,10 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{Message, NodeId};
-use raft_simulator::__private::Names;
-use raft_simulator::playground::{MessageId, MessageView, NodeView, Place, RoleView, Snapshot, Whereabouts};
+use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::{
+    ClusterView, MessageId, MessageView, NodeView, Place, RoleView, Whereabouts,
+};
 use serde::Serialize;
 
 use super::prediction::Count;
@@ -17,7 +19,7 @@ const LABELLED_CANDIDATES: usize = 3;
 
 /// How many servers of a group ask for votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Contest {
+pub(crate) enum ElectionContest {
     /// At most one does.
     None,
     /// Several do, and each of their messages can be followed.
@@ -26,15 +28,15 @@ pub(crate) enum Contest {
     Crowded,
 }
 
-impl Contest {
-    pub(crate) fn of(servers: &BTreeSet<NodeId>, snapshot: &Snapshot) -> Self {
+impl ElectionContest {
+    pub(crate) fn of(servers: &BTreeSet<NodeId>, cluster: &ClusterView) -> Self {
         // A server that has won or given up counts until its last message has arrived.
-        let of_election = snapshot.messages.iter().filter(|message| is_about_votes(message));
+        let of_election = cluster.messages.iter().filter(|message| is_about_votes(message));
         let asked = of_election.map(|message| match message.envelope.message.result() {
             Some(_) => message.envelope.to,
             None => message.envelope.from,
         });
-        let candidates = snapshot.nodes.iter().filter(|node| campaigns(node));
+        let candidates = cluster.nodes.iter().filter(|node| campaigns(node));
         let rivals: BTreeSet<NodeId> = candidates.map(|node| node.id).chain(asked).collect();
 
         match rivals.intersection(servers).count() {
@@ -47,7 +49,7 @@ impl Contest {
 
 /// A vote for a server that is still a candidate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Vote {
+pub(crate) struct CandidateVote {
     pub(crate) voter: NodeId,
     pub(crate) candidate: NodeId,
 }
@@ -62,22 +64,22 @@ pub(crate) fn campaigns(node: &NodeView) -> bool {
 }
 
 /// True if more servers campaign than the picture has labels for.
-pub(crate) fn has_many_candidates(snapshot: &Snapshot) -> bool {
-    snapshot.nodes.iter().filter(|node| campaigns(node)).count() > LABELLED_CANDIDATES
+pub(crate) fn has_many_candidates(cluster: &ClusterView) -> bool {
+    cluster.nodes.iter().filter(|node| campaigns(node)).count() > LABELLED_CANDIDATES
 }
 
 /// Returns the votes that running servers have given to other servers, also those still on their way.
-pub(crate) fn votes(snapshot: &Snapshot) -> Vec<Vote> {
+pub(crate) fn votes(cluster: &ClusterView) -> Vec<CandidateVote> {
     let mut votes = Vec::new();
-    for candidate in snapshot.nodes.iter().filter(|node| campaigns(node)) {
+    for candidate in cluster.nodes.iter().filter(|node| campaigns(node)) {
         let has_voted = |voter: &&NodeView| match &candidate.role {
             // A voter keeps no record of a pre-vote.
             RoleView::PreCandidate { granted, .. } => granted.contains(&voter.id),
             _ => voter.term == candidate.term && voter.vote == Some(candidate.id),
         };
-        let others = snapshot.nodes.iter();
+        let others = cluster.nodes.iter();
         let running = others.filter(|voter| voter.id != candidate.id && voter.is_up());
-        votes.extend(running.filter(has_voted).map(|voter| Vote {
+        votes.extend(running.filter(has_voted).map(|voter| CandidateVote {
             voter: voter.id,
             candidate: candidate.id,
         }));
@@ -86,29 +88,29 @@ pub(crate) fn votes(snapshot: &Snapshot) -> Vec<Vote> {
 }
 
 /// The votes that a candidate has received.
-pub(crate) struct Tally {
+pub(crate) struct VoteTally {
     pub(crate) count: Count,
     voters: Vec<NodeId>,
     saves_own_vote: bool,
 }
 
-impl Tally {
+impl VoteTally {
     /// Returns `None` if the server is no candidate or pre-candidate.
-    pub(crate) fn of(node: &NodeView, snapshot: &Snapshot) -> Option<Self> {
+    pub(crate) fn of(node: &NodeView, cluster: &ClusterView) -> Option<Self> {
         let (RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. }) = &node.role
         else {
             return None;
         };
-        let counts = |id: &NodeId| snapshot.place_in(*id, node) == Place::Voter;
+        let counts = |id: &NodeId| cluster.place_in(*id, node) == Place::Voter;
         Some(Self {
-            count: Count::of(granted, node, snapshot),
-            saves_own_vote: granted.is_empty() && counts(&node.id) && !snapshot.is_observed,
+            count: Count::of(granted, node, cluster),
+            saves_own_vote: granted.is_empty() && counts(&node.id) && !cluster.is_observed,
             voters: granted.iter().copied().filter(counts).collect(),
         })
     }
 
     /// Names the voters: `S1 S3`. Returns `None` if there are none yet.
-    pub(crate) fn names(&self, names: &Names) -> Option<String> {
+    pub(crate) fn names(&self, names: &ServerNames) -> Option<String> {
         let each: Vec<String> = self.voters.iter().map(|id| names.of(*id).to_string()).collect();
         (!each.is_empty()).then(|| each.join(" "))
     }
@@ -119,7 +121,7 @@ impl Tally {
     }
 
     /// Names the voters for a place beside the card, in two lengths. A single vote is not worth that.
-    pub(crate) fn lists(&self, names: &Names) -> Vec<String> {
+    pub(crate) fn lists(&self, names: &ServerNames) -> Vec<String> {
         let voters = self.names(names).filter(|_| self.voters.len() > 1);
         voters.map_or_else(Vec::new, |voters| {
             vec![format!("✓{voters}"), format!("✓{}", self.numbers())]
@@ -127,7 +129,7 @@ impl Tally {
     }
 
     /// Describes the votes in several lengths, longest first. The count gives way before the voters do.
-    pub(crate) fn forms(&self, names: &Names) -> Vec<String> {
+    pub(crate) fn forms(&self, names: &ServerNames) -> Vec<String> {
         let (shares, short) = (self.count.of_all(), self.count.brief());
         let long = if self.count.is_joint() {
             shares.clone()
@@ -162,7 +164,7 @@ impl Tally {
 
 /// The part that a message has in an election. An earlier one says more.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Part {
+pub(crate) enum ElectionMessageRole {
     Vote,
     /// It is no message of an election.
     Other,
@@ -170,7 +172,7 @@ pub(crate) enum Part {
     Refusal,
 }
 
-impl Part {
+impl ElectionMessageRole {
     pub(crate) fn of(message: &MessageView) -> Self {
         match &message.envelope.message {
             Message::RequestVote(_) | Message::RequestPreVote(_) => Self::Request,
@@ -188,7 +190,7 @@ impl Part {
 
 /// True for a request for a vote or a pre-vote, and for its response.
 pub(crate) fn is_about_votes(message: &MessageView) -> bool {
-    Part::of(message) != Part::Other
+    ElectionMessageRole::of(message) != ElectionMessageRole::Other
 }
 
 /// Returns the link of a message, with the lower ID first.
@@ -203,7 +205,7 @@ pub(crate) fn link_of(message: &MessageView) -> (NodeId, NodeId) {
 pub(crate) fn yielding(
     messages: &[&MessageView],
     chosen: Option<MessageId>,
-    contest: Contest,
+    contest: ElectionContest,
 ) -> BTreeSet<MessageId> {
     let of_election = messages.iter().filter(|message| is_about_votes(message));
     let links: BTreeSet<_> = of_election.map(|message| link_of(message)).collect();
@@ -219,7 +221,7 @@ pub(crate) fn yielding(
         (
             !is_chosen,
             !is_marked(message),
-            Part::of(message),
+            ElectionMessageRole::of(message),
             Reverse(message.due),
             message.id,
         )
@@ -229,15 +231,15 @@ pub(crate) fn yielding(
     let mut labelled_candidates = BTreeSet::new();
     let mut yielding = BTreeSet::new();
     for message in rivals {
-        let part = Part::of(message);
-        let is_spare = match part {
-            _ if contest != Contest::Crowded || is_marked(message) => false,
-            Part::Vote | Part::Other => false,
-            Part::Request => {
+        let role = ElectionMessageRole::of(message);
+        let is_spare = match role {
+            _ if contest != ElectionContest::Crowded || is_marked(message) => false,
+            ElectionMessageRole::Vote | ElectionMessageRole::Other => false,
+            ElectionMessageRole::Request => {
                 labelled_candidates.len() >= LABELLED_CANDIDATES
                     || labelled_candidates.contains(&message.envelope.from)
             }
-            Part::Refusal => true,
+            ElectionMessageRole::Refusal => true,
         };
         if is_spare || labelled_links.contains(&link_of(message)) {
             yielding.insert(message.id);
@@ -245,7 +247,7 @@ pub(crate) fn yielding(
         }
 
         labelled_links.insert(link_of(message));
-        if part == Part::Request {
+        if role == ElectionMessageRole::Request {
             labelled_candidates.insert(message.envelope.from);
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::playground::{NodeView, Snapshot};
+use raft_simulator::playground::{ClusterView, NodeView};
 use serde::Serialize;
 
 use super::prediction::Count;
@@ -11,7 +11,7 @@ use super::prediction::Count;
 /// Servers that a partition leaves together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Group {
+pub(crate) struct PartitionGroup {
     pub(crate) servers: BTreeSet<NodeId>,
     /// True if its running voters are a majority. `None` while the picture must not tell.
     pub(crate) is_majority: Option<bool>,
@@ -27,7 +27,7 @@ pub(crate) struct Group {
     needs_restarts: bool,
 }
 
-impl Group {
+impl PartitionGroup {
     /// Leaves out the number of voters, while it would be too early or give an answer away.
     pub(crate) fn uncounted(self) -> Self {
         Self {
@@ -65,33 +65,33 @@ impl Group {
 /// Returns the groups that are not empty, in the order of `partition`. Without a partition, all
 /// servers are one group.
 pub(crate) fn groups(
-    snapshot: &Snapshot,
+    cluster: &ClusterView,
     partition: &[BTreeSet<NodeId>],
     tells_majority: bool,
-) -> Vec<Group> {
+) -> Vec<PartitionGroup> {
     // As in the network, the servers that no group names reach each other.
     let mut sets = vec![BTreeSet::new(); partition.len() + 1];
-    for node in &snapshot.nodes {
+    for node in &cluster.nodes {
         let place = partition.iter().position(|group| group.contains(&node.id));
         sets[place.unwrap_or(partition.len())].insert(node.id);
     }
     let group = |servers: BTreeSet<NodeId>| {
         // Each server counts by its own log (§6). In a group, the most up-to-date one can win.
-        let members = servers.iter().filter_map(|id| snapshot.node(*id));
+        let members = servers.iter().filter_map(|id| cluster.node(*id));
         let reference = members.max_by_key(|node| node.log.last_position())?;
-        let count = Count::of(&servers, reference, snapshot);
-        let is_up = |id: &NodeId| snapshot.node(*id).is_some_and(NodeView::is_up);
+        let count = Count::of(&servers, reference, cluster);
+        let is_up = |id: &NodeId| cluster.node(*id).is_some_and(NodeView::is_up);
         let running = Count::of(
             &servers.iter().copied().filter(is_up).collect(),
             reference,
-            snapshot,
+            cluster,
         );
         let verdict = match (count.is_enough(), running.is_enough()) {
             (_, true) => "a majority",
             (true, false) => "too few are up",
             (false, false) => "no majority",
         };
-        Some(Group {
+        Some(PartitionGroup {
             servers,
             is_majority: tells_majority.then_some(running.is_enough()),
             share: count.of_all(),
@@ -105,22 +105,22 @@ pub(crate) fn groups(
 
 /// A link that is cut within a group.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Cut {
+pub(crate) struct CutLink {
     pub(crate) from: NodeId,
     pub(crate) to: NodeId,
     pub(crate) is_both_ways: bool,
 }
 
 /// Returns the links that are cut within a group. A link that is cut both ways is there once.
-pub(crate) fn cut_links(snapshot: &Snapshot) -> Vec<Cut> {
-    let group = |id: NodeId| snapshot.partition.iter().position(|group| group.contains(&id));
+pub(crate) fn cut_links(cluster: &ClusterView) -> Vec<CutLink> {
+    let group = |id: NodeId| cluster.partition.iter().position(|group| group.contains(&id));
     let cut = |&(from, to): &(NodeId, NodeId)| {
-        let is_both_ways = snapshot.cut.contains(&(to, from));
-        (group(from) == group(to) && (from < to || !is_both_ways)).then_some(Cut {
+        let is_both_ways = cluster.cut.contains(&(to, from));
+        (group(from) == group(to) && (from < to || !is_both_ways)).then_some(CutLink {
             from,
             to,
             is_both_ways,
         })
     };
-    snapshot.cut.iter().filter_map(cut).collect()
+    cluster.cut.iter().filter_map(cut).collect()
 }

@@ -7,14 +7,14 @@ use raft_consensus::types::{
     LogIndex, Message, ProposalOutcome, RequestPreVoteResponse, RequestVoteResponse, VirtualTime,
 };
 use raft_play_files::__private::language;
-use raft_simulator::__private::Names;
-use raft_simulator::playground::{MessageId, MessageView, Snapshot, Whereabouts};
+use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::{ClusterView, MessageId, MessageView, Whereabouts};
 
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::words::{label, state};
 
 /// Describes the kind, the sender and the receiver: `append S3→S1`.
-pub(crate) fn title(message: &MessageView, names: &Names) -> String {
+pub(crate) fn title(message: &MessageView, names: &ServerNames) -> String {
     let envelope = &message.envelope;
     format!(
         "{} {}→{}",
@@ -163,7 +163,7 @@ pub fn says(message: &Message) -> String {
 }
 
 /// Describes where a message is: `in 3.2 ms`, `held, 3.2 ms left`, `at S2, frozen`.
-pub(crate) fn whereabouts(message: &MessageView, now: VirtualTime, names: &Names) -> String {
+pub(crate) fn whereabouts(message: &MessageView, now: VirtualTime, names: &ServerNames) -> String {
     match message.whereabouts {
         Whereabouts::OnTheWire => format!("in {}", millis(message.due.since(now))),
         Whereabouts::Held { since } => format!("held, {} left", millis(message.due.since(since))),
@@ -178,8 +178,8 @@ pub fn millis(duration: Duration) -> String {
 }
 
 /// Returns the message with this ID if it is still in flight.
-pub fn find(snapshot: &Snapshot, id: MessageId) -> Option<&MessageView> {
-    snapshot.messages.iter().find(|message| message.id == id)
+pub fn find(cluster: &ClusterView, id: MessageId) -> Option<&MessageView> {
+    cluster.messages.iter().find(|message| message.id == id)
 }
 
 /// Formats a range of log indices: `entry 5`, or `entries 5–7`.

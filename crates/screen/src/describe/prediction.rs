@@ -6,13 +6,13 @@ mod reads;
 use std::collections::BTreeSet;
 
 pub use self::count::Count;
-pub(crate) use self::count::Share;
+pub(crate) use self::count::QuorumCount;
 pub use self::reads::{ReadOutlook, Round, reads};
 
 use raft_consensus::types::{Entry, LogIndex, NodeId, Payload};
 use raft_simulator::__private::explain;
-use raft_simulator::__private::explain::Outlook;
-use raft_simulator::playground::{NodeView, Snapshot};
+use raft_simulator::__private::explain::ClusterOutlook;
+use raft_simulator::playground::{ClusterView, NodeView};
 
 use crate::cluster::story::Story;
 #[expect(deprecated, reason = "released names stay")]
@@ -51,25 +51,25 @@ impl Counted {
 /// Returns the entry whose copies a leader counts. This is its first uncommitted entry. If that is from
 /// an earlier term, it is the first entry of the leader's own term, which commits both (§5.4.2). An
 /// entry of an earlier term is returned only if it looks committed, because a majority has it.
-pub fn counted(leader: &NodeView, snapshot: &Snapshot) -> Option<Counted> {
-    let outlook = Outlook::of(snapshot);
+pub fn counted(leader: &NodeView, cluster: &ClusterView) -> Option<Counted> {
+    let outlook = ClusterOutlook::of(cluster);
     let index = outlook.counted(leader)?;
     Some(Counted {
         index,
-        known: known(leader, index, snapshot),
+        known: known(leader, index, cluster),
         is_of_earlier_term: !outlook.counts_copies(leader, index),
     })
 }
 
 /// Counts the voters that have an entry of `node` on disk. This is the screen's one count of copies.
-pub(crate) fn copies(node: &NodeView, index: LogIndex, snapshot: &Snapshot) -> Count {
-    let (holders, counter) = Outlook::of(snapshot).copies(node, index);
-    Count::of(&holders, counter, snapshot)
+pub(crate) fn copies(node: &NodeView, index: LogIndex, cluster: &ClusterView) -> Count {
+    let (holders, counter) = ClusterOutlook::of(cluster).copies(node, index);
+    Count::of(&holders, counter, cluster)
 }
 
 /// Counts the copies of an entry that a leader knows of.
-pub(crate) fn known(leader: &NodeView, index: LogIndex, snapshot: &Snapshot) -> Count {
-    Count::of(&acknowledged(leader, index), leader, snapshot)
+pub(crate) fn known(leader: &NodeView, index: LogIndex, cluster: &ClusterView) -> Count {
+    Count::of(&acknowledged(leader, index), leader, cluster)
 }
 
 /// Returns the servers that have acknowledged an entry, as far as the leader knows. Includes the

@@ -1,8 +1,8 @@
 //! The requests of clients in the picture.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::explain::Ask;
-use raft_simulator::__private::story::Request;
+use raft_simulator::__private::explain::RequestContent;
+use raft_simulator::__private::story::TrackedRequest;
 use raft_simulator::playground::{BarEnd, ClientBar};
 
 /// Number of requests in the picture. Two show a write with its retry, or with a later read.
@@ -41,13 +41,14 @@ pub(crate) fn outcome(request: &ClientBar) -> String {
 }
 
 /// True if a request of the Story is this one, given that both were sent at the same time.
-pub(crate) fn is_same_write(told: &Request, request: &ClientBar) -> bool {
+pub(crate) fn is_same_write(told: &TrackedRequest, request: &ClientBar) -> bool {
     let is_named = |name: &str| match name.strip_suffix('…') {
         Some(beginning) => request.words.starts_with(beginning),
         None => request.words == name,
     };
     let has_same_server = told.node.is_none() || told.node == receiver(request);
-    has_same_server && matches!(&told.ask, Ask::Write(name) | Ask::InSession(name) if is_named(name))
+    has_same_server
+        && matches!(&told.content, RequestContent::Write(name) | RequestContent::InSession(name) if is_named(name))
 }
 
 /// Returns the key of a read, or `None` for a write.

@@ -3,15 +3,17 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::{NodeId, Term};
-use raft_simulator::__private::explain::Standing;
-use raft_simulator::__private::story::{Chronicle, EventKind, Outcome, Request, verb_and_server};
+use raft_simulator::__private::explain::LifelineRole;
+use raft_simulator::__private::story::{
+    RowContent, RowEventKind, StoryHistory, TrackedRequest, verb_and_server,
+};
 use raft_simulator::playground::Command;
 use serde::Serialize;
 
 /// The part that a server had in a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) enum Sign {
+pub(crate) enum ServerSign {
     Vote,
     Copy,
     /// It has a copy of an entry that is not committed.
@@ -29,81 +31,88 @@ pub(crate) enum Sign {
 /// The signs of one row.
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Signs {
-    pub(crate) of_server: BTreeMap<NodeId, Sign>,
+pub(crate) struct RowSigns {
+    pub(crate) of_server: BTreeMap<NodeId, ServerSign>,
     /// The term of the line that joins them, if they belong together.
     pub(crate) joined_by: Option<Term>,
 }
 
-impl Signs {
+impl RowSigns {
     /// Returns the signs of a row after `passed` lines.
-    pub(crate) fn of(chronicle: &Chronicle, place: usize, passed: usize) -> Self {
-        let row = &chronicle.rows().all()[place];
+    pub(crate) fn of(history: &StoryHistory, place: usize, passed: usize) -> Self {
+        let row = &history.rows().all()[place];
         let node = row.head.node;
 
         let mut signs = Self::default();
         match row.after(passed) {
-            Outcome::Actions(commands) => {
+            RowContent::Actions(commands) => {
                 let stops = matches!(
                     commands[0],
                     Command::Crash(_) | Command::CutPower(_) | Command::Tear(_)
                 );
                 let servers = commands.iter().filter_map(verb_and_server).map(|(_, id)| id);
-                signs.mark(servers.chain(node), if stops { Sign::Stop } else { Sign::User });
+                signs.mark(
+                    servers.chain(node),
+                    if stops { ServerSign::Stop } else { ServerSign::User },
+                );
             }
-            Outcome::Request(request) => {
+            RowContent::Request(request) => {
                 signs.mark_copies(request);
-                signs.mark(node.filter(|_| node != request.committer), Sign::User);
+                signs.mark(node.filter(|_| node != request.committer), ServerSign::User);
             }
             // A server that has the last of these entries has the others, too.
-            Outcome::Results(requests) => signs.mark_copies(&requests[requests.len() - 1]),
-            Outcome::Election(election) => match &election.winner {
+            RowContent::Results(requests) => signs.mark_copies(&requests[requests.len() - 1]),
+            RowContent::Election(election) => match &election.winner {
                 Some(winner) => {
-                    signs.mark(winner.votes.iter().copied(), Sign::Vote);
-                    signs.mark([winner.id], Sign::Win);
+                    signs.mark(winner.votes.iter().copied(), ServerSign::Vote);
+                    signs.mark([winner.id], ServerSign::Win);
                     signs.joined_by = Some(winner.term);
                 }
-                None => signs.mark(election.candidates.keys().copied(), Sign::Campaign),
+                None => signs.mark(election.candidates.keys().copied(), ServerSign::Campaign),
             },
-            Outcome::Repair(repair) => signs.mark([repair.follower], Sign::Event),
-            Outcome::Snapshots(nodes) => signs.mark(nodes.iter().copied(), Sign::Snapshot),
-            Outcome::Event(EventKind::Failure, _) => signs.mark(node, Sign::Stop),
-            Outcome::Event(EventKind::NewServer(id), _) => signs.mark([*id], Sign::Event),
-            Outcome::Event(..) | Outcome::Entries(_) => signs.mark(node, Sign::Event),
-            Outcome::Workload(_) | Outcome::Omitted(_) | Outcome::Violation(_) => {}
+            RowContent::Repair(repair) => signs.mark([repair.follower], ServerSign::Event),
+            RowContent::Snapshots(nodes) => signs.mark(nodes.iter().copied(), ServerSign::Snapshot),
+            RowContent::Event(RowEventKind::Failure, _) => signs.mark(node, ServerSign::Stop),
+            RowContent::Event(RowEventKind::NewServer(id), _) => signs.mark([*id], ServerSign::Event),
+            RowContent::Event(..) | RowContent::Entries(_) => signs.mark(node, ServerSign::Event),
+            RowContent::Workload(_) | RowContent::Omitted(_) | RowContent::Violation(_) => {}
         }
 
         // A server that is down takes no part, even if it has a vote or a copy on its disk.
-        let lifelines = chronicle.lifelines(place, passed);
+        let lifelines = history.lifelines(place, passed);
         let is_down = |id| {
             lifelines
                 .iter()
-                .any(|own| own.id == id && own.standing == Standing::Down)
+                .any(|own| own.id == id && own.role == LifelineRole::Down)
         };
         signs
             .of_server
-            .retain(|id, sign| matches!(sign, Sign::Stop | Sign::User) || !is_down(*id));
+            .retain(|id, sign| matches!(sign, ServerSign::Stop | ServerSign::User) || !is_down(*id));
         signs
     }
 
-    fn mark_copies(&mut self, request: &Request) {
+    fn mark_copies(&mut self, request: &TrackedRequest) {
         let is_committed = request.is_committed();
         self.mark(
             request.holders.iter().copied(),
-            if is_committed { Sign::Copy } else { Sign::OpenCopy },
+            if is_committed {
+                ServerSign::Copy
+            } else {
+                ServerSign::OpenCopy
+            },
         );
-        self.mark(request.committer.filter(|_| is_committed), Sign::Commit);
+        self.mark(request.committer.filter(|_| is_committed), ServerSign::Commit);
         self.joined_by = request.entry.as_ref().map(|entry| entry.position.term);
     }
 
     /// Returns the sign for an event of one server.
     pub(crate) fn of_event(node: Option<NodeId>) -> Self {
         let mut signs = Self::default();
-        signs.mark(node, Sign::Event);
+        signs.mark(node, ServerSign::Event);
         signs
     }
 
-    fn mark(&mut self, servers: impl IntoIterator<Item = NodeId>, sign: Sign) {
+    fn mark(&mut self, servers: impl IntoIterator<Item = NodeId>, sign: ServerSign) {
         self.of_server.extend(servers.into_iter().map(|id| (id, sign)));
     }
 

@@ -2,55 +2,59 @@
 
 use raft_consensus::ReplicationState;
 use raft_consensus::types::{LogPosition, NodeId};
-use raft_simulator::__private::Names;
-use raft_simulator::__private::explain::{Leaderless, Outlook, Reach, Situation, Way, list_of};
-use raft_simulator::__private::story::{Piece, Sentence, Status, Tone, piece, plain};
-use raft_simulator::playground::{NodeView, RoleView, Snapshot};
+use raft_simulator::__private::ServerNames;
+use raft_simulator::__private::explain::{
+    ClusterOutlook, ClusterSituation, LostDirection, NoLeaderReason, ReachableVoters, list_of,
+};
+use raft_simulator::__private::story::{
+    RequestStatus, SentencePart, SentenceTone, StyledSentence, piece, plain,
+};
+use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 
 use super::content;
-use super::prediction::{Count, Share};
-use super::server::Standing;
+use super::prediction::{Count, QuorumCount};
+use super::server::ServerStatus;
 use crate::cluster::story::Story;
 
 /// Returns what the Story says about the write with this entry.
-type StatusOf<'a> = &'a dyn Fn(LogPosition) -> Option<Status>;
+type WriteStatusFn<'a> = &'a dyn Fn(LogPosition) -> Option<RequestStatus>;
 
 /// Says who leads, whether that helps, and what waits because of it.
 pub(crate) fn situation(
-    snapshot: &Snapshot,
+    cluster: &ClusterView,
     story: &Story,
     passed: usize,
-    status_of: StatusOf<'_>,
-) -> Sentence {
-    if snapshot.nodes.iter().all(|node| node.unknown.role) {
+    status_of: WriteStatusFn<'_>,
+) -> StyledSentence {
+    if cluster.nodes.iter().all(|node| node.unknown.role) {
         return Vec::new();
     }
 
-    let (outlook, names) = (story.outlook(snapshot), story.names());
+    let (outlook, names) = (story.outlook(cluster), story.names());
     let name = |node: &NodeView| names.of(node.id);
-    let text = match outlook.situation(story.chronicle(), passed) {
-        Situation::NoLeader(Some(reason)) => format!("No leader. {}.", obstacle(reason, names)),
-        Situation::NoLeader(None) => format!("No leader. {}.", candidates(snapshot, names)),
-        Situation::Outdated(old, _) if old.is_up() => format!(
+    let text = match outlook.situation(story.history(), passed) {
+        ClusterSituation::NoLeader(Some(reason)) => format!("No leader. {}.", obstacle(reason, names)),
+        ClusterSituation::NoLeader(None) => format!("No leader. {}.", candidates(cluster, names)),
+        ClusterSituation::Outdated(old, _) if old.is_up() => format!(
             "No working leader. {} does not know yet that term {} is over.",
             name(old),
             old.term
         ),
-        Situation::Outdated(old, term) => format!(
+        ClusterSituation::Outdated(old, term) => format!(
             "No working leader. {} is frozen in term {}, but term {term} has begun.",
             name(old),
             old.term
         ),
-        Situation::Frozen(leader) => {
+        ClusterSituation::Frozen(leader) => {
             format!("{} leads term {}, but it is frozen.", name(leader), leader.term)
         }
-        Situation::Disturbed(leader, id) => format!(
+        ClusterSituation::Disturbed(leader, id) => format!(
             "{} leads term {}. {}.",
             name(leader),
             leader.term,
-            obstacle(Leaderless::Outsider(id), names)
+            obstacle(NoLeaderReason::Outsider(id), names)
         ),
-        Situation::Led(leaders) => {
+        ClusterSituation::Led(leaders) => {
             return match &leaders[..] {
                 [(leader, reach)] => with_leader(leader, reach, &outlook, story, status_of),
                 _ => with_leaders(&leaders, &outlook, story, status_of),
@@ -61,8 +65,8 @@ pub(crate) fn situation(
 }
 
 /// Says only who leads, for a reader who must find out the rest.
-pub(crate) fn leadership(snapshot: &Snapshot, names: &Names, names_term: bool) -> String {
-    match snapshot.leaders()[..] {
+pub(crate) fn leadership(cluster: &ClusterView, names: &ServerNames, names_term: bool) -> String {
+    match cluster.leaders()[..] {
         [] => "No leader.".to_owned(),
         [leader] if names_term => format!("{} leads term {}.", names.of(leader.id), leader.term),
         [leader] => format!("{} leads.", names.of(leader.id)),
@@ -87,7 +91,11 @@ pub(crate) fn servers(count: usize) -> String {
 }
 
 /// Returns the last command of a leader's log with its status, unless it is committed.
-fn waiting(leader: &NodeView, story: &Story, status_of: StatusOf<'_>) -> Option<(Piece, Status)> {
+fn waiting(
+    leader: &NodeView,
+    story: &Story,
+    status_of: WriteStatusFn<'_>,
+) -> Option<(SentencePart, RequestStatus)> {
     let last = leader.log.last_position();
     let entry = leader
         .log
@@ -96,41 +104,41 @@ fn waiting(leader: &NodeView, story: &Story, status_of: StatusOf<'_>) -> Option<
     entry.payload.command()?;
 
     // A later leader can have committed it, or something else in its place.
-    let status = status_of(last).unwrap_or(Status::Waits);
-    let tone = Tone::Entry {
+    let status = status_of(last).unwrap_or(RequestStatus::Waits);
+    let tone = SentenceTone::Entry {
         term: entry.term,
         is_committed: false,
     };
-    (status != Status::Committed).then(|| {
+    (status != RequestStatus::Committed).then(|| {
         (
-            piece(content::entry(entry, story.played(), story.names()), tone),
+            piece(content::entry(entry, story.machine_vtable(), story.names()), tone),
             status,
         )
     })
 }
 
 /// Ends a sentence with the entry that is not committed for this reason.
-fn so_it_waits(reason: &str, (entry, status): (Piece, Status)) -> Sentence {
+fn so_it_waits(reason: &str, (entry, status): (SentencePart, RequestStatus)) -> StyledSentence {
     let end = format!(" {}.", status.predicate(1).text);
     vec![plain(format!("{reason}, so ")), entry, plain(end)]
 }
 
 /// Says why waiting will bring no leader, as a sentence without a full stop.
-pub(crate) fn obstacle(reason: Leaderless, names: &Names) -> String {
+pub(crate) fn obstacle(reason: NoLeaderReason, names: &ServerNames) -> String {
     match reason {
-        Leaderless::NoneRuns => "No server runs".to_owned(),
-        Leaderless::NoMajority => "No server is connected to a majority, so none can win".to_owned(),
-        Leaderless::Outsider(id) => format!(
+        NoLeaderReason::NoneRuns => "No server runs".to_owned(),
+        NoLeaderReason::NoMajority => "No server is connected to a majority, so none can win".to_owned(),
+        NoLeaderReason::Outsider(id) => format!(
             "{} was removed and doesn't know it, so it forces elections",
             names.of(id)
         ),
-        Leaderless::Failing(failure) => format!("Elections fail: {}", failure.words(names)),
+        NoLeaderReason::Failing(failure) => format!("Elections fail: {}", failure.words(names)),
     }
 }
 
-fn candidates(snapshot: &Snapshot, names: &Names) -> String {
-    let is_candidate = |node: &&NodeView| Standing::of(node, snapshot).is_active();
-    let candidates: Vec<NodeId> = snapshot
+fn candidates(cluster: &ClusterView, names: &ServerNames) -> String {
+    let is_candidate = |node: &&NodeView| ServerStatus::of(node, cluster).is_active();
+    let candidates: Vec<NodeId> = cluster
         .nodes
         .iter()
         .filter(is_candidate)
@@ -145,16 +153,21 @@ fn candidates(snapshot: &Snapshot, names: &Names) -> String {
 }
 
 /// Describes a leader that changes the voters, or sends a snapshot. `count` are the voters within its reach.
-fn occupation(leader: &NodeView, reach: &Reach, count: Count, names: &Names) -> Option<String> {
+fn occupation(
+    leader: &NodeView,
+    reach: &ReachableVoters,
+    count: Count,
+    names: &ServerNames,
+) -> Option<String> {
     let name = names.of(leader.id);
     if let Some(old) = count.outgoing {
         let lacking = [(old, "old"), (count.voters, "new")]
             .into_iter()
-            .find(|(share, _)| !share.is_enough());
+            .find(|(quorum_count, _)| !quorum_count.is_enough());
         return Some(match lacking {
-            Some((Share { has, of, .. }, which)) if !reach.is_enough => format!(
+            Some((QuorumCount { has, of, .. }, which)) if !reach.is_enough => format!(
                 "{name} changes the voters, but {} only {has} of the {of} {which} ones.",
-                reach.way.verb()
+                reach.direction.verb()
             ),
             // With a rule off, one majority is enough.
             Some(_) => format!("{name} changes the voters."),
@@ -180,14 +193,14 @@ fn occupation(leader: &NodeView, reach: &Reach, count: Count, names: &Names) -> 
 
 fn with_leader(
     leader: &NodeView,
-    reach: &Reach,
-    outlook: &Outlook<'_>,
+    reach: &ReachableVoters,
+    outlook: &ClusterOutlook<'_>,
     story: &Story,
-    status_of: StatusOf<'_>,
-) -> Sentence {
+    status_of: WriteStatusFn<'_>,
+) -> StyledSentence {
     let leads = format!("{} leads term {}", story.names().of(leader.id), leader.term);
     let count = Count::within(&outlook.members(leader), &reach.reached);
-    let (verb, shares) = (reach.way.verb(), count.of_all());
+    let (verb, shares) = (reach.direction.verb(), count.of_all());
 
     let text = if let Some(text) = occupation(leader, reach, count, story.names()) {
         text
@@ -202,7 +215,7 @@ fn with_leader(
         }
     } else if !count.is_all() {
         format!("{leads}. It {verb} {shares} voters, which is a majority.")
-    } else if leader.unknown.log || outlook.snapshot.is_observed {
+    } else if leader.unknown.log || outlook.cluster.is_observed {
         // A log says nothing about links, and nothing about a server that was killed.
         format!("{leads}.")
     } else {
@@ -212,18 +225,18 @@ fn with_leader(
 }
 
 fn with_leaders(
-    leaders: &[(&NodeView, Reach)],
-    outlook: &Outlook<'_>,
+    leaders: &[(&NodeView, ReachableVoters)],
+    outlook: &ClusterOutlook<'_>,
     story: &Story,
-    status_of: StatusOf<'_>,
-) -> Sentence {
+    status_of: WriteStatusFn<'_>,
+) -> StyledSentence {
     let (strong, weak): (Vec<_>, Vec<_>) = leaders.iter().partition(|(_, reach)| reach.is_enough);
     let name = |node: &NodeView| story.names().of(node.id);
     let verb = weak
         .iter()
-        .map(|(_, reach)| reach.way)
-        .reduce(|one, other| if one == other { one } else { Way::Mixed })
-        .unwrap_or(Way::Out)
+        .map(|(_, reach)| reach.direction)
+        .reduce(|one, other| if one == other { one } else { LostDirection::Mixed })
+        .unwrap_or(LostDirection::Out)
         .verb();
 
     // The leaders are ordered by term, the highest first.

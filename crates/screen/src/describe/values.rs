@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_server::__private::{Nested, Part};
+use raft_server::__private::{NestedPart, NestedValue};
 
 /// How a state lists an empty map. A map with entries is listed by them instead.
 pub(crate) const EMPTY_MAP: &str = "{}";
@@ -13,7 +13,7 @@ const DEPTH_MAX: usize = 8;
 
 /// A value in two states, which are called old and new.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Pair<'a> {
+pub(crate) struct ValuePair<'a> {
     /// Its name. Within another value, this ends with a colon or is empty.
     pub(crate) label: &'a str,
     /// `None` if only the other state has it.
@@ -23,16 +23,19 @@ pub(crate) struct Pair<'a> {
 }
 
 /// The parts of a nested value, in two states.
-pub(crate) struct Inside<'a> {
+pub(crate) struct NestedPairs<'a> {
     pub(crate) opening: &'a str,
-    pub(crate) pairs: Vec<Pair<'a>>,
+    pub(crate) pairs: Vec<ValuePair<'a>>,
     pub(crate) closing: &'a str,
 }
 
 /// Matches the values of two states by their names.
-pub(crate) fn pairs_of<'a>(old: &'a [(String, String)], new: &'a [(String, String)]) -> Vec<Pair<'a>> {
-    let parts = |state: &'a [(String, String)]| -> Vec<Part<'a>> {
-        state.iter().map(|(label, value)| Part { label, value }).collect()
+pub(crate) fn pairs_of<'a>(old: &'a [(String, String)], new: &'a [(String, String)]) -> Vec<ValuePair<'a>> {
+    let parts = |state: &'a [(String, String)]| -> Vec<NestedPart<'a>> {
+        state
+            .iter()
+            .map(|(label, value)| NestedPart { label, value })
+            .collect()
     };
     let mut pairs = matched(&parts(old), &parts(new), |part| part.label, 0);
 
@@ -46,7 +49,7 @@ pub(crate) fn pairs_of<'a>(old: &'a [(String, String)], new: &'a [(String, Strin
     pairs
 }
 
-impl<'a> Pair<'a> {
+impl<'a> ValuePair<'a> {
     pub(crate) fn differs(&self) -> bool {
         self.old != self.new
     }
@@ -54,7 +57,7 @@ impl<'a> Pair<'a> {
     /// Returns the smallest parts that differ, each with the path to it.
     pub(crate) fn differences(&self) -> Vec<(String, Self)> {
         let is_in_both = self.old.is_some() && self.new.is_some();
-        let Some(inside) = self.inside().filter(|_| is_in_both) else {
+        let Some(nested) = self.nested().filter(|_| is_in_both) else {
             return Vec::from_iter(self.differs().then(|| (String::new(), *self)));
         };
 
@@ -62,9 +65,9 @@ impl<'a> Pair<'a> {
         let mut differences = Vec::new();
         let mut old_place = 0;
         let mut new_place = 0;
-        for part in &inside.pairs {
+        for part in &nested.pairs {
             if part.differs() {
-                let step = inside.step_to(part, if part.new.is_some() { new_place } else { old_place });
+                let step = nested.step_to(part, if part.new.is_some() { new_place } else { old_place });
                 let deeper = part.differences().into_iter();
                 differences.extend(deeper.map(|(path, pair)| (format!("{step}{path}"), pair)));
             }
@@ -75,13 +78,13 @@ impl<'a> Pair<'a> {
     }
 
     /// Returns `None` if the value has no parts, or if they would not show how it differs.
-    pub(crate) fn inside(&self) -> Option<Inside<'a>> {
+    pub(crate) fn nested(&self) -> Option<NestedPairs<'a>> {
         let depth = Some(self.depth + 1).filter(|depth| *depth <= DEPTH_MAX)?;
         let split = |text: Option<&'a str>| text.map(|text| nested_or_empty(text).ok_or(())).transpose().ok();
         let old = split(self.old)?;
         let new = split(self.new)?;
 
-        let Nested { opening, closing, .. } = *new.as_ref().or(old.as_ref())?;
+        let NestedValue { opening, closing, .. } = *new.as_ref().or(old.as_ref())?;
         if old.as_ref().is_some_and(|old| old.opening != opening) {
             return None;
         }
@@ -105,8 +108,8 @@ impl<'a> Pair<'a> {
             .iter()
             .filter_map(|pair| pair.old)
             .eq(old.iter().map(|part| part.value));
-        let is_explained = !self.differs() || pairs.iter().any(Pair::differs);
-        (is_in_order && is_explained).then_some(Inside {
+        let is_explained = !self.differs() || pairs.iter().any(ValuePair::differs);
+        (is_in_order && is_explained).then_some(NestedPairs {
             opening,
             pairs,
             closing,
@@ -115,22 +118,22 @@ impl<'a> Pair<'a> {
 }
 
 /// An empty list or map has parts as well, so that its first part counts as added.
-fn nested_or_empty(text: &str) -> Option<Nested<'_>> {
+fn nested_or_empty(text: &str) -> Option<NestedValue<'_>> {
     if text != "[]" && text != EMPTY_MAP {
-        return Nested::of(text);
+        return NestedValue::of(text);
     }
     let (opening, closing) = text.split_at(1);
-    Some(Nested {
+    Some(NestedValue {
         opening,
         parts: Vec::new(),
         closing,
     })
 }
 
-impl Inside<'_> {
+impl NestedPairs<'_> {
     /// Returns the step from a value to one of its parts, as Rust would write it: `.owner`, `[3]`, `.0`.
     /// `place` counts the earlier parts.
-    fn step_to(&self, part: &Pair<'_>, place: usize) -> String {
+    fn step_to(&self, part: &ValuePair<'_>, place: usize) -> String {
         let name = part.label.trim_end().trim_end_matches(':');
         match (name, self.opening.ends_with('(')) {
             ("", true) if self.pairs.len() == 1 => String::new(),
@@ -143,18 +146,18 @@ impl Inside<'_> {
     }
 }
 
-fn is_one_replacement(old: &[Part<'_>], new: &[Part<'_>]) -> bool {
+fn is_one_replacement(old: &[NestedPart<'_>], new: &[NestedPart<'_>]) -> bool {
     old.len() == new.len() && old.iter().zip(new).filter(|(old, new)| old != new).count() == 1
 }
 
 /// Matches the parts that have the same key. If several have it, they match in their order. A part that is
 /// gone stays at its old place.
 fn matched<'a>(
-    old: &[Part<'a>],
-    new: &[Part<'a>],
-    key: fn(&Part<'a>) -> &'a str,
+    old: &[NestedPart<'a>],
+    new: &[NestedPart<'a>],
+    key: fn(&NestedPart<'a>) -> &'a str,
     depth: usize,
-) -> Vec<Pair<'a>> {
+) -> Vec<ValuePair<'a>> {
     let mut places: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
     for (place, part) in old.iter().enumerate().rev() {
         places.entry(key(part)).or_default().push(place);
@@ -164,7 +167,7 @@ fn matched<'a>(
     let mut gone: Vec<usize> = places.into_values().flatten().collect();
     gone.sort_unstable();
     let mut gone = gone.into_iter().peekable();
-    let removed = |place: usize| Pair {
+    let removed = |place: usize| ValuePair {
         label: old[place].label,
         old: Some(old[place].value),
         new: None,
@@ -179,7 +182,7 @@ fn matched<'a>(
             next_place = place + 1;
         }
         next_place = partner.map_or(next_place, |place| place + 1);
-        pairs.push(Pair {
+        pairs.push(ValuePair {
             label: part.label,
             old: partner.map(|place| old[place].value),
             new: Some(part.value),

@@ -12,13 +12,16 @@ use std::time::Duration;
 
 use raft_consensus::Rule;
 use raft_simulator::__private::explain::{
-    Fact, Failure, FailureKind, FaultKind, Misstep, Outlook, Violation, Wait, WaitKind,
+    ClusterOutlook, ElectionFailure, ElectionFailureKind, ExplainedViolation, FaultKind, StoryEvent,
+    UnsafeStep, WaitReason, WaitReasonKind,
 };
-use raft_simulator::__private::story::{Election, EventKind, Outcome, Repair, Row, Status, text_of};
+use raft_simulator::__private::story::{
+    ElectionSummary, LogRepair, RequestStatus, RowContent, RowEventKind, StoryRow, text_of,
+};
 use raft_simulator::check::Property;
 use raft_simulator::playground::Made;
 
-use self::chain::Chain;
+use self::chain::CauseChain;
 use crate::cluster::story::Story;
 
 /// A healthy cluster commits within this time.
@@ -26,7 +29,7 @@ const USUAL_TIME: Duration = Duration::from_millis(40);
 
 /// The cause of a row.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Explanation {
+pub(crate) struct RowExplanation {
     /// The index of the row.
     pub(crate) row: usize,
     /// The number of lines after which the row is explained.
@@ -36,7 +39,7 @@ pub(crate) struct Explanation {
     /// True if the row is a command without an outcome, such as a crash. It has no cause to ask for.
     pub(crate) is_command: bool,
     /// In the order of time. There is at least one.
-    pub(crate) steps: Vec<ChainStep>,
+    pub(crate) steps: Vec<CauseStep>,
     /// The line of the command without which it would not have happened.
     pub(crate) blamed: Option<usize>,
     /// The sentence after the steps, for something that does not happen.
@@ -45,7 +48,7 @@ pub(crate) struct Explanation {
 
 /// A step towards an outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct ChainStep {
+pub(crate) struct CauseStep {
     /// The index of its line.
     pub(crate) line: usize,
     /// A sentence without a full stop.
@@ -54,9 +57,9 @@ pub(crate) struct ChainStep {
     pub(crate) section: String,
 }
 
-impl Explanation {
+impl RowExplanation {
     /// Explains a row as it is `now`, after `passed` lines. A later row is explained as it will end.
-    pub(crate) fn of(story: &Story, place: usize, passed: usize, now: &Outlook<'_>) -> Self {
+    pub(crate) fn of(story: &Story, place: usize, passed: usize, now: &ClusterOutlook<'_>) -> Self {
         let is_later = story.rows().all()[place].first >= passed;
         let passed = if is_later {
             subject::stop_of(story, place) + 1
@@ -67,14 +70,14 @@ impl Explanation {
         let row = &story.rows().all()[place];
         let deciding = row.deciding_line(passed);
 
-        let mut chain = Chain::new(story);
+        let mut chain = CauseChain::new(story);
         let mut verdict = None;
         match row.after(passed) {
-            Outcome::Election(election) => verdict = of_election(&mut chain, row, election, passed),
-            Outcome::Violation(violation) => of_violation(&mut chain, violation, deciding),
-            Outcome::Repair(repair) => of_repair(&mut chain, row, repair, passed),
-            Outcome::Event(EventKind::NewServer(_), _) => of_new_server(&mut chain, deciding),
-            outcome => match outcome.requests().last() {
+            RowContent::Election(election) => verdict = of_election(&mut chain, row, election, passed),
+            RowContent::Violation(violation) => of_violation(&mut chain, violation, deciding),
+            RowContent::Repair(repair) => of_repair(&mut chain, row, repair, passed),
+            RowContent::Event(RowEventKind::NewServer(_), _) => of_new_server(&mut chain, deciding),
+            content => match content.requests().last() {
                 Some(request) => {
                     let now = (!is_later).then_some(now);
                     verdict = requests::explain(&mut chain, row, request, passed, now);
@@ -86,14 +89,14 @@ impl Explanation {
         let (mut steps, blamed) = chain.finish(deciding);
 
         // The line of a vote quotes the rule about logs, which a second vote does not break.
-        if let Outcome::Violation(Violation {
-            misstep: Some(Misstep::TwoVotes { .. }),
+        if let RowContent::Violation(ExplainedViolation {
+            unsafe_step: Some(UnsafeStep::TwoVotes { .. }),
             line: Some(id),
             ..
         }) = row.after(passed)
             && let Some(step) = steps
                 .iter_mut()
-                .find(|step| Some(step.line) == story.chronicle().line_of(*id))
+                .find(|step| Some(step.line) == story.history().line_of(*id))
         {
             Rule::OneVotePerTerm.section().clone_into(&mut step.section);
         }
@@ -102,7 +105,7 @@ impl Explanation {
             row: place,
             passed,
             titles: titles_of(row, passed),
-            is_command: matches!(row.latest(), Outcome::Actions(_)),
+            is_command: matches!(row.latest(), RowContent::Actions(_)),
             steps,
             blamed,
             verdict,
@@ -121,7 +124,7 @@ impl Explanation {
 
     /// Names the blamed command, unless it is the row's own.
     pub(crate) fn brief(&self, story: &Story) -> Option<String> {
-        let row = story.chronicle().row_of_line(self.blamed?)?;
+        let row = story.history().row_of_line(self.blamed?)?;
         (row != self.row).then(|| format!("cause: {}", story.rows().all()[row].action()))
     }
 }
@@ -133,20 +136,22 @@ pub(crate) fn without_section(text: &str) -> &str {
 }
 
 /// Says why a row is stuck, or has gone wrong, after `passed` lines.
-pub(crate) fn reason(story: &Story, place: usize, passed: usize, now: &Outlook<'_>) -> Option<String> {
+pub(crate) fn reason(story: &Story, place: usize, passed: usize, now: &ClusterOutlook<'_>) -> Option<String> {
     let row = &story.rows().all()[place];
     if row.first >= passed {
         return None;
     }
     let waiting = row.after(passed).requests().last();
-    let Some(request) = waiting.filter(|request| request.status() == Status::Waits) else {
+    let Some(request) = waiting.filter(|request| request.status() == RequestStatus::Waits) else {
         return row.reason(passed);
     };
 
-    let words = |wait: Wait| wait.kind.words(story.names());
-    let is_stuck = |wait: &Wait| match wait.kind {
-        WaitKind::OnTheWay => false,
-        WaitKind::HeldUp(..) | WaitKind::Unconfirmed(_) => now.snapshot.now.since(request.at) > USUAL_TIME,
+    let words = |wait: WaitReason| wait.kind.words(story.names());
+    let is_stuck = |wait: &WaitReason| match wait.kind {
+        WaitReasonKind::OnTheWay => false,
+        WaitReasonKind::HeldUp(..) | WaitReasonKind::Unconfirmed(_) => {
+            now.cluster.now.since(request.at) > USUAL_TIME
+        }
         _ => true,
     };
     let present = || now.wait(request).filter(is_stuck).map(words);
@@ -155,7 +160,7 @@ pub(crate) fn reason(story: &Story, place: usize, passed: usize, now: &Outlook<'
     }
 
     // A closed row tells its own moment. If its request still waits, an old reason would mislead.
-    let past = Wait::at_line(request, story.meaning(row.first)).map(words);
+    let past = WaitReason::at_line(request, story.meaning(row.first)).map(words);
     if subject::latest_word(story, place, passed) != place {
         return past;
     }
@@ -167,21 +172,26 @@ pub(crate) fn reason(story: &Story, place: usize, passed: usize, now: &Outlook<'
     })
 }
 
-fn titles_of(row: &Row, passed: usize) -> Vec<String> {
+fn titles_of(row: &StoryRow, passed: usize) -> Vec<String> {
     // The copies in a closed row are those of its own moment, but the explanation is about the present.
-    if matches!(row.after(passed), Outcome::Request(own) if own.status() == Status::Waits)
+    if matches!(row.after(passed), RowContent::Request(own) if own.status() == RequestStatus::Waits)
         && !row.is_open_after(passed)
     {
         return vec![format!("{}: pending", row.action())];
     }
 
     // The long form of a failure begins with the name of a file.
-    let is_failure = matches!(row.latest(), Outcome::Event(EventKind::Failure, _));
+    let is_failure = matches!(row.latest(), RowContent::Event(RowEventKind::Failure, _));
     let forms = row.sentences(passed).into_iter().skip(is_failure.into());
     forms.map(|form| text_of(&form)).collect()
 }
 
-fn of_election(chain: &mut Chain<'_>, row: &Row, election: &Election, passed: usize) -> Option<String> {
+fn of_election(
+    chain: &mut CauseChain<'_>,
+    row: &StoryRow,
+    election: &ElectionSummary,
+    passed: usize,
+) -> Option<String> {
     let story = chain.story;
     let names = story.names();
     let of_outsider = election.outsider.map(|id| {
@@ -197,7 +207,8 @@ fn of_election(chain: &mut Chain<'_>, row: &Row, election: &Election, passed: us
 
     // The attempt after a failed one knows why that has failed.
     let lines = row.lines.iter().rev().copied().filter(|line| *line < passed);
-    let mut campaigns = lines.filter(|line| matches!(story.meaning(*line).fact, Fact::Campaign { .. }));
+    let mut campaigns =
+        lines.filter(|line| matches!(story.meaning(*line).event, StoryEvent::Campaign { .. }));
     let latest = campaigns.clone().next();
     let has_failure = |line: &usize| {
         let timeout = story.meaning(*line).cause.timeout();
@@ -207,10 +218,10 @@ fn of_election(chain: &mut Chain<'_>, row: &Row, election: &Election, passed: us
 
     // The fault that keeps it from winning matters more than the one that began the elections.
     let timeout = story.meaning(campaign).cause.timeout();
-    let is_split = |failure: Failure| {
+    let is_split = |failure: ElectionFailure| {
         matches!(
             failure.kind,
-            FailureKind::Split | FailureKind::Taken | FailureKind::OldLog
+            ElectionFailureKind::Split | ElectionFailureKind::Taken | ElectionFailureKind::OldLog
         )
     };
     chain.follow_all([timeout
@@ -221,9 +232,9 @@ fn of_election(chain: &mut Chain<'_>, row: &Row, election: &Election, passed: us
     let failure = election.failure?;
     let is_told = timeout.is_some_and(|timeout| timeout.silence.is_none());
     match failure.kind {
-        FailureKind::Removed => of_outsider,
+        ElectionFailureKind::Removed => of_outsider,
         _ if !is_told => Some(format!("There is no winner, because {}.", failure.words(names))),
-        FailureKind::Split => {
+        ElectionFailureKind::Split => {
             let equal = story.meaning(campaign).faults.find(&FaultKind::EqualTimeouts);
             chain.follow_all([equal.and_then(|fault| fault.origin)]);
             let but = if equal.is_some() {
@@ -235,24 +246,22 @@ fn of_election(chain: &mut Chain<'_>, row: &Row, election: &Election, passed: us
                 "Raft relies on random timeouts to break such a tie (§5.2){but}."
             ))
         }
-        FailureKind::ShortTimeout(_) | FailureKind::SlowNetwork => {
+        ElectionFailureKind::ShortTimeout(_) | ElectionFailureKind::SlowNetwork => {
             Some("A timeout must be much longer than a round trip (§5.6).".to_owned())
         }
         _ => None,
     }
 }
 
-fn of_violation(chain: &mut Chain<'_>, violation: &Violation, deciding: usize) {
+fn of_violation(chain: &mut CauseChain<'_>, violation: &ExplainedViolation, deciding: usize) {
     let story = chain.story;
     chain.add(deciding);
-    let line = match violation.misstep {
-        Some(Misstep::Other(_)) => violation
-            .line
-            .and_then(|id| story.chronicle().lines_at(id).next()),
+    let line = match violation.unsafe_step {
+        Some(UnsafeStep::Other(_)) => violation.line.and_then(|id| story.history().lines_at(id).next()),
         _ => chain.line(violation.line),
     };
-    match (line, &violation.misstep) {
-        (Some(line), Some(misstep)) => chain.add_as(line, misstep.words(story.names())),
+    match (line, &violation.unsafe_step) {
+        (Some(line), Some(unsafe_step)) => chain.add_as(line, unsafe_step.words(story.names())),
         (Some(line), None) => drop(chain.add(line)),
         (None, _) => {}
     }
@@ -262,7 +271,7 @@ fn of_violation(chain: &mut Chain<'_>, violation: &Violation, deciding: usize) {
     }
 }
 
-fn of_repair(chain: &mut Chain<'_>, row: &Row, repair: &Repair, passed: usize) {
+fn of_repair(chain: &mut CauseChain<'_>, row: &StoryRow, repair: &LogRepair, passed: usize) {
     let deciding = row.deciding_line(passed);
     let story = chain.story;
     chain.follow_all(story.meaning(row.first).cause.after.iter().copied().map(Some));
@@ -278,7 +287,7 @@ fn of_repair(chain: &mut Chain<'_>, row: &Row, repair: &Repair, passed: usize) {
 }
 
 /// Adds the steps of a repair by a snapshot: the leader discards entries, sends it, and the follower installs it.
-fn of_snapshot(chain: &mut Chain<'_>, row: &Row, repair: &Repair, passed: usize) {
+fn of_snapshot(chain: &mut CauseChain<'_>, row: &StoryRow, repair: &LogRepair, passed: usize) {
     let story = chain.story;
     let mut lines = row.lines.iter().copied().filter(|line| *line < passed);
     let sending = Made::Sending {
@@ -288,15 +297,16 @@ fn of_snapshot(chain: &mut Chain<'_>, row: &Row, repair: &Repair, passed: usize)
         return;
     };
 
-    let taken = (0..sent)
-        .rfind(|line| story[*line].node == story[sent].node && story.meaning(*line).fact == Fact::Snapshot);
-    let installed = lines.find(|line| matches!(story.meaning(*line).fact, Fact::Installed { .. }));
+    let taken = (0..sent).rfind(|line| {
+        story[*line].node == story[sent].node && story.meaning(*line).event == StoryEvent::Snapshot
+    });
+    let installed = lines.find(|line| matches!(story.meaning(*line).event, StoryEvent::Installed { .. }));
     for line in [taken, Some(sent), installed].into_iter().flatten() {
         chain.add(line);
     }
 }
 
-fn of_new_server(chain: &mut Chain<'_>, deciding: usize) {
+fn of_new_server(chain: &mut CauseChain<'_>, deciding: usize) {
     let change = subject::last_change(chain.story, deciding + 1);
     chain.follow_all([change.map(|change| change.lines.sent)]);
     chain.follow(deciding);

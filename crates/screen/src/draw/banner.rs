@@ -6,24 +6,24 @@ use ratatui::layout::Rect;
 use super::text::{Pen, width, wrap, wrap_rows};
 use crate::cluster::session::Banner;
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// Returns the height of the banner. The mistake of a user's state machine has two states, which must both fit.
-pub(super) fn rows(scene: &Scene<'_>, columns: u16) -> u16 {
-    let own = scene
+pub(super) fn rows(input: &PaneInput<'_>, columns: u16) -> u16 {
+    let own = input
         .view
         .violation
         .as_ref()
-        .filter(|_| scene.story.played().is_own());
+        .filter(|_| input.story.machine_vtable().is_own());
     let needed = own.map_or(0, |banner| {
-        wrap(&message(scene, banner), columns.saturating_sub(2)).len()
+        wrap(&message(input, banner), columns.saturating_sub(2)).len()
     });
     u16::try_from(needed).unwrap_or(u16::MAX).clamp(2, 4)
 }
 
-fn message(scene: &Scene<'_>, banner: &Banner) -> String {
-    let harm = match (scene.harm(), scene.misstep()) {
-        (Some(harm), Some(misstep)) => format!("{harm}: {misstep}. "),
+fn message(input: &PaneInput<'_>, banner: &Banner) -> String {
+    let harm = match (input.harm(), input.unsafe_step()) {
+        (Some(harm), Some(unsafe_step)) => format!("{harm}: {unsafe_step}. "),
         (Some(harm), None) => format!("{harm}. "),
         (None, _) => String::new(),
     };
@@ -31,16 +31,16 @@ fn message(scene: &Scene<'_>, banner: &Banner) -> String {
         "{} {harm}Violated: {}. {}",
         glyph::DOWN,
         banner.property,
-        scene.detail_of(banner)
+        input.detail_of(banner)
     )
 }
 
-pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let Some(banner) = &scene.view.violation else {
+pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let Some(banner) = &input.view.violation else {
         return;
     };
     buffer.set_style(area, theme.alarm);
-    let message = message(scene, banner);
+    let message = message(input, banner);
     let hint = format!("Enter why · {} s", banner.at);
     let lines = wrap_rows(&message, area.width.saturating_sub(2), area.height);
     for (row, line) in (0..area.height).zip(&lines) {

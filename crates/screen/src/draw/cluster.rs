@@ -8,109 +8,109 @@ mod route;
 mod seating;
 mod wires;
 
-use raft_simulator::playground::Snapshot;
+use raft_simulator::playground::ClusterView;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Modifier;
 
-use self::client::Corner;
-pub(super) use self::seating::Seating;
+use self::client::ClientCorner;
+pub(super) use self::seating::ServerLayout;
 use super::text::{Pen, longest};
 use super::{Hit, pane};
 use crate::describe::election;
-use crate::describe::faults::{Fault, Site};
-use crate::describe::groups::Group;
+use crate::describe::faults::{FaultLabel, FaultSite};
+use crate::describe::groups::PartitionGroup;
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::{Overlay, Pane, Scene};
+use crate::state::view::{Overlay, Pane, PaneInput};
 
 /// Height from which the pane keeps its frame around islands.
 const ROOMY_FROM: u16 = 16;
 
 /// The parts of the pane.
-struct Parts {
+struct ClusterPaneParts {
     has_frame: bool,
     inner: Rect,
-    client: Option<Corner>,
-    seating: Seating,
+    client: Option<ClientCorner>,
+    layout: ServerLayout,
 }
 
-impl Parts {
-    fn of(scene: &Scene<'_>, area: Rect) -> Option<Self> {
-        let has_frame = !scene.view.presents && (area.height >= ROOMY_FROM || scene.groups().len() < 2);
+impl ClusterPaneParts {
+    fn of(input: &PaneInput<'_>, area: Rect) -> Option<Self> {
+        let has_frame = !input.view.presents && (area.height >= ROOMY_FROM || input.groups().len() < 2);
         let inner = if has_frame { pane::inner(area) } else { area };
 
         // On a projector, the servers are centred until there is a client. A scene keeps the client's
         // place, because the leader's count is drawn there, and the notes can refer to it.
-        let view = scene.view;
+        let view = input.view;
         let has_place = !view.presents || !view.requests.is_empty() || !view.notes.steps.is_empty();
 
         // Many servers need the client's place, too.
         let mut rest = inner;
-        let client = has_place.then(|| Corner::take(&mut rest)).flatten();
-        let beside_client = Seating::of(scene, rest);
-        let (client, seating) = match beside_client {
-            Some(seating) => (client, seating),
-            None => (None, Seating::of(scene, inner)?),
+        let client = has_place.then(|| ClientCorner::take(&mut rest)).flatten();
+        let beside_client = ServerLayout::of(input, rest);
+        let (client, layout) = match beside_client {
+            Some(layout) => (client, layout),
+            None => (None, ServerLayout::of(input, inner)?),
         };
         Some(Self {
             has_frame,
             inner,
             client,
-            seating,
+            layout,
         })
     }
 }
 
 /// True if a pane of this size has room for all servers.
-pub(super) fn fits(scene: &Scene<'_>, area: Rect) -> bool {
-    Parts::of(scene, area).is_some()
+pub(super) fn fits(input: &PaneInput<'_>, area: Rect) -> bool {
+    ClusterPaneParts::of(input, area).is_some()
 }
 
 /// Draws the pane. Returns true if it has room for the client.
 pub(super) fn draw(
-    scene: &Scene<'_>,
-    faults: &[Fault],
+    input: &PaneInput<'_>,
+    faults: &[FaultLabel],
     shows_counts: bool,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) -> bool {
-    let Some(parts) = Parts::of(scene, area) else {
+    let Some(parts) = ClusterPaneParts::of(input, area) else {
         return false;
     };
     if parts.has_frame {
-        pane::draw("Cluster", &legend(scene), theme, area, buffer);
+        pane::draw("Cluster", &legend(input), theme, area, buffer);
     }
 
-    draw_seating(scene, &parts.seating, faults, theme, buffer);
+    draw_seating(input, &parts.layout, faults, theme, buffer);
     if let Some(client) = &parts.client {
-        client.draw_texts(scene, shows_counts, theme, buffer);
-        client.draw(scene, &parts.seating, parts.inner, theme, buffer);
+        client.draw_texts(input, shows_counts, theme, buffer);
+        client.draw(input, &parts.layout, parts.inner, theme, buffer);
     }
     parts.client.is_some()
 }
 
 /// Explains the signs that stay on the screen for a while. A message explains itself.
-fn legend(scene: &Scene<'_>) -> String {
-    let snapshot = scene.snapshot;
-    if matches!(scene.view.overlay, Some(Overlay::Why(_))) {
-        let is_ahead = scene.journey.cursor >= Some(scene.journey.passed(scene.story.len()));
+fn legend(input: &PaneInput<'_>) -> String {
+    let cluster = input.snapshot;
+    if matches!(input.view.overlay, Some(Overlay::Why(_))) {
+        let is_ahead = input.journey.cursor >= Some(input.journey.passed(input.story.len()));
         if is_ahead {
             "just before this step".to_owned()
         } else {
-            format!("at {} s", snapshot.now)
+            format!("at {} s", cluster.now)
         }
-    } else if lines::few_working_links(scene).is_some() {
+    } else if lines::few_working_links(input).is_some() {
         "only these links work".to_owned()
-    } else if !scene.cut_links().is_empty() {
+    } else if !input.cut_links().is_empty() {
         format!("{} cut link", glyph::DOWN)
-    } else if has_verdict(scene) {
+    } else if has_verdict(input) {
         "in parentheses: what only you know".to_owned()
-    } else if is_tied(snapshot) {
+    } else if is_tied(cluster) {
         "line: a vote".to_owned()
-    } else if snapshot.is_observed {
+    } else if cluster.is_observed {
         String::new()
-    } else if snapshot.leaders().is_empty() {
+    } else if cluster.leaders().is_empty() {
         format!("{} election timer", glyph::LINE)
     } else {
         format!("{} heartbeat", glyph::HEARTBEAT)
@@ -118,45 +118,45 @@ fn legend(scene: &Scene<'_>) -> String {
 }
 
 /// True if a verdict on a role or a request is in the picture.
-fn has_verdict(scene: &Scene<'_>) -> bool {
-    let mut nodes = scene.snapshot.nodes.iter();
-    let mut requests = scene.view.shown_requests().iter();
-    nodes.any(|node| scene.verdict_on_role(node).is_some())
-        || requests.any(|bar| scene.verdict_on_request(bar).is_some())
+fn has_verdict(input: &PaneInput<'_>) -> bool {
+    let mut nodes = input.snapshot.nodes.iter();
+    let mut requests = input.view.shown_requests().iter();
+    nodes.any(|node| input.verdict_on_role(node).is_some())
+        || requests.any(|bar| input.verdict_on_request(bar).is_some())
 }
 
 /// True if several candidates have votes of other servers.
-fn is_tied(snapshot: &Snapshot) -> bool {
-    let votes = election::votes(snapshot);
+fn is_tied(cluster: &ClusterView) -> bool {
+    let votes = election::votes(cluster);
     votes.iter().any(|vote| vote.candidate != votes[0].candidate)
 }
 
 /// Draws the islands with their servers and messages.
 pub(super) fn draw_seating(
-    scene: &Scene<'_>,
-    seating: &Seating,
-    faults: &[Fault],
+    input: &PaneInput<'_>,
+    layout: &ServerLayout,
+    faults: &[FaultLabel],
     theme: &Theme,
     buffer: &mut Buffer,
 ) {
-    for island in &seating.islands {
+    for island in &layout.islands {
         if let Some(frame) = island.frame {
             draw_island(&island.group, theme, frame, buffer);
         }
         for (id, area) in &island.seats {
-            if let Some(node) = scene.snapshot.node(*id) {
+            if let Some(node) = input.snapshot.node(*id) {
                 let fault = faults
                     .iter()
                     .filter(|fault| !fault.is_hidden)
-                    .find(|fault| [Site::Server(*id), Site::AllDisks].contains(&fault.site));
-                card::draw(scene, node, fault, theme, *area, buffer);
+                    .find(|fault| [FaultSite::Server(*id), FaultSite::AllDisks].contains(&fault.site));
+                card::draw(input, node, fault, theme, *area, buffer);
             }
         }
-        wires::draw(scene, island, faults, theme, buffer);
+        wires::draw(input, island, faults, theme, buffer);
     }
 }
 
-fn draw_island(group: &Group, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+fn draw_island(group: &PartitionGroup, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let style = match group.is_majority {
         Some(true) => theme.good,
         Some(false) => theme.wall,
@@ -171,7 +171,7 @@ fn draw_island(group: &Group, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     }
 }
 
-pub(super) fn hit(scene: &Scene<'_>, area: Rect, place: Position) -> Hit {
-    let node = Parts::of(scene, area).and_then(|parts| parts.seating.node_at(place));
+pub(super) fn hit(input: &PaneInput<'_>, area: Rect, place: Position) -> Hit {
+    let node = ClusterPaneParts::of(input, area).and_then(|parts| parts.layout.node_at(place));
     node.map_or(Hit::Pane(Pane::Cluster), Hit::Node)
 }

@@ -1,23 +1,23 @@
 //! The comparison of two branches: the picture of each one, and the outcomes in which they differ.
 
-use raft_simulator::__private::Names;
-use raft_simulator::playground::{NodeView, Snapshot};
+use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::{ClusterView, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::Modifier;
 
-use super::cluster::{self, Seating};
+use super::cluster::{self, ServerLayout};
 use super::layout::{take_left, take_top};
-use super::logs::table::{self, Table};
-use super::story::{Item, Lifelines, draw_item};
+use super::logs::table::{self, LogTable};
+use super::story::{LifelineColumns, StoryItem, draw_item};
 use super::text::Pen;
 use super::{label, logs, pane, status};
-use crate::cluster::compare::{Compared, Comparison};
+use crate::cluster::compare::{ComparedBranch, Comparison};
 use crate::cluster::position::PRESENT;
-use crate::describe::server::Standing;
-use crate::describe::verdict::Verdict;
+use crate::describe::server::ServerStatus;
+use crate::describe::verdict::ObserverRemark;
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::{Pace, Scene, View};
+use crate::state::view::{Pace, PaneInput, View};
 
 /// Width of the gap between the branches.
 const GUTTER: u16 = 3;
@@ -29,9 +29,9 @@ const LIFELINES_FROM: u16 = 46;
 const CARD_ROWS: u16 = 13;
 
 pub fn draw(
-    scene: &Scene<'_>,
+    input: &PaneInput<'_>,
     comparison: &Comparison,
-    compared: &[Compared; 2],
+    compared: &[ComparedBranch; 2],
     theme: &Theme,
     screen: Rect,
     buffer: &mut Buffer,
@@ -49,11 +49,11 @@ pub fn draw(
     let views = compared.each_ref().map(|side| View {
         // Neither Story has a cursor.
         pace: Pace::Running,
-        host: scene.view.host,
+        host: input.view.host,
         requests: side.requests.clone(),
         ..View::default()
     });
-    let scenes = [0, 1].map(|side| Scene {
+    let scenes = [0, 1].map(|side| PaneInput {
         snapshot: &comparison.sides[side].snapshot,
         story: &compared[side].story,
         journey: &PRESENT,
@@ -63,23 +63,23 @@ pub fn draw(
     });
 
     // The logs get their rows first. The last row of a table counts copies, which is left out.
-    let most = |rows: &dyn Fn(&Scene<'_>) -> u16| scenes.iter().map(rows).max().unwrap_or(0);
-    let client_rows = most(&|scene| {
-        if scene.view.requests.is_empty() {
+    let most = |rows: &dyn Fn(&PaneInput<'_>) -> u16| scenes.iter().map(rows).max().unwrap_or(0);
+    let client_rows = most(&|input| {
+        if input.view.requests.is_empty() {
             0
         } else {
             status::ROWS
         }
     });
     let room = rest.height.saturating_sub(1 + client_rows + STORY_ROWS);
-    let log_rows = most(&|scene| table::rows(scene, 1) - 1).min(room);
+    let log_rows = most(&|input| table::rows(input, 1) - 1).min(room);
 
-    let names = label::cut(scene.story.names(), label::ORDINARY_NAME);
+    let names = label::cut(input.story.names(), label::ORDINARY_NAME);
     titles(
         comparison,
         &names,
         theme,
-        &Columns::of(take_top(&mut rest, 1)),
+        &BranchColumns::of(take_top(&mut rest, 1)),
         buffer,
     );
     draw_cards(
@@ -91,46 +91,53 @@ pub fn draw(
     );
     draw_logs(
         &scenes,
-        &Columns::of(take_top(&mut rest, log_rows)),
+        &BranchColumns::of(take_top(&mut rest, log_rows)),
         theme,
         buffer,
     );
 
-    let clients = Columns::of(take_top(&mut rest, client_rows));
-    for (scene, area) in scenes.iter().zip(clients.sides) {
-        status::draw_requests(scene, theme, area, buffer);
+    let clients = BranchColumns::of(take_top(&mut rest, client_rows));
+    for (input, area) in scenes.iter().zip(clients.sides) {
+        status::draw_requests(input, theme, area, buffer);
     }
     clients.divide(theme, buffer);
-    stories(&scenes, comparison, compared, theme, &Columns::of(rest), buffer);
+    stories(
+        &scenes,
+        comparison,
+        compared,
+        theme,
+        &BranchColumns::of(rest),
+        buffer,
+    );
 }
 
 /// Draws the cards of both branches in rows that it takes from `rest`, if they fit.
-fn draw_cards(scenes: &[Scene<'_>; 2], height: u16, rest: &mut Rect, theme: &Theme, buffer: &mut Buffer) {
-    let columns = Columns::of(Rect { height, ..*rest });
-    let seatings =
-        [0, 1].map(|side| Seating::of(&scenes[side], columns.sides[side]).filter(Seating::has_frames));
-    let [Some(one), Some(other)] = seatings else {
+fn draw_cards(scenes: &[PaneInput<'_>; 2], height: u16, rest: &mut Rect, theme: &Theme, buffer: &mut Buffer) {
+    let columns = BranchColumns::of(Rect { height, ..*rest });
+    let layouts = [0, 1]
+        .map(|side| ServerLayout::of(&scenes[side], columns.sides[side]).filter(ServerLayout::has_frames));
+    let [Some(one), Some(other)] = layouts else {
         return;
     };
 
     take_top(rest, height);
-    for (scene, seating) in scenes.iter().zip([one, other]) {
-        cluster::draw_seating(scene, &seating, &[], theme, buffer);
+    for (input, layout) in scenes.iter().zip([one, other]) {
+        cluster::draw_seating(input, &layout, &[], theme, buffer);
     }
     columns.divide(theme, buffer);
 }
 
-fn draw_logs(scenes: &[Scene<'_>; 2], columns: &Columns, theme: &Theme, buffer: &mut Buffer) {
-    let tables = [0, 1].map(|side| Table::of(&scenes[side], columns.sides[side], false));
-    for (scene, table) in scenes.iter().zip(&tables) {
-        logs::draw(scene, table, theme, buffer);
+fn draw_logs(scenes: &[PaneInput<'_>; 2], columns: &BranchColumns, theme: &Theme, buffer: &mut Buffer) {
+    let tables = [0, 1].map(|side| LogTable::of(&scenes[side], columns.sides[side], false));
+    for (input, table) in scenes.iter().zip(&tables) {
+        logs::draw(input, table, theme, buffer);
     }
 
     // The mark is in the row that the server has on the left.
-    let [own, other] = scenes.each_ref().map(|scene| scene.snapshot);
-    let state = |node: &NodeView, snapshot: &Snapshot| {
+    let [own, other] = scenes.each_ref().map(|input| input.snapshot);
+    let state = |node: &NodeView, cluster: &ClusterView| {
         (
-            Standing::of(node, snapshot),
+            ServerStatus::of(node, cluster),
             node.term,
             node.commit,
             node.log.last_position(),
@@ -149,12 +156,12 @@ fn draw_logs(scenes: &[Scene<'_>; 2], columns: &Columns, theme: &Theme, buffer: 
 }
 
 /// The columns of the two branches, and the gap between them.
-struct Columns {
+struct BranchColumns {
     sides: [Rect; 2],
     gutter: Rect,
 }
 
-impl Columns {
+impl BranchColumns {
     fn of(inner: Rect) -> Self {
         let column = inner.width.saturating_sub(GUTTER) / 2;
         let at = |x: u16, width: u16| Rect { x, width, ..inner };
@@ -186,7 +193,13 @@ impl Columns {
     }
 }
 
-fn titles(comparison: &Comparison, names: &Names, theme: &Theme, columns: &Columns, buffer: &mut Buffer) {
+fn titles(
+    comparison: &Comparison,
+    names: &ServerNames,
+    theme: &Theme,
+    columns: &BranchColumns,
+    buffer: &mut Buffer,
+) {
     for (side, area) in comparison.sides.iter().zip(columns.sides) {
         let leaders = side.snapshot.leaders();
         let leads: Vec<String> = leaders
@@ -194,7 +207,7 @@ fn titles(comparison: &Comparison, names: &Names, theme: &Theme, columns: &Colum
             .map(|leader| {
                 let name = names.of(leader.id);
                 let title = format!("{} {name} t{}", glyph::LEADER, leader.term);
-                match Verdict::of_leader(leader, &side.snapshot, name) {
+                match ObserverRemark::of_leader(leader, &side.snapshot, name) {
                     Some(verdict) => format!("{title} {}", verdict.brief()),
                     None => title,
                 }
@@ -216,18 +229,18 @@ fn titles(comparison: &Comparison, names: &Names, theme: &Theme, columns: &Colum
 }
 
 fn stories(
-    scenes: &[Scene<'_>; 2],
+    scenes: &[PaneInput<'_>; 2],
     comparison: &Comparison,
-    compared: &[Compared; 2],
+    compared: &[ComparedBranch; 2],
     theme: &Theme,
-    columns: &Columns,
+    columns: &BranchColumns,
     buffer: &mut Buffer,
 ) {
-    for (side, scene) in scenes.iter().enumerate() {
+    for (side, input) in scenes.iter().enumerate() {
         let mut area = columns.sides[side];
         let marks = take_left(&mut area, 1);
         let lifelines =
-            Lifelines::of(scene.snapshot, area).filter(|_| columns.sides[0].width >= LIFELINES_FROM);
+            LifelineColumns::of(input.snapshot, area).filter(|_| columns.sides[0].width >= LIFELINES_FROM);
         let mut title = Pen::new(buffer, area, 0);
         if let Some(lifelines) = &lifelines {
             lifelines.draw_numbers(theme, &mut title);
@@ -240,8 +253,8 @@ fn stories(
                 Pen::new(buffer, marks, y).put(glyph::CONFLICT, theme.warn);
             }
             draw_item(
-                scene,
-                &Item::Row(row),
+                input,
+                &StoryItem::Row(row),
                 lifelines.as_ref(),
                 theme,
                 &mut Pen::new(buffer, area, y),

@@ -11,8 +11,8 @@ use super::layout::{take_bottom, take_top};
 use super::text::{Pen, width, wrap};
 use super::{Hit, palette, pane};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::course::{Button, List, Panel, Paragraph, ParagraphKind, Score};
-use crate::state::view::{Host, Scene};
+use crate::state::course::{Button, LevelScore, List, Panel, Paragraph, ParagraphKind};
+use crate::state::view::{Host, PaneInput};
 
 /// Maximum width. Longer lines are hard to read.
 const WIDTH: u16 = 100;
@@ -22,7 +22,7 @@ const HEIGHT: u16 = 32;
 const TEXT_ROWS: u16 = 9;
 
 /// The areas of the screen.
-struct Parts {
+struct CourseAreas {
     header: Rect,
     picture: Rect,
     text: Rect,
@@ -30,7 +30,7 @@ struct Parts {
 }
 
 /// A line of the text.
-struct Line {
+struct CourseLine {
     kind: ParagraphKind,
     text: String,
     /// The number of the choice that the line belongs to.
@@ -38,16 +38,16 @@ struct Line {
 }
 
 /// A key in the rows at the bottom.
-struct Placed {
+struct PlacedButton {
     button: Button,
     area: Rect,
 }
 
-impl Parts {
-    fn of(scene: &Scene<'_>, panel: &Panel, screen: Rect) -> Self {
+impl CourseAreas {
+    fn of(input: &PaneInput<'_>, panel: &Panel, screen: Rect) -> Self {
         let mut rest = pane::centered(screen, WIDTH, HEIGHT, 0);
         let header = take_top(&mut rest, 1);
-        let rows = placed(scene, panel, Rect { y: 0, ..rest })
+        let rows = placed(input, panel, Rect { y: 0, ..rest })
             .last()
             .map_or(0, |key| key.area.bottom());
         let keys = take_bottom(&mut rest, rows);
@@ -63,33 +63,33 @@ impl Parts {
     }
 }
 
-pub(super) fn draw(scene: &Scene<'_>, panel: &Panel, theme: &Theme, screen: Rect, buffer: &mut Buffer) {
-    let parts = Parts::of(scene, panel, screen);
-    draw_header(panel, theme, parts.header, buffer);
+pub(super) fn draw(input: &PaneInput<'_>, panel: &Panel, theme: &Theme, screen: Rect, buffer: &mut Buffer) {
+    let areas = CourseAreas::of(input, panel, screen);
+    draw_header(panel, theme, areas.header, buffer);
     if let Some(list) = &panel.list {
-        draw_list(list, theme, parts.picture.union(parts.text), buffer);
+        draw_list(list, theme, areas.picture.union(areas.text), buffer);
     } else if let Some(drill) = &panel.drill {
         drill::draw(
             drill,
             &panel.paragraphs,
             theme,
-            parts.picture.union(parts.text),
+            areas.picture.union(areas.text),
             buffer,
         );
     } else {
-        picture::draw(scene, &panel.knows, theme, parts.picture, buffer);
-        draw_text(panel, theme, parts.text, buffer);
+        picture::draw(input, &panel.knows, theme, areas.picture, buffer);
+        draw_text(panel, theme, areas.text, buffer);
     }
-    if let Some(id) = scene
+    if let Some(id) = input
         .view
-        .selected(scene.snapshot)
+        .selected(input.snapshot)
         .filter(|_| !panel.tools.is_empty() && panel.list.is_none())
     {
-        Pen::new(buffer, parts.keys, 0)
+        Pen::new(buffer, areas.keys, 0)
             .skip(1)
             .write(&format!("{id}:"), theme.strong);
     }
-    for Placed { button, area } in placed(scene, panel, parts.keys) {
+    for PlacedButton { button, area } in placed(input, panel, areas.keys) {
         let (label, is_wanted) = (button.label.to_lowercase(), panel.wanted == Some(button.key));
         Pen::new(buffer, area, 0)
             .write(button.key, if is_wanted { theme.chosen } else { theme.accent })
@@ -137,14 +137,14 @@ fn draw_header(panel: &Panel, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     pen.skip(1).align_right(width(&place) + 1).write(&place, plain);
 }
 
-fn lines(panel: &Panel, columns: u16) -> Vec<Line> {
+fn lines(panel: &Panel, columns: u16) -> Vec<CourseLine> {
     let room = columns.saturating_sub(4);
     let mut lines = Vec::new();
     let mut add = |kind, text: &str, choice: Option<usize>| {
         lines.extend(
             wrap(text, room)
                 .into_iter()
-                .map(|text| Line { kind, text, choice }),
+                .map(|text| CourseLine { kind, text, choice }),
         );
     };
     if let Some(score) = &panel.level {
@@ -194,7 +194,7 @@ fn draw_text(panel: &Panel, theme: &Theme, area: Rect, buffer: &mut Buffer) {
         None => format!("Predict: press 1 to {}", panel.choices.len()),
     };
     let inner = match &panel.level {
-        Some(Score { won: Some(won), .. }) => {
+        Some(LevelScore { won: Some(won), .. }) => {
             let inner = pane::draw_box(won, "", theme, area, buffer);
             let title = Rect::new(area.x + 1, area.y, width(won) + 2, 1);
             buffer.set_style(
@@ -276,8 +276,8 @@ fn draw_list(list: &List, theme: &Theme, area: Rect, buffer: &mut Buffer) {
 
 /// Places the tools in the first row and the other keys below. Rows that are too long continue in the
 /// next one.
-fn placed(scene: &Scene<'_>, panel: &Panel, area: Rect) -> Vec<Placed> {
-    let quit = (scene.view.host == Host::Terminal).then(|| Button::new("q", "Quit"));
+fn placed(input: &PaneInput<'_>, panel: &Panel, area: Rect) -> Vec<PlacedButton> {
+    let quit = (input.view.host == Host::Terminal).then(|| Button::new("q", "Quit"));
     // A drill has no box of text, whose edge would name these keys.
     let onward = panel
         .drill
@@ -311,7 +311,7 @@ fn placed(scene: &Scene<'_>, panel: &Panel, area: Rect) -> Vec<Placed> {
             if x + columns > area.right() {
                 (x, y) = (area.x + indent, y + 1);
             }
-            placed.push(Placed {
+            placed.push(PlacedButton {
                 button,
                 area: Rect::new(x, y, columns, 1),
             });
@@ -323,31 +323,31 @@ fn placed(scene: &Scene<'_>, panel: &Panel, area: Rect) -> Vec<Placed> {
 }
 
 /// Returns the key that a click at this position presses.
-pub(super) fn key_at(scene: &Scene<'_>, panel: &Panel, screen: Rect, place: Position) -> Option<String> {
-    let parts = Parts::of(scene, panel, screen);
-    let is_asked = panel.list.is_none() && !parts.keys.contains(place);
+pub(super) fn key_at(input: &PaneInput<'_>, panel: &Panel, screen: Rect, place: Position) -> Option<String> {
+    let areas = CourseAreas::of(input, panel, screen);
+    let is_asked = panel.list.is_none() && !areas.keys.contains(place);
     if let Some(drill) = panel.drill.as_ref().filter(|_| is_asked) {
-        return drill::choice_at(drill, parts.picture.union(parts.text), place)
+        return drill::choice_at(drill, areas.picture.union(areas.text), place)
             .map(|number| number.to_string());
     }
-    if parts.text.contains(place) && panel.list.is_none() {
-        let row = usize::from(place.y - parts.text.y).checked_sub(1)?;
-        return match lines(panel, parts.text.width)
+    if areas.text.contains(place) && panel.list.is_none() {
+        let row = usize::from(place.y - areas.text.y).checked_sub(1)?;
+        return match lines(panel, areas.text.width)
             .get(row)
             .and_then(|line| line.choice)
         {
             Some(number) => Some(number.to_string()),
-            None => (place.y + 1 == parts.text.bottom()).then(|| "Enter".to_owned()),
+            None => (place.y + 1 == areas.text.bottom()).then(|| "Enter".to_owned()),
         };
     }
-    let mut keys = placed(scene, panel, parts.keys).into_iter();
+    let mut keys = placed(input, panel, areas.keys).into_iter();
     keys.find(|key| key.area.contains(place))
         .map(|key| key.button.key.to_owned())
 }
 
-pub(super) fn hit(scene: &Scene<'_>, panel: &Panel, screen: Rect, place: Position) -> Hit {
-    let picture = Parts::of(scene, panel, screen).picture;
-    let server = picture::server_at(scene, &panel.knows, picture, place);
+pub(super) fn hit(input: &PaneInput<'_>, panel: &Panel, screen: Rect, place: Position) -> Hit {
+    let picture = CourseAreas::of(input, panel, screen).picture;
+    let server = picture::server_at(input, &panel.knows, picture, place);
     server
         .filter(|_| panel.list.is_none() && panel.drill.is_none())
         .map_or(Hit::Nothing, Hit::Node)

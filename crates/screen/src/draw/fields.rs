@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::{LogIndex, Message, NodeId, Term};
-use raft_simulator::__private::Names;
-use raft_simulator::playground::{Condition, MessageView, NodeView, PeerView, RoleView, Snapshot};
+use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::{ClusterView, Condition, MessageView, NodeView, PeerView, RoleView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -12,29 +12,29 @@ use super::text::{Pen, width as text_width};
 use super::{label, pane};
 use crate::cluster::speed::is_routine;
 use crate::draw::theme::Theme;
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// A heading, and fields with their values.
-pub(super) struct Group {
+pub(super) struct FieldGroup {
     pub(super) heading: String,
     term: Term,
     pub(super) fields: Vec<(&'static str, String)>,
 }
 
 /// Draws the fields of the selected server, and of a message from or to it.
-pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let inner = pane::draw("Fields", "names as in Figure 2 of the paper", theme, area, buffer);
-    let Some(node) = scene
+    let Some(node) = input
         .view
-        .selected(scene.snapshot)
-        .and_then(|id| scene.snapshot.node(id))
+        .selected(input.snapshot)
+        .and_then(|id| input.snapshot.node(id))
     else {
         return;
     };
-    let names = scene.story.names();
-    let message = message_of(node.id, scene.snapshot);
-    let groups: Vec<Group> = [
-        Some(fields_of(node, names, scene.view.notes.hide_answer())),
+    let names = input.story.names();
+    let message = message_of(node.id, input.snapshot);
+    let groups: Vec<FieldGroup> = [
+        Some(fields_of(node, names, input.view.notes.hide_answer())),
         message.map(|message| fields_of_message(message, names)),
     ]
     .into_iter()
@@ -53,7 +53,7 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
 }
 
 /// Draws a heading and its fields.
-fn draw_group(group: &Group, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+fn draw_group(group: &FieldGroup, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let heading = format!(" {} ", group.heading);
     Pen::new(buffer, area, 0).write(&heading, theme.term_block(group.term));
     for (row, (name, value)) in (1..).zip(&group.fields) {
@@ -67,7 +67,7 @@ fn draw_group(group: &Group, theme: &Theme, area: Rect, buffer: &mut Buffer) {
 
 /// Returns the state of a server. While a note hides its answer (`hides_commits`), it leaves out what is
 /// committed.
-pub(super) fn fields_of(node: &NodeView, names: &Names, hides_commits: bool) -> Group {
+pub(super) fn fields_of(node: &NodeView, names: &ServerNames, hides_commits: bool) -> FieldGroup {
     let vote = node
         .vote
         .map_or_else(|| "none".to_owned(), |vote| names.of(vote).to_string());
@@ -95,7 +95,7 @@ pub(super) fn fields_of(node: &NodeView, names: &Names, hides_commits: bool) -> 
             String::new()
         }
     };
-    Group {
+    FieldGroup {
         heading: format!("{}{others}", brief.of(node.id)),
         term: node.term,
         fields,
@@ -109,21 +109,21 @@ fn listed(peers: &BTreeMap<NodeId, PeerView>, index: fn(&PeerView) -> LogIndex) 
 
 /// Returns a message with fields that the audience knows from the paper: if possible one of this
 /// server, and one that is more than a heartbeat.
-fn message_of(node: NodeId, snapshot: &Snapshot) -> Option<&MessageView> {
+fn message_of(node: NodeId, cluster: &ClusterView) -> Option<&MessageView> {
     let has_fields = |message: &&MessageView| {
         matches!(
             message.envelope.message,
             Message::AppendEntries(_) | Message::RequestVote(_)
         )
     };
-    let messages = snapshot.messages.iter().filter(has_fields);
+    let messages = cluster.messages.iter().filter(has_fields);
     messages.max_by_key(|message| {
         let is_own = message.envelope.from == node || message.envelope.to == node;
-        (is_own, !is_routine(message, snapshot), message.id)
+        (is_own, !is_routine(message, cluster), message.id)
     })
 }
 
-fn fields_of_message(message: &MessageView, names: &Names) -> Group {
+fn fields_of_message(message: &MessageView, names: &ServerNames) -> FieldGroup {
     let envelope = &message.envelope;
     let brief = label::cut(names, label::ORDINARY_NAME);
     let (name, fields) = match &envelope.message {
@@ -144,7 +144,7 @@ fn fields_of_message(message: &MessageView, names: &Names) -> Group {
         ),
         _ => ("", Vec::new()),
     };
-    Group {
+    FieldGroup {
         heading: format!(
             "{name} {} → {}, term {}",
             brief.of(envelope.from),

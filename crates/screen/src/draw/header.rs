@@ -1,7 +1,7 @@
 //! The header: time, speed, leaders, settings, and whether all safety properties hold.
 
 use raft_consensus::__private::{AnyRule, is_plain_figure_2};
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
@@ -10,22 +10,22 @@ use ratatui::style::Style;
 use super::label;
 use super::text::{Pen, fit, width};
 use crate::cluster::speed::Speed;
-use crate::describe::faults::Fault;
-use crate::describe::groups::Cut;
+use crate::describe::faults::FaultLabel;
+use crate::describe::groups::CutLink;
 use crate::describe::server::is_stale;
 use crate::draw::theme::{Theme, glyph};
 use crate::input::key::KeyCode;
-use crate::state::frame::Frame;
-use crate::state::view::{Pace, Scene};
+use crate::state::frame::FrameInput;
+use crate::state::view::{Pace, PaneInput};
 
 /// A text with its style.
-type Piece = (String, Style);
+type StyledText = (String, Style);
 
 /// The rank from which a part gets only the room that is left.
 const SPARE: u8 = 7;
 
 /// A part of the header.
-struct Part {
+struct HeaderPart {
     /// Its forms, longest first. An empty one leaves it out.
     forms: Vec<String>,
     /// The form that is shown, by index.
@@ -35,7 +35,7 @@ struct Part {
     rank: u8,
 }
 
-impl Part {
+impl HeaderPart {
     fn new(rank: u8, style: Style, forms: impl IntoIterator<Item = String>) -> Self {
         let forms = forms.into_iter().collect();
         Self {
@@ -58,15 +58,15 @@ impl Part {
     }
 }
 
-pub fn draw(frame: &Frame<'_>, faults: &[Fault], theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let scene = &frame.scene;
+pub fn draw(frame: &FrameInput<'_>, faults: &[FaultLabel], theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let input = &frame.pane_input;
     buffer.set_style(area, theme.bar);
-    let (safe, safe_style) = safe(scene, frame.has_failed, theme);
-    let mut parts = time(scene, theme);
-    parts.extend(leaders(scene, theme));
-    parts.extend(of_faults(faults, scene.story.names(), theme));
-    parts.extend(settings(scene, theme));
-    parts.extend(pressed_key(scene, theme));
+    let (safe, safe_style) = safe(input, frame.has_failed, theme);
+    let mut parts = time(input, theme);
+    parts.extend(leaders(input, theme));
+    parts.extend(of_faults(faults, input.story.names(), theme));
+    parts.extend(settings(input, theme));
+    parts.extend(pressed_key(input, theme));
     let room = area.width.saturating_sub(width(&safe));
     draw_parts(parts, Rect { width: room, ..area }, buffer);
     Pen::new(buffer, area, 0)
@@ -77,31 +77,35 @@ pub fn draw(frame: &Frame<'_>, faults: &[Fault], theme: &Theme, area: Rect, buff
 /// Draws what an audience can't see in the picture: the faults, and what differs from the paper. The title of
 /// the lecture gets the rest of the row.
 pub(super) fn draw_on_slide(
-    frame: &Frame<'_>,
+    frame: &FrameInput<'_>,
     lecture: Option<&str>,
     has_cluster: bool,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let scene = &frame.scene;
+    let input = &frame.pane_input;
     let forms =
         lecture.map(|title| [area.width.saturating_sub(2), 40, 20].map(|most| fit(title, most).into_owned()));
-    let mut parts = vec![Part::optional(SPARE, theme.faint, forms.into_iter().flatten())];
+    let mut parts = vec![HeaderPart::optional(
+        SPARE,
+        theme.faint,
+        forms.into_iter().flatten(),
+    )];
     if has_cluster {
         // The second part is a hint for the lecturer.
         parts.extend(
-            of_faults(&frame.faults(), scene.story.names(), theme)
+            of_faults(&frame.faults(), input.story.names(), theme)
                 .into_iter()
                 .take(1),
         );
-        parts.extend(settings(scene, theme));
+        parts.extend(settings(input, theme));
     }
     draw_parts(parts, area, buffer);
 }
 
 /// Draws as much of the parts as fits. Each has a gap after it.
-fn draw_parts(mut parts: Vec<Part>, mut area: Rect, buffer: &mut Buffer) {
+fn draw_parts(mut parts: Vec<HeaderPart>, mut area: Rect, buffer: &mut Buffer) {
     shorten(&mut parts, area.width);
     area.width = area.width.saturating_sub(2);
 
@@ -121,7 +125,7 @@ pub(super) fn draw_unsaved(theme: &Theme, area: Rect, buffer: &mut Buffer) {
 }
 
 /// Chooses the forms. First each part gets its shortest text, and then the longest one, by rank.
-fn shorten(parts: &mut [Part], room: u16) {
+fn shorten(parts: &mut [HeaderPart], room: u16) {
     let mut order: Vec<usize> = (0..parts.len()).collect();
     let ranks: Vec<u8> = parts.iter().map(|part| part.rank).collect();
     order.sort_by_key(|place| ranks[*place]);
@@ -132,7 +136,7 @@ fn shorten(parts: &mut [Part], room: u16) {
         for &place in order.iter().filter(|place| !only_empty || ranks[**place] < SPARE) {
             while parts[place].shown > 0 && (!only_empty || parts[place].columns() == 0) {
                 parts[place].shown -= 1;
-                if parts.iter().map(Part::columns).sum::<u16>() > room {
+                if parts.iter().map(HeaderPart::columns).sum::<u16>() > room {
                     parts[place].shown += 1;
                     break;
                 }
@@ -141,17 +145,17 @@ fn shorten(parts: &mut [Part], room: u16) {
     }
 }
 
-fn safe(scene: &Scene<'_>, has_failed: bool, theme: &Theme) -> Piece {
-    match scene.violation() {
+fn safe(input: &PaneInput<'_>, has_failed: bool, theme: &Theme) -> StyledText {
+    match input.violation() {
         None if has_failed => (format!("{} test failed", glyph::DOWN), theme.bad),
-        None if !scene.snapshot.broken.is_empty() => (
-            match scene.snapshot.broken.len() {
+        None if !input.snapshot.broken.is_empty() => (
+            match input.snapshot.broken.len() {
                 1 => format!("{} 1 violation", glyph::DOWN),
                 count => format!("{} {count} violations", glyph::DOWN),
             },
             theme.bad,
         ),
-        None if scene.snapshot.nodes.iter().any(|node| node.unknown.log) && !scene.snapshot.is_observed => {
+        None if input.snapshot.nodes.iter().any(|node| node.unknown.log) && !input.snapshot.is_observed => {
             ("partly checked".to_owned(), theme.faint)
         }
         None => (format!("safe {}", glyph::CHECK), theme.good),
@@ -160,35 +164,35 @@ fn safe(scene: &Scene<'_>, has_failed: bool, theme: &Theme) -> Piece {
 }
 
 /// Returns the pace, the time, the branch and the speed.
-fn time(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
-    let is_past = scene.journey.past.is_some();
-    let pace = match scene.view.pace {
-        _ if scene.snapshot.settings.manual => (" MANUAL ".to_owned(), theme.chosen),
-        pace if is_past && (pace == Pace::Paused || scene.view.is_held()) => {
+fn time(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
+    let is_past = input.journey.past.is_some();
+    let pace = match input.view.pace {
+        _ if input.snapshot.settings.manual => (" MANUAL ".to_owned(), theme.chosen),
+        pace if is_past && (pace == Pace::Paused || input.view.is_held()) => {
             (" PAST ".to_owned(), theme.chosen)
         }
         Pace::Paused => (" PAUSED ".to_owned(), theme.chosen),
-        Pace::Running if scene.view.is_held() => (" PAUSED ".to_owned(), theme.chosen),
+        Pace::Running if input.view.is_held() => (" PAUSED ".to_owned(), theme.chosen),
         Pace::Running if is_past => (" REPLAY ".to_owned(), theme.good),
-        Pace::Running if scene.snapshot.is_observed => (" LIVE ".to_owned(), theme.good),
+        Pace::Running if input.snapshot.is_observed => (" LIVE ".to_owned(), theme.good),
         Pace::Running => (" RUNNING ".to_owned(), theme.good),
         Pace::ToNextLine => (" TO NEXT ".to_owned(), theme.good),
     };
-    let now = format!("{} s", scene.snapshot.now);
-    let of = scene.journey.past.map(|past| format!("{now} of {}", past.end));
-    let branch = (!scene.journey.branches.is_empty()).then(|| scene.journey.branch.to_string());
+    let now = format!("{} s", input.snapshot.now);
+    let of = input.journey.past.map(|past| format!("{now} of {}", past.end));
+    let branch = (!input.journey.branches.is_empty()).then(|| input.journey.branch.to_string());
     vec![
-        Part::new(0, pace.1, [pace.0]),
-        Part::new(5, theme.strong, of.into_iter().chain([now])),
-        Part::optional(0, theme.accent, branch),
-        Part::optional(7, Style::new(), speed(scene)),
+        HeaderPart::new(0, pace.1, [pace.0]),
+        HeaderPart::new(5, theme.strong, of.into_iter().chain([now])),
+        HeaderPart::optional(0, theme.accent, branch),
+        HeaderPart::optional(7, Style::new(), speed(input)),
     ]
 }
 
 /// Returns the speed if the user has chosen one, or if a newcomer could think that nothing moves.
-fn speed(scene: &Scene<'_>) -> Option<String> {
-    match scene.view.speed {
-        Speed::Auto => scene.view.welcomes.then(|| "slow motion".to_owned()),
+fn speed(input: &PaneInput<'_>) -> Option<String> {
+    match input.view.speed {
+        Speed::Auto => input.view.welcomes.then(|| "slow motion".to_owned()),
         Speed::Max => Some("speed max".to_owned()),
         Speed::Times {
             numerator: 1,
@@ -202,7 +206,7 @@ fn speed(scene: &Scene<'_>) -> Option<String> {
 }
 
 /// Names the faults of links, disks and clocks, and the command that ends them.
-fn of_faults(faults: &[Fault], names: &Names, theme: &Theme) -> Vec<Part> {
+fn of_faults(faults: &[FaultLabel], names: &ServerNames, theme: &Theme) -> Vec<HeaderPart> {
     let Some(first) = faults.first() else {
         return Vec::new();
     };
@@ -221,29 +225,29 @@ fn of_faults(faults: &[Fault], names: &Names, theme: &Theme) -> Vec<Part> {
         .chain([shortest]);
     let remedy = [":heal all ends faults", ":heal all"].map(str::to_owned);
     vec![
-        Part::optional(2, theme.alarm, forms),
-        Part::optional(6, theme.accent, remedy),
+        HeaderPart::optional(2, theme.alarm, forms),
+        HeaderPart::optional(6, theme.accent, remedy),
     ]
 }
 
 /// Shows the audience the key that the lecturer has pressed, unless it is one of a clicker.
-fn pressed_key(scene: &Scene<'_>, theme: &Theme) -> Option<Part> {
+fn pressed_key(input: &PaneInput<'_>, theme: &Theme) -> Option<HeaderPart> {
     use KeyCode::{Down, Left, PageDown, PageUp, Right, Up};
-    let key = scene.view.last_key.as_ref().filter(|_| scene.view.presents)?;
+    let key = input.view.last_key.as_ref().filter(|_| input.view.presents)?;
     let is_clicker = [PageDown, PageUp, Left, Right, Up, Down]
         .iter()
         .any(|own| own.to_string() == *key);
-    (!is_clicker).then(|| Part::optional(6, theme.chosen, [format!(" {} ", theme.spelled(key))]))
+    (!is_clicker).then(|| HeaderPart::optional(6, theme.chosen, [format!(" {} ", theme.spelled(key))]))
 }
 
 /// Returns what differs from the paper's Raft on a whole network, and the seed.
-fn settings(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
-    let snapshot = scene.snapshot;
+fn settings(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
+    let cluster = input.snapshot;
     // The settings of real servers are unknown.
-    if snapshot.is_observed {
+    if cluster.is_observed {
         return Vec::new();
     }
-    let broken: Vec<&str> = AnyRule::broken_in(snapshot.settings.rules)
+    let broken: Vec<&str> = AnyRule::broken_in(cluster.settings.rules)
         .map(AnyRule::word)
         .collect();
     let broken = match broken[..] {
@@ -254,8 +258,8 @@ fn settings(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
             format!("{} rules broken", broken.len()),
         ],
     };
-    let names = scene.story.names();
-    let link = |cut: &Cut| {
+    let names = input.story.names();
+    let link = |cut: &CutLink| {
         format!(
             "{}{}{}",
             names.of(cut.from),
@@ -263,14 +267,14 @@ fn settings(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
             names.of(cut.to)
         )
     };
-    let cuts: Vec<String> = scene.cut_links().iter().map(link).collect();
+    let cuts: Vec<String> = input.cut_links().iter().map(link).collect();
     let cuts = (!cuts.is_empty()).then(|| {
         [
             format!("cut: {}", cuts.join(" ")),
             format!("cut links: {}", cuts.len()),
         ]
     });
-    let on = snapshot.settings.protections;
+    let on = cluster.settings.protections;
     // Leases normally come with CheckQuorum, so the short form can leave that out.
     let extensions = [on.check_quorum, on.check_quorum && !on.lease].map(|names_quorum| {
         let all = [
@@ -285,24 +289,24 @@ fn settings(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
         names.join(" + ")
     });
     let plain =
-        is_plain_figure_2(snapshot.settings.rules).then(|| ["plain Figure 2", "Figure 2"].map(str::to_owned));
+        is_plain_figure_2(cluster.settings.rules).then(|| ["plain Figure 2", "Figure 2"].map(str::to_owned));
 
     // The seed repeats a new cluster. A user who wants to write it down pauses.
-    let is_wanted = scene.view.pace == Pace::Paused && scene.view.title.is_none() && !scene.view.presents;
-    let seed = is_wanted.then(|| format!("seed {}", snapshot.seed));
+    let is_wanted = input.view.pace == Pace::Paused && input.view.title.is_none() && !input.view.presents;
+    let seed = is_wanted.then(|| format!("seed {}", cluster.seed));
     vec![
-        Part::optional(6, on_ground(theme.wall, theme), cuts.into_iter().flatten()),
-        Part::optional(4, theme.bad, broken),
-        Part::optional(4, Style::new(), plain.into_iter().flatten()),
-        Part::optional(5, Style::new(), extensions),
-        Part::optional(9, Style::new(), seed),
+        HeaderPart::optional(6, on_ground(theme.wall, theme), cuts.into_iter().flatten()),
+        HeaderPart::optional(4, theme.bad, broken),
+        HeaderPart::optional(4, Style::new(), plain.into_iter().flatten()),
+        HeaderPart::optional(5, Style::new(), extensions),
+        HeaderPart::optional(9, Style::new(), seed),
     ]
 }
 
-fn leaders(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
-    let leaders = scene.snapshot.leaders();
+fn leaders(input: &PaneInput<'_>, theme: &Theme) -> Vec<HeaderPart> {
+    let leaders = input.snapshot.leaders();
     if leaders.is_empty() {
-        return vec![Part::optional(
+        return vec![HeaderPart::optional(
             2,
             on_ground(theme.warn, theme),
             [" no leader ".to_owned()],
@@ -310,26 +314,26 @@ fn leaders(scene: &Scene<'_>, theme: &Theme) -> Vec<Part> {
     }
     let part = |leader: &NodeView| {
         let term = leader.term;
-        let name = scene.story.names().of(leader.id).to_string();
+        let name = input.story.names().of(leader.id).to_string();
         let brief = fit(&name, label::ORDINARY_NAME);
         let frozen = if leader.condition == Condition::Frozen {
             " frozen"
         } else {
             ""
         };
-        if is_stale(leader, scene.snapshot) {
+        if is_stale(leader, input.snapshot) {
             let forms = [
                 format!(" ({name} is a stale leader) "),
                 format!(" ({brief}: stale) "),
             ];
-            return Part::optional(6, on_ground(theme.verdict(), theme), forms);
+            return HeaderPart::optional(6, on_ground(theme.verdict(), theme), forms);
         }
         let sign = glyph::LEADER;
         let forms = [
             format!(" {sign} {name} leads term {term}{frozen} "),
             format!(" {sign} {brief} t{term}{frozen} "),
         ];
-        Part::new(3, theme.term_block(term), forms)
+        HeaderPart::new(3, theme.term_block(term), forms)
     };
     leaders.into_iter().map(part).collect()
 }

@@ -71,16 +71,16 @@ const TWO_COLUMNS: u16 = 72;
 
 /// The content of the pages.
 #[derive(Clone, Copy)]
-pub(crate) struct Help<'a> {
+pub(crate) struct HelpContent<'a> {
     pub(crate) rows: &'a [KeyHint],
     /// True if the rows are commands instead of keys.
     pub(crate) lists_commands: bool,
 }
 
-impl Help<'_> {
+impl HelpContent<'_> {
     /// Returns the number of pages on a screen of this size.
     pub(crate) fn pages(self, screen: Rect) -> usize {
-        Sheet::of(self, screen).pages.len()
+        HelpLayout::of(self, screen).pages.len()
     }
 }
 
@@ -92,12 +92,12 @@ pub(crate) fn signs_with(word: &str) -> impl Iterator<Item = &'static str> {
 
 /// A row of the list of keys.
 #[derive(Clone)]
-enum Row<'a> {
+enum HelpRow<'a> {
     Heading(&'a str),
     Key(&'a str, String),
 }
 
-impl<'a> Row<'a> {
+impl<'a> HelpRow<'a> {
     fn of(hint: &'a KeyHint) -> Self {
         Self::Key(&hint.keys, hint.what.clone())
     }
@@ -105,24 +105,24 @@ impl<'a> Row<'a> {
 
 /// A page: keys in columns, and lines of the legend below them.
 #[derive(Default)]
-struct Page<'a> {
-    rows: Vec<Row<'a>>,
+struct HelpPage<'a> {
+    rows: Vec<HelpRow<'a>>,
     legend: Vec<String>,
 }
 
 /// The layout of the help.
-struct Sheet<'a> {
-    pages: Vec<Page<'a>>,
+struct HelpLayout<'a> {
+    pages: Vec<HelpPage<'a>>,
     columns: usize,
     /// The largest area for a page.
     room: Rect,
 }
 
-impl<'a> Sheet<'a> {
-    fn of(help: Help<'a>, screen: Rect) -> Self {
+impl<'a> HelpLayout<'a> {
+    fn of(help: HelpContent<'a>, screen: Rect) -> Self {
         let room = pane::box_inner(pane::centered(screen, WIDTH, screen.height.min(HEIGHT), 0));
         let keys = help.rows;
-        let mut sheet = Self {
+        let mut layout = Self {
             pages: Vec::new(),
             columns: if room.width < TWO_COLUMNS || help.lists_commands {
                 1
@@ -133,22 +133,28 @@ impl<'a> Sheet<'a> {
         };
 
         if help.lists_commands {
-            sheet.add_rows(&command_rows(keys, room.width));
+            layout.add_rows(&command_rows(keys, room.width));
         } else {
-            let basic: Vec<_> = keys.iter().filter(|hint| is_basic(hint)).map(Row::of).collect();
-            sheet.add_rows(&basic);
-            sheet.add_legend(fill(&BASIC_SIGNS, "  ", room.width));
-            sheet.add_legend([vec![String::new()], fill(&WAYS_ON, " ", room.width)].concat());
-            sheet.add_rows(&rows(keys));
-            sheet.add_legend(
+            let basic: Vec<_> = keys
+                .iter()
+                .filter(|hint| is_basic(hint))
+                .map(HelpRow::of)
+                .collect();
+            layout.add_rows(&basic);
+            layout.add_legend(fill(&BASIC_SIGNS, "  ", room.width));
+            layout.add_legend([vec![String::new()], fill(&WAYS_ON, " ", room.width)].concat());
+            layout.add_rows(&rows(keys));
+            layout.add_legend(
                 LEGEND
                     .iter()
                     .flat_map(|(gap, signs)| fill(signs, gap, room.width))
                     .collect(),
             );
         }
-        sheet.pages.resize_with(sheet.pages.len().max(1), Page::default);
-        sheet
+        layout
+            .pages
+            .resize_with(layout.pages.len().max(1), HelpPage::default);
+        layout
     }
 
     fn height(&self) -> usize {
@@ -156,8 +162,8 @@ impl<'a> Sheet<'a> {
     }
 
     /// Adds rows, from a new page on.
-    fn add_rows(&mut self, rows: &[Row<'a>]) {
-        let page = |rows: &[Row<'a>]| Page {
+    fn add_rows(&mut self, rows: &[HelpRow<'a>]) {
+        let page = |rows: &[HelpRow<'a>]| HelpPage {
             rows: rows.to_vec(),
             legend: Vec::new(),
         };
@@ -171,7 +177,7 @@ impl<'a> Sheet<'a> {
         for line in lines {
             match self.pages.last_mut().filter(|page| page.height(columns) < height) {
                 Some(page) => page.legend.push(line),
-                None => self.pages.push(Page {
+                None => self.pages.push(HelpPage {
                     rows: Vec::new(),
                     legend: vec![line],
                 }),
@@ -180,7 +186,7 @@ impl<'a> Sheet<'a> {
     }
 
     /// Returns the box for a page. Its upper edge stays in place while the user turns pages or types.
-    fn area(&self, page: &Page<'_>, screen: Rect) -> Rect {
+    fn area(&self, page: &HelpPage<'_>, screen: Rect) -> Rect {
         let has_gap = page.legend.is_empty() && !page.rows.is_empty();
         let height = page.height(self.columns) - usize::from(has_gap);
         let height = u16::try_from(height).unwrap_or(u16::MAX);
@@ -189,7 +195,7 @@ impl<'a> Sheet<'a> {
     }
 }
 
-impl Page<'_> {
+impl HelpPage<'_> {
     /// Returns the row of the legend. An empty row separates it from the keys.
     fn legend_row(&self, columns: usize) -> usize {
         self.rows.len().div_ceil(columns) + usize::from(!self.rows.is_empty())
@@ -200,9 +206,9 @@ impl Page<'_> {
     }
 }
 
-pub fn draw(theme: &Theme, help: Help<'_>, page: usize, screen: Rect, buffer: &mut Buffer) {
-    let sheet = Sheet::of(help, screen);
-    let pages = sheet.pages.len();
+pub fn draw(theme: &Theme, help: HelpContent<'_>, page: usize, screen: Rect, buffer: &mut Buffer) {
+    let layout = HelpLayout::of(help, screen);
+    let pages = layout.pages.len();
     let page = page.min(pages - 1);
     let turn = (pages > 1).then(|| format!("{} of {pages} · ↑↓ turn · ", page + 1));
     let (name, keys) = if help.lists_commands {
@@ -211,40 +217,40 @@ pub fn draw(theme: &Theme, help: Help<'_>, page: usize, screen: Rect, buffer: &m
         ("Keys", "/ searches · Esc closes")
     };
 
-    let page = &sheet.pages[page];
+    let page = &layout.pages[page];
     let hint = turn.unwrap_or_default() + keys;
-    let inner = pane::draw_window(name, &hint, theme, sheet.area(page, screen), buffer);
-    draw_columns(&page.rows, sheet.columns, theme, inner, buffer);
-    for (row, line) in (page.legend_row(sheet.columns)..).zip(&page.legend) {
+    let inner = pane::draw_window(name, &hint, theme, layout.area(page, screen), buffer);
+    draw_columns(&page.rows, layout.columns, theme, inner, buffer);
+    for (row, line) in (page.legend_row(layout.columns)..).zip(&page.legend) {
         let row = u16::try_from(row).unwrap_or(u16::MAX);
         Pen::new(buffer, inner, row).write(line, theme.base);
     }
 }
 
 /// Returns the rows for a list of commands. A hint without an explanation is a heading.
-fn command_rows(commands: &[KeyHint], columns: u16) -> Vec<Row<'_>> {
+fn command_rows(commands: &[KeyHint], columns: u16) -> Vec<HelpRow<'_>> {
     let widths = commands.iter().map(|hint| width(&hint.keys));
     let indent = widths.filter(|width| *width <= COMMAND_WIDTH).max().unwrap_or(0);
 
     let mut rows = Vec::new();
     for hint in commands {
         if hint.what.is_empty() {
-            rows.push(Row::Heading(&hint.keys));
+            rows.push(HelpRow::Heading(&hint.keys));
             continue;
         }
 
         let mut keys = hint.keys.as_str();
         if width(keys) > COMMAND_WIDTH {
-            rows.push(Row::Key(std::mem::take(&mut keys), String::new()));
+            rows.push(HelpRow::Key(std::mem::take(&mut keys), String::new()));
         }
         for line in wrap(&hint.what, columns.saturating_sub(indent + 3)) {
-            rows.push(Row::Key(std::mem::take(&mut keys), line));
+            rows.push(HelpRow::Key(std::mem::take(&mut keys), line));
         }
     }
     rows
 }
 
-fn rows(keys: &[KeyHint]) -> Vec<Row<'_>> {
+fn rows(keys: &[KeyHint]) -> Vec<HelpRow<'_>> {
     let mut rows = Vec::new();
     let (node, network, rest) = (KeyGroup::Node, KeyGroup::Network, KeyGroup::Rest);
     for group in [
@@ -257,14 +263,14 @@ fn rows(keys: &[KeyHint]) -> Vec<Row<'_>> {
     ] {
         let mut members = keys.iter().filter(|hint| hint.group == group).peekable();
         if members.peek().is_some() {
-            rows.push(Row::Heading(group.title()));
-            rows.extend(members.map(Row::of));
+            rows.push(HelpRow::Heading(group.title()));
+            rows.extend(members.map(HelpRow::of));
         }
     }
     rows
 }
 
-fn draw_columns(shown: &[Row<'_>], columns: usize, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
+fn draw_columns(shown: &[HelpRow<'_>], columns: usize, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     let split = shown.len().div_ceil(columns).max(1);
     let share = inner.width / u16::try_from(columns).unwrap_or(1);
     let keys = shown.iter().map(key_width).max().unwrap_or(0) + u16::from(columns == 1);
@@ -277,8 +283,8 @@ fn draw_columns(shown: &[Row<'_>], columns: usize, theme: &Theme, inner: Rect, b
         };
         let mut pen = Pen::new(buffer, area, u16::try_from(place % split).unwrap_or(0));
         match row {
-            Row::Heading(title) => pen.write(title, theme.strong),
-            Row::Key(own, what) => pen
+            HelpRow::Heading(title) => pen.write(title, theme.strong),
+            HelpRow::Key(own, what) => pen
                 .skip(1)
                 .write(own, theme.accent)
                 .skip(keys.saturating_sub(width(own)) + 1)
@@ -287,9 +293,9 @@ fn draw_columns(shown: &[Row<'_>], columns: usize, theme: &Theme, inner: Rect, b
     }
 }
 
-fn key_width(row: &Row<'_>) -> u16 {
+fn key_width(row: &HelpRow<'_>) -> u16 {
     match row {
-        Row::Key(keys, what) if !what.is_empty() => width(keys),
-        Row::Key(..) | Row::Heading(_) => 0,
+        HelpRow::Key(keys, what) if !what.is_empty() => width(keys),
+        HelpRow::Key(..) | HelpRow::Heading(_) => 0,
     }
 }

@@ -10,13 +10,13 @@ use ratatui::layout::Rect;
 
 use super::pane;
 use crate::draw::theme::Theme;
-use crate::state::view::{Scene, Tab};
+use crate::state::view::{PaneInput, Tab};
 
-pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let snapshot = scene.snapshot;
-    let selected = scene.view.selected(snapshot).and_then(|id| snapshot.node(id));
-    let names = scene.story.names();
-    let name = match (scene.view.tab, selected) {
+pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let cluster = input.snapshot;
+    let selected = input.view.selected(cluster).and_then(|id| cluster.node(id));
+    let names = input.story.names();
+    let name = match (input.view.tab, selected) {
         (Tab::Node, Some(node)) => names.of(node.id).to_string(),
         (Tab::Node, None) => "Node".to_owned(),
         (Tab::Branches, _) => "Branches".to_owned(),
@@ -24,29 +24,29 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
         (Tab::Disk, None) => "Disk".to_owned(),
         (Tab::Clients, _) => "Clients".to_owned(),
     };
-    let inner = pane::draw(&name, hint(scene.view.tab), theme, area, buffer);
-    match (scene.view.tab, selected) {
+    let inner = pane::draw(&name, hint(input.view.tab), theme, area, buffer);
+    match (input.view.tab, selected) {
         (Tab::Node, Some(node)) => {
-            let left_out = node::draw(node, scene, theme, inner, buffer);
+            let left_out = node::draw(node, input, theme, inner, buffer);
             if left_out > 0 {
-                pane::foot(&more(left_out, "more", scene), theme, area, buffer);
+                pane::foot(&more(left_out, "more", input), theme, area, buffer);
             }
         }
-        (Tab::Disk, Some(node)) => disk::draw(scene, node, theme, inner, buffer),
+        (Tab::Disk, Some(node)) => disk::draw(input, node, theme, inner, buffer),
         (Tab::Node | Tab::Disk, None) => {}
-        (Tab::Branches, _) => branches::draw(scene, theme, inner, buffer),
-        (Tab::Clients, _) => clients::draw(scene, theme, inner, buffer),
+        (Tab::Branches, _) => branches::draw(input, theme, inner, buffer),
+        (Tab::Clients, _) => clients::draw(input, theme, inner, buffer),
     }
 }
 
 /// Returns the first and the last visible disk record, counted from the start of the disk's log.
-pub fn writes_in_view(scene: &Scene<'_>, area: Rect) -> Option<(u64, u64)> {
-    disk::writes_in_view(scene, pane::inner(area))
+pub fn writes_in_view(input: &PaneInput<'_>, area: Rect) -> Option<(u64, u64)> {
+    disk::writes_in_view(input, pane::inner(area))
 }
 
 /// Counts what a pane leaves out, and names the way to a larger one.
-pub(super) fn more(count: usize, what: &str, scene: &Scene<'_>) -> String {
-    let way = if scene.view.zoom.is_none() {
+pub(super) fn more(count: usize, what: &str, input: &PaneInput<'_>) -> String {
+    let way = if input.view.zoom.is_none() {
         " (type :zoom inspector)"
     } else {
         ""

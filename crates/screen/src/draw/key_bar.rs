@@ -7,7 +7,7 @@ use super::text::{Pen, width};
 use crate::draw::theme::Theme;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// Returns the hints that fit, each with its column. The last hint and the permanent ones are always included.
 fn placed(bar: &[KeyHint], columns: u16) -> Vec<(&KeyHint, u16)> {
@@ -35,8 +35,8 @@ fn placed(bar: &[KeyHint], columns: u16) -> Vec<(&KeyHint, u16)> {
     hints
 }
 
-pub fn draw(scene: &Scene<'_>, theme: &Theme, bar: &[KeyHint], area: Rect, buffer: &mut Buffer) {
-    let idle = keymap::idle_keys(scene);
+pub fn draw(input: &PaneInput<'_>, theme: &Theme, bar: &[KeyHint], area: Rect, buffer: &mut Buffer) {
+    let idle = keymap::idle_keys(input);
     for (hint, column) in placed(bar, area.width) {
         let (key, what) = if idle.contains(&hint.keys) {
             (theme.faint, theme.faint)

@@ -1,19 +1,19 @@
 //! The name, the symbol and the colour of a server.
 
 use raft_consensus::types::{NodeId, Term};
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 use ratatui::style::{Modifier, Style};
 
-use crate::describe::server::Standing;
+use crate::describe::server::ServerStatus;
 use crate::draw::text::{digits, fit, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// Width of a name for which every place makes room. A longer one can be cut.
 pub(super) const ORDINARY_NAME: u16 = 8;
 
 /// Returns names of up to this width.
-pub(super) fn cut(names: &Names, columns: u16) -> Names {
+pub(super) fn cut(names: &ServerNames, columns: u16) -> ServerNames {
     names
         .all()
         .map(|(id, _)| Some(cut_name(names, id, columns)))
@@ -21,7 +21,7 @@ pub(super) fn cut(names: &Names, columns: u16) -> Names {
 }
 
 /// Cuts a name with `…`. If another name begins in the same way, its last character stays: `Frankf…2`.
-fn cut_name(names: &Names, id: NodeId, columns: u16) -> String {
+fn cut_name(names: &ServerNames, id: NodeId, columns: u16) -> String {
     let name = names.of(id).to_string();
     let cut = fit(&name, columns);
     let has_twin = names
@@ -39,7 +39,7 @@ fn cut_name(names: &Names, id: NodeId, columns: u16) -> String {
 
 /// True if the names do not show the numbers by which keys pick their servers. `P1` does, but `Bob` and
 /// `S0` do not.
-pub(super) fn hide_numbers(names: &Names) -> bool {
+pub(super) fn hide_numbers(names: &ServerNames) -> bool {
     names.own().any(|(id, name)| {
         name.trim_start_matches(|sign: char| !sign.is_ascii_digit()) != id.number().to_string()
     })
@@ -55,9 +55,9 @@ pub(super) struct NameColumn {
 
 impl NameColumn {
     /// Makes room for names of up to `most` cells, and for the numbers if the names hide them.
-    pub(super) fn of(scene: &Scene<'_>, most: u16) -> Self {
-        let names = scene.story.names();
-        let ids = || scene.snapshot.nodes.iter().map(|node| node.id);
+    pub(super) fn of(input: &PaneInput<'_>, most: u16) -> Self {
+        let names = input.story.names();
+        let ids = || input.snapshot.nodes.iter().map(|node| node.id);
         let widest = ids().map(|id| width(&names.of(id).to_string())).max();
         let highest = ids().map(NodeId::number).max().unwrap_or(0);
         Self {
@@ -91,31 +91,31 @@ impl NameColumn {
     }
 
     /// Returns the name of a server, cut to the column.
-    pub(super) fn name_of(self, id: NodeId, names: &Names) -> String {
+    pub(super) fn name_of(self, id: NodeId, names: &ServerNames) -> String {
         cut_name(names, id, self.name)
     }
 }
 
 /// Returns the symbol of a role or a condition.
-pub(super) const fn symbol(standing: Standing) -> char {
-    match standing {
-        Standing::Leader | Standing::StaleLeader => glyph::LEADER,
-        Standing::Candidate => glyph::CANDIDATE,
-        Standing::PreCandidate => glyph::PRE_CANDIDATE,
-        Standing::Follower => glyph::FOLLOWER,
-        Standing::Learner | Standing::Outsider => glyph::LEARNER,
-        Standing::Down => glyph::DOWN,
-        Standing::Frozen => glyph::FROZEN,
-        Standing::Unreachable | Standing::Unknown => glyph::UNKNOWN,
+pub(super) const fn symbol(status: ServerStatus) -> char {
+    match status {
+        ServerStatus::Leader | ServerStatus::StaleLeader => glyph::LEADER,
+        ServerStatus::Candidate => glyph::CANDIDATE,
+        ServerStatus::PreCandidate => glyph::PRE_CANDIDATE,
+        ServerStatus::Follower => glyph::FOLLOWER,
+        ServerStatus::Learner | ServerStatus::Outsider => glyph::LEARNER,
+        ServerStatus::Down => glyph::DOWN,
+        ServerStatus::Frozen => glyph::FROZEN,
+        ServerStatus::Unreachable | ServerStatus::Unknown => glyph::UNKNOWN,
     }
 }
 
 /// Returns the style of the symbol and the word of a role.
-pub(super) fn style(standing: Standing, term: Term, theme: &Theme) -> Style {
-    match standing {
-        Standing::Down => theme.bad,
-        Standing::Frozen | Standing::Unreachable => theme.warn,
-        _ if standing.is_active() => theme.term(term).add_modifier(Modifier::BOLD),
+pub(super) fn style(status: ServerStatus, term: Term, theme: &Theme) -> Style {
+    match status {
+        ServerStatus::Down => theme.bad,
+        ServerStatus::Frozen | ServerStatus::Unreachable => theme.warn,
+        _ if status.is_active() => theme.term(term).add_modifier(Modifier::BOLD),
         _ => theme.term(term),
     }
 }

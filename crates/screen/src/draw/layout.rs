@@ -9,17 +9,17 @@
 
 mod explained;
 
-use raft_play_files::__private::lessons::Backdrop;
-use raft_simulator::__private::Side;
+use raft_play_files::__private::slides::ClusterVisibility;
+use raft_simulator::__private::FindingSide;
 use ratatui::layout::{Rect, Size};
 
 use super::logs::table;
-use super::slide::Plan;
+use super::slide::SlideLayout;
 use super::{cluster, notes, state, why};
-use crate::state::frame::Frame;
+use crate::state::frame::FrameInput;
 use crate::state::overlay::Mode;
 use crate::state::slide::ShownSlide;
-use crate::state::view::{Overlay, Pane, Scene, Tab, View};
+use crate::state::view::{Overlay, Pane, PaneInput, Tab, View};
 
 /// The smallest usable screen.
 pub const SMALLEST: Size = Size::new(40, 12);
@@ -79,7 +79,7 @@ pub struct Layout {
     /// The story.
     pub story: Option<Rect>,
     /// The open explanation. It takes the place of the story.
-    pub(crate) why: Option<why::Place>,
+    pub(crate) why: Option<why::ExplanationPosition>,
     /// The logs.
     pub logs: Option<Rect>,
     /// The state of a user's state machine.
@@ -97,54 +97,58 @@ pub struct Layout {
 }
 
 /// Returns the plan of a frame's slide, if it has one.
-pub(crate) fn plan_of(frame: &Frame<'_>, area: Rect) -> Option<Plan> {
+pub(crate) fn plan_of(frame: &FrameInput<'_>, area: Rect) -> Option<SlideLayout> {
     let slide = frame.slide?;
-    Some(Plan::of(slide, backdrop_of(slide, frame.scene.view), area))
+    Some(SlideLayout::of(
+        slide,
+        backdrop_of(slide, frame.pane_input.view),
+        area,
+    ))
 }
 
 /// Returns how much a slide needs the cluster now. Any slide shows it while the user works with it.
-pub(crate) fn backdrop_of(slide: &ShownSlide, view: &View) -> Backdrop {
+pub(crate) fn backdrop_of(slide: &ShownSlide, view: &View) -> ClusterVisibility {
     let is_about_cluster = !matches!(
         view.overlay,
         None | Some(Overlay::Palette(_) | Overlay::Help(_) | Overlay::Open(_) | Overlay::Save(_))
     );
     if slide.is_touched || is_about_cluster {
-        Backdrop::Shown
+        ClusterVisibility::Shown
     } else {
-        slide.backdrop
+        slide.visibility
     }
 }
 
 impl Layout {
-    /// Returns the layout for a scene without a slide, or `None` if the screen is too small.
-    pub fn of(area: Rect, scene: &Scene<'_>) -> Option<Self> {
-        Self::without_slide(area, &Frame::plain(*scene))
+    /// Returns the layout for a picture without a slide, or `None` if the screen is too small.
+    pub fn of(area: Rect, input: &PaneInput<'_>) -> Option<Self> {
+        Self::without_slide(area, &FrameInput::plain(*input))
     }
 
-    fn without_slide(area: Rect, frame: &Frame<'_>) -> Option<Self> {
-        let scene = &frame.scene;
-        let (mut layout, mut rest) = Self::empty(area, scene)?;
-        if scene.view.mode() == Mode::Why {
+    fn without_slide(area: Rect, frame: &FrameInput<'_>) -> Option<Self> {
+        let input = &frame.pane_input;
+        let (mut layout, mut rest) = Self::empty(area, input)?;
+        if input.view.mode() == Mode::Why {
             return Some(layout.explaining(frame, area, rest));
         }
 
-        let notes = &scene.view.notes;
+        let notes = &input.view.notes;
         let has_notes = !notes.hidden && !notes.steps.is_empty() && area.height >= NOTES_FROM;
-        let has_banner = scene.view.violation.is_some();
+        let has_banner = input.view.violation.is_some();
         // On a low screen, the banner and the notes have one row each.
         let is_crowded = has_banner && has_notes && area.height < BOTH_FROM;
         let banner_rows = if is_crowded {
             1
         } else {
-            super::banner::rows(scene, area.width)
+            super::banner::rows(input, area.width)
         };
         layout.banner = has_banner.then(|| take_top(&mut rest, banner_rows));
-        let rows = if is_crowded { 1 } else { notes::rows(scene, area) };
+        let rows = if is_crowded { 1 } else { notes::rows(input, area) };
         layout.notes = has_notes.then(|| take_top(&mut rest, rows));
-        let has_caption = (!has_notes || scene.is_stepping()) && !has_banner && area.height >= STACKED_FROM;
+        let has_caption = (!has_notes || input.is_stepping()) && !has_banner && area.height >= STACKED_FROM;
         layout.caption = has_caption.then(|| take_top(&mut rest, 1));
         // Otherwise the picture would move by a row at the first step.
-        let still_from = if scene.is_about_logs() {
+        let still_from = if input.is_about_logs() {
             TYPED_STILL_FROM
         } else {
             STILL_FROM
@@ -153,61 +157,65 @@ impl Layout {
             take_top(&mut rest, 1);
         }
 
-        if scene.story.played().is_own() {
-            layout.place_state(scene, frame.sides(), area, &mut rest);
+        if input.story.machine_vtable().is_own() {
+            layout.place_state(input, frame.sides(), area, &mut rest);
         }
         if !rest.is_empty() {
-            layout.place_panes(scene, area, rest);
+            layout.place_panes(input, area, rest);
         }
         Some(layout)
     }
 
     /// Returns the layout for a frame, or `None` if the screen is too small.
-    pub(crate) fn of_frame(area: Rect, frame: &Frame<'_>) -> Option<Self> {
+    pub(crate) fn of_frame(area: Rect, frame: &FrameInput<'_>) -> Option<Self> {
         Self::planned(area, frame, plan_of(frame, area).as_ref())
     }
 
     /// Like [`of_frame`](Self::of_frame), if the plan of its slide is known.
-    pub(super) fn planned(area: Rect, frame: &Frame<'_>, plan: Option<&Plan>) -> Option<Self> {
-        let scene = &frame.scene;
-        let Some((slide, plan)) = frame.slide.zip(plan) else {
+    pub(super) fn planned(
+        area: Rect,
+        frame: &FrameInput<'_>,
+        slide_layout: Option<&SlideLayout>,
+    ) -> Option<Self> {
+        let input = &frame.pane_input;
+        let Some((slide, slide_layout)) = frame.slide.zip(slide_layout) else {
             return Self::without_slide(area, frame);
         };
 
-        let (mut layout, _) = Self::empty(area, scene)?;
-        layout.is_bare = plan.is_alone() || slide.is_bare(scene.view);
-        layout.header = plan.header;
-        let Some(mut rest) = plan.cluster else {
+        let (mut layout, _) = Self::empty(area, input)?;
+        layout.is_bare = slide_layout.is_alone() || slide.is_bare(input.view);
+        layout.header = slide_layout.header;
+        let Some(mut rest) = slide_layout.cluster else {
             return Some(layout);
         };
 
         // On a low screen, the cards need the row of the timeline more than they need to stay still.
-        rest.height += u16::from(layout.is_bare && !plan.is_roomy);
-        if scene.view.mode() == Mode::Why {
+        rest.height += u16::from(layout.is_bare && !slide_layout.is_roomy);
+        if input.view.mode() == Mode::Why {
             return Some(layout.explaining(frame, area, rest));
         }
 
-        if scene.view.violation.is_some() {
+        if input.view.violation.is_some() {
             let rows = if area.height < BOTH_FROM {
                 1
             } else {
-                super::banner::rows(scene, rest.width)
+                super::banner::rows(input, rest.width)
             };
             layout.banner = Some(take_top(&mut rest, rows));
-        } else if scene.is_stepping() && area.height >= STACKED_FROM {
+        } else if input.is_stepping() && area.height >= STACKED_FROM {
             layout.caption = Some(take_top(&mut rest, 1));
         }
 
-        if plan.is_beside && !layout.is_large && scene.view.zoom.is_none() {
-            layout.place_without_story(scene, area, rest);
+        if slide_layout.is_beside && !layout.is_large && input.view.zoom.is_none() {
+            layout.place_without_story(input, area, rest);
         } else {
-            layout.place_panes(scene, area, rest);
+            layout.place_panes(input, area, rest);
         }
         Some(layout)
     }
 
     /// Returns a layout without panes, and the room for them.
-    fn empty(area: Rect, scene: &Scene<'_>) -> Option<(Self, Rect)> {
+    fn empty(area: Rect, input: &PaneInput<'_>) -> Option<(Self, Rect)> {
         if area.width < SMALLEST.width || area.height < SMALLEST.height {
             return None;
         }
@@ -227,7 +235,7 @@ impl Layout {
             logs: None,
             state: None,
             inspector: None,
-            is_large: scene.view.presents && scene.view.zoom.is_none(),
+            is_large: input.view.presents && input.view.zoom.is_none(),
             is_bare: false,
         };
         Some((layout, rest))
@@ -236,10 +244,16 @@ impl Layout {
     /// The state lies below the logs, from which it follows. Its height depends only on the screen, so that
     /// the picture stays still. The two states of a mistake are the subject, so they come first and take
     /// more.
-    fn place_state(&mut self, scene: &Scene<'_>, sides: Option<&[Side; 2]>, screen: Rect, rest: &mut Rect) {
-        let beside_logs = rest.height.saturating_sub(rows_of_logs(scene, screen, *rest));
-        let shows_server = scene.view.tab == Tab::Node;
-        let rows = match (scene.view.zoom, sides) {
+    fn place_state(
+        &mut self,
+        input: &PaneInput<'_>,
+        sides: Option<&[FindingSide; 2]>,
+        screen: Rect,
+        rest: &mut Rect,
+    ) {
+        let beside_logs = rest.height.saturating_sub(rows_of_logs(input, screen, *rest));
+        let shows_server = input.view.tab == Tab::Node;
+        let rows = match (input.view.zoom, sides) {
             (Some(Pane::Inspector), Some(_)) if shows_server => rest.height,
             (Some(Pane::Inspector), None) if shows_server => {
                 rest.height - ZOOMED_SERVER_ROWS.min(rest.height / 2)
@@ -260,55 +274,55 @@ impl Layout {
         }
     }
 
-    fn place_panes(&mut self, scene: &Scene<'_>, screen: Rect, mut rest: Rect) {
-        match scene.view.zoom {
-            Some(Pane::Cluster) if cluster::fits(scene, rest) => self.cluster = Some(rest),
+    fn place_panes(&mut self, input: &PaneInput<'_>, screen: Rect, mut rest: Rect) {
+        match input.view.zoom {
+            Some(Pane::Cluster) if cluster::fits(input, rest) => self.cluster = Some(rest),
             Some(Pane::Story) => self.story = Some(rest),
             Some(Pane::Logs | Pane::Cluster) => self.logs = Some(rest),
             Some(Pane::Inspector) => self.inspector = Some(rest),
-            None if self.is_large => self.place_presented(scene, screen, rest),
+            None if self.is_large => self.place_presented(input, screen, rest),
             None if screen.height < STACKED_FROM && screen.width >= BESIDE_FROM => {
                 let columns = (screen.width * 2 / 5).min(STORY_COLUMNS);
-                self.story = needs_story(scene).then(|| take_left(&mut rest, columns));
+                self.story = needs_story(input).then(|| take_left(&mut rest, columns));
                 self.logs = Some(rest);
             }
-            None => self.place_stacked(scene, screen, rest),
+            None => self.place_stacked(input, screen, rest),
         }
     }
 
     /// The layout beside the text of a slide: the cluster above the logs.
-    fn place_without_story(&mut self, scene: &Scene<'_>, screen: Rect, rest: Rect) {
+    fn place_without_story(&mut self, input: &PaneInput<'_>, screen: Rect, rest: Rect) {
         let mut above = rest;
-        let logs = take_bottom(&mut above, rows_of_logs(scene, screen, rest));
-        self.cluster = Some(above).filter(|above| cluster::fits(scene, *above));
+        let logs = take_bottom(&mut above, rows_of_logs(input, screen, rest));
+        self.cluster = Some(above).filter(|above| cluster::fits(input, *above));
         self.logs = Some(if self.cluster.is_some() { logs } else { rest });
     }
 
     /// The layout for a projector: the cluster above the logs, which have room between their rows if possible.
-    fn place_presented(&mut self, scene: &Scene<'_>, screen: Rect, mut rest: Rect) {
-        let has_gaps = table::rows_at(scene, 2) + PRESENTED_ROWS <= rest.height;
-        let pitch = pitch(scene, screen).max(1 + u16::from(has_gaps));
+    fn place_presented(&mut self, input: &PaneInput<'_>, screen: Rect, mut rest: Rect) {
+        let has_gaps = table::rows_at(input, 2) + PRESENTED_ROWS <= rest.height;
+        let pitch = pitch(input, screen).max(1 + u16::from(has_gaps));
         // The notes of a presentation can be high, and the cards must still fit.
-        let leaves_cards = |pitch: &u16| table::rows_at(scene, *pitch) + PRESENTED_ROWS <= rest.height;
-        let logs = table::rows_at(scene, (2..=pitch).rfind(leaves_cards).unwrap_or(1));
+        let leaves_cards = |pitch: &u16| table::rows_at(input, *pitch) + PRESENTED_ROWS <= rest.height;
+        let logs = table::rows_at(input, (2..=pitch).rfind(leaves_cards).unwrap_or(1));
 
         let above = Rect {
             height: rest.height.saturating_sub(logs),
             ..rest
         };
-        if !scene.view.shows_fields && cluster::fits(scene, above) {
+        if !input.view.shows_fields && cluster::fits(input, above) {
             self.cluster = Some(take_top(&mut rest, above.height));
         }
         self.logs = Some(rest);
     }
 
     /// The usual layout: the cluster and the story above the logs.
-    fn place_stacked(&mut self, scene: &Scene<'_>, screen: Rect, mut rest: Rect) {
-        let logs = rows_of_logs(scene, screen, rest);
+    fn place_stacked(&mut self, input: &PaneInput<'_>, screen: Rect, mut rest: Rect) {
+        let logs = rows_of_logs(input, screen, rest);
         let has_inspector = screen.width >= INSPECTOR_FROM.width && screen.height >= INSPECTOR_FROM.height;
         // The tabs with tables need the whole width.
         let rows = if screen.height < 40 { 6 } else { 8 };
-        if has_inspector && scene.view.tab != Tab::Node && rest.height >= rows + logs + TOP_ROWS {
+        if has_inspector && input.view.tab != Tab::Node && rest.height >= rows + logs + TOP_ROWS {
             self.inspector = Some(take_bottom(&mut rest, rows));
         }
         if rest.height < logs + STORY_ROWS {
@@ -317,9 +331,9 @@ impl Layout {
         }
         self.logs = Some(take_bottom(&mut rest, logs));
 
-        let has_server = has_inspector && scene.view.tab == Tab::Node && scene.inspected().is_some();
-        if !needs_story(scene) && !has_server {
-            if cluster::fits(scene, rest) {
+        let has_server = has_inspector && input.view.tab == Tab::Node && input.inspected().is_some();
+        if !needs_story(input) && !has_server {
+            if cluster::fits(input, rest) {
                 self.cluster = Some(rest);
             } else {
                 self.logs = self.logs.map(|logs| logs.union(rest));
@@ -332,7 +346,7 @@ impl Layout {
             .max(rest.width.saturating_sub(STORY_COLUMNS));
         if rest.width >= BESIDE_FROM
             && cluster::fits(
-                scene,
+                input,
                 Rect {
                     width: columns,
                     ..rest
@@ -341,12 +355,12 @@ impl Layout {
         {
             self.cluster = Some(take_left(&mut rest, columns));
         }
-        if !needs_story(scene) {
+        if !needs_story(input) {
             self.inspector = Some(rest);
             return;
         }
 
-        if let Some(assignment) = &scene.view.assignment {
+        if let Some(assignment) = &input.view.assignment {
             self.task = super::task::pane_rows(assignment, rest).map(|rows| take_top(&mut rest, rows));
         }
         let rows = (rest.height / 2).min(SERVER_ROWS);
@@ -358,21 +372,21 @@ impl Layout {
 }
 
 /// False if the story would be an empty frame. Its column also has the welcome, a task and a filter.
-fn needs_story(scene: &Scene<'_>) -> bool {
-    let view = scene.view;
-    !scene.is_untouched() || view.welcomes || view.assignment.is_some() || scene.story.filter().is_some()
+fn needs_story(input: &PaneInput<'_>) -> bool {
+    let view = input.view;
+    !input.is_untouched() || view.welcomes || view.assignment.is_some() || input.story.filter().is_some()
 }
 
 /// Returns the number of rows from one log to the next. A partition does not change it.
-fn pitch(scene: &Scene<'_>, screen: Rect) -> u16 {
+fn pitch(input: &PaneInput<'_>, screen: Rect) -> u16 {
     let beside = |pitch: u16| match pitch {
-        2 if scene.is_about_logs() => BESIDE_TYPED_LOGS,
-        _ if scene.is_about_logs() => BESIDE_LARGE_TYPED_LOGS,
+        2 if input.is_about_logs() => BESIDE_TYPED_LOGS,
+        _ if input.is_about_logs() => BESIDE_LARGE_TYPED_LOGS,
         _ => BESIDE_LARGE_LOGS,
     };
-    let fits = |pitch: &u16| table::rows_of_one_group(scene, *pitch) + 2 + beside(*pitch) <= screen.height;
+    let fits = |pitch: &u16| table::rows_of_one_group(input, *pitch) + 2 + beside(*pitch) <= screen.height;
 
-    let most = if scene.is_about_logs() {
+    let most = if input.is_about_logs() {
         table::PITCH_MAX
     } else {
         USUAL_PITCH
@@ -381,19 +395,19 @@ fn pitch(scene: &Scene<'_>, screen: Rect) -> u16 {
 }
 
 /// Returns the height of the logs below the cluster, with their frame.
-fn rows_of_logs(scene: &Scene<'_>, screen: Rect, rest: Rect) -> u16 {
+fn rows_of_logs(input: &PaneInput<'_>, screen: Rect, rest: Rect) -> u16 {
     let most = (rest.width.saturating_sub(2) / table::BLOCK_MIN).max(1);
-    let spread = (2..=pitch(scene, screen)).rev();
-    let spread = spread.map(|pitch| table::rows_at(scene, pitch));
-    let tight = (1..=most).map(|blocks| table::rows(scene, blocks));
+    let spread = (2..=pitch(input, screen)).rev();
+    let spread = spread.map(|pitch| table::rows_at(input, pitch));
+    let tight = (1..=most).map(|blocks| table::rows(input, blocks));
     let rows = spread
         .chain(tight)
         .find(|rows| rows + 2 + TOP_ROWS <= rest.height)
-        .unwrap_or_else(|| table::rows(scene, most));
+        .unwrap_or_else(|| table::rows(input, most));
 
     // Half of the rows between the header and the timeline.
     let half = (screen.height - 3).div_ceil(2);
-    let least = if scene.is_about_logs() { half } else { 0 };
+    let least = if input.is_about_logs() { half } else { 0 };
     (rows + 2).max(least.min(rest.height.saturating_sub(TOP_ROWS)))
 }
 

@@ -2,8 +2,8 @@
 //! loss rate and whether the link is cut.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::Names;
-use raft_simulator::playground::{LinkSettings, Snapshot};
+use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::{ClusterView, LinkSettings};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Modifier;
@@ -12,7 +12,7 @@ use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane};
 use crate::draw::label::{NameColumn, ORDINARY_NAME};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::{LinkChoice, Scene};
+use crate::state::view::{LinkChoice, PaneInput};
 
 /// Minimum width of the names before the first link.
 const NAMES: u16 = 5;
@@ -28,7 +28,7 @@ const LATENCY_FROM: u16 = 6;
 const BELOW: u16 = 3;
 
 /// The position and size of the table.
-struct Table {
+struct LinkTableLayout {
     inner: Rect,
     senders: NameColumn,
     /// Width of the area before the first link.
@@ -40,17 +40,17 @@ struct Table {
     columns: u16,
 }
 
-impl Table {
-    fn of(scene: &Scene<'_>, choice: LinkChoice, inner: Rect) -> Self {
-        let snapshot = scene.snapshot;
-        let senders = NameColumn::of(scene, (inner.width / 8).max(ORDINARY_NAME));
+impl LinkTableLayout {
+    fn of(input: &PaneInput<'_>, choice: LinkChoice, inner: Rect) -> Self {
+        let cluster = input.snapshot;
+        let senders = NameColumn::of(input, (inner.width / 8).max(ORDINARY_NAME));
         let before = NAMES.max(senders.width() + 2);
-        let count = u16::try_from(snapshot.nodes.len()).unwrap_or(u16::MAX).max(1);
+        let count = u16::try_from(cluster.nodes.len()).unwrap_or(u16::MAX).max(1);
         let room = inner.width.saturating_sub(before);
         let cell = (room / count).clamp(2, WIDEST);
         let columns = (room / cell).min(count);
         let rows = inner.height.saturating_sub(1 + BELOW).min(count);
-        let place = |id: NodeId| snapshot.nodes.iter().position(|node| node.id == id).unwrap_or(0);
+        let place = |id: NodeId| cluster.nodes.iter().position(|node| node.id == id).unwrap_or(0);
         let first = |at: usize, shown: u16| (at + 1).saturating_sub(usize::from(shown));
         Self {
             inner,
@@ -63,8 +63,8 @@ impl Table {
         }
     }
 
-    fn ids(snapshot: &Snapshot, first: usize, count: u16) -> impl Iterator<Item = NodeId> {
-        let shown = snapshot.nodes.iter().skip(first).take(usize::from(count));
+    fn ids(cluster: &ClusterView, first: usize, count: u16) -> impl Iterator<Item = NodeId> {
+        let shown = cluster.nodes.iter().skip(first).take(usize::from(count));
         shown.map(|node| node.id)
     }
 }
@@ -76,13 +76,13 @@ fn area(screen: Rect) -> Rect {
     }
 }
 
-pub fn draw(scene: &Scene<'_>, choice: LinkChoice, theme: &Theme, screen: Rect, buffer: &mut Buffer) {
-    let snapshot = scene.snapshot;
-    let names = scene.story.names();
+pub fn draw(input: &PaneInput<'_>, choice: LinkChoice, theme: &Theme, screen: Rect, buffer: &mut Buffer) {
+    let cluster = input.snapshot;
+    let names = input.story.names();
     let title = "Links · delay in ms, from the row to the column";
     let inner = pane::draw_box(title, "Esc closes", theme, area(screen), buffer);
-    let table = Table::of(scene, choice, inner);
-    let nodes = snapshot.nodes.len();
+    let table = LinkTableLayout::of(input, choice, inner);
+    let nodes = cluster.nodes.len();
     if usize::from(table.rows) < nodes {
         let (first, last) = (table.first.0 + 1, table.first.0 + usize::from(table.rows));
         let left_out = format!("rows {first}–{last} of {nodes} · Esc closes");
@@ -92,7 +92,7 @@ pub fn draw(scene: &Scene<'_>, choice: LinkChoice, theme: &Theme, screen: Rect, 
     pen.skip(table.before);
     // A few letters of a name say less than its number.
     let has_names = table.cell >= 4 && table.cell > table.senders.name.min(6);
-    for to in Table::ids(snapshot, table.first.1, table.columns) {
+    for to in LinkTableLayout::ids(cluster, table.first.1, table.columns) {
         // If there is no room for names, only numbers are shown. Every other one is dimmed, so that
         // they can be told apart.
         let (name, style) = match (has_names, to.number() % 2) {
@@ -105,18 +105,18 @@ pub fn draw(scene: &Scene<'_>, choice: LinkChoice, theme: &Theme, screen: Rect, 
         };
         pen.write(&padded(&name, table.cell), style);
     }
-    for (row, from) in (1..).zip(Table::ids(snapshot, table.first.0, table.rows)) {
+    for (row, from) in (1..).zip(LinkTableLayout::ids(cluster, table.first.0, table.rows)) {
         let mut pen = Pen::new(buffer, inner, row);
         let name = table.senders.name_of(from, names);
         pen.write(&table.senders.number_of(from), theme.faint)
             .write(&padded(&name, table.before - table.senders.number), theme.strong);
-        for to in Table::ids(snapshot, table.first.1, table.columns) {
+        for to in LinkTableLayout::ids(cluster, table.first.1, table.columns) {
             let is_chosen = choice == LinkChoice { from, to };
-            cell(snapshot, (from, to), is_chosen, table.cell, theme, &mut pen);
+            cell(cluster, (from, to), is_chosen, table.cell, theme, &mut pen);
         }
     }
     let below = table.rows + 2;
-    let words = in_words(snapshot, names, choice);
+    let words = in_words(cluster, names, choice);
     for (row, line) in (below..).zip(wrap(&words, inner.width)) {
         Pen::new(buffer, inner, row).prose(&line, theme.strong, theme);
     }
@@ -129,18 +129,18 @@ fn padded(text: &str, columns: u16) -> String {
 }
 
 fn cell(
-    snapshot: &Snapshot,
+    cluster: &ClusterView,
     (from, to): (NodeId, NodeId),
     is_chosen: bool,
     columns: u16,
     theme: &Theme,
     pen: &mut Pen<'_>,
 ) {
-    let settings = snapshot.link(from, to);
-    let is_own = snapshot.links.contains_key(&(from, to));
+    let settings = cluster.link(from, to);
+    let is_own = cluster.links.contains_key(&(from, to));
     let (text, style) = if from == to {
         (glyph::DOT.to_string(), theme.faint)
-    } else if snapshot.cut.contains(&(from, to)) {
+    } else if cluster.cut.contains(&(from, to)) {
         let word = if columns >= LATENCY_FROM { " cut" } else { "" };
         (format!("{}{word}", glyph::CUT), theme.bad)
     } else if settings.loss_ppm > 0 || is_own {
@@ -193,12 +193,12 @@ fn percent(ppm: u32) -> String {
 }
 
 /// Describes the selected link.
-pub fn in_words(snapshot: &Snapshot, names: &Names, LinkChoice { from, to }: LinkChoice) -> String {
+pub fn in_words(cluster: &ClusterView, names: &ServerNames, LinkChoice { from, to }: LinkChoice) -> String {
     let sender = names.of(from);
     if from == to {
         return format!("{sender} has no link to itself");
     }
-    let settings = snapshot.link(from, to);
+    let settings = cluster.link(from, to);
     let shares = [
         (settings.loss_ppm, "are lost"),
         (settings.duplication_ppm, "arrive twice"),
@@ -214,7 +214,7 @@ pub fn in_words(snapshot: &Snapshot, names: &Names, LinkChoice { from, to }: Lin
     } else {
         shares.join(", ")
     };
-    let cut = if snapshot.cut.contains(&(from, to)) {
+    let cut = if cluster.cut.contains(&(from, to)) {
         "the link is cut. Otherwise, "
     } else {
         ""
@@ -227,9 +227,9 @@ pub fn in_words(snapshot: &Snapshot, names: &Names, LinkChoice { from, to }: Lin
 }
 
 /// Returns the link at a position on the screen.
-pub fn hit(scene: &Scene<'_>, choice: LinkChoice, screen: Rect, place: Position) -> Hit {
+pub fn hit(input: &PaneInput<'_>, choice: LinkChoice, screen: Rect, place: Position) -> Hit {
     let inner = pane::box_inner(area(screen));
-    let table = Table::of(scene, choice, inner);
+    let table = LinkTableLayout::of(input, choice, inner);
     let row = place
         .y
         .checked_sub(table.inner.y + 1)
@@ -241,7 +241,7 @@ pub fn hit(scene: &Scene<'_>, choice: LinkChoice, screen: Rect, place: Position)
     let (Some(row), Some(column)) = (row, column.filter(|column| *column < table.columns)) else {
         return Hit::Nothing;
     };
-    let id = |at: usize| scene.snapshot.nodes.get(at).map(|node| node.id);
+    let id = |at: usize| input.snapshot.nodes.get(at).map(|node| node.id);
     let from = id(table.first.0 + usize::from(row));
     let to = id(table.first.1 + usize::from(column));
     from.zip(to)

@@ -19,36 +19,36 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 
-use self::cell::{Cell, Look};
-use self::columns::Column;
+use self::cell::{CellStyle, LogCell};
+use self::columns::LogColumn;
 use self::heading::letter;
-use self::table::{Lane, Table};
+use self::table::{LogTable, ServerLane};
 use super::layout::take_bottom;
 use super::text::{Pen, longest, width};
 use super::{Hit, pane};
 use crate::describe::content;
-use crate::describe::deciding::Deciding;
+use crate::describe::decision::DecisionDisplay;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::servers::Servers;
-use crate::state::view::{Pane, Scene};
+use crate::state::view::{Pane, PaneInput};
 
 /// Draws the pane with its frame.
-pub(super) fn draw_pane(scene: &Scene<'_>, theme: &Theme, mut area: Rect, buffer: &mut Buffer) {
-    let table = Table::of(scene, pane::inner(area), true);
-    let hint = hint(scene, &table, theme, area.width.saturating_sub(12));
+pub(super) fn draw_pane(input: &PaneInput<'_>, theme: &Theme, mut area: Rect, buffer: &mut Buffer) {
+    let table = LogTable::of(input, pane::inner(area), true);
+    let hint = hint(input, &table, theme, area.width.saturating_sub(12));
     pane::draw("Logs", &theme.spelled(&hint), theme, area, buffer);
-    draw(scene, &table, theme, buffer);
+    draw(input, &table, theme, buffer);
     if table.is_course {
-        marks::draw_on_edge(scene, &table, theme, take_bottom(&mut area, 1), buffer);
+        marks::draw_on_edge(input, &table, theme, take_bottom(&mut area, 1), buffer);
     }
 }
 
 /// Returns the keys of the cursor, or else explains the signs that are in the table.
-fn hint(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, room: u16) -> String {
-    if scene.view.finger().is_some() {
-        let can_edit = scene.view.servers == Servers::Simulated
-            && scene.view.assignment.is_none()
-            && !scene.story.played().is_own();
+fn hint(input: &PaneInput<'_>, table: &LogTable<'_>, theme: &Theme, room: u16) -> String {
+    if input.view.finger().is_some() {
+        let can_edit = input.view.servers == Servers::Simulated
+            && input.view.assignment.is_none()
+            && !input.story.machine_vtable().is_own();
         let keys = if can_edit {
             "edit: + - term · a add · d delete · c commit"
         } else {
@@ -56,24 +56,24 @@ fn hint(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, room: u16) -> Strin
         };
         return keys.to_owned();
     }
-    let cells = |lane: &Lane<'_>| -> Vec<Cell> {
+    let cells = |lane: &ServerLane<'_>| -> Vec<LogCell> {
         table
             .columns
             .iter()
-            .filter_map(|column| Cell::of(scene, lane.node, column.span))
+            .filter_map(|column| LogCell::of(input, lane.node, column.span))
             .collect()
     };
-    let cells: Vec<Cell> = table.lanes.iter().flat_map(cells).collect();
+    let cells: Vec<LogCell> = table.lanes.iter().flat_map(cells).collect();
     let has = |sign| cells.iter().any(|cell| cell.sign == Some(sign));
-    let is_course = scene.view.course.is_some();
-    let (shown, all) = (table.lanes.len(), scene.snapshot.nodes.len());
-    let leader = scene.snapshot.current_leader();
+    let is_course = input.view.course.is_some();
+    let (shown, all) = (table.lanes.len(), input.snapshot.nodes.len());
+    let leader = input.snapshot.current_leader();
     let commits = if theme.has_colours() {
         "filled: committed".to_owned()
     } else {
         format!("{} commit index", glyph::COMMIT)
     };
-    let folds_entries = |column: &Column| {
+    let folds_entries = |column: &LogColumn| {
         column.span.is_folded()
             && table
                 .lanes
@@ -81,27 +81,27 @@ fn hint(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, room: u16) -> Strin
                 .any(|lane| lane.node.log.entry(LogIndex::new(column.span.last)).is_some())
     };
     let is_folded = table.columns.iter().any(folds_entries);
-    let has_both = |column: &Column| column.measures.number > 0 && column.measures.value > 0;
+    let has_both = |column: &LogColumn| column.widths.number > 0 && column.widths.value > 0;
     let parts = [
         (shown < all).then(|| format!("{shown} of {all} servers: ← →")),
         letters(table),
-        scene.view.log_scroll.map(|_| "[ ] scroll".to_owned()),
+        input.view.log_scroll.map(|_| "[ ] scroll".to_owned()),
         leader.filter(|_| has(glyph::CONFLICT)).map(|leader| {
             format!(
                 "{} differs from {}",
                 glyph::CONFLICT,
-                table.heading.name_of(leader.id, scene)
+                table.heading.name_of(leader.id, input)
             )
         }),
         has(glyph::CHECK).then(|| format!("{} marked as committed", glyph::CHECK)),
-        (is_course && table.columns.iter().any(|column| column.measures.number > 0))
+        (is_course && table.columns.iter().any(|column| column.widths.number > 0))
             .then(|| "t1: term 1".to_owned()),
         (!is_course && cells.iter().any(|cell| cell.is_committed && !cell.is_figure)).then_some(commits),
-        shorthand(scene, table),
+        shorthand(input, table),
         has(glyph::PENDING).then(|| format!("{} not on disk yet", glyph::PENDING)),
         (!is_course && is_folded).then(|| "×2: two entries (press [)".to_owned()),
         (!is_course && table.columns.iter().any(has_both))
-            .then(|| format!("term{}command", cell::divider(scene, theme))),
+            .then(|| format!("term{}command", cell::divider(input, theme))),
     ];
     let parts: Vec<String> = parts.into_iter().flatten().collect();
     let mut hints = (0..=parts.len()).rev().map(|count| parts[..count].join(" · "));
@@ -109,24 +109,24 @@ fn hint(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, room: u16) -> Strin
 }
 
 /// Explains the newest visible command whose short form is not obvious.
-fn shorthand(scene: &Scene<'_>, table: &Table<'_>) -> Option<String> {
-    if table.is_course || scene.story.played().is_own() {
+fn shorthand(input: &PaneInput<'_>, table: &LogTable<'_>) -> Option<String> {
+    if table.is_course || input.story.machine_vtable().is_own() {
         return None;
     }
 
-    let log = &scene.snapshot.reference()?.log;
+    let log = &input.snapshot.reference()?.log;
     let shown = table
         .columns
         .iter()
         .rev()
-        .filter(|column| !column.span.is_folded() && column.measures.value > 0);
+        .filter(|column| !column.span.is_folded() && column.widths.value > 0);
     shown
         .filter_map(|column| log.entry(LogIndex::new(column.span.last)))
         .find_map(|entry| content::legend(&entry.payload))
 }
 
 /// Explains the letters of the groups, if there is no room for lines between them.
-fn letters(table: &Table<'_>) -> Option<String> {
+fn letters(table: &LogTable<'_>) -> Option<String> {
     let last =
         (table.groups.len() > 1 && table.separators.is_empty()).then(|| letter(table.groups.len() - 1))?;
     let majority = table
@@ -137,18 +137,18 @@ fn letters(table: &Table<'_>) -> Option<String> {
     Some(format!("groups A–{last}{}", majority.unwrap_or_default()))
 }
 
-pub(super) fn draw(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, buffer: &mut Buffer) {
+pub(super) fn draw(input: &PaneInput<'_>, table: &LogTable<'_>, theme: &Theme, buffer: &mut Buffer) {
     for &titles in &table.titles {
-        draw_titles(scene, table, theme, titles, buffer);
+        draw_titles(input, table, theme, titles, buffer);
     }
     for lane in &table.lanes {
-        table.heading.draw(scene, lane, theme, buffer);
-        let covered = draw_snapshot(scene, table, lane, theme, buffer);
+        table.heading.draw(input, lane, theme, buffer);
+        let covered = draw_snapshot(input, table, lane, theme, buffer);
         for column in &table.columns[covered..] {
-            draw_cell(scene, table, lane, column, theme, buffer);
+            draw_cell(input, table, lane, column, theme, buffer);
         }
-        if let Some(deciding) = &table.deciding {
-            marks::draw_on(lane, deciding, table, theme, buffer);
+        if let Some(decision_display) = &table.decision_display {
+            marks::draw_on(lane, decision_display, table, theme, buffer);
         }
     }
     for &row in &table.separators {
@@ -160,11 +160,11 @@ pub(super) fn draw(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, buffer: 
             theme.wall,
         );
     }
-    match (table.copies, &table.deciding) {
-        (Some(row), None) => counts::draw(scene, table, theme, row, buffer),
+    match (table.copies, &table.decision_display) {
+        (Some(row), None) => counts::draw(input, table, theme, row, buffer),
         (
             Some(row),
-            Some(Deciding {
+            Some(DecisionDisplay {
                 pointer: Some(pointer),
                 ..
             }),
@@ -176,10 +176,10 @@ pub(super) fn draw(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, buffer: 
 }
 
 /// Returns the part of a row that belongs to a column.
-fn area_of(column: &Column, row: Rect) -> Rect {
+fn area_of(column: &LogColumn, row: Rect) -> Rect {
     let own = Rect {
         x: row.x + column.offset,
-        width: column.measures.width,
+        width: column.widths.width,
         ..row
     };
     own.intersection(row)
@@ -191,18 +191,18 @@ fn centre(text: &str, style: Style, area: Rect, buffer: &mut Buffer) {
         .write(text, style);
 }
 
-fn draw_titles(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, row: Rect, buffer: &mut Buffer) {
+fn draw_titles(input: &PaneInput<'_>, table: &LogTable<'_>, theme: &Theme, row: Rect, buffer: &mut Buffer) {
     table.heading.draw_titles(theme, row, buffer);
-    let asked = scene
+    let asked = input
         .view
         .explained()
-        .and_then(|line| scene.story.get(line)?.why.index);
+        .and_then(|line| input.story.get(line)?.why.index);
     for column in &table.columns {
         let is_asked = asked == Some(LogIndex::new(column.span.first)) && !column.span.is_folded();
         let style = if is_asked { theme.chosen } else { theme.faint };
         let mut area = area_of(column, row);
         // The entries of the course are short, also in a wide column.
-        if scene.view.course.is_some() {
+        if input.view.course.is_some() {
             area.width = area.width.min(width(&column.label) + 4);
         }
         centre(&column.label, style, area, buffer);
@@ -211,9 +211,9 @@ fn draw_titles(scene: &Scene<'_>, table: &Table<'_>, theme: &Theme, row: Rect, b
 
 /// Draws the compacted entries of a log as one block. Returns the number of its columns.
 fn draw_snapshot(
-    scene: &Scene<'_>,
-    table: &Table<'_>,
-    lane: &Lane<'_>,
+    input: &PaneInput<'_>,
+    table: &LogTable<'_>,
+    lane: &ServerLane<'_>,
     theme: &Theme,
     buffer: &mut Buffer,
 ) -> usize {
@@ -225,7 +225,7 @@ fn draw_snapshot(
         .snapshot
         .is_some_and(|snapshot| snapshot.last.index >= base.index);
     let count = columns.partition_point(|column| column.span.last <= base.index.number());
-    if count == 0 || !has_snapshot || scene.view.course.is_some() || lane.node.unknown.log {
+    if count == 0 || !has_snapshot || input.view.course.is_some() || lane.node.unknown.log {
         return 0;
     }
 
@@ -239,7 +239,7 @@ fn draw_snapshot(
         format!("{sign}{index}"),
         sign.to_string(),
     ];
-    let style = match scene.commit(lane.node) {
+    let style = match input.commit(lane.node) {
         Some(_) => theme.committed(term),
         None => theme.term_tinted(term),
     };
@@ -251,24 +251,24 @@ fn draw_snapshot(
 
 /// Makes a cell as high as the table allows. A lane that a decision dims has no fills.
 fn heighten(
-    table: &Table<'_>,
-    lane: &Lane<'_>,
+    table: &LogTable<'_>,
+    lane: &ServerLane<'_>,
     style: Style,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let is_dimmed = |deciding: &Deciding| !deciding.servers.contains(&lane.node.id);
-    if !theme.is_ascii && !table.deciding.as_ref().is_some_and(is_dimmed) {
+    let is_dimmed = |decision_display: &DecisionDisplay| !decision_display.servers.contains(&lane.node.id);
+    if !theme.is_ascii && !table.decision_display.as_ref().is_some_and(is_dimmed) {
         cell::heighten(style, table.pitch, area, buffer);
     }
 }
 
 fn draw_cell(
-    scene: &Scene<'_>,
-    table: &Table<'_>,
-    lane: &Lane<'_>,
-    column: &Column,
+    input: &PaneInput<'_>,
+    table: &LogTable<'_>,
+    lane: &ServerLane<'_>,
+    column: &LogColumn,
     theme: &Theme,
     buffer: &mut Buffer,
 ) {
@@ -277,19 +277,19 @@ fn draw_cell(
         area_of(column, lane.area),
         LogIndex::new(column.span.last),
     );
-    let is_selected = scene.view.selected(scene.snapshot) == Some(node.id);
-    let is_pointed_at = is_selected && scene.view.finger() == Some(Some(last));
-    match Cell::of(scene, node, column.span) {
+    let is_selected = input.view.selected(input.snapshot) == Some(node.id);
+    let is_pointed_at = is_selected && input.view.finger() == Some(Some(last));
+    match LogCell::of(input, node, column.span) {
         Some(cell) => {
             let style = if is_pointed_at {
                 theme.chosen
             } else {
                 cell.style(node, theme)
             };
-            let divider = cell::divider(scene, theme);
+            let divider = cell::divider(input, theme);
             cell.draw(
-                column.measures,
-                Look {
+                column.widths,
+                CellStyle {
                     style,
                     divider,
                     theme,
@@ -302,7 +302,7 @@ fn draw_cell(
         None if is_pointed_at => buffer.set_style(area, theme.chosen),
         None => {}
     }
-    if !theme.has_colours() && scene.view.course.is_none() && scene.commit(node) == Some(last) {
+    if !theme.has_colours() && input.view.course.is_none() && input.commit(node) == Some(last) {
         let gap = Rect {
             x: area.right(),
             width: 1,
@@ -316,7 +316,7 @@ fn draw_cell(
 }
 
 /// Returns the newest indices that are visible without a gap.
-pub(super) fn in_view(table: &Table<'_>) -> RangeInclusive<u64> {
+pub(super) fn in_view(table: &LogTable<'_>) -> RangeInclusive<u64> {
     let spans = table.columns.iter().rev().map(|column| column.span);
     let mut entries = spans
         .skip_while(|span| span.is_folded())
@@ -325,8 +325,8 @@ pub(super) fn in_view(table: &Table<'_>) -> RangeInclusive<u64> {
     entries.last().map_or(last, |span| span.first)..=last
 }
 
-pub(super) fn hit(table: &Table<'_>, place: Position) -> Hit {
-    let is_hit = |lane: &&Lane<'_>| {
+pub(super) fn hit(table: &LogTable<'_>, place: Position) -> Hit {
+    let is_hit = |lane: &&ServerLane<'_>| {
         let is_near = place.y.abs_diff(lane.area.y) <= table::reach(table.pitch);
         is_near && lane.area.contains(Position::new(place.x, lane.area.y))
     };

@@ -2,8 +2,8 @@
 //! covers the lower part of the screen. The ring stays visible and highlights the selected message.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::Names;
-use raft_simulator::playground::{Choice, MessageView, NodeView, RoleView, Snapshot, Whereabouts};
+use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::{Choice, ClusterView, MessageView, NodeView, RoleView, Whereabouts};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
@@ -13,7 +13,7 @@ use crate::describe::message;
 use crate::draw::layout::Layout;
 use crate::draw::theme::Theme;
 use crate::state::message_list::{MessageList, message_of};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// Minimum height, including the frame.
 const LEAST: u16 = 7;
@@ -52,17 +52,17 @@ fn list(inner: Rect) -> Rect {
     }
 }
 
-pub fn draw(scene: &Scene<'_>, hand: &MessageList, theme: &Theme, layout: &Layout, buffer: &mut Buffer) {
-    let snapshot = scene.snapshot;
-    let names = scene.story.names();
+pub fn draw(input: &PaneInput<'_>, hand: &MessageList, theme: &Theme, layout: &Layout, buffer: &mut Buffer) {
+    let cluster = input.snapshot;
+    let names = input.story.names();
     let area = area(layout, *buffer.area());
-    let rows = hand.rows(snapshot);
+    let rows = hand.rows(cluster);
     let filter = hand.filter_in_words(names);
     let hint = if filter.is_empty() { "Esc closes" } else { &filter };
     let list = list(pane::box_inner(area));
     let chosen = hand.chosen(&rows);
     let shown = pane::window(rows.len(), chosen.map_or(0, |(place, _)| place), list.height);
-    let name = pane::list_name(&title(snapshot, rows.len()), &shown, rows.len());
+    let name = pane::list_name(&title(cluster, rows.len()), &shown, rows.len());
     let inner = pane::draw_box(&name, hint, theme, area, buffer);
     let Some((chosen, choice)) = chosen else {
         let nothing = "There are no messages now. Esc closes this list, and Space continues.";
@@ -70,34 +70,28 @@ pub fn draw(scene: &Scene<'_>, hand: &MessageList, theme: &Theme, layout: &Layou
         return;
     };
     let brief = label::cut(names, label::ORDINARY_NAME);
-    let parts: Vec<Row> = shown
+    let parts: Vec<MessageListRow> = shown
         .clone()
-        .map(|place| row_of(snapshot, &brief, rows[place]))
+        .map(|place| row_of(cluster, &brief, rows[place]))
         .collect();
-    let widest = |part: fn(&Row) -> &str| parts.iter().map(|row| width(part(row))).max().unwrap_or(0);
+    let widest =
+        |part: fn(&MessageListRow) -> &str| parts.iter().map(|row| width(part(row))).max().unwrap_or(0);
     let columns = [widest(|row| &row.who), widest(|row| &row.what)];
     for ((row, place), parts) in (0..list.height).zip(shown).zip(&parts) {
-        draw_row(
-            snapshot,
-            (rows[place], parts),
-            columns,
-            theme,
-            (list, row),
-            buffer,
-        );
+        draw_row(cluster, (rows[place], parts), columns, theme, (list, row), buffer);
         if place == chosen {
             palette::highlight(list, row, theme, buffer);
         }
     }
-    let words = super::text::wrap(&in_words(snapshot, names, choice), inner.width);
+    let words = super::text::wrap(&in_words(cluster, names, choice), inner.width);
     for (row, line) in (list.height..inner.height).zip(&words) {
         Pen::new(buffer, inner, row).prose(line, theme.strong, theme);
     }
 }
 
 /// What the list contains, and its length.
-pub fn title(snapshot: &Snapshot, count: usize) -> String {
-    if snapshot.settings.manual {
+pub fn title(cluster: &ClusterView, count: usize) -> String {
+    if cluster.settings.manual {
         format!("What can happen next · {count} · g executes it")
     } else {
         format!("Messages on their way · {count}")
@@ -105,14 +99,14 @@ pub fn title(snapshot: &Snapshot, count: usize) -> String {
 }
 
 fn draw_row(
-    snapshot: &Snapshot,
-    (choice, parts): (Choice, &Row),
+    cluster: &ClusterView,
+    (choice, parts): (Choice, &MessageListRow),
     [who_columns, what_columns]: [u16; 2],
     theme: &Theme,
     (list, row): (Rect, u16),
     buffer: &mut Buffer,
 ) {
-    let Row {
+    let MessageListRow {
         who,
         what,
         says,
@@ -120,7 +114,7 @@ fn draw_row(
         sent,
     } = parts;
     let mut pen = Pen::new(buffer, list, row);
-    let style = match message_of(snapshot, choice) {
+    let style = match message_of(cluster, choice) {
         Some(message) => theme.term(message.envelope.term),
         None => theme.base,
     };
@@ -138,7 +132,7 @@ fn draw_row(
     if room >= SAYS_FROM {
         pen.prose(&fit(says, room), theme.base, theme);
     }
-    let state_style = match message_of(snapshot, choice).map(|message| message.whereabouts) {
+    let state_style = match message_of(cluster, choice).map(|message| message.whereabouts) {
         Some(Whereabouts::Held { .. }) => theme.warn,
         Some(Whereabouts::Arrived) => theme.faint,
         Some(Whereabouts::OnTheWire) | None => theme.base,
@@ -150,7 +144,7 @@ fn draw_row(
 }
 
 /// The texts of a row.
-struct Row {
+struct MessageListRow {
     /// The sender and the receiver, or the part of a server that acts.
     who: String,
     /// The name and the number of a message, or the effect of another event.
@@ -162,27 +156,27 @@ struct Row {
 }
 
 /// Returns all that the list says about an event, in columns.
-pub(super) fn cells(snapshot: &Snapshot, names: &Names, choice: Choice) -> Vec<String> {
-    let row = row_of(snapshot, names, choice);
+pub(super) fn cells(cluster: &ClusterView, names: &ServerNames, choice: Choice) -> Vec<String> {
+    let row = row_of(cluster, names, choice);
     vec![row.who, row.what, row.state, row.says]
 }
 
 /// A row in words: its name, and what it does or says.
-pub fn summary(snapshot: &Snapshot, names: &Names, choice: Choice) -> (String, String) {
-    let Row { who, what, state, .. } = row_of(snapshot, names, choice);
+pub fn summary(cluster: &ClusterView, names: &ServerNames, choice: Choice) -> (String, String) {
+    let MessageListRow { who, what, state, .. } = row_of(cluster, names, choice);
     (who, format!("{what} · {state}"))
 }
 
-fn row_of(snapshot: &Snapshot, names: &Names, choice: Choice) -> Row {
-    if let Some(message) = message_of(snapshot, choice) {
-        return row_of_message(snapshot, names, message);
+fn row_of(cluster: &ClusterView, names: &ServerNames, choice: Choice) -> MessageListRow {
+    if let Some(message) = message_of(cluster, choice) {
+        return row_of_message(cluster, names, message);
     }
-    let due = snapshot.choices().into_iter().find(|(_, other)| *other == choice);
+    let due = cluster.choices().into_iter().find(|(_, other)| *other == choice);
     let state = due.map_or_else(String::new, |(due, _)| {
-        format!("in {}", message::millis(due.since(snapshot.now)))
+        format!("in {}", message::millis(due.since(cluster.now)))
     });
-    let (who, what) = event(snapshot, names, choice);
-    Row {
+    let (who, what) = event(cluster, names, choice);
+    MessageListRow {
         who,
         what,
         says: String::new(),
@@ -191,10 +185,10 @@ fn row_of(snapshot: &Snapshot, names: &Names, choice: Choice) -> Row {
     }
 }
 
-fn row_of_message(snapshot: &Snapshot, names: &Names, message: &MessageView) -> Row {
+fn row_of_message(cluster: &ClusterView, names: &ServerNames, message: &MessageView) -> MessageListRow {
     let envelope = &message.envelope;
-    let state = message::whereabouts(message, snapshot.now, names);
-    Row {
+    let state = message::whereabouts(message, cluster.now, names);
+    MessageListRow {
         who: format!("{} → {}", names.of(envelope.from), names.of(envelope.to)),
         what: format!("{} (message {})", message::name(&envelope.message), message.id),
         says: format!("term {}: {}", envelope.term, message::says(&envelope.message)),
@@ -207,8 +201,8 @@ fn row_of_message(snapshot: &Snapshot, names: &Names, message: &MessageView) -> 
 }
 
 /// Returns the name and the effect of an event that is not a message.
-fn event(snapshot: &Snapshot, names: &Names, choice: Choice) -> (String, String) {
-    let node = |id: NodeId| snapshot.node(id);
+fn event(cluster: &ClusterView, names: &ServerNames, choice: Choice) -> (String, String) {
+    let node = |id: NodeId| cluster.node(id);
     match choice {
         Choice::Message(id) => (format!("message {id}"), "has arrived".to_owned()),
         Choice::Timer(id) => match node(id).map(|node| (&node.role, node.term)) {
@@ -248,12 +242,12 @@ fn writes(node: &NodeView) -> String {
 }
 
 /// Describes the selected event.
-pub fn in_words(snapshot: &Snapshot, names: &Names, choice: Choice) -> String {
-    let Some(message) = message_of(snapshot, choice) else {
-        let (label, says) = event(snapshot, names, choice);
+pub fn in_words(cluster: &ClusterView, names: &ServerNames, choice: Choice) -> String {
+    let Some(message) = message_of(cluster, choice) else {
+        let (label, says) = event(cluster, names, choice);
         return format!("{label} {says}.");
     };
-    let Row { says, sent, .. } = row_of_message(snapshot, names, message);
+    let MessageListRow { says, sent, .. } = row_of_message(cluster, names, message);
     let name = message::name(&message.envelope.message);
     format!("{name}, {says}. It was {sent}, and is due at {} s.", message.due)
 }
@@ -264,8 +258,8 @@ pub fn covers(layout: &Layout, screen: Rect, place: Position) -> bool {
 }
 
 /// Returns the row at a position on the screen.
-pub fn hit(snapshot: &Snapshot, hand: &MessageList, layout: &Layout, screen: Rect, place: Position) -> Hit {
-    let rows = hand.rows(snapshot);
+pub fn hit(cluster: &ClusterView, hand: &MessageList, layout: &Layout, screen: Rect, place: Position) -> Hit {
+    let rows = hand.rows(cluster);
     let chosen = hand.chosen(&rows).map_or(0, |(place, _)| place);
     let inner = pane::box_inner(area(layout, screen));
     palette::row_in(list(inner), rows.len(), chosen, place)

@@ -1,15 +1,15 @@
 //! The notes: the current step, and how to continue.
 
 use raft_play_files::__private::language::{condition_with_names, time_of};
-use raft_play_files::__private::lessons::CHOICE_GAP as GAP;
-use raft_simulator::__private::Names;
+use raft_play_files::__private::slides::CHOICE_GAP as GAP;
+use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::story::text_of;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::text::{Pen, fill, fit, longest, width, wrap, wrap_rows};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::{Notes, Scene};
+use crate::state::view::{Notes, PaneInput};
 
 /// Maximum height of the notes on the usual screen.
 pub(crate) const ROWS_MAX: u16 = 4;
@@ -40,8 +40,8 @@ pub(crate) fn rows_of(text: &str, columns: u16) -> u16 {
 }
 
 /// Draws the current note.
-pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let notes = &scene.view.notes;
+pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let notes = &input.view.notes;
     let Some(step) = notes
         .steps
         .get(notes.current.min(notes.steps.len().saturating_sub(1)))
@@ -57,9 +57,9 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let last = lines
         .get(usize::from(area.height.max(1)) - 1)
         .map_or(0, |line| width(line));
-    let names = scene.story.names();
+    let names = input.story.names();
     let hint = [
-        long_hint(notes, names, scene.view.presents),
+        long_hint(notes, names, input.view.presents),
         short_hint(notes, names),
     ]
     .into_iter()
@@ -86,8 +86,8 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
 }
 
 /// Tells the event at which time stands, or else the situation.
-pub(super) fn draw_headline(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let forms = scene.headlines();
+pub(super) fn draw_headline(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let forms = input.headlines();
     let forms: Vec<_> = forms
         .iter()
         .map(|form| theme.spelled(&text_of(form)).into_owned())
@@ -99,10 +99,10 @@ pub(super) fn draw_headline(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer
 }
 
 /// Returns the height of the notes. It is the same for all steps, so that the picture stays still.
-pub(super) fn rows(scene: &Scene<'_>, screen: Rect) -> u16 {
+pub(super) fn rows(input: &PaneInput<'_>, screen: Rect) -> u16 {
     /// Room beside the text, for the edge and a short hint.
     const BESIDE: u16 = 4 + 10;
-    let texts = scene
+    let texts = input
         .view
         .notes
         .steps
@@ -115,12 +115,12 @@ pub(super) fn rows(scene: &Scene<'_>, screen: Rect) -> u16 {
         .max()
         .unwrap_or(0);
     let widest = texts.flat_map(str::lines).map(width).max().unwrap_or(0);
-    let most = if scene.view.presents && screen.height >= 30 {
+    let most = if input.view.presents && screen.height >= 30 {
         3
     } else {
         2
     };
-    let asks = scene
+    let asks = input
         .view
         .notes
         .steps
@@ -167,7 +167,7 @@ fn without_backticks(text: &str) -> (String, std::vec::IntoIter<bool>) {
     (shown, is_key.into_iter())
 }
 
-fn long_hint(notes: &Notes, names: &Names, presents: bool) -> String {
+fn long_hint(notes: &Notes, names: &ServerNames, presents: bool) -> String {
     let count = notes.steps.len();
     let place = notes.current.min(count.saturating_sub(1)) + 1;
     let next = match awaited(notes, names) {
@@ -187,7 +187,7 @@ fn long_hint(notes: &Notes, names: &Names, presents: bool) -> String {
 }
 
 /// Describes what the current step waits for. The condition of a question would be its answer.
-fn awaited(notes: &Notes, names: &Names) -> Option<String> {
+fn awaited(notes: &Notes, names: &ServerNames) -> Option<String> {
     let step = notes.steps.get(notes.current).filter(|_| !notes.is_answered)?;
     match &step.until {
         _ if step.asks() => Some("PgDn answer".to_owned()),
@@ -198,7 +198,7 @@ fn awaited(notes: &Notes, names: &Names) -> Option<String> {
     }
 }
 
-fn short_hint(notes: &Notes, names: &Names) -> String {
+fn short_hint(notes: &Notes, names: &ServerNames) -> String {
     let count = notes.steps.len();
     let place = notes.current.min(count.saturating_sub(1)) + 1;
     if let Some(awaited) = awaited(notes, names) {

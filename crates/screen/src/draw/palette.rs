@@ -1,6 +1,6 @@
 //! The palette: the typed line and the matching commands.
 
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
@@ -20,7 +20,7 @@ pub(super) const WIDTH: u16 = 112;
 const EXPLAINED: u16 = 24;
 
 /// The areas of the palette.
-struct Form {
+struct PaletteLayout {
     area: Rect,
     list: Rect,
     /// The error, above the list.
@@ -31,52 +31,52 @@ struct Form {
     words: u16,
 }
 
-impl Form {
+impl PaletteLayout {
     fn of(palette: &Palette, screen: Rect) -> Self {
         let count = palette.candidates.len().clamp(1, ROWS);
         let rows = u16::try_from(count).unwrap_or(1) + 3;
-        let mut form = Self {
+        let mut layout = Self {
             area: pane::centered(screen, WIDTH, rows, 2),
             list: Rect::ZERO,
             error: Rect::ZERO,
             in_full: Rect::ZERO,
             words: 0,
         };
-        let inner = pane::below_typed(form.area);
+        let inner = pane::below_typed(layout.area);
         let words = palette.candidates.iter().map(|row| width(&row.words)).max();
-        form.words = words
+        layout.words = words
             .unwrap_or(0)
             .min(inner.width.saturating_sub(EXPLAINED).max(inner.width / 2));
-        form.list = inner;
+        layout.list = inner;
         if let Some(error) = &palette.error {
             let lines = u16::try_from(wrap(error, inner.width).len()).unwrap_or(u16::MAX);
-            form.area = pane::centered(screen, WIDTH, rows.saturating_add(lines), 2);
-            let inner = pane::below_typed(form.area);
-            form.error = Rect {
+            layout.area = pane::centered(screen, WIDTH, rows.saturating_add(lines), 2);
+            let inner = pane::below_typed(layout.area);
+            layout.error = Rect {
                 height: lines.min(inner.height),
                 ..inner
             };
-            form.list = Rect {
-                y: form.error.bottom(),
-                height: inner.height - form.error.height,
+            layout.list = Rect {
+                y: layout.error.bottom(),
+                height: inner.height - layout.error.height,
                 ..inner
             };
         }
         if palette.error.is_none() {
-            form.area = pane::centered(screen, WIDTH, rows + IN_FULL, 2);
-            let inner = pane::below_typed(form.area);
+            layout.area = pane::centered(screen, WIDTH, rows + IN_FULL, 2);
+            let inner = pane::below_typed(layout.area);
             let below = IN_FULL.min(inner.height.saturating_sub(1));
-            form.list = Rect {
+            layout.list = Rect {
                 height: inner.height - below,
                 ..inner
             };
-            form.in_full = Rect {
-                y: form.list.bottom(),
+            layout.in_full = Rect {
+                y: layout.list.bottom(),
                 height: below,
                 ..inner
             };
         }
-        form
+        layout
     }
 
     /// Returns the width that is left for the explanation of a row.
@@ -89,26 +89,26 @@ impl Form {
 
 pub fn draw(
     palette: &Palette,
-    played: &'static Played,
+    vtable: &'static MachineVtable,
     theme: &Theme,
     screen: Rect,
     buffer: &mut Buffer,
 ) -> Option<Position> {
-    let form = Form::of(palette, screen);
-    let list = form.list;
+    let layout = PaletteLayout::of(palette, screen);
+    let list = layout.list;
     let highlighted = palette.highlighted();
     let shown = pane::window(palette.candidates.len(), highlighted.unwrap_or(0), list.height);
     let inner = pane::draw_window(
         &pane::list_name("Commands", &shown, palette.candidates.len()),
         "↓ select · ↑ history · Tab complete · Enter run · Esc",
         theme,
-        form.area,
+        layout.area,
         buffer,
     );
     let cursor = prompt::input(": ", &palette.input, theme, inner, buffer);
     if let Some(error) = &palette.error {
-        for (row, line) in (0..form.error.height).zip(wrap(error, form.error.width)) {
-            Pen::new(buffer, form.error, row).write(&line, theme.bad);
+        for (row, line) in (0..layout.error.height).zip(wrap(error, layout.error.width)) {
+            Pen::new(buffer, layout.error, row).write(&line, theme.bad);
         }
     }
     if palette.candidates.is_empty() && palette.error.is_none() {
@@ -119,8 +119,8 @@ pub fn draw(
         let mut pen = Pen::new(buffer, list, at);
         let key = theme.spelled(row.key.as_deref().unwrap_or_default());
         pen.write(&row.words, theme.strong)
-            .skip((form.words + 2).saturating_sub(width(&row.words)).max(1));
-        pen.write(&fit(&row.explanation, form.room(row)), theme.base);
+            .skip((layout.words + 2).saturating_sub(width(&row.words)).max(1));
+        pen.write(&fit(&row.explanation, layout.room(row)), theme.base);
         pen.align_right(width(&key)).write(&key, theme.accent);
         if Some(place) == highlighted {
             highlight(list, at, theme, buffer);
@@ -128,17 +128,17 @@ pub fn draw(
     }
 
     let chosen = highlighted.and_then(|row| palette.candidates.get(row));
-    let cut = chosen.filter(|row| width(&row.explanation) > form.room(row));
+    let cut = chosen.filter(|row| width(&row.explanation) > layout.room(row));
     let texts = [
         cut.map(|row| row.explanation.clone()),
-        instructions(palette, played),
+        instructions(palette, vtable),
     ];
     let lines = texts.iter().flatten().flat_map(|text| wrap(text, list.width));
-    if !form.in_full.is_empty() {
-        Pen::new(buffer, form.in_full, 0).write(&"─".repeat(list.width.into()), theme.faint);
+    if !layout.in_full.is_empty() {
+        Pen::new(buffer, layout.in_full, 0).write(&"─".repeat(list.width.into()), theme.faint);
     }
-    for (row, line) in (1..form.in_full.height).zip(lines) {
-        Pen::new(buffer, form.in_full, row).prose(&line, theme.accent, theme);
+    for (row, line) in (1..layout.in_full.height).zip(lines) {
+        Pen::new(buffer, layout.in_full, row).prose(&line, theme.accent, theme);
     }
     cursor
 }
@@ -155,7 +155,7 @@ pub fn highlight(list: Rect, row: u16, theme: &Theme, buffer: &mut Buffer) {
 
 pub fn row_at(palette: &Palette, screen: Rect, place: Position) -> Hit {
     row_in(
-        Form::of(palette, screen).list,
+        PaletteLayout::of(palette, screen).list,
         palette.candidates.len(),
         palette.highlighted().unwrap_or(0),
         place,

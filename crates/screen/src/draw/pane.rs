@@ -18,14 +18,14 @@ pub fn inner(area: Rect) -> Rect {
 }
 
 /// The characters of a frame: its upper edge, its sides, and its lower edge.
-type Border = [char; 6];
+type BorderCharacters = [char; 6];
 
-pub(super) const ROUND: Border = ['╭', '─', '╮', '│', '╰', '╯'];
-pub(super) const HEAVY: Border = ['┏', '━', '┓', '┃', '┗', '┛'];
-pub(super) const DASHED: Border = ['╭', glyph::DASH, '╮', '╎', '╰', '╯'];
+pub(super) const ROUND: BorderCharacters = ['╭', '─', '╮', '│', '╰', '╯'];
+pub(super) const HEAVY: BorderCharacters = ['┏', '━', '┓', '┃', '┗', '┛'];
+pub(super) const DASHED: BorderCharacters = ['╭', glyph::DASH, '╮', '╎', '╰', '╯'];
 
 /// Draws a frame.
-pub(super) fn outline(border: Border, style: Style, area: Rect, buffer: &mut Buffer) {
+pub(super) fn outline(border: BorderCharacters, style: Style, area: Rect, buffer: &mut Buffer) {
     let [upper_left, line, upper_right, side, lower_left, lower_right] = border;
     let line = line.to_string().repeat(usize::from(area.width.saturating_sub(2)));
     for row in 0..area.height {

@@ -19,19 +19,19 @@ const WRAPPED_FROM: u16 = 20;
 
 /// Lines of text that are not wrapped yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Printout {
-    paragraphs: Vec<Paragraph>,
+pub struct PlainPrintout {
+    paragraphs: Vec<PrintoutParagraph>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Paragraph {
+enum PrintoutParagraph {
     /// The margin stands before its first line, and the others are indented as far.
     Text { margin: String, text: String },
     /// A line for programs.
     Verbatim(String),
 }
 
-impl Printout {
+impl PlainPrintout {
     /// True if it has no line.
     pub fn is_empty(&self) -> bool {
         self.paragraphs.is_empty()
@@ -44,7 +44,7 @@ impl Printout {
     }
 
     pub(crate) fn verbatim(&mut self, line: String) {
-        self.paragraphs.push(Paragraph::Verbatim(line));
+        self.paragraphs.push(PrintoutParagraph::Verbatim(line));
     }
 
     pub(crate) fn append(&mut self, mut other: Self) {
@@ -52,7 +52,7 @@ impl Printout {
     }
 
     fn beside(&mut self, margin: &str, text: &str) {
-        self.paragraphs.push(Paragraph::Text {
+        self.paragraphs.push(PrintoutParagraph::Text {
             margin: neutralised(margin),
             text: neutralised(text),
         });
@@ -96,8 +96,10 @@ impl Printout {
         let mut whole = String::new();
         for paragraph in &self.paragraphs {
             let lines = match paragraph {
-                Paragraph::Text { margin, text } => wrapped(&spelled(margin), &spelled(text), columns),
-                Paragraph::Verbatim(line) => line.clone(),
+                PrintoutParagraph::Text { margin, text } => {
+                    wrapped(&spelled(margin), &spelled(text), columns)
+                }
+                PrintoutParagraph::Verbatim(line) => line.clone(),
             };
             whole.extend([lines.trim_end(), "\n"]);
         }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use raft_consensus::types::NodeId;
 use raft_server::machine::plain;
 use raft_simulator::__private::explain::list_of;
-use raft_simulator::__private::{Name, Names, Played};
+use raft_simulator::__private::{MachineVtable, ServerName, ServerNames};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::widgets::{Clear, Widget};
@@ -16,7 +16,7 @@ use super::label;
 use super::text::{Pen, fit, width};
 use crate::draw::theme::Theme;
 use crate::state::servers::Servers;
-use crate::state::view::{PartitionDraft, SaveDialog, Scene};
+use crate::state::view::{PaneInput, PartitionDraft, SaveDialog};
 
 /// Clears the area and fills it with the background of prompts.
 fn strip(theme: &Theme, area: Rect, buffer: &mut Buffer) {
@@ -55,21 +55,21 @@ pub fn input(label: &str, input: &Input, theme: &Theme, area: Rect, buffer: &mut
 
 /// Draws the prompt for a value to propose.
 pub fn propose(
-    scene: &Scene<'_>,
+    pane_input: &PaneInput<'_>,
     typed: &Input,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) -> Option<Position> {
     strip(theme, area, buffer);
-    let to = scene
+    let to = pane_input
         .view
-        .proposal_goal(scene.snapshot)
-        .map(|id| scene.story.names().of(id));
+        .proposal_goal(pane_input.snapshot)
+        .map(|id| pane_input.story.names().of(id));
     let label = to.map_or_else(|| " Propose: ".to_owned(), |to| format!(" Propose at {to}: "));
-    let played = scene.story.played();
-    let own = played.is_own().then(|| own_examples(played));
-    let examples = match scene.view.servers {
+    let vtable = pane_input.story.machine_vtable();
+    let own = vtable.is_own().then(|| own_examples(vtable));
+    let examples = match pane_input.view.servers {
         Servers::Simulated => "x=7 · set x 7 · get x · delete x · cas x 7 8 · append x 1",
         Servers::Live | Servers::Recorded => "x=7 · get x · delete x",
     };
@@ -84,9 +84,9 @@ pub fn propose(
 }
 
 /// Lists the first examples of a user's state machine.
-fn own_examples(played: &Played) -> String {
+fn own_examples(vtable: &MachineVtable) -> String {
     let mut examples: Vec<String> = Vec::new();
-    for example in (1..=8).map(played.example).map(|line| plain(&line)) {
+    for example in (1..=8).map(vtable.example).map(|line| plain(&line)) {
         if !examples.contains(&example) {
             examples.push(example);
         }
@@ -97,7 +97,7 @@ fn own_examples(played: &Played) -> String {
 /// Draws the prompt for a story filter.
 pub fn filter(
     typed: &Input,
-    names: &Names,
+    names: &ServerNames,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
@@ -160,7 +160,13 @@ pub(super) fn save_again(
 }
 
 /// Draws the dialog for a partition.
-pub fn partition(draft: &PartitionDraft, names: &Names, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub fn partition(
+    draft: &PartitionDraft,
+    names: &ServerNames,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
     strip(theme, area, buffer);
     let mut pen = Pen::new(buffer, area, 0);
     pen.write(" Partition ", theme.accent);
@@ -185,7 +191,7 @@ pub fn partition(draft: &PartitionDraft, names: &Names, theme: &Theme, area: Rec
 }
 
 /// Lists the servers of each group. Digits move them, so a name gives way to its number if room is short.
-fn groups_in_words(draft: &PartitionDraft, names: &Names, room: u16) -> Vec<String> {
+fn groups_in_words(draft: &PartitionDraft, names: &ServerNames, room: u16) -> Vec<String> {
     let listed = |server: &dyn Fn(NodeId) -> String, gap: &str| -> Vec<String> {
         let of_group = |group: &BTreeSet<NodeId>| {
             let servers: Vec<String> = group.iter().map(|id| server(*id)).collect();
@@ -208,7 +214,7 @@ fn groups_in_words(draft: &PartitionDraft, names: &Names, room: u16) -> Vec<Stri
 }
 
 /// Draws the prompt for the other end of a link.
-pub fn link(from: Name<'_>, one_way: bool, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub fn link(from: ServerName<'_>, one_way: bool, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     strip(theme, area, buffer);
     let (what, explanation) = if one_way {
         (

@@ -16,7 +16,7 @@ const INDENT: u16 = 2;
 const AROUND: u16 = 3;
 
 /// A row of the list.
-enum Line {
+enum RuleListLine {
     /// A part of the reason why the typed line did not run.
     Error(String),
     /// The command of a rule, by index.
@@ -25,20 +25,20 @@ enum Line {
     Text(usize, String),
 }
 
-struct Form {
+struct RuleListLayout {
     area: Rect,
     /// The visible rules.
     shown: Range<usize>,
-    lines: Vec<Line>,
+    lines: Vec<RuleListLine>,
 }
 
-impl Form {
+impl RuleListLayout {
     fn of(palette: &Palette, screen: Rect) -> Self {
         // The header and the key bar stay visible.
         let most = pane::centered(screen, palette::WIDTH, screen.height.saturating_sub(2), 1);
         let list = pane::below_typed(most);
         let errors = palette.error.iter().flat_map(|error| wrap(error, list.width));
-        let mut lines: Vec<Line> = errors.map(Line::Error).collect();
+        let mut lines: Vec<RuleListLine> = errors.map(RuleListLine::Error).collect();
 
         let room = usize::from(list.height).saturating_sub(lines.len());
         let texts: Vec<Vec<String>> = palette
@@ -58,8 +58,12 @@ impl Form {
         let shown = first..end.unwrap_or(texts.len());
 
         for rule in shown.clone() {
-            lines.push(Line::Command(rule));
-            lines.extend(texts[rule].iter().map(|text| Line::Text(rule, text.clone())));
+            lines.push(RuleListLine::Command(rule));
+            lines.extend(
+                texts[rule]
+                    .iter()
+                    .map(|text| RuleListLine::Text(rule, text.clone())),
+            );
         }
         // A list that scrolls keeps its height.
         let height = match u16::try_from(lines.len()) {
@@ -76,20 +80,20 @@ impl Form {
 
 /// Draws a palette that has at least one rule. Returns the position of the text cursor.
 pub(super) fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut Buffer) -> Option<Position> {
-    let form = Form::of(palette, screen);
-    let name = pane::list_name("Rules", &form.shown, palette.candidates.len());
+    let layout = RuleListLayout::of(palette, screen);
+    let name = pane::list_name("Rules", &layout.shown, palette.candidates.len());
     let keys = "↓ select · Enter break the rule · ? see an example · Esc";
-    let inner = pane::draw_window(&name, keys, theme, form.area, buffer);
+    let inner = pane::draw_window(&name, keys, theme, layout.area, buffer);
 
-    let list = pane::below_typed(form.area);
-    for (row, line) in (0..list.height).zip(&form.lines) {
+    let list = pane::below_typed(layout.area);
+    for (row, line) in (0..list.height).zip(&layout.lines) {
         let mut pen = Pen::new(buffer, list, row);
         match line {
-            Line::Error(text) => pen.write(text, theme.bad),
-            Line::Command(rule) => pen.write(&palette.candidates[*rule].words, theme.strong),
-            Line::Text(_, text) => pen.skip(INDENT).write(text, theme.base),
+            RuleListLine::Error(text) => pen.write(text, theme.bad),
+            RuleListLine::Command(rule) => pen.write(&palette.candidates[*rule].words, theme.strong),
+            RuleListLine::Text(_, text) => pen.skip(INDENT).write(text, theme.base),
         };
-        if matches!(line, Line::Command(rule) if palette.highlighted() == Some(*rule)) {
+        if matches!(line, RuleListLine::Command(rule) if palette.highlighted() == Some(*rule)) {
             palette::highlight(list, row, theme, buffer);
         }
     }
@@ -98,13 +102,13 @@ pub(super) fn draw(palette: &Palette, theme: &Theme, screen: Rect, buffer: &mut 
 
 /// Returns the rule at a position on the screen.
 pub(super) fn row_at(palette: &Palette, screen: Rect, place: Position) -> Hit {
-    let form = Form::of(palette, screen);
-    let list = pane::below_typed(form.area);
+    let layout = RuleListLayout::of(palette, screen);
+    let list = pane::below_typed(layout.area);
     if !list.contains(place) {
         return Hit::Nothing;
     }
-    match form.lines.get(usize::from(place.y - list.y)) {
-        Some(Line::Command(rule) | Line::Text(rule, _)) => Hit::Row(*rule),
-        Some(Line::Error(_)) | None => Hit::Nothing,
+    match layout.lines.get(usize::from(place.y - list.y)) {
+        Some(RuleListLine::Command(rule) | RuleListLine::Text(rule, _)) => Hit::Row(*rule),
+        Some(RuleListLine::Error(_)) | None => Hit::Nothing,
     }
 }

@@ -8,7 +8,7 @@ use ratatui::layout::{Position, Rect};
 use super::text::{Pen, fit, width, wrap};
 use super::{palette, pane, prompt};
 use crate::draw::theme::Theme;
-use crate::state::search::{Link, Search};
+use crate::state::search::{ResultLink, SearchSession};
 
 /// That of the list of saves, so that the field stays in place when the user types there.
 const WIDTH: u16 = 92;
@@ -22,12 +22,12 @@ pub(crate) const NOTHING_FOUND: &str =
     "Nothing matches. Try other words, or list all commands with `help commands`.";
 
 /// The lines of a result below its title.
-struct Lines {
+struct ResultLines {
     text: Vec<String>,
     details: Vec<String>,
 }
 
-impl Lines {
+impl ResultLines {
     /// Returns the rows of the result, with the empty one above it.
     fn height(&self) -> u16 {
         u16::try_from(2 + self.text.len() + self.details.len()).unwrap_or(u16::MAX)
@@ -35,17 +35,17 @@ impl Lines {
 }
 
 /// The layout of the window.
-struct Window {
+struct SearchLayout {
     area: Rect,
     /// The visible results, by index.
     shown: Range<usize>,
     /// The lines of each of them.
-    lines: Vec<Lines>,
+    lines: Vec<ResultLines>,
 }
 
-impl Window {
+impl SearchLayout {
     /// Divides the results into screenfuls, and takes the one with the selected result.
-    fn of(search: &Search, screen: Rect) -> Self {
+    fn of(search: &SearchSession, screen: Rect) -> Self {
         let above = if screen.height < 24 { 1 } else { 2 };
         let room = pane::below_typed(pane::centered(
             screen,
@@ -64,7 +64,7 @@ impl Window {
             } else {
                 &[]
             };
-            let own = Lines {
+            let own = ResultLines {
                 text: wrapped(&result.text),
                 details: details.iter().flat_map(wrapped).collect(),
             };
@@ -89,7 +89,7 @@ impl Window {
     }
 
     /// Returns the index, the lines and the area of each visible result.
-    fn results(&self) -> impl Iterator<Item = (usize, &Lines, Rect)> {
+    fn results(&self) -> impl Iterator<Item = (usize, &ResultLines, Rect)> {
         let list = pane::below_typed(self.area);
         let mut top = list.y;
         self.shown.clone().zip(&self.lines).map(move |(index, lines)| {
@@ -102,21 +102,21 @@ impl Window {
 
 pub(super) fn draw(
     name: &str,
-    search: &Search,
+    search: &SearchSession,
     theme: &Theme,
     screen: Rect,
     buffer: &mut Buffer,
 ) -> Option<Position> {
-    let window = Window::of(search, screen);
+    let layout = SearchLayout::of(search, screen);
     let chosen = search.results.get(search.chosen);
     let keys = match chosen.and_then(|result| result.link.as_ref()) {
-        Some(Link::Opens(_)) => "↑ ↓ choose · Enter open · Esc",
-        Some(Link::Types(_)) => "↑ ↓ choose · Enter type it · Esc",
+        Some(ResultLink::Opens(_)) => "↑ ↓ choose · Enter open · Esc",
+        Some(ResultLink::Types(_)) => "↑ ↓ choose · Enter type it · Esc",
         None if chosen.is_some() => "↑ ↓ choose · Esc",
         None => "Esc",
     };
-    let name = pane::list_name(name, &window.shown, search.results.len());
-    let inner = pane::draw_window(&name, keys, theme, window.area, buffer);
+    let name = pane::list_name(name, &layout.shown, search.results.len());
+    let inner = pane::draw_window(&name, keys, theme, layout.area, buffer);
 
     if search.results.is_empty() {
         let has_begun = search.input.value().trim().chars().count() > 1;
@@ -126,7 +126,7 @@ pub(super) fn draw(
         }
     }
 
-    for (index, lines, area) in window.results().filter(|(.., area)| !area.is_empty()) {
+    for (index, lines, area) in layout.results().filter(|(.., area)| !area.is_empty()) {
         let result = &search.results[index];
         let source = theme.spelled(&result.source);
         let room = area.width.saturating_sub(width(&source) + 2);
@@ -148,8 +148,8 @@ pub(super) fn draw(
 }
 
 /// Returns the result at a position, by index.
-pub(crate) fn result_at(search: &Search, screen: Rect, place: Position) -> Option<usize> {
-    let window = Window::of(search, screen);
-    let (index, ..) = window.results().find(|(.., area)| area.contains(place))?;
+pub(crate) fn result_at(search: &SearchSession, screen: Rect, place: Position) -> Option<usize> {
+    let layout = SearchLayout::of(search, screen);
+    let (index, ..) = layout.results().find(|(.., area)| area.contains(place))?;
     Some(index)
 }

@@ -11,58 +11,58 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
-use self::lines::{Role, Row};
-pub(crate) use self::plan::Plan;
+use self::lines::{ColourRole, TextRow};
+pub(crate) use self::plan::SlideLayout;
 use super::header;
 use super::text::{Pen, width};
 use super::theme::{Theme, glyph};
-use crate::state::frame::Frame;
+use crate::state::frame::FrameInput;
 use crate::state::slide::ShownSlide;
 
 /// Draws the title and the text.
-pub(super) fn draw(slide: &ShownSlide, plan: &Plan, theme: &Theme, buffer: &mut Buffer) {
+pub(super) fn draw(slide: &ShownSlide, layout: &SlideLayout, theme: &Theme, buffer: &mut Buffer) {
     let centred = |columns: u16, area: Rect| {
-        if plan.is_centred {
+        if layout.is_centred {
             area.width.saturating_sub(columns) / 2
         } else {
             0
         }
     };
 
-    for (row, line) in (0..).zip(&plan.title) {
-        Pen::new(buffer, plan.title_area, row)
-            .skip(centred(width(line), plan.title_area))
+    for (row, line) in (0..).zip(&layout.title) {
+        Pen::new(buffer, layout.title_area, row)
+            .skip(centred(width(line), layout.title_area))
             .write(line, theme.accent);
     }
-    if !plan.title.is_empty() && !plan.is_centred && !slide.is_picture {
-        let number = number_of(slide, plan);
-        Pen::new(buffer, plan.title_area, 0)
+    if !layout.title.is_empty() && !layout.is_centred && !slide.is_picture {
+        let number = number_of(slide, layout);
+        Pen::new(buffer, layout.title_area, 0)
             .align_right(width(&number))
             .write(&number, theme.faint);
     }
 
-    for (place, row) in (0..).zip(plan.screenful(slide.screenful)) {
-        let mut pen = Pen::new(buffer, plan.text_area, place);
-        write(row, pen.skip(centred(row.width(), plan.text_area)), theme);
+    for (place, row) in (0..).zip(layout.screenful(slide.screenful)) {
+        let mut pen = Pen::new(buffer, layout.text_area, place);
+        write(row, pen.skip(centred(row.width(), layout.text_area)), theme);
     }
 }
 
 /// Draws the line below the title, and the last row. They take the place of the instruments.
 pub(super) fn draw_edges(
-    frame: &Frame<'_>,
+    frame: &FrameInput<'_>,
     slide: &ShownSlide,
-    plan: &Plan,
+    layout: &SlideLayout,
     theme: &Theme,
     buffer: &mut Buffer,
 ) {
-    if let Some(columns) = plan.title.iter().map(|line| width(line)).max() {
-        let rule = plan.rule();
+    if let Some(columns) = layout.title.iter().map(|line| width(line)).max() {
+        let rule = layout.rule();
         let mut pen = Pen::new(buffer, rule, 0);
-        if plan.is_centred {
+        if layout.is_centred {
             pen.skip(rule.width.saturating_sub(columns) / 2);
         }
         pen.write(&glyph::LINE.to_string().repeat(columns.into()), theme.accent);
-        if !plan.is_centred {
+        if !layout.is_centred {
             pen.write(&"─".repeat(pen.left().into()), theme.faint);
         }
     }
@@ -71,28 +71,28 @@ pub(super) fn draw_edges(
     if slide.choices > 0 {
         right.push(format!("{} answer", letters_of(slide)));
     }
-    if slide.screenful < plan.screenfuls() - 1 {
+    if slide.screenful < layout.screenfuls() - 1 {
         right.push("▾ PgDn shows more".to_owned());
-    } else if slide.number.0 == 1 || !frame.scene.view.presents {
+    } else if slide.number.0 == 1 || !frame.pane_input.view.presents {
         right.push("PgDn next · ? keys".to_owned());
     }
     if slide.is_picture {
         right.clear();
-    } else if plan.title.is_empty() || plan.is_centred {
-        right.push(number_of(slide, plan));
+    } else if layout.title.is_empty() || layout.is_centred {
+        right.push(number_of(slide, layout));
     }
 
     let right = right.join("   ");
-    Pen::new(buffer, plan.footer, 0)
+    Pen::new(buffer, layout.footer, 0)
         .align_right(width(&right))
         .write(&right, theme.faint);
 
     let left = Rect {
-        width: plan.footer.width.saturating_sub(width(&right) + 2),
-        ..plan.footer
+        width: layout.footer.width.saturating_sub(width(&right) + 2),
+        ..layout.footer
     };
     let lecture = Some(slide.lecture.as_str()).filter(|lecture| slide.title.as_deref() != Some(lecture));
-    header::draw_on_slide(frame, lecture, plan.cluster.is_some(), theme, left, buffer);
+    header::draw_on_slide(frame, lecture, layout.cluster.is_some(), theme, left, buffer);
 }
 
 /// Returns the keys that answer the question of a slide.
@@ -101,11 +101,11 @@ pub(crate) fn letters_of(slide: &ShownSlide) -> String {
     format!("a-{last}")
 }
 
-fn number_of(slide: &ShownSlide, plan: &Plan) -> String {
+fn number_of(slide: &ShownSlide, layout: &SlideLayout) -> String {
     let ShownSlide {
         label, last_label, ..
     } = slide;
-    match plan.screenfuls() {
+    match layout.screenfuls() {
         ..=1 => format!("{label} / {last_label}"),
         count => format!(
             "{label} ({} of {count}) / {last_label}",
@@ -114,25 +114,25 @@ fn number_of(slide: &ShownSlide, plan: &Plan) -> String {
     }
 }
 
-fn write(row: &Row, pen: &mut Pen<'_>, theme: &Theme) {
-    for (text, ink) in &row.pieces {
-        let style = match ink.role {
-            Role::Strong => theme.strong,
-            Role::Accent => theme.accent,
-            Role::Faint => theme.faint,
-            Role::Right => theme.good,
-            Role::Wrong => theme.bad,
+fn write(row: &TextRow, pen: &mut Pen<'_>, theme: &Theme) {
+    for (text, slide_style) in &row.pieces {
+        let style = match slide_style.role {
+            ColourRole::Strong => theme.strong,
+            ColourRole::Accent => theme.accent,
+            ColourRole::Faint => theme.faint,
+            ColourRole::Right => theme.good,
+            ColourRole::Wrong => theme.bad,
             // Without colours, the bar is reversed, which would be too loud for a whole listing.
-            Role::Code if theme.has_colours() => theme.bar.remove_modifier(Modifier::BOLD),
-            Role::Text | Role::Code => Style::new(),
+            ColourRole::Code if theme.has_colours() => theme.bar.remove_modifier(Modifier::BOLD),
+            ColourRole::Text | ColourRole::Code => Style::new(),
         };
 
         // A note writes keys such as `↓` as code.
-        let text = if ink.role == Role::Code {
+        let text = if slide_style.role == ColourRole::Code {
             theme.spelled(text)
         } else {
             text.into()
         };
-        pen.write(&text, style.add_modifier(ink.modifier));
+        pen.write(&text, style.add_modifier(slide_style.modifier));
     }
 }

@@ -4,40 +4,40 @@
 mod rows;
 mod table;
 
-use raft_simulator::__private::{Change, Side};
+use raft_simulator::__private::{FindingSide, StateChange};
 use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Rect, Size};
 
-use self::rows::Shows;
-use self::table::Table;
+use self::rows::ShownStates;
+use self::table::StateTable;
 use super::layout::take_top;
 use super::text::{Pen, fit, width};
 use super::{inspector, pane};
 use crate::describe::values::pairs_of;
 use crate::draw::theme::{Theme, glyph};
-use crate::state::frame::Frame;
+use crate::state::frame::FrameInput;
 
 /// The rows of the frame, and of the titles of two states.
 const AROUND_SIDES: usize = 3;
 
-fn table_of(sides: &[Side; 2], room: Size) -> Table {
+fn table_of(sides: &[FindingSide; 2], room: Size) -> StateTable {
     let pairs = pairs_of(&sides[0].contents, &sides[1].contents);
-    Table::of(&pairs, &[Shows::Old, Shows::New], room)
+    StateTable::of(&pairs, &[ShownStates::Old, ShownStates::New], room)
 }
 
 /// Returns the height that shows both states whole.
-pub(super) fn rows_of_sides(sides: &[Side; 2], columns: u16) -> u16 {
+pub(super) fn rows_of_sides(sides: &[FindingSide; 2], columns: u16) -> u16 {
     let lines = table_of(sides, Size::new(columns.saturating_sub(2), u16::MAX)).len();
     u16::try_from(lines + AROUND_SIDES).unwrap_or(u16::MAX)
 }
 
-pub(super) fn draw(frame: &Frame<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let scene = &frame.scene;
-    let selected = scene
+pub(super) fn draw(frame: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let input = &frame.pane_input;
+    let selected = input
         .view
-        .selected(scene.snapshot)
-        .and_then(|id| scene.snapshot.node(id));
+        .selected(input.snapshot)
+        .and_then(|id| input.snapshot.node(id));
     let left_out = match (frame.sides(), selected) {
         (Some(sides), _) => draw_sides(sides, theme, area, buffer),
         (None, Some(node)) => draw_server(frame, node, theme, area, buffer),
@@ -46,12 +46,12 @@ pub(super) fn draw(frame: &Frame<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
 
     if left_out > 0 {
         let rows = if left_out == 1 { "more row" } else { "more rows" };
-        pane::foot(&inspector::more(left_out, rows, scene), theme, area, buffer);
+        pane::foot(&inspector::more(left_out, rows, input), theme, area, buffer);
     }
 }
 
 /// Returns the number of rows that are left out.
-fn draw_sides(sides: &[Side; 2], theme: &Theme, area: Rect, buffer: &mut Buffer) -> usize {
+fn draw_sides(sides: &[FindingSide; 2], theme: &Theme, area: Rect, buffer: &mut Buffer) -> usize {
     let hint = format!("{} they differ here", glyph::CONFLICT);
     let mut inner = pane::draw("The two states", &hint, theme, area, buffer);
     let titles = take_top(&mut inner, 1);
@@ -66,8 +66,14 @@ fn draw_sides(sides: &[Side; 2], theme: &Theme, area: Rect, buffer: &mut Buffer)
 }
 
 /// Returns the number of rows that are left out.
-fn draw_server(frame: &Frame<'_>, node: &NodeView, theme: &Theme, area: Rect, buffer: &mut Buffer) -> usize {
-    let name = format!("State of {}", frame.scene.story.names().of(node.id));
+fn draw_server(
+    frame: &FrameInput<'_>,
+    node: &NodeView,
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) -> usize {
+    let name = format!("State of {}", frame.pane_input.story.names().of(node.id));
     let change = frame.machine.change_of(node);
     let hint = change.map(summary).unwrap_or_default();
     // The frame needs eight columns around both texts.
@@ -85,12 +91,12 @@ fn draw_server(frame: &Frame<'_>, node: &NodeView, theme: &Theme, area: Rect, bu
         return 0;
     }
 
-    let table = Table::of(&pairs, &[Shows::Change], inner.as_size());
+    let table = StateTable::of(&pairs, &[ShownStates::Change], inner.as_size());
     table.draw(&table.columns(inner), theme, buffer)
 }
 
-fn summary(change: &Change) -> String {
-    let Change { index, what, .. } = change;
+fn summary(change: &StateChange) -> String {
+    let StateChange { index, what, .. } = change;
     if change.before == change.after {
         format!("not changed by entry {index}: {what}")
     } else {

@@ -9,17 +9,17 @@ use super::text::{Pen, fit, longest, width};
 use crate::describe::prediction::counted;
 use crate::describe::{request, server};
 use crate::draw::theme::Theme;
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// Height with a row for each part.
 pub(super) const ROWS: u16 = 2;
 
 /// Texts with their styles.
-type Part = Vec<(String, Style)>;
+type StatusPart = Vec<(String, Style)>;
 
 /// Draws the latest request and the count of the leader, or else the latest two requests.
-pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let parts = parts(scene, theme, area.width.saturating_sub(2));
+pub(super) fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let parts = parts(input, theme, area.width.saturating_sub(2));
     let shown = &parts[parts.len().saturating_sub(usize::from(area.height))..];
     for (row, part) in (0..).zip(shown) {
         write(part, Pen::new(buffer, area, row).skip(1));
@@ -27,22 +27,22 @@ pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
 }
 
 /// Draws only the requests.
-pub(super) fn draw_requests(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    for (row, bar) in (0..).zip(scene.view.shown_requests()) {
-        let part = of_request(bar, scene, theme, area.width.saturating_sub(1));
+pub(super) fn draw_requests(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    for (row, bar) in (0..).zip(input.view.shown_requests()) {
+        let part = of_request(bar, input, theme, area.width.saturating_sub(1));
         write(&part, Pen::new(buffer, area, row).skip(1));
     }
 }
 
 /// Like [`draw`], on the lower edge of a pane.
-pub(super) fn draw_on_edge(scene: &Scene<'_>, theme: &Theme, edge: Rect, buffer: &mut Buffer) {
+pub(super) fn draw_on_edge(input: &PaneInput<'_>, theme: &Theme, edge: Rect, buffer: &mut Buffer) {
     let mut pen = Pen::new(buffer, edge, 0);
-    let mut parts = parts(scene, theme, edge.width.saturating_sub(2));
-    let columns = |part: &Part| part.iter().map(|(text, _)| width(text)).sum::<u16>() + 3;
+    let mut parts = parts(input, theme, edge.width.saturating_sub(2));
+    let columns = |part: &StatusPart| part.iter().map(|(text, _)| width(text)).sum::<u16>() + 3;
     if parts.len() > 1 && parts.iter().map(columns).sum::<u16>() > edge.width + 1 {
         // The count gets shorter to make room for the request. If that is not enough, the later part stays.
         let left = edge.width.saturating_sub(columns(&parts[0]) + 2);
-        let mut forms = progress(scene).unwrap_or_default().into_iter();
+        let mut forms = progress(input).unwrap_or_default().into_iter();
         if let Some(form) = forms.find(|form| width(form) <= left) {
             parts[1] = vec![(form, theme.base)];
         } else {
@@ -55,27 +55,27 @@ pub(super) fn draw_on_edge(scene: &Scene<'_>, theme: &Theme, edge: Rect, buffer:
     }
 }
 
-fn write(part: &Part, pen: &mut Pen<'_>) {
+fn write(part: &StatusPart, pen: &mut Pen<'_>) {
     for (text, style) in part {
         pen.write(text, *style);
     }
 }
 
-fn parts(scene: &Scene<'_>, theme: &Theme, room: u16) -> Vec<Part> {
-    let requests = scene.view.shown_requests().iter();
-    let mut parts: Vec<Part> = requests.map(|bar| of_request(bar, scene, theme, room)).collect();
-    parts.extend(progress(scene).map(|forms| vec![(longest(&forms, room), theme.base)]));
+fn parts(input: &PaneInput<'_>, theme: &Theme, room: u16) -> Vec<StatusPart> {
+    let requests = input.view.shown_requests().iter();
+    let mut parts: Vec<StatusPart> = requests.map(|bar| of_request(bar, input, theme, room)).collect();
+    parts.extend(progress(input).map(|forms| vec![(longest(&forms, room), theme.base)]));
     parts.split_off(parts.len().saturating_sub(usize::from(ROWS)))
 }
 
 /// Describes the copies that the leader still waits for, or else its lease, in several lengths.
-pub(super) fn progress(scene: &Scene<'_>) -> Option<Vec<String>> {
-    let (view, snapshot) = (scene.view, scene.snapshot);
-    let leader = snapshot.node(view.proposal_goal(snapshot)?)?;
-    let would_distract = view.presents && scene.deciding().is_some();
-    let is_unwritten = counted(leader, snapshot).is_some_and(|own| own.index.number() <= scene.unwritten());
+pub(super) fn progress(input: &PaneInput<'_>) -> Option<Vec<String>> {
+    let (view, cluster) = (input.view, input.snapshot);
+    let leader = cluster.node(view.proposal_goal(cluster)?)?;
+    let would_distract = view.presents && input.decision_display().is_some();
+    let is_unwritten = counted(leader, cluster).is_some_and(|own| own.index.number() <= input.unwritten());
     let is_shown = view.course.is_none() && !view.notes.hide_answer() && !would_distract && !is_unwritten;
-    server::progress(leader, snapshot, scene.story, view.notes.ask()).filter(|_| is_shown)
+    server::progress(leader, cluster, input.story, view.notes.ask()).filter(|_| is_shown)
 }
 
 /// Describes what the client was told, in up to `room` columns.
@@ -89,11 +89,11 @@ pub(super) fn outcome(bar: &ClientBar, theme: &Theme, room: u16) -> (String, Sty
 }
 
 /// Describes a request: `client x=1 → S2: pending (will be lost)`.
-fn of_request(bar: &ClientBar, scene: &Scene<'_>, theme: &Theme, room: u16) -> Part {
-    let receiver = request::receiver(bar).map(|id| scene.story.names().of(id));
+fn of_request(bar: &ClientBar, input: &PaneInput<'_>, theme: &Theme, room: u16) -> StatusPart {
+    let receiver = request::receiver(bar).map(|id| input.story.names().of(id));
     let to = receiver.map_or_else(|| ": ".to_owned(), |to| format!(" → {to}: "));
     let (outcome, style) = outcome(bar, theme, room / 3);
-    let verdict = scene.verdict_on_request(bar);
+    let verdict = input.verdict_on_request(bar);
     let verdict = verdict.map(|own| format!(" {}", own.brief())).unwrap_or_default();
 
     // The name gives way to a verdict before the request does.

@@ -7,24 +7,26 @@ mod window;
 
 use std::ops::Range;
 
-use raft_simulator::__private::explain::Lifeline;
-use raft_simulator::__private::story::{Outcome, Piece, Row, Sentence, Tone, of_event};
+use raft_simulator::__private::explain::LifelineState;
+use raft_simulator::__private::story::{
+    RowContent, SentencePart, SentenceTone, StoryRow, StyledSentence, of_event,
+};
 use raft_simulator::playground::{Mark, Weight};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::{Modifier, Style};
 
-pub(super) use self::lifelines::Lifelines;
-pub(super) use self::window::Item;
+pub(super) use self::lifelines::LifelineColumns;
+pub(super) use self::window::StoryItem;
 use self::window::{chosen_row, cursor, has_cursor, visible};
 use super::layout::take_top;
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane};
-use crate::describe::signs::Signs;
+use crate::describe::signs::RowSigns;
 use crate::draw::theme::{Theme, glyph};
 use crate::input::keymap;
 use crate::state::first_steps::PURPOSE;
-use crate::state::view::{Pane, Scene};
+use crate::state::view::{Pane, PaneInput};
 
 /// Width of the sentences from which they leave room for their times.
 const TIME_FROM: u16 = 46;
@@ -34,20 +36,20 @@ const LIFELINES_FROM: u16 = 12;
 const REASON_INDENT: u16 = 3;
 
 /// Returns the text for an empty story.
-fn empty(scene: &Scene<'_>) -> &'static str {
-    if !scene.story.is_empty() {
+fn empty(input: &PaneInput<'_>) -> &'static str {
+    if !input.story.is_empty() {
         "No event matches. Esc shows all"
-    } else if scene.view.welcomes {
+    } else if input.view.welcomes {
         PURPOSE
-    } else if scene.snapshot.delivered == 0 {
+    } else if input.snapshot.delivered == 0 {
         "Nothing has happened yet"
     } else {
         "Nothing has happened since the save"
     }
 }
 
-pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let has_hint = !scene.story.is_empty() && scene.story.filter().is_none();
+pub(super) fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+    let has_hint = !input.story.is_empty() && input.story.filter().is_none();
     let inner = pane::draw(
         "Story",
         &theme.spelled(if has_hint { "Enter: why?" } else { "" }),
@@ -55,39 +57,39 @@ pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
         area,
         buffer,
     );
-    if let Some(filter) = scene.story.filter() {
+    if let Some(filter) = input.story.filter() {
         let count = format!(
             " {} {} of {} ",
             glyph::DOT,
-            scene.story.shown_len(),
-            scene.story.len()
+            input.story.shown_len(),
+            input.story.len()
         );
         let text = fit(filter.text(), area.width.saturating_sub(17 + width(&count)));
         Pen::new(buffer, area, 0)
             .skip(8)
             .write(&format!("only {text}{count}"), theme.warn);
     }
-    if scene.view.welcomes && !scene.story.played().is_own() {
+    if input.view.welcomes && !input.story.machine_vtable().is_own() {
         let key = keymap::key_for("learn").unwrap_or_else(|| ":learn".to_owned());
         pane::foot(&format!("New to Raft? Press {key} to learn"), theme, area, buffer);
     }
-    let summary = scene.story.chronicle().summary();
-    if summary.is_some_and(|old| scene.journey.passed(scene.story.len()) <= old.lines().len()) {
+    let summary = input.story.history().summary();
+    if summary.is_some_and(|old| input.journey.passed(input.story.len()) <= old.lines().len()) {
         pane::foot("routine events are left out", theme, area, buffer);
     }
-    if scene.story.shown_len() == 0 {
-        for (row, line) in (0..).zip(wrap(empty(scene), inner.width.saturating_sub(2))) {
+    if input.story.shown_len() == 0 {
+        for (row, line) in (0..).zip(wrap(empty(input), inner.width.saturating_sub(2))) {
             Pen::new(buffer, inner, row).skip(1).write(&line, theme.faint);
         }
     }
 
-    let (lifelines, list) = parts(scene, area);
+    let (lifelines, list) = parts(input, area);
     if let Some(lifelines) = &lifelines {
         lifelines.draw_numbers(theme, &mut Pen::new(buffer, inner, 0));
     }
-    for (y, item) in (0..).zip(shown(scene, area)) {
+    for (y, item) in (0..).zip(shown(input, area)) {
         draw_item(
-            scene,
+            input,
             &item,
             lifelines.as_ref(),
             theme,
@@ -97,101 +99,103 @@ pub(super) fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Bu
 }
 
 /// Returns the lifelines if they are shown, and the area of the rows.
-fn parts(scene: &Scene<'_>, area: Rect) -> (Option<Lifelines>, Rect) {
+fn parts(input: &PaneInput<'_>, area: Rect) -> (Option<LifelineColumns>, Rect) {
     let mut inner = pane::inner(area);
-    let newest = scene
+    let newest = input
         .story
         .len()
         .checked_sub(1)
-        .filter(|_| scene.story.filter().is_none());
-    let are_known = newest.is_some_and(|line| !scene.story.meaning(line).lifelines.is_empty());
+        .filter(|_| input.story.filter().is_none());
+    let are_known = newest.is_some_and(|line| !input.story.meaning(line).lifelines.is_empty());
 
     let lifelines =
-        Lifelines::of(scene.snapshot, inner).filter(|_| are_known && inner.height >= LIFELINES_FROM);
+        LifelineColumns::of(input.snapshot, inner).filter(|_| are_known && inner.height >= LIFELINES_FROM);
     take_top(&mut inner, lifelines.is_some().into());
     (lifelines, inner)
 }
 
 /// Returns the visible items of the pane.
-fn shown(scene: &Scene<'_>, area: Rect) -> Vec<Item> {
-    let (lifelines, list) = parts(scene, area);
-    let indent = lifelines.as_ref().map_or(0, Lifelines::width) + REASON_INDENT;
-    visible(scene, list.height, list.width.saturating_sub(indent + 1))
+fn shown(input: &PaneInput<'_>, area: Rect) -> Vec<StoryItem> {
+    let (lifelines, list) = parts(input, area);
+    let indent = lifelines.as_ref().map_or(0, LifelineColumns::width) + REASON_INDENT;
+    visible(input, list.height, list.width.saturating_sub(indent + 1))
 }
 
 /// Returns the line of an item. For a row, that is its first line.
-fn line_of(scene: &Scene<'_>, item: &Item) -> usize {
+fn line_of(input: &PaneInput<'_>, item: &StoryItem) -> usize {
     match *item {
-        Item::Row(row) | Item::Gap(row) | Item::Reason(row, _) => scene.story.rows().all()[row].first,
-        Item::Event(line) | Item::Match(line) => line,
+        StoryItem::Row(row) | StoryItem::Gap(row) | StoryItem::Reason(row, _) => {
+            input.story.rows().all()[row].first
+        }
+        StoryItem::Event(line) | StoryItem::Match(line) => line,
     }
 }
 
 /// Returns the servers as an item shows them.
-fn servers_at<'a>(scene: &Scene<'a>, item: &Item, passed: usize) -> &'a [Lifeline] {
-    let story = scene.story;
+fn servers_at<'a>(input: &PaneInput<'a>, item: &StoryItem, passed: usize) -> &'a [LifelineState] {
+    let story = input.story;
     match *item {
-        Item::Row(row) | Item::Reason(row, _) => story.chronicle().lifelines(row, passed),
-        Item::Gap(_) => &story.meaning(line_of(scene, item) - 1).lifelines,
-        Item::Event(line) | Item::Match(line) => &story.meaning(line).lifelines,
+        StoryItem::Row(row) | StoryItem::Reason(row, _) => story.history().lifelines(row, passed),
+        StoryItem::Gap(_) => &story.meaning(line_of(input, item) - 1).lifelines,
+        StoryItem::Event(line) | StoryItem::Match(line) => &story.meaning(line).lifelines,
     }
 }
 
 /// Draws a line of the pane.
 pub(super) fn draw_item(
-    scene: &Scene<'_>,
-    item: &Item,
-    lifelines: Option<&Lifelines>,
+    input: &PaneInput<'_>,
+    item: &StoryItem,
+    lifelines: Option<&LifelineColumns>,
     theme: &Theme,
     pen: &mut Pen<'_>,
 ) {
     // The first line of a row is the first of its events, unless it is the only one.
-    let index = line_of(scene, item);
+    let index = line_of(input, item);
     let is_alone = match *item {
-        Item::Row(row) => scene.story.rows().all()[row].lines == [index],
+        StoryItem::Row(row) => input.story.rows().all()[row].lines == [index],
         _ => true,
     };
-    let is_here = match chosen_row(scene) {
-        Some(chosen) => *item == Item::Row(chosen),
-        None => is_alone && has_cursor(scene) && cursor(scene) == Some(index),
+    let is_here = match chosen_row(input) {
+        Some(chosen) => *item == StoryItem::Row(chosen),
+        None => is_alone && has_cursor(input) && cursor(input) == Some(index),
     };
-    draw_line(scene, item, is_here, lifelines, theme, pen);
+    draw_line(input, item, is_here, lifelines, theme, pen);
 }
 
 fn draw_line(
-    scene: &Scene<'_>,
-    item: &Item,
+    input: &PaneInput<'_>,
+    item: &StoryItem,
     is_here: bool,
-    lifelines: Option<&Lifelines>,
+    lifelines: Option<&LifelineColumns>,
     theme: &Theme,
     pen: &mut Pen<'_>,
 ) {
-    let story = scene.story;
-    let passed = scene.journey.passed(story.len());
-    let index = line_of(scene, item);
+    let story = input.story;
+    let passed = input.journey.passed(story.len());
+    let index = line_of(input, item);
     let line = &story[index];
     let is_future = index >= passed;
     let row = match *item {
-        Item::Row(row) => Some(&story.rows().all()[row]),
-        Item::Event(_) | Item::Match(_) | Item::Gap(_) | Item::Reason(..) => None,
+        StoryItem::Row(row) => Some(&story.rows().all()[row]),
+        StoryItem::Event(_) | StoryItem::Match(_) | StoryItem::Gap(_) | StoryItem::Reason(..) => None,
     };
 
     let (signs, forms) = match *item {
-        Item::Row(row) => (
-            Signs::of(story.chronicle(), row, passed),
+        StoryItem::Row(row) => (
+            RowSigns::of(story.history(), row, passed),
             story.rows().all()[row].sentences(passed),
         ),
-        Item::Event(_) | Item::Match(_) => {
+        StoryItem::Event(_) | StoryItem::Match(_) => {
             let forms = of_event(line, story.meaning(index));
-            (Signs::of_event(line.node), forms)
+            (RowSigns::of_event(line.node), forms)
         }
-        Item::Gap(_) | Item::Reason(..) => (Signs::default(), Vec::new()),
+        StoryItem::Gap(_) | StoryItem::Reason(..) => (RowSigns::default(), Vec::new()),
     };
     if let Some(lifelines) = lifelines {
         let only = is_future.then_some(theme.faint);
-        lifelines.draw(servers_at(scene, item, passed), &signs, only, theme, pen);
+        lifelines.draw(servers_at(input, item, passed), &signs, only, theme, pen);
     }
-    if let Item::Reason(_, text) = item {
+    if let StoryItem::Reason(_, text) = item {
         pen.skip(REASON_INDENT)
             .write(text, theme.base.add_modifier(Modifier::ITALIC));
     }
@@ -199,16 +203,16 @@ fn draw_line(
         return;
     }
 
-    pen.skip(matches!(item, Item::Event(_)).into());
+    pen.skip(matches!(item, StoryItem::Event(_)).into());
     pen.put(if is_here { glyph::HERE } else { ' ' }, theme.accent);
 
-    let style = match (item, row.map_or(line.weight, Row::weight)) {
+    let style = match (item, row.map_or(line.weight, StoryRow::weight)) {
         _ if is_future => theme.faint,
-        (Item::Event(_), _) if is_here => theme.strong,
-        (Item::Event(_), _) => theme.faint,
+        (StoryItem::Event(_), _) if is_here => theme.strong,
+        (StoryItem::Event(_), _) => theme.faint,
         (_, Weight::Act) => theme.accent.remove_modifier(Modifier::BOLD),
         _ if row.is_some_and(
-            |row| matches!(row.after(passed), Outcome::Violation(own) if own.is_side_effect),
+            |row| matches!(row.after(passed), RowContent::Violation(own) if own.is_side_effect),
         ) =>
         {
             theme.warn
@@ -228,41 +232,50 @@ fn draw_line(
 }
 
 /// Writes the longest form that fits.
-fn write(forms: &[Sentence], room: u16, style: Style, is_future: bool, theme: &Theme, pen: &mut Pen<'_>) {
-    let columns = |pieces: &[Piece]| pieces.iter().map(|piece| width(&piece.text)).sum::<u16>();
+fn write(
+    forms: &[StyledSentence],
+    room: u16,
+    style: Style,
+    is_future: bool,
+    theme: &Theme,
+    pen: &mut Pen<'_>,
+) {
+    let columns = |parts: &[SentencePart]| parts.iter().map(|part| width(&part.text)).sum::<u16>();
     let Some(sentence) = forms.iter().find(|form| columns(form) <= room).or(forms.last()) else {
         return;
     };
 
     // If even the shortest form is too long, its beginning gives way to the result.
-    let has_result = sentence.last().is_some_and(|last| last.tone != Tone::Plain);
+    let has_result = sentence
+        .last()
+        .is_some_and(|last| last.tone != SentenceTone::Plain);
     let mut surplus = if has_result {
         columns(sentence).saturating_sub(room)
     } else {
         0
     };
-    for piece in sentence {
-        let own = width(&piece.text);
-        let cut = if piece.tone == Tone::Plain {
+    for part in sentence {
+        let own = width(&part.text);
+        let cut = if part.tone == SentenceTone::Plain {
             surplus.min(own.saturating_sub(8))
         } else {
             0
         };
         surplus -= cut;
-        let text = fit(&piece.text, own - cut);
+        let text = fit(&part.text, own - cut);
 
-        match piece.tone {
+        match part.tone {
             _ if is_future => pen.write(&text, style),
-            Tone::Plain if style == theme.faint => pen.write(&text, style),
-            Tone::Plain => pen.prose(&text, style, theme),
-            Tone::Good => pen.write(&text, theme.good),
-            Tone::Waiting => pen.write(&text, theme.warn),
-            Tone::Bad => pen.write(&text, theme.bad),
-            Tone::Entry {
+            SentenceTone::Plain if style == theme.faint => pen.write(&text, style),
+            SentenceTone::Plain => pen.prose(&text, style, theme),
+            SentenceTone::Good => pen.write(&text, theme.good),
+            SentenceTone::Waiting => pen.write(&text, theme.warn),
+            SentenceTone::Bad => pen.write(&text, theme.bad),
+            SentenceTone::Entry {
                 term,
                 is_committed: true,
             } => pen.write(&text, theme.committed(term)),
-            Tone::Entry {
+            SentenceTone::Entry {
                 term,
                 is_committed: false,
             } => pen.write(&text, theme.term_tinted(term)),
@@ -271,30 +284,30 @@ fn write(forms: &[Sentence], room: u16, style: Style, is_future: bool, theme: &T
 }
 
 /// Returns the range from the first line of the top row to that of the bottom row, by index.
-pub(super) fn in_view(scene: &Scene<'_>, area: Rect) -> Range<usize> {
-    let mut items = shown(scene, area);
-    items.retain(|item| matches!(item, Item::Row(_) | Item::Match(_)));
+pub(super) fn in_view(input: &PaneInput<'_>, area: Rect) -> Range<usize> {
+    let mut items = shown(input, area);
+    items.retain(|item| matches!(item, StoryItem::Row(_) | StoryItem::Match(_)));
 
-    let line = |item: Option<&Item>| item.map_or(0, |item| line_of(scene, item));
+    let line = |item: Option<&StoryItem>| item.map_or(0, |item| line_of(input, item));
     line(items.first())..line(items.last()) + 1
 }
 
-fn item_at(scene: &Scene<'_>, area: Rect, place: Position) -> Option<Item> {
-    let (_, list) = parts(scene, area);
+fn item_at(input: &PaneInput<'_>, area: Rect, place: Position) -> Option<StoryItem> {
+    let (_, list) = parts(input, area);
     let y = list.contains(place).then(|| place.y - list.y)?;
-    shown(scene, area).into_iter().nth(y.into())
+    shown(input, area).into_iter().nth(y.into())
 }
 
-pub(super) fn row_at(scene: &Scene<'_>, area: Rect, place: Position) -> Option<usize> {
-    match item_at(scene, area, place)? {
-        Item::Row(row) | Item::Reason(row, _) => Some(row),
-        Item::Event(_) | Item::Match(_) | Item::Gap(_) => None,
+pub(super) fn row_at(input: &PaneInput<'_>, area: Rect, place: Position) -> Option<usize> {
+    match item_at(input, area, place)? {
+        StoryItem::Row(row) | StoryItem::Reason(row, _) => Some(row),
+        StoryItem::Event(_) | StoryItem::Match(_) | StoryItem::Gap(_) => None,
     }
 }
 
-pub(super) fn hit(scene: &Scene<'_>, area: Rect, place: Position) -> Hit {
-    match item_at(scene, area, place) {
-        Some(Item::Gap(_)) | None => Hit::Pane(Pane::Story),
-        Some(item) => Hit::Line(line_of(scene, &item)),
+pub(super) fn hit(input: &PaneInput<'_>, area: Rect, place: Position) -> Hit {
+    match item_at(input, area, place) {
+        Some(StoryItem::Gap(_)) | None => Hit::Pane(Pane::Story),
+        Some(item) => Hit::Line(line_of(input, &item)),
     }
 }

@@ -7,7 +7,7 @@ mod reader;
 
 use proptest::prelude::*;
 use raft_consensus::types::{Configuration, Entry, LogPosition, Message, TimeoutNow};
-use raft_simulator::playground::{RoleView, Snapshot};
+use raft_simulator::playground::{ClusterView, RoleView};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
@@ -22,11 +22,18 @@ use crate::state::view::{
 };
 use crate::testing::fixture::{self, id, index, micros};
 
-fn screen(snapshot: &Snapshot, story: &Story, view: &View, size: (u16, u16)) -> Buffer {
+fn screen(cluster: &ClusterView, story: &Story, view: &View, size: (u16, u16)) -> Buffer {
     let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).unwrap();
-    let scene = fixture::scene(snapshot, story, view);
+    let input = fixture::scene(cluster, story, view);
     terminal
-        .draw(|frame| draw_frame(&Frame::plain(scene), &fixture::keys(), &fixture::bar(), frame))
+        .draw(|frame| {
+            draw_frame(
+                &FrameInput::plain(input),
+                &fixture::keys(),
+                &fixture::bar(),
+                frame,
+            )
+        })
         .unwrap();
     terminal.backend().buffer().clone()
 }
@@ -133,7 +140,7 @@ fn overlays() -> Vec<(&'static str, Overlay)> {
 }
 
 /// All cluster states that the screen must show well.
-fn worlds() -> Vec<(&'static str, Snapshot)> {
+fn worlds() -> Vec<(&'static str, ClusterView)> {
     vec![
         ("minority", fixture::minority_leader()),
         ("fresh", fixture::fresh(5)),
@@ -150,8 +157,8 @@ fn worlds() -> Vec<(&'static str, Snapshot)> {
     ]
 }
 
-fn text(snapshot: &Snapshot, view: &View, size: (u16, u16)) -> String {
-    picture::text(&screen(snapshot, &fixture::story(), view, size))
+fn text(cluster: &ClusterView, view: &View, size: (u16, u16)) -> String {
+    picture::text(&screen(cluster, &fixture::story(), view, size))
 }
 
 /// Returns the position of a text on the screen.
@@ -174,10 +181,10 @@ fn the_main_screen_at_three_sizes() {
 
 #[test]
 fn every_world_at_the_size_of_a_fresh_terminal() {
-    for (name, snapshot) in worlds() {
+    for (name, cluster) in worlds() {
         insta::assert_snapshot!(
             format!("world_{name}"),
-            text(&snapshot, &fixture::view(), (80, 24))
+            text(&cluster, &fixture::view(), (80, 24))
         );
     }
 }
@@ -208,12 +215,12 @@ fn everything_that_lies_over_the_main_screen() {
 
 #[test]
 fn a_broken_promise_and_a_broken_rule_are_seen() {
-    let mut snapshot = fixture::minority_leader();
-    snapshot.settings.rules = snapshot
+    let mut cluster = fixture::minority_leader();
+    cluster.settings.rules = cluster
         .settings
         .rules
         .without(raft_consensus::Rule::CommitOwnTermOnly);
-    insta::assert_snapshot!(text(&snapshot, &fixture::violated(), (120, 30)));
+    insta::assert_snapshot!(text(&cluster, &fixture::violated(), (120, 30)));
 }
 
 /// Includes the styles: colours of terms, highlighted leaders and struck-out text.
@@ -254,14 +261,14 @@ fn a_message_is_shown_above_the_keys() {
 
 #[test]
 fn a_leader_that_hands_over_says_to_whom() {
-    let mut snapshot = fixture::stable(5);
-    for node in &mut snapshot.nodes {
+    let mut cluster = fixture::stable(5);
+    for node in &mut cluster.nodes {
         if let RoleView::Leader { transfer, .. } = &mut node.role {
             *transfer = Some(id(4));
         }
     }
     for size in [(80, 24), (120, 30), (200, 50)] {
-        let shown = text(&snapshot, &fixture::view(), size);
+        let shown = text(&cluster, &fixture::view(), size);
         let says_so = ["transfers to S4", "transfer: S4", "★ to S4"]
             .iter()
             .any(|words| shown.contains(words));
@@ -272,14 +279,14 @@ fn a_leader_that_hands_over_says_to_whom() {
 /// During joint consensus, the entry needs two majorities. The screen shows both counts.
 #[test]
 fn while_the_configuration_is_joint_both_majorities_are_counted() {
-    let mut snapshot = fixture::stable(5);
-    let leader = snapshot.leaders()[0].id;
+    let mut cluster = fixture::stable(5);
+    let leader = cluster.leaders()[0].id;
     let joint = Configuration {
         outgoing: Some(fixture::ids([1, 2, 3])),
         learners: fixture::ids([2]),
         ..Configuration::of_voters(fixture::ids([3, 4, 5]))
     };
-    let node = snapshot.nodes.iter_mut().find(|node| node.id == leader).unwrap();
+    let node = cluster.nodes.iter_mut().find(|node| node.id == leader).unwrap();
     node.log.push(Entry::configuration(node.term, joint));
     node.durable = node.log.last_index();
     let has = |old, new| format!("{old} of 3 old and {new} of 3 new");
@@ -287,7 +294,7 @@ fn while_the_configuration_is_joint_both_majorities_are_counted() {
         usize::from(leader.number() <= 3),
         usize::from(leader.number() >= 3),
     );
-    let shown = text(&snapshot, &fixture::view(), (200, 50));
+    let shown = text(&cluster, &fixture::view(), (200, 50));
     assert!(shown.contains(&has(old, new)), "{shown}");
     assert!(shown.contains("old + new"), "{shown}");
 }
@@ -297,10 +304,10 @@ fn a_message_says_what_it_carries() {
     let stand = Message::TimeoutNow(TimeoutNow {
         last: LogPosition::GENESIS,
     });
-    let mut snapshot = fixture::stable(5);
-    fixture::send(&mut snapshot, 1, 4, 1, stand, 500);
+    let mut cluster = fixture::stable(5);
+    fixture::send(&mut cluster, 1, 4, 1, stand, 500);
     for size in [(80, 24), (120, 36), (200, 50)] {
-        let shown = text(&snapshot, &View::default(), size);
+        let shown = text(&cluster, &View::default(), size);
         assert!(shown.contains("take over"), "{shown}");
     }
 }
@@ -312,9 +319,9 @@ fn a_cut_link_has_a_cross_and_an_arrow_if_it_is_cut_one_way() {
         (vec![(2, 5)], "✗←"),
         (vec![(2, 5), (5, 2)], "⠤✗⠤"),
     ] {
-        let mut snapshot = fixture::fresh(5);
-        snapshot.cut = cut.into_iter().map(|(from, to)| (id(from), id(to))).collect();
-        let shown = text(&snapshot, &View::default(), (120, 36));
+        let mut cluster = fixture::fresh(5);
+        cluster.cut = cut.into_iter().map(|(from, to)| (id(from), id(to))).collect();
+        let shown = text(&cluster, &View::default(), (120, 36));
         let shown = shown.replace(|sign| ('\u{2800}'..='\u{28ff}').contains(&sign), "⠤");
         assert!(shown.contains(sign), "{shown}");
     }
@@ -324,7 +331,7 @@ fn a_cut_link_has_a_cross_and_an_arrow_if_it_is_cut_one_way() {
 #[test]
 fn the_help_is_whole_on_every_screen_in_pages() {
     let keys = crate::input::keymap::help();
-    let snapshot = fixture::fresh(3);
+    let cluster = fixture::fresh(3);
     for size in [(60, 20), (72, 20), (80, 24), (120, 15), (120, 30), (200, 50)] {
         let area = Rect::new(0, 0, size.0, size.1);
         let pages = help_pages(&keys, area);
@@ -332,9 +339,9 @@ fn the_help_is_whole_on_every_screen_in_pages() {
             .map(|page| {
                 let view = with_overlay(Overlay::Help(page));
                 let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).unwrap();
-                let scene = fixture::scene(&snapshot, &fixture::UNTOLD, &view);
+                let input = fixture::scene(&cluster, &fixture::UNTOLD, &view);
                 terminal
-                    .draw(|frame| draw_frame(&Frame::plain(scene), &keys, &[], frame))
+                    .draw(|frame| draw_frame(&FrameInput::plain(input), &keys, &[], frame))
                     .unwrap();
                 picture::text(terminal.backend().buffer())
             })
@@ -357,11 +364,11 @@ fn the_help_is_whole_on_every_screen_in_pages() {
 
 #[test]
 fn the_mouse_finds_what_the_eye_sees() {
-    let (snapshot, story, view) = (fixture::minority_leader(), fixture::story(), fixture::view());
-    let scene = fixture::scene(&snapshot, &story, &view);
+    let (cluster, story, view) = (fixture::minority_leader(), fixture::story(), fixture::view());
+    let input = fixture::scene(&cluster, &story, &view);
     let area = Rect::new(0, 0, 120, 30);
-    let buffer = screen(&snapshot, &story, &view, (120, 30));
-    let at = |text: &str| hit_in(&Frame::plain(scene), area, find(&buffer, text).unwrap());
+    let buffer = screen(&cluster, &story, &view, (120, 30));
+    let at = |text: &str| hit_in(&FrameInput::plain(input), area, find(&buffer, text).unwrap());
     assert_eq!(at("S2 ─"), Hit::Node(id(2)));
     assert_eq!(at("S4 ● follower"), Hit::Node(id(4)));
     assert_eq!(
@@ -385,7 +392,7 @@ fn the_mouse_finds_what_the_eye_sees() {
 
 #[test]
 fn the_mouse_finds_rows_of_lists() {
-    let (snapshot, story) = (fixture::minority_leader(), fixture::story());
+    let (cluster, story) = (fixture::minority_leader(), fixture::story());
     let area = Rect::new(0, 0, 80, 24);
     let lists = [
         (Overlay::Palette(palette()), "restart 3"),
@@ -393,17 +400,17 @@ fn the_mouse_finds_rows_of_lists() {
     ];
     for (overlay, third) in lists {
         let view = with_overlay(overlay);
-        let buffer = screen(&snapshot, &story, &view, (80, 24));
+        let buffer = screen(&cluster, &story, &view, (80, 24));
         let place = find(&buffer, third).unwrap();
-        let scene = fixture::scene(&snapshot, &story, &view);
-        assert_eq!(hit_in(&Frame::plain(scene), area, place), Hit::Row(2));
+        let input = fixture::scene(&cluster, &story, &view);
+        assert_eq!(hit_in(&FrameInput::plain(input), area, place), Hit::Row(2));
     }
 }
 
 #[test]
 fn a_message_moves_from_its_sender_to_its_receiver() {
-    let mut snapshot = fixture::minority_leader();
-    snapshot.messages.truncate(1);
+    let mut cluster_view = fixture::minority_leader();
+    cluster_view.messages.truncate(1);
     let area = Rect::new(0, 0, 200, 50);
     let view = View {
         notes: crate::state::view::Notes::default(),
@@ -411,12 +418,12 @@ fn a_message_moves_from_its_sender_to_its_receiver() {
     };
     let mut seen = Vec::new();
     for permille in [0, 250, 500, 750, 1000] {
-        let message = &mut snapshot.messages[0];
+        let message = &mut cluster_view.messages[0];
         message.sent = micros(12_402_000 - permille * 10);
         message.due = micros(12_402_000 + (1000 - permille) * 10);
-        let buffer = screen(&snapshot, &fixture::UNTOLD, &view, (200, 50));
-        let scene = fixture::scene(&snapshot, &fixture::UNTOLD, &view);
-        let cluster = pane::inner(Layout::of(area, &scene).unwrap().cluster.unwrap());
+        let buffer = screen(&cluster_view, &fixture::UNTOLD, &view, (200, 50));
+        let input = fixture::scene(&cluster_view, &fixture::UNTOLD, &view);
+        let cluster = pane::inner(Layout::of(area, &input).unwrap().cluster.unwrap());
         let is_sign = |place: &Position| {
             "▸◂▾▴".contains(buffer[*place].symbol()) && buffer[*place].bg != buffer[(0, 2)].bg
         };
@@ -429,18 +436,18 @@ fn a_message_moves_from_its_sender_to_its_receiver() {
 
 #[test]
 fn with_reduced_motion_a_message_stands_where_it_is_until_it_is_there() {
-    let mut snapshot = fixture::minority_leader();
-    snapshot.messages.truncate(1);
+    let mut cluster = fixture::minority_leader();
+    cluster.messages.truncate(1);
     let view = View {
         notes: crate::state::view::Notes::default(),
         motion: crate::state::view::Motion::Reduced,
         ..fixture::view()
     };
     let screens = [0, 500, 1000].map(|permille| {
-        let message = &mut snapshot.messages[0];
+        let message = &mut cluster.messages[0];
         message.sent = micros(12_402_000 - permille * 10);
         message.due = micros(12_402_000 + (1000 - permille) * 10);
-        screen(&snapshot, &fixture::UNTOLD, &view, (120, 30))
+        screen(&cluster, &fixture::UNTOLD, &view, (120, 30))
     });
     let ring = |screen: &Buffer| {
         picture::text(screen)
@@ -452,28 +459,28 @@ fn with_reduced_motion_a_message_stands_where_it_is_until_it_is_there() {
     assert_eq!(ring(&screens[0]), ring(&screens[1]));
     assert_eq!(ring(&screens[0]), ring(&screens[2]));
     let without = {
-        snapshot.messages.clear();
-        screen(&snapshot, &fixture::UNTOLD, &view, (120, 30))
+        cluster.messages.clear();
+        screen(&cluster, &fixture::UNTOLD, &view, (120, 30))
     };
     assert_ne!(ring(&screens[0]), ring(&without), "it is seen");
 }
 
 #[test]
 fn scrolled_logs_start_where_they_are_told() {
-    let snapshot = fixture::long_logs(100);
+    let cluster = fixture::long_logs(100);
     for (first, expected) in [(Some(1), 1), (Some(42), 42), (Some(1000), 100), (Some(0), 1)] {
         let view = View {
             log_scroll: first,
             ..View::default()
         };
-        let scene = fixture::scene(&snapshot, &fixture::UNTOLD, &view);
-        let shown = visible_indices(&Frame::plain(scene), Rect::new(0, 0, 120, 30)).unwrap();
+        let input = fixture::scene(&cluster, &fixture::UNTOLD, &view);
+        let shown = visible_indices(&FrameInput::plain(input), Rect::new(0, 0, 120, 30)).unwrap();
         assert_eq!(*shown.start(), expected);
     }
     let view = View::default();
-    let scene = fixture::scene(&snapshot, &fixture::UNTOLD, &view);
+    let input = fixture::scene(&cluster, &fixture::UNTOLD, &view);
     assert_eq!(
-        *visible_indices(&Frame::plain(scene), Rect::new(0, 0, 120, 30))
+        *visible_indices(&FrameInput::plain(input), Rect::new(0, 0, 120, 30))
             .unwrap()
             .end(),
         100
@@ -510,12 +517,12 @@ fn every_character_stands_out_from_its_ground() {
             .collect();
         views.extend([fixture::view(), fixture::violated()]);
         for view in views {
-            for (name, snapshot) in worlds() {
+            for (name, cluster) in worlds() {
                 let view = View {
                     theme,
                     ..view.clone()
                 };
-                let buffer = screen(&snapshot, &fixture::story(), &view, (120, 34));
+                let buffer = screen(&cluster, &fixture::story(), &view, (120, 34));
                 for cell in buffer
                     .content()
                     .iter()
@@ -580,7 +587,7 @@ proptest! {
         let story = if has_story { fixture::story() } else { Story::default() };
         let buffer = screen(snapshot, &story, &view, (width, height));
         let scene = fixture::scene(snapshot, &story, &view);
-        hit_in(&Frame::plain(scene), *buffer.area(), place.into());
+        hit_in(&FrameInput::plain(scene), *buffer.area(), place.into());
         for cell in buffer.content() {
             prop_assert!(!view.ascii || cell.symbol().is_ascii(), "{:?}", cell.symbol());
             let is_plain = [cell.fg, cell.bg].iter().all(|&colour| colour == ratatui::style::Color::Reset);
@@ -602,17 +609,17 @@ proptest! {
 
 #[test]
 fn no_node_and_nothing_else_can_be_drawn() {
-    let snapshot = fixture::fresh(0);
+    let cluster = fixture::fresh(0);
     for size in [(1, 1), (40, 12), (80, 24), (120, 34)] {
-        screen(&snapshot, &fixture::UNTOLD, &View::default(), size);
+        screen(&cluster, &fixture::UNTOLD, &View::default(), size);
         let view = View {
             overlay: Some(Overlay::Help(0)),
             ..View::default()
         };
         let mut terminal = Terminal::new(TestBackend::new(size.0, size.1)).unwrap();
-        let scene = fixture::scene(&snapshot, &fixture::UNTOLD, &view);
+        let input = fixture::scene(&cluster, &fixture::UNTOLD, &view);
         terminal
-            .draw(|frame| draw_frame(&Frame::plain(scene), &[], &[], frame))
+            .draw(|frame| draw_frame(&FrameInput::plain(input), &[], &[], frame))
             .unwrap();
     }
 }

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use raft_consensus::types::{NodeId, Term};
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
@@ -84,24 +84,24 @@ pub(crate) fn pieces_of(mut text: &str, columns: u16) -> impl Iterator<Item = &s
 pub fn fill(items: &[impl AsRef<str>], gap: &str, columns: u16) -> Vec<String> {
     let items: Vec<_> = items
         .iter()
-        .map(|item| Item {
+        .map(|item| LineItem {
             text: item.as_ref(),
             gap,
         })
         .collect();
     let lines = wrap_first_fit(&items, &[columns.into()]).into_iter();
-    let joined = |line: &[Item<'_>]| line.iter().map(|item| item.text).collect::<Vec<_>>().join(gap);
+    let joined = |line: &[LineItem<'_>]| line.iter().map(|item| item.text).collect::<Vec<_>>().join(gap);
     lines.filter(|line| !line.is_empty()).map(joined).collect()
 }
 
 /// A part of a line. `textwrap` itself would add the widths of characters, which is wrong for emoji.
 #[derive(Debug)]
-struct Item<'a> {
+struct LineItem<'a> {
     text: &'a str,
     gap: &'a str,
 }
 
-impl Fragment for Item<'_> {
+impl Fragment for LineItem<'_> {
     fn width(&self) -> f64 {
         width(self.text).into()
     }
@@ -248,7 +248,7 @@ fn bare(word: &str) -> &str {
 
 /// Returns the beginning of a word that names a server: `Bob` in `Bob's`. A name within a word, as in
 /// `owner=Bob`, is a part of a user's text.
-fn server_in<'w>(word: &'w str, names: &Names) -> Option<&'w str> {
+fn server_in<'w>(word: &'w str, names: &ServerNames) -> Option<&'w str> {
     let stem = word.trim_end_matches(['.', ',', ':', ';', '?']);
     let stem = stem.strip_suffix("'s").unwrap_or(stem);
     // A name such as `a` or `left` can't be told from the words around it.

@@ -14,8 +14,8 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, Term};
-use raft_simulator::__private::Names;
-use raft_simulator::playground::Snapshot;
+use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::ClusterView;
 use ratatui::buffer::Buffer;
 use ratatui::style::{Color, Modifier, Style};
 
@@ -50,18 +50,18 @@ pub struct Theme {
     pub is_ascii: bool,
     /// How messages are animated.
     pub motion: Motion,
-    palette: Palette,
+    palette: TermPalette,
     /// Pale versions of the terms' colours, and the colour of text on top of them.
     pale: Option<(&'static [u8], u8)>,
     /// The terms whose own colour is taken, each with the place of another colour.
     moved: Vec<(Term, usize)>,
     /// The names of the servers, which are bold in prose.
-    names: Names,
+    names: ServerNames,
 }
 
 /// How the terms are distinguished.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum Palette {
+enum TermPalette {
     /// The colours that the terms cycle through, and the colour of text on top of them.
     Colours(&'static [u8], u8),
     /// All terms look the same.
@@ -89,12 +89,12 @@ impl Theme {
     }
 
     /// Gives the terms of the servers and of their logs different colours, as far as there are enough.
-    pub(crate) fn for_terms_of(mut self, snapshot: &Snapshot) -> Self {
-        let Palette::Colours(colours, _) = self.palette else {
+    pub(crate) fn for_terms_of(mut self, cluster: &ClusterView) -> Self {
+        let TermPalette::Colours(colours, _) = self.palette else {
             return self;
         };
         let count = colours.len();
-        if snapshot
+        if cluster
             .nodes
             .iter()
             .all(|node| node.term.number() <= count as u64)
@@ -103,7 +103,7 @@ impl Theme {
         }
 
         // Earlier terms choose first, so that a new term changes no colour.
-        let terms = latest_terms(snapshot, count);
+        let terms = latest_terms(cluster, count);
         let mut taken = BTreeSet::new();
         for &term in terms.iter().skip(terms.len().saturating_sub(count)) {
             let own = place_of(term, count);
@@ -116,14 +116,14 @@ impl Theme {
     }
 
     /// Lets prose recognise these names of servers.
-    pub(crate) fn for_names(self, names: &Names) -> Self {
+    pub(crate) fn for_names(self, names: &ServerNames) -> Self {
         Self {
             names: names.clone(),
             ..self
         }
     }
 
-    pub(super) const fn names(&self) -> &Names {
+    pub(super) const fn names(&self) -> &ServerNames {
         &self.names
     }
 
@@ -184,10 +184,10 @@ impl Theme {
             chosen: bold(foreground(16)).bg(Color::Indexed(222)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: Palette::Colours(&[39, 218, 141, 50, 207, 230, 153, 138], 16),
+            palette: TermPalette::Colours(&[39, 218, 141, 50, 207, 230, 153, 138], 16),
             pale: Some((&[24, 96, 54, 23, 89, 58, 60, 95], 231)),
             moved: Vec::new(),
-            names: Names::default(),
+            names: ServerNames::default(),
         }
     }
 
@@ -207,10 +207,10 @@ impl Theme {
             chosen: bold(foreground(231)).bg(Color::Indexed(25)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: Palette::Colours(&[27, 162, 129, 24, 52, 97, 17, 54], 231),
+            palette: TermPalette::Colours(&[27, 162, 129, 24, 52, 97, 17, 54], 231),
             pale: Some((&[117, 212, 171, 122, 216, 225, 105, 139], 16)),
             moved: Vec::new(),
-            names: Names::default(),
+            names: ServerNames::default(),
         }
     }
 
@@ -229,10 +229,10 @@ impl Theme {
             chosen: bold(foreground(16)).bg(Color::Indexed(226)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: Palette::Colours(&[39, 218, 140, 50, 207, 230, 153, 144], 16),
+            palette: TermPalette::Colours(&[39, 218, 140, 50, 207, 230, 153, 144], 16),
             pale: Some((&[24, 96, 54, 23, 89, 58, 60, 95], 231)),
             moved: Vec::new(),
-            names: Names::default(),
+            names: ServerNames::default(),
         }
     }
 
@@ -253,10 +253,10 @@ impl Theme {
             chosen: bold(reversed),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: Palette::Plain,
+            palette: TermPalette::Plain,
             pale: None,
             moved: Vec::new(),
-            names: Names::default(),
+            names: ServerNames::default(),
         }
     }
 
@@ -269,19 +269,19 @@ impl Theme {
     pub fn term(&self, term: Term) -> Style {
         match self.palette {
             // Term 0 has no colour, because no election has taken place.
-            Palette::Colours(..) if term == Term::default() => self.faint,
-            Palette::Colours(colours, _) => foreground(self.colour_of(colours, term)),
-            Palette::Plain => Style::new(),
+            TermPalette::Colours(..) if term == Term::default() => self.faint,
+            TermPalette::Colours(colours, _) => foreground(self.colour_of(colours, term)),
+            TermPalette::Plain => Style::new(),
         }
     }
 
     /// Returns the style for a block that belongs to a term: the term's colour as background.
     pub fn term_block(&self, term: Term) -> Style {
         match self.palette {
-            Palette::Colours(colours, text) => {
+            TermPalette::Colours(colours, text) => {
                 foreground(text).bg(Color::Indexed(self.colour_of(colours, term)))
             }
-            Palette::Plain => Style::new().add_modifier(Modifier::REVERSED),
+            TermPalette::Plain => Style::new().add_modifier(Modifier::REVERSED),
         }
     }
 
@@ -302,9 +302,9 @@ impl Theme {
     /// Returns the style for an entry that its server knows to be committed.
     pub fn committed(&self, term: Term) -> Style {
         match self.palette {
-            Palette::Colours(..) => self.term_block(term),
+            TermPalette::Colours(..) => self.term_block(term),
             // A screen full of reversed cells is hard to read, and the commit mark shows the same.
-            Palette::Plain => bold(Style::new()),
+            TermPalette::Plain => bold(Style::new()),
         }
     }
 
@@ -312,35 +312,35 @@ impl Theme {
     /// committed.
     pub(crate) fn term_tinted(&self, term: Term) -> Style {
         match self.palette {
-            Palette::Colours(_, BLACK) => self.term(term).bg(Color::Indexed(235)),
+            TermPalette::Colours(_, BLACK) => self.term(term).bg(Color::Indexed(235)),
             // Even the palest grey leaves some terms too little contrast.
-            Palette::Colours(_, white) => self.term(term).bg(Color::Indexed(white)),
-            Palette::Plain => Style::new(),
+            TermPalette::Colours(_, white) => self.term(term).bg(Color::Indexed(white)),
+            TermPalette::Plain => Style::new(),
         }
     }
 
     /// Returns the style for an entry as the paper prints it: black on a light colour.
     pub(crate) fn term_in_figure(&self, term: Term) -> Style {
         match self.palette {
-            Palette::Colours(_, BLACK) => self.term_block(term),
-            Palette::Colours(..) | Palette::Plain => self.term_pale(term),
+            TermPalette::Colours(_, BLACK) => self.term_block(term),
+            TermPalette::Colours(..) | TermPalette::Plain => self.term_pale(term),
         }
     }
 
     /// Returns the style for committed entries of several terms.
     pub(crate) fn committed_terms(&self) -> Style {
         match self.palette {
-            Palette::Colours(_, text) => Style {
+            TermPalette::Colours(_, text) => Style {
                 bg: self.faint.fg,
                 ..foreground(text)
             },
-            Palette::Plain => bold(Style::new()),
+            TermPalette::Plain => bold(Style::new()),
         }
     }
 
     /// True if a filled cell can be told from a pale one, also in a terminal with few colours.
     pub(crate) fn has_colours(&self) -> bool {
-        self.palette != Palette::Plain && !self.is_ascii
+        self.palette != TermPalette::Plain && !self.is_ascii
     }
 }
 
@@ -351,9 +351,9 @@ fn place_of(term: Term, colours: usize) -> usize {
 }
 
 /// Returns the terms of all servers, and up to `most` of the last terms of each log.
-fn latest_terms(snapshot: &Snapshot, most: usize) -> BTreeSet<Term> {
+fn latest_terms(cluster: &ClusterView, most: usize) -> BTreeSet<Term> {
     let mut terms = BTreeSet::new();
-    for node in &snapshot.nodes {
+    for node in &cluster.nodes {
         terms.insert(node.term);
 
         let mut last = node.log.last_index().number();
@@ -519,15 +519,15 @@ mod tests {
 
     #[test]
     fn the_terms_on_one_screen_have_different_colours() {
-        let mut snapshot = crate::testing::fixture::fresh(5);
+        let mut cluster = crate::testing::fixture::fresh(5);
         for name in [ThemeName::Dark, ThemeName::Light, ThemeName::HighContrast] {
             for step in 1..=12 {
-                for (place, node) in (0..).zip(&mut snapshot.nodes) {
+                for (place, node) in (0..).zip(&mut cluster.nodes) {
                     node.term = Term::new(1 + place * step);
                 }
 
-                let theme = Theme::named(name).for_terms_of(&snapshot);
-                let mut colours: Vec<String> = snapshot
+                let theme = Theme::named(name).for_terms_of(&cluster);
+                let mut colours: Vec<String> = cluster
                     .nodes
                     .iter()
                     .map(|node| format!("{:?}", theme.term(node.term)))

@@ -9,20 +9,20 @@ use ratatui::style::Style;
 use super::Hit;
 use super::text::Pen;
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// Width of the area before the line.
 const START: u16 = 1;
 
-pub fn draw(scene: &Scene<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let line = columns(area);
-    let here = scene
+    let here = input
         .journey
         .past
-        .map(|_| column(scene.snapshot.now, end(scene), line));
+        .map(|_| column(input.snapshot.now, end(input), line));
     let mut pen = Pen::new(buffer, area, 0);
     pen.skip(START);
-    for (place, mark) in marks(scene, line).into_iter().enumerate() {
+    for (place, mark) in marks(input, line).into_iter().enumerate() {
         match mark {
             _ if here == Some(place) => pen.put(glyph::FOLLOWER, theme.strong),
             Some(mark) => pen.put(symbol(mark), style(mark, theme)),
@@ -40,30 +40,30 @@ fn columns(area: Rect) -> u16 {
 }
 
 /// Returns the end of the known run.
-fn end(scene: &Scene<'_>) -> VirtualTime {
-    scene.journey.past.map_or(scene.snapshot.now, |past| past.end)
+fn end(input: &PaneInput<'_>) -> VirtualTime {
+    input.journey.past.map_or(input.snapshot.now, |past| past.end)
 }
 
 /// Returns the time at this position.
-pub fn hit(scene: &Scene<'_>, area: Rect, place: Position) -> Hit {
+pub fn hit(input: &PaneInput<'_>, area: Rect, place: Position) -> Hit {
     let line = columns(area);
     let column = place.x.saturating_sub(area.x + START);
     if place.x < area.x + START || column > line {
         return Hit::Nothing;
     }
     let last = u128::from(line.saturating_sub(1).max(1));
-    let nanos = u128::from(end(scene).nanos()) * u128::from(column) / last;
-    let nanos = u64::try_from(nanos).unwrap_or(u64::MAX).min(end(scene).nanos());
+    let nanos = u128::from(end(input).nanos()) * u128::from(column) / last;
+    let nanos = u64::try_from(nanos).unwrap_or(u64::MAX).min(end(input).nanos());
     Hit::Time(VirtualTime::from_nanos(nanos))
 }
 
 /// Returns the most important mark for each column.
-fn marks(scene: &Scene<'_>, columns: u16) -> Vec<Option<Mark>> {
+fn marks(input: &PaneInput<'_>, columns: u16) -> Vec<Option<Mark>> {
     let mut marks = vec![None; usize::from(columns)];
-    let shown = scene.story.shown(0..scene.story.shown_len());
-    for line in shown.map(|line| &scene.story[line]) {
+    let shown = input.story.shown(0..input.story.shown_len());
+    for line in shown.map(|line| &input.story[line]) {
         let Some(mark) = line.mark else { continue };
-        let Some(place) = marks.get_mut(column(line.at, end(scene), columns)) else {
+        let Some(place) = marks.get_mut(column(line.at, end(input), columns)) else {
             continue;
         };
         if place.is_none_or(|other| rank(mark) >= rank(other)) {

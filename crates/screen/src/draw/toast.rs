@@ -6,14 +6,14 @@ use ratatui::layout::Rect;
 use super::pane;
 use super::text::{Pen, fit, width, wrap_rows};
 use crate::draw::theme::Theme;
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// Maximum height.
 pub(super) const ROWS: u16 = 5;
 
 /// Draws the message. `row` is its last row.
-pub fn draw(scene: &Scene<'_>, theme: &Theme, row: Rect, buffer: &mut Buffer) {
-    let Some(toast) = &scene.view.toast else {
+pub fn draw(input: &PaneInput<'_>, theme: &Theme, row: Rect, buffer: &mut Buffer) {
+    let Some(toast) = &input.view.toast else {
         return;
     };
     let style = if toast.is_error { theme.alarm } else { theme.chosen };

@@ -5,13 +5,13 @@ pub(super) mod sheet;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-use self::sheet::{Line, Voice, paragraph};
+use self::sheet::{ExplanationLine, TextPurpose, paragraph};
 use super::text::{Pen, width};
 use super::{pane, story};
-use crate::describe::why::{ChainStep, Explanation};
+use crate::describe::why::{CauseStep, RowExplanation};
 use crate::draw::theme::Theme;
-use crate::state::frame::Frame;
-use crate::state::view::Scene;
+use crate::state::frame::FrameInput;
+use crate::state::view::PaneInput;
 
 /// Maximum width of a text. Longer lines are hard to read.
 const WIDTH: u16 = 100;
@@ -22,7 +22,7 @@ const NUMBER: u16 = 3;
 
 /// The place of the open explanation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Place {
+pub(crate) enum ExplanationPosition {
     /// The whole chain stands beneath its row, in this pane of the Story.
     Chain(Rect),
     /// One step of a chain takes the place of the headline. Its rule is in the Story's pane, or else below it.
@@ -37,37 +37,37 @@ pub(super) fn columns(pane: u16) -> u16 {
 }
 
 /// Returns the height of a pane for a single event or a thing.
-pub(super) fn rows_of_single(frame: &Frame<'_>, pane: u16) -> u16 {
+pub(super) fn rows_of_single(frame: &FrameInput<'_>, pane: u16) -> u16 {
     u16::try_from(sheet::of_single(frame, columns(pane)).len() + 2).unwrap_or(u16::MAX)
 }
 
 /// Returns the height that the longest step needs as a headline, so that the picture stays still.
 pub(super) fn rows_of_step(
-    scene: &Scene<'_>,
-    explanation: &Explanation,
+    input: &PaneInput<'_>,
+    explanation: &RowExplanation,
     has_pane: bool,
     columns: u16,
 ) -> u16 {
     let heights = (0..explanation.steps.len())
-        .map(|place| headline(scene, explanation, place, has_pane, columns).len());
+        .map(|place| headline(input, explanation, place, has_pane, columns).len());
     u16::try_from(heights.max().unwrap_or(1)).unwrap_or(u16::MAX)
 }
 
 fn headline(
-    scene: &Scene<'_>,
-    explanation: &Explanation,
+    input: &PaneInput<'_>,
+    explanation: &RowExplanation,
     place: usize,
     has_pane: bool,
     columns: u16,
-) -> Vec<Line> {
+) -> Vec<ExplanationLine> {
     let step = &explanation.steps[place];
     let margin = format!(" {} of {}  ", place + 1, explanation.steps.len());
-    let mut lines = paragraph(&margin, &sheet::sentence(step), Voice::Main, columns - 1);
+    let mut lines = paragraph(&margin, &sheet::sentence(step), TextPurpose::Main, columns - 1);
 
     if !has_pane {
         let indent = " ".repeat(margin.len());
         lines.extend(sheet::fitting(
-            remarks(scene, explanation, step, &indent, columns - 1),
+            remarks(input, explanation, step, &indent, columns - 1),
             0,
         ));
     }
@@ -76,42 +76,47 @@ fn headline(
 
 /// Returns the paragraphs that go with a step, the most important first.
 fn remarks(
-    scene: &Scene<'_>,
-    explanation: &Explanation,
-    step: &ChainStep,
+    input: &PaneInput<'_>,
+    explanation: &RowExplanation,
+    step: &CauseStep,
     indent: &str,
     columns: u16,
-) -> Vec<Vec<Line>> {
-    let mut paragraphs = sheet::details(&scene.story[step.line], indent, columns);
+) -> Vec<Vec<ExplanationLine>> {
+    let mut paragraphs = sheet::details(&input.story[step.line], indent, columns);
     if step.line == explanation.last_line() {
         paragraphs.insert(0, sheet::verdict(explanation, indent, columns));
     }
     paragraphs
 }
 
-pub(super) fn draw(frame: &Frame<'_>, place: Place, theme: &Theme, buffer: &mut Buffer) {
-    let scene = &frame.scene;
-    match (place, frame.explanation) {
-        (Place::Chain(area), Some(explanation)) => {
-            story::opened::draw(scene, explanation, theme, area, buffer);
+pub(super) fn draw(
+    frame: &FrameInput<'_>,
+    position: ExplanationPosition,
+    theme: &Theme,
+    buffer: &mut Buffer,
+) {
+    let input = &frame.pane_input;
+    match (position, frame.explanation) {
+        (ExplanationPosition::Chain(area), Some(explanation)) => {
+            story::opened::draw(input, explanation, theme, area, buffer);
         }
-        (Place::Step { headline: area, pane }, Some(explanation)) => {
-            let chosen = scene
+        (ExplanationPosition::Step { headline: area, pane }, Some(explanation)) => {
+            let chosen = input
                 .view
                 .explained()
                 .and_then(|line| explanation.place_of(line))
                 .unwrap_or(0);
             draw_lines(
-                &headline(scene, explanation, chosen, pane.is_some(), area.width),
+                &headline(input, explanation, chosen, pane.is_some(), area.width),
                 theme,
                 area,
                 buffer,
             );
             if let Some(pane) = pane {
-                draw_remarks(scene, explanation, chosen, theme, pane, buffer);
+                draw_remarks(input, explanation, chosen, theme, pane, buffer);
             }
         }
-        (Place::Single(area), _) => {
+        (ExplanationPosition::Single(area), _) => {
             let inner = pane::draw("Why?", "Esc closes", theme, area, buffer);
             draw_lines(
                 &sheet::of_single(frame, columns(area.width)),
@@ -124,29 +129,29 @@ pub(super) fn draw(frame: &Frame<'_>, place: Place, theme: &Theme, buffer: &mut 
     }
 }
 
-fn draw_lines(lines: &[Line], theme: &Theme, area: Rect, buffer: &mut Buffer) {
+fn draw_lines(lines: &[ExplanationLine], theme: &Theme, area: Rect, buffer: &mut Buffer) {
     for (row, line) in (0..area.height).zip(lines) {
         line.draw(theme, &mut Pen::new(buffer, area, row));
     }
 }
 
 /// Returns the words of an open row, on one line if a form of them fits.
-pub(super) fn title(explanation: &Explanation, columns: u16) -> Vec<Line> {
+pub(super) fn title(explanation: &RowExplanation, columns: u16) -> Vec<ExplanationLine> {
     let question = if explanation.is_command { "" } else { ". Why?" };
     let forms = explanation
         .titles
         .iter()
         .map(|title| format!("{}{question}", title.trim_end_matches('.')));
     forms
-        .map(|form| paragraph(" ", &form, Voice::Main, columns))
+        .map(|form| paragraph(" ", &form, TextPurpose::Main, columns))
         .min_by_key(Vec::len)
         .unwrap_or_default()
 }
 
 /// Draws the open row with the rule of one step. The numbers of all steps are on the lower edge.
 fn draw_remarks(
-    scene: &Scene<'_>,
-    explanation: &Explanation,
+    input: &PaneInput<'_>,
+    explanation: &RowExplanation,
     chosen: usize,
     theme: &Theme,
     area: Rect,
@@ -154,7 +159,7 @@ fn draw_remarks(
 ) {
     let inner = pane::draw("Story", "Esc: back", theme, area, buffer);
     let mut lines = title(explanation, inner.width);
-    let remarks = remarks(scene, explanation, &explanation.steps[chosen], " ", inner.width);
+    let remarks = remarks(input, explanation, &explanation.steps[chosen], " ", inner.width);
     lines.extend(sheet::fitting(
         remarks,
         usize::from(inner.height).saturating_sub(lines.len()),
@@ -177,18 +182,18 @@ fn numbers(pane: Rect) -> Rect {
 
 /// Returns the line of the step at a position.
 pub(super) fn step_at(
-    scene: &Scene<'_>,
-    explanation: &Explanation,
-    place: Place,
+    input: &PaneInput<'_>,
+    explanation: &RowExplanation,
+    position: ExplanationPosition,
     at: Position,
 ) -> Option<usize> {
-    match place {
-        Place::Chain(area) => story::opened::step_at(scene, explanation, area, at),
-        Place::Step { pane, .. } => {
+    match position {
+        ExplanationPosition::Chain(area) => story::opened::step_at(input, explanation, area, at),
+        ExplanationPosition::Step { pane, .. } => {
             let row = pane.map(numbers).filter(|row| row.contains(at))?;
             let number = (at.x - row.x).checked_sub(width(STEP))? / NUMBER;
             Some(explanation.steps.get(usize::from(number))?.line)
         }
-        Place::Single(_) => None,
+        ExplanationPosition::Single(_) => None,
     }
 }

@@ -17,7 +17,7 @@ use crate::cluster::session::{Playable, Session, Ticked};
 use crate::describe::request;
 use crate::draw::draw_frame;
 use crate::state::action::Size;
-use crate::state::frame::Frame;
+use crate::state::frame::FrameInput;
 use crate::state::slide::ShownSlide;
 use crate::state::view::{Pace, Tab, ThemeName, View};
 
@@ -97,7 +97,7 @@ pub(crate) fn record_on<W: Playable>(
     format: Format,
 ) -> Result<String, String> {
     session.replay(&[], shot.from, 0)?;
-    let mut camera = Camera::new(shot, slide, format)?;
+    let mut recorder = FrameRecorder::new(shot, slide, format)?;
     let mut view = View {
         pace: Pace::Running,
         overlay: None,
@@ -112,7 +112,7 @@ pub(crate) fn record_on<W: Playable>(
         ..shot.view.clone()
     };
     view.notes.hidden = true;
-    camera.take(&session, &mut view, LINE_FRAMES)?;
+    recorder.take(&session, &mut view, LINE_FRAMES)?;
     while session.snapshot().now < shot.to {
         let before = session.snapshot().now;
         let ticked = if shot.steps {
@@ -138,28 +138,28 @@ pub(crate) fn record_on<W: Playable>(
         } else {
             1
         };
-        camera.take(&session, &mut view, frames)?;
+        recorder.take(&session, &mut view, frames)?;
     }
-    camera.take(&session, &mut view, END_FRAMES)?;
-    Ok(camera.finish())
+    recorder.take(&session, &mut view, END_FRAMES)?;
+    Ok(recorder.finish())
 }
 
 /// Collects the pictures.
-struct Camera<'a> {
+struct FrameRecorder<'a> {
     slide: Option<&'a ShownSlide>,
     terminal: Terminal<TestBackend>,
     frames: usize,
     /// The ways to make this recording shorter.
     remedies: &'static str,
-    reel: Reel,
+    output: AnimationOutput,
 }
 
-enum Reel {
+enum AnimationOutput {
     Svg(picture::Film),
-    Cast(Cast),
+    Cast(AsciinemaCast),
 }
 
-impl<'a> Camera<'a> {
+impl<'a> FrameRecorder<'a> {
     fn new(shot: &Shot, slide: Option<&'a ShownSlide>, format: Format) -> Result<Self, String> {
         let width = shot.size.width;
         let height = shot.size.height.max(2);
@@ -174,9 +174,9 @@ impl<'a> Camera<'a> {
             } else {
                 "a shorter part, a higher speed, or only the steps"
             },
-            reel: match format {
-                Format::Svg => Reel::Svg(picture::Film::new(ground, ink)),
-                Format::Cast => Reel::Cast(Cast::new(width, height - 1)),
+            output: match format {
+                Format::Svg => AnimationOutput::Svg(picture::Film::new(ground, ink)),
+                Format::Cast => AnimationOutput::Cast(AsciinemaCast::new(width, height - 1)),
             },
         })
     }
@@ -197,9 +197,9 @@ impl<'a> Camera<'a> {
         }
         view.last_leader = view.followed_leader(session.snapshot());
         view.requests = session.requests(request::SHOWN);
-        let frame = Frame {
+        let frame = FrameInput {
             slide: self.slide,
-            ..Frame::of(session, view)
+            ..FrameInput::of(session, view)
         };
         let drawn = self.terminal.draw(|canvas| draw_frame(&frame, &[], &[], canvas));
 
@@ -209,12 +209,12 @@ impl<'a> Camera<'a> {
             height: picture.area.height - 1,
             ..picture.area
         });
-        let bytes = match &mut self.reel {
-            Reel::Svg(film) => {
+        let bytes = match &mut self.output {
+            AnimationOutput::Svg(film) => {
                 film.show(&picture, frames);
                 film.bytes()
             }
-            Reel::Cast(cast) => {
+            AnimationOutput::Cast(cast) => {
                 cast.show(&picture, self.frames);
                 cast.text.len()
             }
@@ -230,9 +230,9 @@ impl<'a> Camera<'a> {
     }
 
     fn finish(self) -> String {
-        match self.reel {
-            Reel::Svg(film) => film.svg(FRAME),
-            Reel::Cast(mut cast) => {
+        match self.output {
+            AnimationOutput::Svg(film) => film.svg(FRAME),
+            AnimationOutput::Cast(mut cast) => {
                 // The last event keeps the last picture on the screen.
                 cast.event(self.frames, "");
                 cast.text
@@ -253,12 +253,12 @@ pub(crate) fn grounds(theme: ThemeName) -> (&'static str, &'static str) {
 }
 
 /// A terminal recording in asciinema's format, version 2: a header, and a line for each change.
-struct Cast {
+struct AsciinemaCast {
     text: String,
     shown: Option<Buffer>,
 }
 
-impl Cast {
+impl AsciinemaCast {
     fn new(width: u16, height: u16) -> Self {
         Self {
             text: format!("{{\"version\": 2, \"width\": {width}, \"height\": {height}}}\n"),

@@ -3,18 +3,18 @@
 use std::fmt::Write as _;
 
 use html_escape::{encode_double_quoted_attribute, encode_text};
-use raft_play_files::__private::lessons::{Backdrop, Place};
+use raft_play_files::__private::slides::{ClusterVisibility, SlideAddress};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::animation::grounds;
-use super::html::{self, Pictures};
+use super::html::{self, PictureMode};
 use super::picture;
 use crate::draw::draw_frame;
-use crate::draw::slide::Plan;
-use crate::state::frame::Frame;
+use crate::draw::slide::SlideLayout;
+use crate::state::frame::FrameInput;
 use crate::state::slide::ShownSlide;
 
 /// The size of a slide. In a picture, that is close to 16:9.
@@ -26,7 +26,7 @@ const CLUSTER: Rect = Rect::new(0, 0, 84, 25);
 const POLICY: &str = "default-src 'none'; img-src data:; style-src 'unsafe-inline'";
 
 /// The way from the page to a slide.
-pub(crate) enum Links {
+pub(crate) enum SlideLinks {
     /// An address of the web page that opens the first slide.
     Page(String),
     /// The name of the lecture on the command line.
@@ -34,9 +34,9 @@ pub(crate) enum Links {
 }
 
 /// The slides of a lecture or a lesson as files.
-pub struct Handout {
+pub struct LectureHandout {
     title: String,
-    links: Links,
+    links: SlideLinks,
     sections: String,
     pictures: Vec<String>,
     /// The Markdown of a lesson that needs no other file.
@@ -45,8 +45,8 @@ pub struct Handout {
     pub describes_pictures: bool,
 }
 
-impl Handout {
-    pub(crate) fn new(title: &str, links: Links) -> Self {
+impl LectureHandout {
+    pub(crate) fn new(title: &str, links: SlideLinks) -> Self {
         Self {
             title: title.to_owned(),
             links,
@@ -58,38 +58,42 @@ impl Handout {
     }
 
     /// Adds a slide. `frame` has its cluster.
-    pub(crate) fn add(&mut self, frame: &Frame<'_>, mut slide: ShownSlide, place: Place) {
+    pub(crate) fn add(&mut self, frame: &FrameInput<'_>, mut slide: ShownSlide, slide_address: SlideAddress) {
         slide.is_picture = true;
-        for screenful in 0..Plan::of(&slide, slide.backdrop, SLIDE).screenfuls() {
+        for screenful in 0..SlideLayout::of(&slide, slide.visibility, SLIDE).screenfuls() {
             slide.screenful = screenful;
             self.pictures.push(svg_of(frame, &drawn(frame, &slide, SLIDE)));
         }
 
         let title = encode_text(slide.title.as_deref().unwrap_or_default());
-        let text = html::of_slide(&slide, Pictures::Included);
-        let cluster = (slide.backdrop != Backdrop::Hidden).then(|| cluster_of(frame, &slide));
+        let text = html::of_slide(&slide, PictureMode::Included);
+        let cluster = (slide.visibility != ClusterVisibility::Hidden).then(|| cluster_of(frame, &slide));
         let link = match &self.links {
-            Links::Page(address) => {
-                let address = format!("{address}&from={place}");
+            SlideLinks::Page(address) => {
+                let address = format!("{address}&from={slide_address}");
                 format!(
                     "<a href=\"{}\">Open this slide</a>",
                     encode_double_quoted_attribute(&address)
                 )
             }
-            Links::Command(name) => {
+            SlideLinks::Command(name) => {
                 format!(
-                    "<code>raft-play --lecture {} --from {place}</code>",
+                    "<code>raft-play --lecture {} --from {slide_address}</code>",
                     encode_text(name)
                 )
             }
         };
 
-        let step = if place.is_played { ", afterwards" } else { "" };
+        let step = if slide_address.is_played {
+            ", afterwards"
+        } else {
+            ""
+        };
         let cluster = cluster.unwrap_or_default();
         // Writing to a string can't fail.
         let _ = writeln!(
             self.sections,
-            "<section><header><h2>{title}</h2><small>Slide {place}{step} · {link}</small></header>\n\
+            "<section><header><h2>{title}</h2><small>Slide {slide_address}{step} · {link}</small></header>\n\
              <div class=\"slide-text\">{text}</div>\n{cluster}</section>"
         );
     }
@@ -101,7 +105,7 @@ impl Handout {
 
     /// True if the page has links. Otherwise it has a command for each slide.
     pub const fn has_links(&self) -> bool {
-        matches!(self.links, Links::Page(_))
+        matches!(self.links, SlideLinks::Page(_))
     }
 
     /// Returns the page for printing. It needs no other file.
@@ -119,8 +123,8 @@ impl Handout {
     }
 }
 
-fn drawn(frame: &Frame<'_>, slide: &ShownSlide, area: Rect) -> Buffer {
-    let frame = Frame {
+fn drawn(frame: &FrameInput<'_>, slide: &ShownSlide, area: Rect) -> Buffer {
+    let frame = FrameInput {
         slide: Some(slide),
         ..*frame
     };
@@ -129,19 +133,19 @@ fn drawn(frame: &Frame<'_>, slide: &ShownSlide, area: Rect) -> Buffer {
     drawn.buffer.clone()
 }
 
-fn svg_of(frame: &Frame<'_>, buffer: &Buffer) -> String {
-    let (ground, ink) = grounds(frame.scene.view.theme);
+fn svg_of(frame: &FrameInput<'_>, buffer: &Buffer) -> String {
+    let (ground, ink) = grounds(frame.pane_input.view.theme);
     picture::svg(buffer, ground, ink)
 }
 
 /// Returns the cluster of a slide as SVG, without its text and without empty rows at its ends.
-fn cluster_of(frame: &Frame<'_>, slide: &ShownSlide) -> String {
+fn cluster_of(frame: &FrameInput<'_>, slide: &ShownSlide) -> String {
     let blank = ShownSlide {
         hides_counts: slide.hides_counts,
         is_picture: true,
         ..ShownSlide::default()
     };
-    let servers = u16::try_from(frame.scene.snapshot.nodes.len()).unwrap_or(0);
+    let servers = u16::try_from(frame.pane_input.snapshot.nodes.len()).unwrap_or(0);
     let area = Rect {
         height: CLUSTER.height + servers.saturating_sub(5),
         ..CLUSTER

@@ -6,30 +6,31 @@
 use std::fmt::Write as _;
 
 use html_escape::{encode_double_quoted_attribute, encode_text};
-use raft_play_files::__private::lessons::{
-    Alignment, Block, Choice, Item, Look, Picture, Span, Text, Verdict,
+use raft_play_files::__private::slides::{
+    ChoiceVerdict, ColumnAlignment, ListItem, QuestionChoice, RichText, SlidePicture, TextBlock, TextSpan,
+    TextStyle,
 };
 
 use crate::state::slide::ShownSlide;
 
 /// The form in which pictures are written.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Pictures {
+pub(crate) enum PictureMode {
     /// The picture itself, if it can be shown.
     Included,
     /// Only its size. That is enough to notice a change.
     Counted,
 }
 
-struct Writer {
+struct HtmlWriter {
     html: String,
-    pictures: Pictures,
+    pictures: PictureMode,
     /// The number of choices that are buttons.
     buttons: usize,
 }
 
-pub(crate) fn of_slide(slide: &ShownSlide, pictures: Pictures) -> String {
-    let mut writer = Writer {
+pub(crate) fn of_slide(slide: &ShownSlide, pictures: PictureMode) -> String {
+    let mut writer = HtmlWriter {
         html: String::new(),
         pictures,
         buttons: 0,
@@ -39,7 +40,7 @@ pub(crate) fn of_slide(slide: &ShownSlide, pictures: Pictures) -> String {
     let question = slide
         .blocks
         .iter()
-        .rposition(|block| matches!(block, Block::Choices(_)));
+        .rposition(|block| matches!(block, TextBlock::Choices(_)));
     for (place, block) in slide.blocks.iter().enumerate() {
         writer.buttons = if Some(place) == question { slide.choices } else { 0 };
         writer.block(block);
@@ -47,7 +48,7 @@ pub(crate) fn of_slide(slide: &ShownSlide, pictures: Pictures) -> String {
     writer.html
 }
 
-impl Writer {
+impl HtmlWriter {
     /// `tag` can have attributes after its name.
     fn within(&mut self, tag: &str, content: impl FnOnce(&mut Self)) {
         self.html.extend(["<", tag, ">"]);
@@ -56,31 +57,31 @@ impl Writer {
             .extend(["</", tag.split(' ').next().unwrap_or(tag), ">"]);
     }
 
-    fn blocks(&mut self, blocks: &[Block]) {
+    fn blocks(&mut self, blocks: &[TextBlock]) {
         for block in blocks {
             self.block(block);
         }
     }
 
-    fn block(&mut self, block: &Block) {
+    fn block(&mut self, block: &TextBlock) {
         match block {
-            Block::Heading(text) => self.within("h3", |this| this.text(text)),
-            Block::Paragraph(text) if matches!(text[..], [Span::Picture(_)]) => {
+            TextBlock::Heading(text) => self.within("h3", |this| this.text(text)),
+            TextBlock::Paragraph(text) if matches!(text[..], [TextSpan::Picture(_)]) => {
                 self.within("p class=\"centre\"", |this| this.text(text));
             }
-            Block::Paragraph(text) => self.within("p", |this| this.text(text)),
-            Block::List { start, items } => {
+            TextBlock::Paragraph(text) => self.within("p", |this| this.text(text)),
+            TextBlock::List { start, items } => {
                 let tag = start.map_or_else(|| "ul".to_owned(), |start| format!("ol start=\"{start}\""));
                 self.within(&tag, |this| items.iter().for_each(|item| this.item(item)));
             }
-            Block::Table { columns, rows } => self.within("table", |this| this.rows(columns, rows)),
-            Block::Code(lines) => self.within("pre", |this| this.html += &encode_text(&lines.join("\n"))),
-            Block::Quotation(blocks) => self.within("blockquote", |this| this.blocks(blocks)),
-            Block::Choices(choices) => self.within("ul class=\"choices\"", |this| this.choices(choices)),
+            TextBlock::Table { columns, rows } => self.within("table", |this| this.rows(columns, rows)),
+            TextBlock::Code(lines) => self.within("pre", |this| this.html += &encode_text(&lines.join("\n"))),
+            TextBlock::Quotation(blocks) => self.within("blockquote", |this| this.blocks(blocks)),
+            TextBlock::Choices(choices) => self.within("ul class=\"choices\"", |this| this.choices(choices)),
         }
     }
 
-    fn item(&mut self, item: &Item) {
+    fn item(&mut self, item: &ListItem) {
         let tag = match item.is_crossed {
             Some(true) => "li class=\"crossed\"",
             Some(false) => "li class=\"uncrossed\"",
@@ -89,15 +90,15 @@ impl Writer {
         self.within(tag, |this| this.blocks(&item.blocks));
     }
 
-    fn rows(&mut self, columns: &[Alignment], rows: &[Vec<Text>]) {
+    fn rows(&mut self, columns: &[ColumnAlignment], rows: &[Vec<RichText>]) {
         for (place, cells) in rows.iter().enumerate() {
             let name = if place == 0 { "th" } else { "td" };
             self.within("tr", |this| {
                 for (cell, alignment) in cells.iter().zip(columns) {
                     let class = match alignment {
-                        Alignment::Left => "",
-                        Alignment::Centre => " class=\"centre\"",
-                        Alignment::Right => " class=\"end\"",
+                        ColumnAlignment::Left => "",
+                        ColumnAlignment::Centre => " class=\"centre\"",
+                        ColumnAlignment::Right => " class=\"end\"",
                     };
                     this.within(&format!("{name}{class}"), |this| this.text(cell));
                 }
@@ -105,12 +106,12 @@ impl Writer {
         }
     }
 
-    fn choices(&mut self, choices: &[Choice]) {
+    fn choices(&mut self, choices: &[QuestionChoice]) {
         let mut letters = ('a'..='z').take(self.buttons);
-        for Choice { text, verdict, .. } in choices {
+        for QuestionChoice { text, verdict, .. } in choices {
             let (tag, mark) = match verdict {
-                Some(Verdict::Right) => ("li class=\"is-right\"", "✓ "),
-                Some(Verdict::Wrong) => ("li class=\"is-wrong\"", "✗ "),
+                Some(ChoiceVerdict::Right) => ("li class=\"is-right\"", "✓ "),
+                Some(ChoiceVerdict::Wrong) => ("li class=\"is-wrong\"", "✗ "),
                 None => ("li", ""),
             };
             self.within(tag, |this| {
@@ -125,12 +126,12 @@ impl Writer {
         }
     }
 
-    fn text(&mut self, text: &[Span]) {
+    fn text(&mut self, text: &[TextSpan]) {
         for span in text {
             match span {
-                Span::Words(words, look) => self.words(words, &tags_of(look)),
-                Span::Break => self.html += "<br>",
-                Span::Picture(picture) => self.picture(picture),
+                TextSpan::Words(words, style) => self.words(words, &tags_of(style)),
+                TextSpan::Break => self.html += "<br>",
+                TextSpan::Picture(picture) => self.picture(picture),
             }
         }
     }
@@ -142,14 +143,14 @@ impl Writer {
         }
     }
 
-    fn picture(&mut self, picture: &Picture) {
+    fn picture(&mut self, picture: &SlidePicture) {
         let Some(file) = &picture.file else {
             return self.words(&picture.label(), &["span class=\"missing\"".to_owned()]);
         };
 
         let source = match self.pictures {
-            Pictures::Included => file.address(),
-            Pictures::Counted => file.bytes().to_string(),
+            PictureMode::Included => file.address(),
+            PictureMode::Counted => file.bytes().to_string(),
         };
         let description = encode_double_quoted_attribute(&picture.description);
         // Writing to a string can't fail.
@@ -157,16 +158,22 @@ impl Writer {
     }
 }
 
-fn tags_of(look: &Look) -> Vec<String> {
+fn tags_of(style: &TextStyle) -> Vec<String> {
     let styles = [
-        (look.is_bold, "b"),
-        (look.is_italic, "i"),
-        (look.is_struck, "s"),
-        (look.is_code, "code"),
-        (look.verdict == Some(Verdict::Right), "b class=\"is-right\""),
-        (look.verdict == Some(Verdict::Wrong), "b class=\"is-wrong\""),
+        (style.is_bold, "b"),
+        (style.is_italic, "i"),
+        (style.is_struck, "s"),
+        (style.is_code, "code"),
+        (
+            style.verdict == Some(ChoiceVerdict::Right),
+            "b class=\"is-right\"",
+        ),
+        (
+            style.verdict == Some(ChoiceVerdict::Wrong),
+            "b class=\"is-wrong\"",
+        ),
     ];
-    let link = look.address.as_deref().map(encode_double_quoted_attribute);
+    let link = style.address.as_deref().map(encode_double_quoted_attribute);
     let link = link.map(|address| format!("u title=\"{address}\""));
 
     let styles = styles.into_iter().filter(|(is_on, _)| *is_on);

@@ -222,7 +222,7 @@ pub struct StyledRun {
 
 /// Returns the rows of the buffer as styled runs, for a web page.
 pub fn styled(buffer: &Buffer, ink: Ink<'_>) -> Vec<Vec<StyledRun>> {
-    let styled = |run: Run<'_>| StyledRun {
+    let styled = |run: StyledCells<'_>| StyledRun {
         columns: run.columns,
         css: run.css(ink),
         text: run.text,
@@ -257,22 +257,22 @@ fn columns(symbol: &str) -> u32 {
 }
 
 /// Adjacent cells with the same style.
-struct Run<'a> {
+struct StyledCells<'a> {
     first: u32,
     columns: u32,
     text: String,
     look: &'a Cell,
 }
 
-fn runs<'a>(row: &[(u32, &'a Cell)]) -> Vec<Run<'a>> {
-    let mut runs: Vec<Run<'a>> = Vec::new();
+fn runs<'a>(row: &[(u32, &'a Cell)]) -> Vec<StyledCells<'a>> {
+    let mut runs: Vec<StyledCells<'a>> = Vec::new();
     for &(column, cell) in row {
         match runs.last_mut().filter(|run| run.look.style() == cell.style()) {
             Some(run) => {
                 run.text.push_str(cell.symbol());
                 run.columns += columns(cell.symbol());
             }
-            None => runs.push(Run {
+            None => runs.push(StyledCells {
                 first: column,
                 columns: columns(cell.symbol()),
                 text: cell.symbol().to_owned(),
@@ -283,7 +283,7 @@ fn runs<'a>(row: &[(u32, &'a Cell)]) -> Vec<Run<'a>> {
     runs
 }
 
-impl Run<'_> {
+impl StyledCells<'_> {
     /// Returns the text colour and the background colour.
     fn colours(&self, ground: &str, ink: &str) -> (String, String) {
         let (fill, back) = (colour(self.look.fg, ink), colour(self.look.bg, ground));

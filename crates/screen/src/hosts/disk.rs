@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use crossbeam_channel::RecvTimeoutError;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::lessons::{
+use raft_play_files::__private::played_by;
+use raft_play_files::__private::slides::{
     LESSON_BYTES_MAX, PICTURE_BYTES_MAX, PictureError, is_lesson, is_lesson_name, within_folder,
 };
-use raft_play_files::__private::played_by;
 use raft_play_files::digest::digest;
 use raft_play_files::homework::{SUBMISSION_BYTES_MAX, TaskText};
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
@@ -20,7 +20,7 @@ use raft_play_files::save::text::{STDIN, read_text};
 use raft_play_files::save::{DocumentError, Save, SaveError, SavedRun, Shelf};
 use raft_play_files::{homework, save};
 use raft_play_system::shell::SHELL;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 
 use crate::cluster::progress::{Watcher, Work};
 use crate::state::view::OpenRow;
@@ -211,7 +211,7 @@ impl Store for Shelf {
         Some(self)
     }
 
-    fn __private_played(&self) -> &'static Played {
+    fn __private_played(&self) -> &'static MachineVtable {
         played_by(self)
     }
 

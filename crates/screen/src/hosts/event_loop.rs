@@ -28,7 +28,7 @@ use crossterm::event::{
 use raft_play_system::signals;
 use raft_play_system::signals::Signal;
 
-use self::stall::Stall;
+use self::stall::StallDetector;
 use super::terminal::{self, Missing, Mouse, Screen};
 use crate::app::search::takes_text;
 use crate::app::{App, AppRequest};
@@ -149,24 +149,24 @@ fn say_goodbye(saved: Result<String, String>, shared: Option<&str>) {
 }
 
 /// The channels that wake the loop.
-struct Sources {
+struct WakeSources {
     input: Receiver<io::Result<Event>>,
     signals: Receiver<Signal>,
 }
 
 /// The terminal, and the input and signals from it. Used by the loop, and by long work to show its
 /// progress.
-struct Desk {
+struct TerminalIo {
     screen: Screen,
-    sources: Sources,
+    sources: WakeSources,
     /// Input that arrived during long work, or that was left over when the next frame was due.
     waiting: VecDeque<io::Result<Event>>,
     signals: VecDeque<Signal>,
 }
 
 /// The state of the event loop.
-struct Loop {
-    desk: Rc<RefCell<Desk>>,
+struct EventLoop {
+    io: Rc<RefCell<TerminalIo>>,
     last: Instant,
     has_focus: bool,
 }
@@ -193,7 +193,7 @@ const UNSEEN_FRAME: Duration = Duration::from_millis(200);
 /// exits without saving.
 const SIGNAL_GRACE: Duration = Duration::from_secs(5);
 
-impl Desk {
+impl TerminalIo {
     /// Waits for input, a signal or the time of the next frame.
     fn wait(&mut self, frame: Option<Duration>) {
         if self.waiting.is_empty() && self.signals.is_empty() {
@@ -278,11 +278,11 @@ fn is_stop(input: &io::Result<Event>) -> bool {
     }
 }
 
-fn watcher(desk: &Rc<RefCell<Desk>>) -> Watcher {
-    let desk = Rc::clone(desk);
+fn watcher(io: &Rc<RefCell<TerminalIo>>) -> Watcher {
+    let io = Rc::clone(io);
     let mut shown = Instant::now();
-    Watcher::new(CLOCK, move |progress| match desk.try_borrow_mut() {
-        Ok(mut desk) => desk.watch(progress, &mut shown),
+    Watcher::new(CLOCK, move |progress| match io.try_borrow_mut() {
+        Ok(mut io) => io.watch(progress, &mut shown),
         Err(_) => true,
     })
 }
@@ -304,18 +304,18 @@ fn run<W: Playable>(
     app.update(Action::Resize(screen.size()?));
     app.limit_work(WORK_LIMIT, CLOCK);
     app.save_automatically(CLOCK);
-    let desk = Rc::new(RefCell::new(Desk {
+    let io = Rc::new(RefCell::new(TerminalIo {
         screen,
-        sources: Sources {
+        sources: WakeSources {
             input: input()?,
             signals,
         },
         waiting: VecDeque::new(),
         signals: VecDeque::new(),
     }));
-    app.watch(watcher(&desk));
-    let mut running = Loop {
-        desk,
+    app.watch(watcher(&io));
+    let mut running = EventLoop {
+        io,
         last: Instant::now(),
         has_focus: true,
     };
@@ -348,9 +348,9 @@ pub(super) fn write_down<W: Playable>(app: &mut App<W>, log: &mut Option<File>) 
     }
 }
 
-impl Loop {
+impl EventLoop {
     fn draw<W: Playable>(&mut self, app: &App<W>, help: &[KeyHint]) -> io::Result<()> {
-        self.desk.borrow_mut().screen.draw(|frame| app.draw(help, frame))
+        self.io.borrow_mut().screen.draw(|frame| app.draw(help, frame))
     }
 
     /// Waits for input, signals or the next frame. Handles input until the next frame is due,
@@ -363,7 +363,7 @@ impl Loop {
                 rest.max(UNSEEN_FRAME)
             }
         });
-        self.desk.borrow_mut().wait(frame);
+        self.io.borrow_mut().wait(frame);
         app.tick(self.last.elapsed());
         self.last = Instant::now();
         while let Some(number) = self.next_signal() {
@@ -382,22 +382,22 @@ impl Loop {
             let handled = Instant::now();
             self.handle(app, input);
             if let Some(key) = key.filter(|_| handled.elapsed() >= SLOW_ACTION) {
-                self.desk.borrow_mut().skip_repeats(&key);
+                self.io.borrow_mut().skip_repeats(&key);
             }
         }
         Ok(())
     }
 
     fn next_signal(&mut self) -> Option<Signal> {
-        self.desk.borrow_mut().signals.pop_front()
+        self.io.borrow_mut().signals.pop_front()
     }
 
     fn next_input(&mut self) -> Option<io::Result<Event>> {
-        self.desk.borrow_mut().waiting.pop_front()
+        self.io.borrow_mut().waiting.pop_front()
     }
 
     fn size(&self) -> io::Result<Size> {
-        self.desk.borrow().screen.size()
+        self.io.borrow().screen.size()
     }
 
     fn handle<W: Playable>(&mut self, app: &mut App<W>, input: io::Result<Event>) {
@@ -445,7 +445,7 @@ impl Loop {
     }
 
     fn wake<W: Playable>(&mut self, app: &mut App<W>) -> io::Result<()> {
-        self.desk.borrow_mut().screen.take_again()?;
+        self.io.borrow_mut().screen.take_again()?;
         app.update(Action::Resize(self.size()?));
         self.last = Instant::now();
         Ok(())
@@ -457,15 +457,15 @@ impl Loop {
             Some(AppRequest::Leave(exit)) => Ok(Some(exit)),
             Some(AppRequest::Copy(text)) => {
                 // The screen has already said what to do if the text does not reach the clipboard.
-                let _ = self.desk.borrow_mut().screen.copy(&text);
+                let _ = self.io.borrow_mut().screen.copy(&text);
                 Ok(None)
             }
             Some(AppRequest::Repaint) => {
-                self.desk.borrow_mut().screen.repaint()?;
+                self.io.borrow_mut().screen.repaint()?;
                 Ok(None)
             }
             Some(AppRequest::Suspend) => {
-                self.desk.borrow_mut().screen.sleep()?;
+                self.io.borrow_mut().screen.sleep()?;
                 app.update(Action::Resize(self.size()?));
                 self.last = Instant::now();
                 Ok(None)
@@ -479,14 +479,14 @@ impl Loop {
 fn input() -> io::Result<Receiver<io::Result<Event>>> {
     let (sender, receiver) = bounded(256);
     #[cfg(unix)]
-    let mut reader = decoder::Reader::start()?;
+    let mut reader = decoder::InputEventReader::start()?;
     #[cfg(unix)]
     let mut next_events = move || reader.next_events();
     #[cfg(not(unix))]
     let next_events = paste::next_events;
 
     thread::Builder::new().name("input".to_owned()).spawn(move || {
-        let mut stall = Stall::default();
+        let mut stall = StallDetector::default();
         loop {
             let events = match next_events() {
                 Ok(events) => events,

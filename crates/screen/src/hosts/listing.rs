@@ -17,7 +17,7 @@ const DESCRIBED_MAX: u64 = 4 << 20;
 
 /// The parts of the list, in their order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Part {
+enum SaveListSection {
     Named,
     Automatic,
     Included,
@@ -28,8 +28,8 @@ pub(super) fn rows(shelf: &Shelf) -> Vec<OpenRow> {
     let mut all = shelf.list();
     // The sort is stable, so the included scenes keep their order.
     all.sort_by_cached_key(|listed| match part_of(listed) {
-        (part, Some(path)) => (part, Reverse(modified(path))),
-        (part, None) => (part, Reverse(None)),
+        (section, Some(path)) => (section, Reverse(modified(path))),
+        (section, None) => (section, Reverse(None)),
     });
 
     let mut room = DESCRIBED_MAX;
@@ -37,13 +37,13 @@ pub(super) fn rows(shelf: &Shelf) -> Vec<OpenRow> {
 }
 
 /// Returns the part that a save is in, and the file of one that the user has made.
-fn part_of(listed: &Listed) -> (Part, Option<&Path>) {
+fn part_of(listed: &Listed) -> (SaveListSection, Option<&Path>) {
     match &listed.origin {
-        Origin::Shipped => (Part::Included, None),
-        Origin::File(path) if is_included(&listed.name, path) => (Part::Included, None),
-        Origin::File(path) | Origin::Recent(path) => (Part::Named, Some(path)),
+        Origin::Shipped => (SaveListSection::Included, None),
+        Origin::File(path) if is_included(&listed.name, path) => (SaveListSection::Included, None),
+        Origin::File(path) | Origin::Recent(path) => (SaveListSection::Named, Some(path)),
         Origin::Last(path) | Origin::Previous(path) | Origin::Unfinished(path) => {
-            (Part::Automatic, Some(path))
+            (SaveListSection::Automatic, Some(path))
         }
     }
 }

@@ -20,7 +20,7 @@ use std::collections::BTreeSet;
 
 use raft_consensus::__private::{AnyRule, is_plain_figure_2};
 use raft_consensus::types::{LogIndex, NodeId, VirtualTime};
-use raft_simulator::playground::{MessageId, NodeView, Snapshot};
+use raft_simulator::playground::{ClusterView, MessageId, NodeView};
 use serde::{Serialize, Serializer};
 
 pub use self::branches::{Branch, Branches};
@@ -28,17 +28,17 @@ pub use self::client::Request;
 pub use self::course::Course;
 pub use self::dialog::Dialog;
 pub use self::message::{Kind, LostParcel, Parcel};
-use self::outcomes::Outcomes;
-use self::picture::Picture;
+use self::outcomes::PageStory;
+use self::picture::PagePicture;
 pub use self::sentence::{Reason, Sentence};
 pub use self::server::{Cell, Members, Pending, Role, Server};
-use self::slide::Slide;
-use self::verbs::Verb;
-use crate::app::{App, Doing, NextTurn};
+use self::slide::PageSlide;
+use self::verbs::PageVerb;
+use crate::app::{ActivityInfo, App, NextTurn};
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed::Speed;
-use crate::describe::groups::Group;
+use crate::describe::groups::PartitionGroup;
 use crate::describe::prediction::Count;
 use crate::draw::inspector::node::answers;
 use crate::draw::links;
@@ -46,7 +46,7 @@ use crate::input::keymap;
 use crate::state::assignment::Assignment;
 use crate::state::first_steps::PURPOSE;
 use crate::state::overlay::{Mode, Overlay};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// Maximum number of log columns.
 const COLUMNS: u64 = 24;
@@ -75,18 +75,18 @@ impl From<VirtualTime> for Millis {
 /// facts go here. In JSON, they are next to its fields.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Facts {
+struct PageFacts {
     #[serde(flatten)]
     stage: Stage,
     /// The groups of the partition. Without one, all servers are one group.
-    groups: Vec<Group>,
+    groups: Vec<PartitionGroup>,
     #[serde(flatten)]
-    doing: Doing,
-    picture: Picture,
-    outcomes: Outcomes,
-    verbs: Vec<Verb>,
-    slide: Option<Slide>,
-    search: Option<dialog::Results>,
+    doing: ActivityInfo,
+    picture: PagePicture,
+    outcomes: PageStory,
+    verbs: Vec<PageVerb>,
+    slide: Option<PageSlide>,
+    search: Option<dialog::PageSearch>,
 }
 
 /// The released facts about one moment.
@@ -107,7 +107,7 @@ pub struct Stage {
     pub title: Option<String>,
     /// All servers, by ID.
     pub servers: Vec<Server>,
-    /// The server that the other logs are compared with: [`Snapshot::reference`].
+    /// The server that the other logs are compared with: [`ClusterView::reference`].
     pub model: Option<NodeId>,
     /// For each visible entry of the model, the voters that have it on disk.
     pub copies: Vec<(u64, Count)>,
@@ -206,9 +206,9 @@ pub enum Open {
 }
 
 impl Open {
-    fn of(overlay: &Overlay, scene: &Scene<'_>) -> Self {
-        let snapshot = scene.snapshot;
-        let names = scene.story.names();
+    fn of(overlay: &Overlay, pane_input: &PaneInput<'_>) -> Self {
+        let cluster = pane_input.snapshot;
+        let names = pane_input.story.names();
         match overlay {
             Overlay::Why(_) | Overlay::Because(_) => Self::Why,
             Overlay::Help(_) => Self::Help(Dialog::help()),
@@ -217,17 +217,19 @@ impl Open {
             Overlay::Links(choice) => Self::Link {
                 from: choice.from,
                 to: choice.to,
-                what: links::in_words(snapshot, names, *choice),
+                what: links::in_words(cluster, names, *choice),
             },
-            Overlay::Sliders(slider) => Self::Help(Dialog::sliders(*slider, &snapshot.settings)),
+            Overlay::Sliders(slider) => Self::Help(Dialog::sliders(*slider, &cluster.settings)),
             Overlay::Point(entry) => Self::Entry(entry.map(LogIndex::number)),
             Overlay::Messages(hand) => Self::Messages {
-                list: Dialog::messages(hand, snapshot, names),
-                chosen: hand.message(snapshot).map(|message| message.id),
+                list: Dialog::messages(hand, cluster, names),
+                chosen: hand.message(cluster).map(|message| message.id),
             },
             Overlay::Task(progress) => Self::Help(Dialog::task(progress)),
             Overlay::Compare(comparison) => Self::Compare(Box::new(Branches::of(comparison, names))),
-            Overlay::Palette(palette) => Self::Dialog(Dialog::palette(palette, scene.story.played())),
+            Overlay::Palette(palette) => {
+                Self::Dialog(Dialog::palette(palette, pane_input.story.machine_vtable()))
+            }
             Overlay::Open(open) => Self::Dialog(Dialog::open(open)),
             Overlay::Save(save) => Self::Dialog(Dialog::save(save)),
             Overlay::Propose(input) => Self::Dialog(Dialog::asks("Propose a value, for example x=7", input)),
@@ -269,25 +271,25 @@ impl<W: Playable> App<W> {
     /// Returns the [`stage`](Self::stage) and all other facts that the page draws, for its JSON.
     pub fn facts(&self, first: Option<u64>) -> impl Serialize + use<W> {
         let frame = self.frame();
-        let scene = frame.scene;
-        let slide = frame.slide.map(|slide| Slide::of(slide, &frame));
+        let input = frame.pane_input;
+        let slide = frame.slide.map(|slide| PageSlide::of(slide, &frame));
         let stage = self.stage(first);
-        let mut picture = Picture::of(&scene, frame.faults(), stage.first);
+        let mut picture = PagePicture::of(&input, frame.faults(), stage.first);
         if slide.as_ref().is_some_and(|slide| slide.hides_counts) {
-            picture.hide_counts(&scene);
+            picture.hide_counts(&input);
         }
 
-        Facts {
+        PageFacts {
             stage,
-            groups: scene.groups(),
-            doing: self.doing(),
+            groups: input.groups(),
+            doing: self.activity_info(),
             picture,
-            outcomes: Outcomes::of(&frame),
+            outcomes: PageStory::of(&frame),
             verbs: verbs::of(&self.scene(), self.may_undo()),
             slide,
             search: frame
                 .search
-                .map(|search| dialog::Results::of(search, self.lists_commands())),
+                .map(|search| dialog::PageSearch::of(search, self.lists_commands())),
         }
     }
 
@@ -295,9 +297,9 @@ impl<W: Playable> App<W> {
     /// entries are included.
     pub fn stage(&self, first: Option<u64>) -> Stage {
         let frame = self.frame();
-        let mut stage = Stage::of(&frame.scene, frame.lost, self.runs(), first);
+        let mut stage = Stage::of(&frame.pane_input, frame.lost, self.runs(), first);
         if let Some((why, arrival)) = stage.why.as_mut().zip(frame.arrival) {
-            let lines = arrival.lines(frame.scene.story.names());
+            let lines = arrival.lines(frame.pane_input.story.names());
             why.values = lines.into_iter().map(|(line, _)| line).collect();
             why.otherwise.clear();
         }
@@ -318,108 +320,108 @@ impl<W: Playable> App<W> {
                 results.map(|result| (result.title, result.text)).collect()
             };
         }
-        course::simplify(&mut stage, &frame.scene);
+        course::simplify(&mut stage, &frame.pane_input);
         stage
     }
 }
 
 impl Stage {
-    /// Converts a scene. `lost` are the recently lost messages. `runs` is true if time runs. `first`
+    /// Converts the input of the panes. `lost` are the recently lost messages. `runs` is true if time runs. `first`
     /// is the first log column that the user wants to see.
-    fn of(scene: &Scene<'_>, lost: &[LostMessage], runs: bool, first: Option<u64>) -> Self {
-        let snapshot = scene.snapshot;
-        let newest = first_column(snapshot);
+    fn of(input: &PaneInput<'_>, lost: &[LostMessage], runs: bool, first: Option<u64>) -> Self {
+        let cluster = input.snapshot;
+        let newest = first_column(cluster);
         let first = first.map_or(newest, |first| first.clamp(1, newest));
 
         // The entries that decided are always among the columns.
-        let marked = scene
-            .deciding()
-            .and_then(|deciding| deciding.marks.iter().map(|mark| mark.index).min());
+        let marked = input
+            .decision_display()
+            .and_then(|decision_display| decision_display.marks.iter().map(|mark| mark.index).min());
         let first = marked.map_or(first, |marked| first.min(marked.number()));
-        let model = snapshot.reference();
-        let here = scene.journey.here(scene.story.len());
-        let (story, place) = sentence::around(scene.story, here);
-        let selected = scene.view.selected(snapshot).and_then(|id| snapshot.node(id));
+        let model = cluster.reference();
+        let here = input.journey.here(input.story.len());
+        let (story, place) = sentence::around(input.story, here);
+        let selected = input.view.selected(cluster).and_then(|id| cluster.node(id));
         Self {
-            now: snapshot.now.into(),
-            end: scene.journey.past.map_or(snapshot.now, |past| past.end).into(),
+            now: cluster.now.into(),
+            end: input.journey.past.map_or(cluster.now, |past| past.end).into(),
             runs,
-            speed: speed(scene.view.speed),
-            rate: scene.view.speed_now(snapshot).ratio(snapshot),
-            title: scene.view.title.clone(),
-            servers: snapshot
+            speed: speed(input.view.speed),
+            rate: input.view.speed_now(cluster).ratio(cluster),
+            title: input.view.title.clone(),
+            servers: cluster
                 .nodes
                 .iter()
                 .map(|node| {
                     Server::of(
                         node,
-                        snapshot,
-                        scene.story.names(),
+                        cluster,
+                        input.story.names(),
                         first,
-                        scene.view.shows_values(),
+                        input.view.shows_values(),
                     )
                 })
                 .collect(),
             model: model.map(|node| node.id),
-            copies: model.map_or_else(Vec::new, |model| copies(model, snapshot, first)),
+            copies: model.map_or_else(Vec::new, |model| copies(model, cluster, first)),
             first,
-            messages: snapshot
+            messages: cluster
                 .messages
                 .iter()
-                .map(|message| Parcel::of(message, scene.story.names(), runs))
+                .map(|message| Parcel::of(message, input.story.names(), runs))
                 .collect(),
-            lost: message::lost(lost, snapshot),
-            partition: match &scene.view.overlay {
+            lost: message::lost(lost, cluster),
+            partition: match &input.view.overlay {
                 Some(Overlay::Partition(draft)) => draft.groups.clone(),
-                Some(_) | None => snapshot.partition.clone(),
+                Some(_) | None => cluster.partition.clone(),
             },
-            cut: cut(snapshot),
+            cut: cut(cluster),
             story,
             here: place,
-            why: sentence::why(scene, here),
-            open: scene
+            why: sentence::why(input, here),
+            open: input
                 .view
                 .overlay
                 .as_ref()
-                .map(|overlay| Open::of(overlay, scene)),
-            keys: keys(scene),
-            other_branch: scene.journey.other_branch().map(|branch| branch.to_string()),
-            marks: sentence::marks(scene.story),
-            note: note(scene),
-            broken_rules: AnyRule::broken_in(snapshot.settings.rules)
+                .map(|overlay| Open::of(overlay, input)),
+            keys: keys(input),
+            other_branch: input.journey.other_branch().map(|branch| branch.to_string()),
+            marks: sentence::marks(input.story),
+            note: note(input),
+            broken_rules: AnyRule::broken_in(cluster.settings.rules)
                 .map(|rule| rule.word().to_owned())
                 .collect(),
-            hides_notes: scene.view.notes.hidden && !scene.view.notes.steps.is_empty(),
-            selected: selected.map(|node| (node.id, answers(node, scene, "“Answer” shows it"))),
-            toast: scene.view.toast.as_ref().map(|toast| {
+            hides_notes: input.view.notes.hidden && !input.view.notes.steps.is_empty(),
+            selected: selected.map(|node| (node.id, answers(node, input, "“Answer” shows it"))),
+            toast: input.view.toast.as_ref().map(|toast| {
                 (
                     toast.for_buttons.as_ref().unwrap_or(&toast.text).clone(),
                     toast.is_error,
                 )
             }),
-            violation: scene
+            violation: input
                 .violation()
-                .map(|banner| (banner.property.clone(), scene.detail_of(banner))),
-            requests: scene.view.shown_requests().iter().map(Request::of).collect(),
-            members: snapshot.configuration().map(Members::of),
-            extensions: extensions(snapshot),
-            longest_timeout: u64::try_from(snapshot.settings.election_timeout.max().as_millis())
+                .map(|banner| (banner.property.clone(), input.detail_of(banner))),
+            requests: input.view.shown_requests().iter().map(Request::of).collect(),
+            members: cluster.configuration().map(Members::of),
+            extensions: extensions(cluster),
+            longest_timeout: u64::try_from(cluster.settings.election_timeout.max().as_millis())
                 .unwrap_or(u64::MAX),
-            shows_fields: scene.view.shows_fields,
-            welcome: scene.view.welcomes.then_some(PURPOSE),
-            task: scene.view.assignment.as_deref().cloned(),
+            shows_fields: input.view.shows_fields,
+            welcome: input.view.welcomes.then_some(PURPOSE),
+            task: input.view.assignment.as_deref().cloned(),
             course: None,
         }
     }
 }
 
-fn extensions(snapshot: &Snapshot) -> Vec<&'static str> {
-    let on = snapshot.settings.protections;
+fn extensions(cluster: &ClusterView) -> Vec<&'static str> {
+    let on = cluster.settings.protections;
     let all = [
         (on.pre_vote, "PreVote"),
         (on.check_quorum, "CheckQuorum"),
         (on.lease, "leases"),
-        (is_plain_figure_2(snapshot.settings.rules), "plain Figure 2"),
+        (is_plain_figure_2(cluster.settings.rules), "plain Figure 2"),
     ];
     all.into_iter()
         .filter_map(|(is_on, name)| is_on.then_some(name))
@@ -427,18 +429,18 @@ fn extensions(snapshot: &Snapshot) -> Vec<&'static str> {
 }
 
 /// The keys for what is open. A dialog with a text field has buttons of its own.
-fn keys(scene: &Scene<'_>) -> Vec<(String, String)> {
+fn keys(input: &PaneInput<'_>) -> Vec<(String, String)> {
     let is_typed = |overlay: &Overlay| overlay.input().is_some();
-    if scene.view.overlay.as_ref().is_none_or(is_typed) {
+    if input.view.overlay.as_ref().is_none_or(is_typed) {
         return Vec::new();
     }
-    let hints = keymap::bar(scene, u16::MAX).into_iter();
+    let hints = keymap::bar(input, u16::MAX).into_iter();
     hints.map(|hint| (hint.keys, hint.what)).collect()
 }
 
 /// Returns the first of the newest log columns.
-fn first_column(snapshot: &Snapshot) -> u64 {
-    let ends = snapshot.nodes.iter().map(|node| node.log.last_index().number());
+fn first_column(cluster: &ClusterView) -> u64 {
+    let ends = cluster.nodes.iter().map(|node| node.log.last_index().number());
     ends.max().unwrap_or(0).saturating_sub(COLUMNS).saturating_add(1)
 }
 
@@ -463,27 +465,27 @@ fn speed(speed: Speed) -> String {
 }
 
 /// Returns the voters that have each entry on disk, for all entries from `first` on.
-fn copies(model: &NodeView, snapshot: &Snapshot, first: u64) -> Vec<(u64, Count)> {
+fn copies(model: &NodeView, cluster: &ClusterView, first: u64) -> Vec<(u64, Count)> {
     let last = last_column(first).min(model.log.last_index().number());
     let first = first.max(model.log.first_index().number());
     (first..=last)
         .map(|index| {
-            let holders = snapshot.holders(model, LogIndex::new(index));
-            (index, Count::of(&holders, model, snapshot))
+            let holders = cluster.holders(model, LogIndex::new(index));
+            (index, Count::of(&holders, model, cluster))
         })
         .collect()
 }
 
 /// Returns the links that are cut individually. Links between the groups of a partition are left
 /// out.
-fn cut(snapshot: &Snapshot) -> Vec<(NodeId, NodeId)> {
-    let group = |id: NodeId| snapshot.partition.iter().position(|group| group.contains(&id));
+fn cut(cluster: &ClusterView) -> Vec<(NodeId, NodeId)> {
+    let group = |id: NodeId| cluster.partition.iter().position(|group| group.contains(&id));
     let is_within = |link: &&(NodeId, NodeId)| group(link.0) == group(link.1);
-    snapshot.cut.iter().filter(is_within).copied().collect()
+    cluster.cut.iter().filter(is_within).copied().collect()
 }
 
-fn note(scene: &Scene<'_>) -> Option<Note> {
-    let notes = &scene.view.notes;
+fn note(input: &PaneInput<'_>) -> Option<Note> {
+    let notes = &input.view.notes;
     let step = notes.steps.get(notes.current).filter(|_| !notes.hidden)?;
     Some(Note {
         text: step.shown(notes.is_answered).to_owned(),
@@ -495,7 +497,7 @@ fn note(scene: &Scene<'_>) -> Option<Note> {
         waits: step.until.is_some(),
         next_turn: None,
         is_first_step: false,
-        is_large: scene.view.presents,
+        is_large: input.view.presents,
     })
 }
 

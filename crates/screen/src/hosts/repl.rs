@@ -1,4 +1,4 @@
-//! The prompt of `--repl`: connects a [`Dialogue`] to the standard streams and to signals.
+//! The prompt of `--repl`: connects a [`Repl`] to the standard streams and to signals.
 //!
 //! At a terminal, a mistake costs only its line. A pipe is a script: its first mistake ends the run.
 
@@ -13,16 +13,16 @@ use std::time::Instant;
 
 use crossbeam_channel::{Receiver, after, never, select_biased};
 use raft_play_files::save::scalar::neutralised;
-use raft_play_system::__private::Modes;
+use raft_play_system::__private::TerminalModes;
 use raft_play_system::signals::{Signal, is_hang_up_ignored};
 
-use self::input::{Input, PROMPT, Reader};
+use self::input::{LineReaderThread, PROMPT, PromptInput};
 use super::event_loop::{
     CLOCK, HAS_ANSWERED, LONGEST_WORK, ScreenError, WORK_LIMIT, open_log, signals, write_down,
 };
 use super::terminal;
-use crate::app::dialogue::{Dialogue, Reply, Report};
-use crate::app::pacing::Mistake;
+use crate::app::line_runner::LineError;
+use crate::app::repl::{JsonReportFn, Repl, ReplReply};
 use crate::app::{App, AppRequest};
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Playable;
@@ -37,19 +37,19 @@ pub struct PromptOptions<'a, W> {
     /// The log file.
     pub log: Option<&'a PathBuf>,
     /// Answers `status json`.
-    pub report: Report<W>,
+    pub report: JsonReportFn<W>,
 }
 
-/// The reason why a dialogue is over.
+/// The reason why the prompt has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Ending {
+enum ReplEnding {
     Left(Exit),
     /// A piped line or a line of `--do` was wrong.
     Mistake,
 }
 
-struct Prompt<'a, W: Playable> {
-    dialogue: Dialogue<'a, W>,
+struct PromptLoop<'a, W: Playable> {
+    repl: Repl<'a, W>,
     signals: Receiver<Signal>,
     log: Option<File>,
     /// True if a person types the lines.
@@ -79,8 +79,8 @@ pub fn converse<W: Playable>(app: &mut App<W>, options: &PromptOptions<'_, W>) -
     app.save_automatically(CLOCK);
     terminal::guard_panics();
 
-    let mut prompt = Prompt {
-        dialogue: Dialogue::new(app, options.is_paused, options.report),
+    let mut prompt = PromptLoop {
+        repl: Repl::new(app, options.is_paused, options.report),
         signals,
         log,
         is_typed: stdin().is_terminal(),
@@ -100,9 +100,9 @@ pub fn converse<W: Playable>(app: &mut App<W>, options: &PromptOptions<'_, W>) -
     }
 
     match ended.unwrap_or_else(|panic| resume_unwind(panic)) {
-        Ok(Ending::Mistake) => Ok(2),
-        Ok(Ending::Left(Exit::Quit)) => Ok(has_failed.into()),
-        Ok(Ending::Left(exit)) => Ok(exit.code()),
+        Ok(ReplEnding::Mistake) => Ok(2),
+        Ok(ReplEnding::Left(Exit::Quit)) => Ok(has_failed.into()),
+        Ok(ReplEnding::Left(exit)) => Ok(exit.code()),
         Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(has_failed.into()),
         Err(error) if terminal::is_gone(&error) => Ok(Exit::HangUp.code()),
         Err(error) => Err(error.into()),
@@ -114,21 +114,21 @@ fn complain(text: &str) {
     let _ = writeln!(stderr(), "{}", neutralised(text));
 }
 
-impl<W: Playable> Prompt<'_, W> {
-    fn run(&mut self, first_lines: &[String]) -> io::Result<Ending> {
+impl<W: Playable> PromptLoop<'_, W> {
+    fn run(&mut self, first_lines: &[String]) -> io::Result<ReplEnding> {
         // A signal can end the program while the editor has the terminal in raw mode.
-        let _modes = Modes::current();
-        let reader = Reader::start(self.is_typed)?;
+        let _modes = TerminalModes::current();
+        let reader = LineReaderThread::start(self.is_typed)?;
 
-        let greeting = self.dialogue.begin(first_lines);
-        if let Some(mistake) = self.print(greeting)? {
-            complain(&format!("--do {mistake}"));
-            return Ok(Ending::Mistake);
+        let greeting = self.repl.begin(first_lines);
+        if let Some(error) = self.print(greeting)? {
+            complain(&format!("--do {error}"));
+            return Ok(ReplEnding::Mistake);
         }
 
         loop {
-            if let Some(AppRequest::Leave(exit)) = self.dialogue.app().take_request() {
-                return Ok(Ending::Left(exit));
+            if let Some(AppRequest::Leave(exit)) = self.repl.app().take_request() {
+                return Ok(ReplEnding::Left(exit));
             }
             if let Some(ending) = self.signals.try_iter().find_map(|signal| self.ending_by(signal)) {
                 return Ok(ending);
@@ -143,12 +143,12 @@ impl<W: Playable> Prompt<'_, W> {
     }
 
     /// Waits for the requested line, and answers it.
-    fn answer_next(&mut self, reader: &Reader) -> io::Result<Option<Ending>> {
+    fn answer_next(&mut self, reader: &LineReaderThread) -> io::Result<Option<ReplEnding>> {
         loop {
-            self.dialogue.tick(self.last_tick.elapsed());
+            self.repl.tick(self.last_tick.elapsed());
             self.last_tick = Instant::now();
 
-            let next_save = self.dialogue.app().rests_for().map_or_else(never, after);
+            let next_save = self.repl.app().rests_for().map_or_else(never, after);
             let input = select_biased! {
                 recv(self.signals) -> signal => {
                     if let Some(ending) = self.ending_by(signal.unwrap_or(Signal::Terminate)) {
@@ -163,52 +163,49 @@ impl<W: Playable> Prompt<'_, W> {
             };
 
             match input {
-                Input::Tab(typed, answer) => drop(answer.send(self.dialogue.continuations(&typed))),
-                Input::Line(line) => return self.answer(&line),
-                Input::Unreadable(problem) => return Ok(self.refuse(&problem.to_string())),
+                PromptInput::Tab(typed, answer) => drop(answer.send(self.repl.continuations(&typed))),
+                PromptInput::Line(line) => return self.answer(&line),
+                PromptInput::Unreadable(problem) => return Ok(self.refuse(&problem.to_string())),
                 // This asks first if work would be lost.
-                Input::End if self.is_typed => return self.answer("quit"),
-                Input::End => {
-                    let reply = self.dialogue.end();
+                PromptInput::End if self.is_typed => return self.answer("quit"),
+                PromptInput::End => {
+                    let reply = self.repl.end();
                     self.print(reply)?;
-                    return Ok(Some(Ending::Left(Exit::Quit)));
+                    return Ok(Some(ReplEnding::Left(Exit::Quit)));
                 }
-                Input::Failed(error) => return Err(error),
+                PromptInput::Failed(error) => return Err(error),
             }
         }
     }
 
-    fn answer(&mut self, line: &str) -> io::Result<Option<Ending>> {
-        let reply = self.dialogue.answer(line);
+    fn answer(&mut self, line: &str) -> io::Result<Option<ReplEnding>> {
+        let reply = self.repl.answer(line);
         Ok(match self.print(reply)? {
             None => None,
             // The line has not failed by its own fault.
             Some(_) if !self.signals.is_empty() => {
-                complain(&format!(
-                    "Stopped at {} s",
-                    self.dialogue.app().scene().snapshot.now
-                ));
+                complain(&format!("Stopped at {} s", self.repl.app().scene().snapshot.now));
                 None
             }
-            Some(mistake) if self.is_typed => self.refuse(&mistake.problem),
-            Some(mistake) => self.refuse(&mistake.to_string()),
+            Some(error) if self.is_typed => self.refuse(&error.problem),
+            Some(error) => self.refuse(&error.to_string()),
         })
     }
 
-    fn refuse(&self, problem: &str) -> Option<Ending> {
+    fn refuse(&self, problem: &str) -> Option<ReplEnding> {
         if self.is_typed {
             complain(problem);
             return None;
         }
         complain(&format!("line {}: {problem}", self.lines));
         complain("A mistake ends a piped run, so no later line was executed.");
-        Some(Ending::Mistake)
+        Some(ReplEnding::Mistake)
     }
 
     /// Returns `None` for `Ctrl-C` at a terminal, which only stops a wait or clears the line.
-    fn ending_by(&self, signal: Signal) -> Option<Ending> {
+    fn ending_by(&self, signal: Signal) -> Option<ReplEnding> {
         HAS_ANSWERED.store(true, Ordering::SeqCst);
-        Some(Ending::Left(match signal {
+        Some(ReplEnding::Left(match signal {
             Signal::Interrupt if !self.is_typed => Exit::Interrupt,
             Signal::Terminate => Exit::Terminate,
             Signal::HangUp => Exit::HangUp,
@@ -217,8 +214,8 @@ impl<W: Playable> Prompt<'_, W> {
     }
 
     /// Prints a reply, and returns its mistake.
-    fn print(&mut self, reply: Reply) -> io::Result<Option<Mistake>> {
-        let app = self.dialogue.app();
+    fn print(&mut self, reply: ReplReply) -> io::Result<Option<LineError>> {
+        let app = self.repl.app();
         write_down(app, &mut self.log);
         self.has_violation |= !app.scene().snapshot.broken.is_empty();
 
@@ -229,6 +226,6 @@ impl<W: Playable> Prompt<'_, W> {
         for warning in reply.warnings {
             complain(&format!("warning: {warning}"));
         }
-        Ok(reply.mistake)
+        Ok(reply.error)
     }
 }

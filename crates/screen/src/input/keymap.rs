@@ -10,7 +10,7 @@ mod table;
 mod user;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 
 use self::table::rows;
 pub use self::user::{UserKeys, UserLine, check_own, install, knows, parse_key, words_and_keys};
@@ -18,7 +18,7 @@ use super::key::{self, KeyCode, KeyPress, Modifiers};
 use crate::state::action::Action;
 pub use crate::state::overlay::Mode;
 use crate::state::servers::{Servers, needs_key_value};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// A key in the table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,9 +54,9 @@ pub struct Binding {
 }
 
 impl Binding {
-    fn works_with(&self, servers: Servers, played: &Played) -> bool {
+    fn works_with(&self, servers: Servers, vtable: &MachineVtable) -> bool {
         match &self.effect {
-            Effect::Does(action) if played.is_own() && needs_key_value(action) => false,
+            Effect::Does(action) if vtable.is_own() && needs_key_value(action) => false,
             Effect::Does(action) => servers.allow(action),
             Effect::WithNode(_) => true,
         }
@@ -92,7 +92,7 @@ pub struct Bar {
     /// The priority if there is not enough room. 0 is the highest.
     pub rank: u8,
     /// Returns true if the hint is useful now.
-    pub applies: fn(&Scene<'_>) -> bool,
+    pub applies: fn(&PaneInput<'_>) -> bool,
 }
 
 /// Returns the action of a key in this mode, or `None` if it has none.
@@ -160,17 +160,17 @@ pub fn help() -> Vec<KeyHint> {
 
 /// Returns the keys of the main screen that work with these servers.
 pub fn help_for(servers: Servers) -> Vec<KeyHint> {
-    help_in(servers, Played::key_value())
+    help_in(servers, MachineVtable::key_value())
 }
 
 /// Returns the keys of the main screen that work with these servers and their state machine.
-pub(crate) fn help_in(servers: Servers, played: &Played) -> Vec<KeyHint> {
+pub(crate) fn help_in(servers: Servers, vtable: &MachineVtable) -> Vec<KeyHint> {
     let user = user::installed();
     let main = rows().iter().filter(|row| row.mode == Mode::Main);
     let main = main.filter(|row| {
         row.bindings
             .first()
-            .is_none_or(|first| first.works_with(servers, played))
+            .is_none_or(|first| first.works_with(servers, vtable))
     });
     let usual = main.map(|row| {
         let (keys, what) = row
@@ -255,18 +255,18 @@ const BAR: [&str; 10] = [
 ];
 
 /// Returns the hints for the key bar: the most important ones that fit into `width` columns.
-pub fn bar(scene: &Scene<'_>, width: u16) -> Vec<KeyHint> {
-    fit(bar_hints(scene), usize::from(width))
+pub fn bar(input: &PaneInput<'_>, width: u16) -> Vec<KeyHint> {
+    fit(bar_hints(input), usize::from(width))
 }
 
 /// Returns the keys of the key bar that can do nothing now.
-pub(crate) fn idle_keys(scene: &Scene<'_>) -> Vec<String> {
-    let idle = bar_hints(scene).into_iter().filter(|hint| !hint.applies);
+pub(crate) fn idle_keys(input: &PaneInput<'_>) -> Vec<String> {
+    let idle = bar_hints(input).into_iter().filter(|hint| !hint.applies);
     idle.map(|hint| hint.hint.keys).collect()
 }
 
 /// A hint that the key bar shows if it has room.
-struct Candidate {
+struct HintCandidate {
     hint: KeyHint,
     rank: u8,
     applies: bool,
@@ -274,17 +274,17 @@ struct Candidate {
     ends_fault: bool,
 }
 
-fn bar_hints(scene: &Scene<'_>) -> Vec<Candidate> {
+fn bar_hints(input: &PaneInput<'_>) -> Vec<HintCandidate> {
     let user = user::installed();
     let fixed = |row: &Row| {
         BAR.iter()
             .position(|words| row.bindings.iter().any(|own| own.words == *words))
     };
-    let mode = scene.view.mode();
+    let mode = input.view.mode();
     let works = |row: &&Row| {
         row.bindings
             .first()
-            .is_none_or(|own| own.works_with(scene.view.servers, scene.story.played()))
+            .is_none_or(|own| own.works_with(input.view.servers, input.story.machine_vtable()))
     };
     let mut rows: Vec<&Row> = rows()
         .iter()
@@ -293,11 +293,11 @@ fn bar_hints(scene: &Scene<'_>) -> Vec<Candidate> {
         .collect();
     rows.sort_by_key(|row| fixed(row).unwrap_or(BAR.len()));
     let candidate = |row: &Row| {
-        let applying = row.bars.iter().find(|bar| (bar.applies)(scene));
+        let applying = row.bars.iter().find(|bar| (bar.applies)(input));
         let bar = applying.or(fixed(row).and(row.bars.last()))?;
         let keys = Some(bar_keys(user, row, bar.keys)).filter(|keys| !keys.is_empty())?;
         let hint = hint(row, &keys, bar.what);
-        Some(Candidate {
+        Some(HintCandidate {
             is_permanent: is_permanent(&hint),
             ends_fault: row
                 .bindings
@@ -330,9 +330,9 @@ pub(crate) fn is_permanent(hint: &KeyHint) -> bool {
 
 /// Removes hints until the rest fits. The least important hints are removed first. Among equals, one that
 /// can do nothing goes first, and one that ends a fault goes last.
-fn fit(mut hints: Vec<Candidate>, width: usize) -> Vec<KeyHint> {
+fn fit(mut hints: Vec<HintCandidate>, width: usize) -> Vec<KeyHint> {
     // A space before the first hint and within each, and two between them.
-    let columns = |hint: &Candidate| hint.hint.keys.width() + hint.hint.what.width() + 3;
+    let columns = |hint: &HintCandidate| hint.hint.keys.width() + hint.hint.what.width() + 3;
     while hints.iter().map(columns).sum::<usize>() > width + 1 {
         let least = hints.iter().enumerate().max_by_key(|(place, hint)| {
             (

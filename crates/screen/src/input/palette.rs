@@ -10,28 +10,28 @@ use nucleo_matcher::{Config, Matcher, Utf32Str};
 use tui_input::Input;
 
 mod answer;
+mod commands;
 mod lookup;
 mod scope;
 mod search;
-mod words;
 
-pub(crate) use self::answer::{Answer, answer_to};
+pub(crate) use self::answer::{LineFeedback, answer_to};
 pub(crate) use self::lookup::{line_in, our_line};
-pub(crate) use self::scope::Scope;
+pub(crate) use self::scope::CommandScope;
 pub(crate) use self::search::{all_commands, asks_for_commands, found};
 
-use raft_play_files::__private::language::{Line, command_in};
-use raft_simulator::__private::Played;
+use raft_play_files::__private::language::{CanonicalLine, command_in};
+use raft_simulator::__private::MachineVtable;
 
+use self::commands::{NOTE, PaletteCommand, words};
 use self::lookup::{find, understand, vocabulary, word};
 use self::scope::words_for;
-use self::words::{NOTE, Word, words};
 use super::keymap;
 use crate::cluster::story::Step;
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::palette::{Context, complete, enter, open, parse, refresh};
 use crate::state::action::{Action, Question};
-use crate::state::intent::Intent;
+use crate::state::intent::TypedIntent;
 use crate::state::prompt::{LINE_END, SEVERAL_LINES};
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette, PaletteRow};
@@ -42,32 +42,34 @@ use crate::state::view::{Host, Palette, PaletteRow};
 /// # Errors
 ///
 /// Says what is wrong, and what to type instead.
-pub(crate) fn action_in(line: &str, scope: &Scope<'_>) -> Result<Action, String> {
+pub(crate) fn action_in(line: &str, scope: &CommandScope<'_>) -> Result<Action, String> {
     intent(line, scope).map(|intent| intent.into_action(line))
 }
 
 /// Like [`action_in`], for the application that executes the command.
-pub(crate) fn intent(line: &str, scope: &Scope<'_>) -> Result<Intent, String> {
+pub(crate) fn intent(line: &str, scope: &CommandScope<'_>) -> Result<TypedIntent, String> {
     match understand(line, scope) {
-        Ok((word, ours)) => read(word, &ours.arguments, scope),
+        Ok((command, ours)) => read(command, &ours.arguments, scope),
         // Some names belong to a key only.
-        Err(error) => keymap::action_for(line.trim()).map(Intent::Released).ok_or(error),
+        Err(error) => keymap::action_for(line.trim())
+            .map(TypedIntent::Released)
+            .ok_or(error),
     }
 }
 
-fn read(word: &Word, rest: &str, scope: &Scope<'_>) -> Result<Intent, String> {
-    let lines = match word.name {
+fn read(command: &PaletteCommand, rest: &str, scope: &CommandScope<'_>) -> Result<TypedIntent, String> {
+    let lines = match command.name {
         "logs" => rest.replace(LINE_END, "\n"),
         "answer" | NOTE => rest.replace(LINE_END, " "),
         _ if rest.contains(LINE_END) => return Err(SEVERAL_LINES.to_owned()),
         _ => rest.to_owned(),
     };
 
-    let intent = word.parse(&lines, scope);
+    let intent = command.parse(&lines, scope);
     // A key may do what the bare name alone does not say: `c` crashes the selected server.
-    intent.or_else(|error| match keymap::action_for(&joined(word.name, rest)) {
-        Some(action) => Ok(Intent::Released(action)),
-        None if rest.is_empty() && word.usage != word.name => Err(needs_more(word, scope)),
+    intent.or_else(|error| match keymap::action_for(&joined(command.name, rest)) {
+        Some(action) => Ok(TypedIntent::Released(action)),
+        None if rest.is_empty() && command.usage != command.name => Err(needs_more(command, scope)),
         None => Err(error),
     })
 }
@@ -75,24 +77,24 @@ fn read(word: &Word, rest: &str, scope: &Scope<'_>) -> Result<Intent, String> {
 /// True if a line begins with the name, an alias or a synonym of a command.
 pub fn knows(line: &str) -> bool {
     let is_synonym = || {
-        vocabulary(Played::key_value())
+        vocabulary(MachineVtable::key_value())
             .read(line)
             .is_ok_and(|line| line.is_translated)
     };
-    word(command_in(line).0, Played::key_value()).is_some() || is_synonym()
+    word(command_in(line).0, MachineVtable::key_value()).is_some() || is_synonym()
 }
 
 /// Returns a line with the main name of its command in place of an alias.
 pub(crate) fn with_main_name(line: &str) -> String {
     let (name, rest) = split(line.trim());
     joined(
-        word(name, Played::key_value()).map_or(name, |word| word.name),
+        word(name, MachineVtable::key_value()).map_or(name, |command| command.name),
         rest,
     )
 }
 
 /// Returns a palette with this text typed already.
-pub(crate) fn begun_with(prefix: &str, scope: &Scope<'_>) -> Palette {
+pub(crate) fn begun_with(prefix: &str, scope: &CommandScope<'_>) -> Palette {
     let mut palette = Palette {
         input: Input::new(prefix.to_owned()),
         ..Palette::default()
@@ -102,12 +104,16 @@ pub(crate) fn begun_with(prefix: &str, scope: &Scope<'_>) -> Palette {
 }
 
 /// Finds the candidates for the typed line. Nothing is selected afterwards.
-pub(crate) fn list_candidates(palette: &mut Palette, scope: &Scope<'_>) {
+pub(crate) fn list_candidates(palette: &mut Palette, scope: &CommandScope<'_>) {
     let line = palette.input.value();
     // After a space the user wants to see what can follow.
     let exact = match resolve(line, scope) {
-        Typed::Runs(row, _) | Typed::Incomplete(row) if !line.ends_with(char::is_whitespace) => Some(row),
-        Typed::Runs(..) | Typed::Incomplete(_) | Typed::Wrong(_) => None,
+        LineValidity::Runs(row, _) | LineValidity::Incomplete(row)
+            if !line.ends_with(char::is_whitespace) =>
+        {
+            Some(row)
+        }
+        LineValidity::Runs(..) | LineValidity::Incomplete(_) | LineValidity::Wrong(_) => None,
     };
     palette.is_exact = exact.is_some();
     palette.candidates = exact.into_iter().collect();
@@ -136,7 +142,7 @@ pub fn select(palette: &mut Palette, step: Step) -> bool {
 }
 
 /// Puts the highlighted candidate, or else the first, into the line, up to its first placeholder.
-pub(crate) fn fill_in(palette: &mut Palette, scope: &Scope<'_>) {
+pub(crate) fn fill_in(palette: &mut Palette, scope: &CommandScope<'_>) {
     if let Some(row) = palette.candidates.get(palette.highlighted().unwrap_or(0)) {
         palette.input = Input::new(fixed_part(&row.words).to_owned());
         list_candidates(palette, scope);
@@ -153,7 +159,7 @@ pub enum Entered {
 }
 
 /// Runs the selected candidate, or else the typed line. Never runs a guess.
-pub(crate) fn confirm(palette: &mut Palette, scope: &Scope<'_>) -> Entered {
+pub(crate) fn confirm(palette: &mut Palette, scope: &CommandScope<'_>) -> Entered {
     let selected = palette.selected.and_then(|row| palette.candidates.get(row));
     if let Some(words) = selected.map(|row| row.words.clone()) {
         if fixed_part(&words) != words {
@@ -168,12 +174,12 @@ pub(crate) fn confirm(palette: &mut Palette, scope: &Scope<'_>) -> Entered {
     let typed = palette.input.value().to_owned();
     match resolve(&typed, scope) {
         // This would only ask once more for what is missing.
-        Typed::Runs(_, Action::Ask(Question::Palette(prefix))) if prefix == typed => {
+        LineValidity::Runs(_, Action::Ask(Question::Palette(prefix))) if prefix == typed => {
             stay(palette, missing_argument(typed.trim(), scope))
         }
-        Typed::Runs(_, action) => Entered::Run(action),
-        Typed::Wrong(error) => stay(palette, error),
-        Typed::Incomplete(row) => {
+        LineValidity::Runs(_, action) => Entered::Run(action),
+        LineValidity::Wrong(error) => stay(palette, error),
+        LineValidity::Incomplete(row) => {
             let fixed = fixed_part(&row.words);
             if typed.trim() != fixed.trim() {
                 palette.input = Input::new(fixed.to_owned());
@@ -192,7 +198,7 @@ fn stay(palette: &mut Palette, error: String) -> Entered {
 }
 
 /// The meaning of a typed line.
-enum Typed {
+enum LineValidity {
     /// Exactly this command.
     Runs(PaletteRow, Action),
     /// This command, with its arguments missing.
@@ -201,70 +207,70 @@ enum Typed {
     Wrong(String),
 }
 
-fn resolve(line: &str, scope: &Scope<'_>) -> Typed {
-    let (word, Line { arguments, .. }) = match understand(line, scope) {
+fn resolve(line: &str, scope: &CommandScope<'_>) -> LineValidity {
+    let (command, CanonicalLine { arguments, .. }) = match understand(line, scope) {
         Ok(understood) => understood,
-        Err(error) => return Typed::Wrong(error),
+        Err(error) => return LineValidity::Wrong(error),
     };
     let rest = arguments.as_str();
     if rest.is_empty() {
-        let mut for_selected = words::for_selected(scope).into_iter();
-        let row = for_selected.find(|row| split(&row.words).0 == word.name);
+        let mut for_selected = commands::for_selected(scope).into_iter();
+        let row = for_selected.find(|row| split(&row.words).0 == command.name);
         // A usage text is only shown.
-        let parsed = action_in(row.as_ref().map_or(word.name, |row| &row.words), scope);
-        let row = row.unwrap_or_else(|| usage(word, scope.played));
+        let parsed = action_in(row.as_ref().map_or(command.name, |row| &row.words), scope);
+        let row = row.unwrap_or_else(|| usage(command, scope.machine_vtable));
         return match parsed {
-            Ok(action) => Typed::Runs(row, action),
-            Err(_) => Typed::Incomplete(row),
+            Ok(action) => LineValidity::Runs(row, action),
+            Err(_) => LineValidity::Incomplete(row),
         };
     }
-    let runs = |rest: &str, intent: Intent| {
-        let words = word
+    let runs = |rest: &str, intent: TypedIntent| {
+        let words = command
             .reworded(rest, scope)
-            .unwrap_or_else(|| joined(word.name, rest));
+            .unwrap_or_else(|| joined(command.name, rest));
         let action = intent.into_action(&words);
-        let what = find(split(&words).0, scope.played).map_or(word.what, |ours| ours.what);
-        Typed::Runs(row(words, what.to_owned()), action)
+        let what = find(split(&words).0, scope.machine_vtable).map_or(command.what, |ours| ours.what);
+        LineValidity::Runs(row(words, what.to_owned()), action)
     };
-    let error = match read(word, rest, scope) {
+    let error = match read(command, rest, scope) {
         Ok(intent) => return runs(rest, intent),
         Err(error) => error,
     };
     // A number that lacks a digit is a wrong number, not the beginning of another one.
     let is_number = rest.ends_with(|last: char| last.is_ascii_digit());
-    let completions = (word.complete)(scope);
+    let completions = (command.complete)(scope);
     let mut begun = completions
         .iter()
         .filter(|(argument, _)| !is_number && argument.starts_with(rest));
     // A story replaces the cluster, so it is opened only if the user has asked for it.
     if let (Some((argument, _)), None) = (begun.next(), begun.next())
-        && !argument.ends_with(words::STORY)
-        && let Ok(intent) = read(word, argument, scope)
+        && !argument.ends_with(commands::STORY)
+        && let Ok(intent) = read(command, argument, scope)
     {
         return runs(argument, intent);
     }
-    Typed::Wrong(error)
+    LineValidity::Wrong(error)
 }
 
 /// The candidates for a line, best first.
-fn candidates(line: &str, scope: &Scope<'_>) -> Vec<PaletteRow> {
+fn candidates(line: &str, scope: &CommandScope<'_>) -> Vec<PaletteRow> {
     let (first, rest) = split(line.trim_start());
     // After a space come the arguments.
     let has_name = line.trim_start().len() > first.len();
-    match find(first, scope.played) {
-        Ok(word) if has_name => {
+    match find(first, scope.machine_vtable) {
+        Ok(command) if has_name => {
             let needle = if rest.trim().is_empty() {
                 String::new()
             } else {
-                joined(word.name, rest.trim())
+                joined(command.name, rest.trim())
             };
-            ranked(&needle, completions(word, scope))
+            ranked(&needle, completions(command, scope))
         }
-        Err(_) if first.is_empty() && scope.servers == Servers::Simulated => words::common(scope),
+        Err(_) if first.is_empty() && scope.servers == Servers::Simulated => commands::common(scope),
         Ok(_) => ranked(line.trim(), everything(scope)),
         Err(_) => {
             // A synonym leads to our word, which the list then completes.
-            let meant = vocabulary(scope.played).meant_by(first);
+            let meant = vocabulary(scope.machine_vtable).meant_by(first);
             let all = everything(scope);
             let row_of = |name: &&str| all.iter().find(|row| split(&row.words).0 == *name).cloned();
             let mut rows: Vec<PaletteRow> = meant.iter().filter_map(row_of).collect();
@@ -275,20 +281,22 @@ fn candidates(line: &str, scope: &Scope<'_>) -> Vec<PaletteRow> {
 }
 
 /// Returns the lines that begin with a typed one, for a host without a list.
-pub(crate) fn continuations(line: &str, scope: &Scope<'_>) -> Vec<String> {
+pub(crate) fn continuations(line: &str, scope: &CommandScope<'_>) -> Vec<String> {
     let mut lines: Vec<String> = match line.split_once(' ') {
         None => {
             // The alias `write-done` would keep `write` from being completed with its space.
-            let aliases = words_for(scope.played)
-                .flat_map(|word| word.aliases)
+            let aliases = words_for(scope.machine_vtable)
+                .flat_map(|command| command.aliases)
                 .filter(|alias| !alias.contains('-'));
-            let names = words_for(scope.played).map(|word| &word.name).chain(aliases);
+            let names = words_for(scope.machine_vtable)
+                .map(|command| &command.name)
+                .chain(aliases);
             names.map(|name| format!("{name} ")).collect()
         }
         Some((name, _)) => {
-            let arguments = find(name, scope.played)
+            let arguments = find(name, scope.machine_vtable)
                 .into_iter()
-                .flat_map(|word| (word.complete)(scope));
+                .flat_map(|command| (command.complete)(scope));
             arguments.map(|(argument, _)| joined(name, &argument)).collect()
         }
     };
@@ -297,34 +305,35 @@ pub(crate) fn continuations(line: &str, scope: &Scope<'_>) -> Vec<String> {
 }
 
 /// Returns the error for a command whose argument is missing.
-pub(crate) fn missing_argument(name: &str, scope: &Scope<'_>) -> String {
-    find(name, scope.played).map_or_else(|error| error, |word| needs_more(word, scope))
+pub(crate) fn missing_argument(name: &str, scope: &CommandScope<'_>) -> String {
+    find(name, scope.machine_vtable).map_or_else(|error| error, |command| needs_more(command, scope))
 }
 
 /// True if a command's argument is the user's own text, in which `#` begins no comment.
-pub(crate) fn has_prose(line: &Line) -> bool {
+pub(crate) fn has_prose(line: &CanonicalLine) -> bool {
     let is_question = line.name == "help" && !line.arguments.is_empty();
     is_question || ["answer", NOTE].contains(&line.name)
 }
 
-fn everything(scope: &Scope<'_>) -> Vec<PaletteRow> {
+fn everything(scope: &CommandScope<'_>) -> Vec<PaletteRow> {
     if scope.servers != Servers::Simulated {
-        return words::for_real_servers(scope.servers);
+        return commands::for_real_servers(scope.servers);
     }
-    let mut rows = words::for_selected(scope);
-    let offered = words_for(scope.played).filter(|word| scope.host == Host::Terminal || word.name != "quit");
-    rows.extend(offered.map(|word| usage(word, scope.played)));
+    let mut rows = commands::for_selected(scope);
+    let offered = words_for(scope.machine_vtable)
+        .filter(|command| scope.host == Host::Terminal || command.name != "quit");
+    rows.extend(offered.map(|command| usage(command, scope.machine_vtable)));
     rows
 }
 
-fn completions(word: &Word, scope: &Scope<'_>) -> Vec<PaletteRow> {
-    let mut rows: Vec<_> = (word.complete)(scope)
+fn completions(command: &PaletteCommand, scope: &CommandScope<'_>) -> Vec<PaletteRow> {
+    let mut rows: Vec<_> = (command.complete)(scope)
         .into_iter()
-        .map(|(argument, what)| row(format!("{} {argument}", word.name), what))
+        .map(|(argument, what)| row(format!("{} {argument}", command.name), what))
         .collect();
     // The list of rules is long enough.
-    if word.name != "break" {
-        rows.push(usage(word, scope.played));
+    if command.name != "break" {
+        rows.push(usage(command, scope.machine_vtable));
     }
     rows
 }
@@ -343,24 +352,24 @@ pub(crate) fn ask_for_harm(palette: &mut Palette) -> bool {
     else {
         return false;
     };
-    palette.input = Input::new(format!("break {rule}{}", words::STORY));
+    palette.input = Input::new(format!("break {rule}{}", commands::STORY));
     palette.selected = None;
     true
 }
 
-fn usage(word: &Word, played: &Played) -> PaletteRow {
+fn usage(command: &PaletteCommand, vtable: &MachineVtable) -> PaletteRow {
     // The usual sentences are about the key-value store.
-    let what = match word.name {
-        _ if !played.is_own() => word.what,
+    let what = match command.name {
+        _ if !vtable.is_own() => command.what,
         "propose" => "send a command; a server's number can come first",
         "propose-in" => "send a command in the session with this number",
         "read" => "send a query; a server's number can come first",
         "save" => "save the cluster",
-        _ => word.what,
+        _ => command.what,
     };
     PaletteRow {
-        key: keymap::key_for(word.name),
-        ..row(word.usage.to_owned(), what.to_owned())
+        key: keymap::key_for(command.name),
+        ..row(command.usage.to_owned(), what.to_owned())
     }
 }
 
@@ -410,8 +419,8 @@ fn best(needle: &str, pool: &[PaletteRow], text: fn(&PaletteRow) -> &str) -> Vec
 
 /// Returns the part of a row that can be typed as it is. Of a usage text, that is only the name.
 fn fixed_part(row: &str) -> &str {
-    match words().find(|word| word.usage == row && word.name != row) {
-        Some(word) => &row[..=word.name.len()],
+    match words().find(|command| command.usage == row && command.name != row) {
+        Some(command) => &row[..=command.name.len()],
         None => row,
     }
 }
@@ -428,46 +437,46 @@ fn joined(name: &str, rest: &str) -> String {
     }
 }
 
-fn needs_more(word: &Word, scope: &Scope<'_>) -> String {
+fn needs_more(command: &PaletteCommand, scope: &CommandScope<'_>) -> String {
     format!(
         "`{}` needs an argument. {}",
-        word.name,
-        word.instructions(scope.played)
+        command.name,
+        command.instructions(scope.machine_vtable)
     )
 }
 
 /// Says how to type the highlighted command, or else the first one. `None` if it takes no argument.
-pub(crate) fn instructions(palette: &Palette, played: &'static Played) -> Option<String> {
+pub(crate) fn instructions(palette: &Palette, vtable: &'static MachineVtable) -> Option<String> {
     let row = palette.candidates.get(palette.highlighted().unwrap_or(0));
     let line = row.map_or(palette.input.value(), |row| &row.words);
-    let word = word(split(line).0, played)?;
-    (word.syntax != word.name).then(|| word.instructions(played))
+    let command = word(split(line).0, vtable)?;
+    (command.syntax != command.name).then(|| command.instructions(vtable))
 }
 
 /// Returns all commands by topic, for the manual: usage, explanation, key and other names.
 #[doc(hidden)]
 pub fn reference() -> impl Iterator<Item = (&'static str, Vec<[String; 4]>)> {
-    let row = |word: &Word| {
+    let row = |command: &PaletteCommand| {
         let PaletteRow {
             words,
             explanation,
             key,
-        } = usage(word, Played::key_value());
+        } = usage(command, MachineVtable::key_value());
         [
             words,
             explanation,
             key.unwrap_or_default(),
-            word.aliases.join(" "),
+            command.aliases.join(" "),
         ]
     };
-    words::TOPICS
+    commands::TOPICS
         .iter()
-        .map(move |(topic, words)| (*topic, words.iter().map(row).collect()))
+        .map(move |(topic, commands)| (*topic, commands.iter().map(row).collect()))
 }
 
 /// Returns the syntax and the example of the command with this name.
 pub(crate) fn syntax_of(name: &str) -> Option<[&'static str; 2]> {
-    word(name, Played::key_value()).map(|word| [word.syntax, word.example])
+    word(name, MachineVtable::key_value()).map(|command| [command.syntax, command.example])
 }
 
 #[cfg(test)]

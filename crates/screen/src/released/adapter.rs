@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::{Attempt, labels_in};
+use raft_play_files::__private::{AttemptedCommands, labels_in};
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::lesson::{CommandKind, Step};
 use raft_play_files::save::past::Pose;
@@ -17,16 +17,18 @@ use crate::export::animation::Shot;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
 use crate::state::view::OpenRow;
-use crate::store::error::{FileError, Unsupported};
-use crate::store::files::{Exports, Opened, Repeat, Rerun, Saves, Screenshot, Source, Tasks};
+use crate::store::error::{FileError, UnsupportedError};
+use crate::store::files::{
+    ClusterSource, ExportFiles, OpenedCluster, Repeat, RunToReplay, SaveFiles, Screenshot, TaskFiles,
+};
 use crate::store::host::Overwrite;
 
 pub(super) struct Adapter<W>(pub(super) Box<dyn Library<W>>);
 
 impl<W: Playable> Adapter<W> {
-    fn open_run(&mut self, run: SavedRun) -> Result<Opened<W>, FileError> {
+    fn open_run(&mut self, run: SavedRun) -> Result<OpenedCluster<W>, FileError> {
         let labels = labels_in(&run).cloned();
-        let mut opened: Opened<W> = self.0.open_state(run.save).map_err(FileError::Host)?.into();
+        let mut opened: OpenedCluster<W> = self.0.open_state(run.save).map_err(FileError::Host)?.into();
         label(&mut opened.world, labels);
 
         if run.past.is_some() {
@@ -37,7 +39,7 @@ impl<W: Playable> Adapter<W> {
     }
 }
 
-impl<W: Playable> Saves<W> for Adapter<W> {
+impl<W: Playable> SaveFiles<W> for Adapter<W> {
     fn list(&self) -> Vec<OpenRow> {
         self.0.list()
     }
@@ -46,19 +48,24 @@ impl<W: Playable> Saves<W> for Adapter<W> {
         self.0.preview(name)
     }
 
-    fn open(&mut self, source: Source) -> Result<Opened<W>, FileError> {
+    fn open(&mut self, source: ClusterSource) -> Result<OpenedCluster<W>, FileError> {
         let opened = match source {
-            Source::New { nodes, .. } => self.0.new_cluster(nodes),
-            Source::Name(name) => self.0.open(&name),
-            Source::Student(name) => self.0.open_for(&name),
-            Source::Run(run) => return self.open_run(*run),
-            Source::Start(_) | Source::Task(_) => return Err(Unsupported::OnlySaves.into()),
+            ClusterSource::New { nodes, .. } => self.0.new_cluster(nodes),
+            ClusterSource::Name(name) => self.0.open(&name),
+            ClusterSource::Student(name) => self.0.open_for(&name),
+            ClusterSource::Run(run) => return self.open_run(*run),
+            ClusterSource::Start(_) | ClusterSource::Task(_) => {
+                return Err(UnsupportedError::OnlySaves.into());
+            }
         };
-        opened.map(Opened::from).map_err(FileError::Host)
+        opened.map(OpenedCluster::from).map_err(FileError::Host)
     }
 
-    fn peek(&mut self, name: &str) -> Result<Opened<W>, FileError> {
-        self.0.peek(name).map(Opened::from).map_err(FileError::Host)
+    fn peek(&mut self, name: &str) -> Result<OpenedCluster<W>, FileError> {
+        self.0
+            .peek(name)
+            .map(OpenedCluster::from)
+            .map_err(FileError::Host)
     }
 
     fn begin_past(&self, past: &Past) -> Result<W, FileError> {
@@ -120,7 +127,7 @@ impl<W: Playable> Saves<W> for Adapter<W> {
     }
 }
 
-impl<W> Tasks for Adapter<W> {
+impl<W> TaskFiles for Adapter<W> {
     fn ends_at(&self) -> Option<VirtualTime> {
         self.0.ends_at()
     }
@@ -133,7 +140,7 @@ impl<W> Tasks for Adapter<W> {
         self.0.permitted()
     }
 
-    fn permits(&self, attempt: Attempt<'_>, given: usize) -> Result<(), FileError> {
+    fn permits(&self, attempt: AttemptedCommands<'_>, given: usize) -> Result<(), FileError> {
         let mut commands = attempt.commands.iter().zip(given..);
         commands.try_for_each(|(command, given)| self.0.permits(command, given).map_err(FileError::Host))
     }
@@ -159,7 +166,7 @@ impl<W> Tasks for Adapter<W> {
     }
 }
 
-impl<W> Exports<W> for Adapter<W> {
+impl<W> ExportFiles<W> for Adapter<W> {
     fn share_run(&mut self, world: &mut W, _: Pose) -> Option<String> {
         self.0.share_run(world)
     }
@@ -190,19 +197,19 @@ impl<W> Exports<W> for Adapter<W> {
     }
 
     fn screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError> {
-        Ok(self.0.export(name, &screenshot.scene, screenshot.size)?)
+        Ok(self.0.export(name, &screenshot.pane_input, screenshot.size)?)
     }
 
     fn diagram(
         &mut self,
         name: &str,
-        run: Rerun<'_>,
+        run: RunToReplay<'_>,
         stretch: (VirtualTime, VirtualTime),
     ) -> Result<PathBuf, FileError> {
         Ok(self.0.lamport(name, run.recording, stretch)?)
     }
 
-    fn animation(&mut self, name: &str, run: Rerun<'_>, shot: Shot) -> Result<PathBuf, FileError> {
+    fn animation(&mut self, name: &str, run: RunToReplay<'_>, shot: Shot) -> Result<PathBuf, FileError> {
         Ok(self.0.record(name, run.recording, shot)?)
     }
 

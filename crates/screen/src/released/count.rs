@@ -1,13 +1,13 @@
 //! Counts in the notation of earlier screens.
 
-use crate::describe::prediction::{Count, Share};
+use crate::describe::prediction::{Count, QuorumCount};
 
 impl Count {
     /// Formats the count as `2/5`, or as `2/3>1/2` during joint consensus: old voters, then new
     /// voters.
     #[deprecated = "the screen has words for joint consensus. Use `has`, `needs` and `voters`"]
     pub fn short(&self) -> String {
-        let share = |share: Share| format!("{}/{}", share.has, share.of);
+        let share = |count: QuorumCount| format!("{}/{}", count.has, count.of);
         match self.outgoing {
             None => share(self.voters),
             Some(old) => format!("{}>{}", share(old), share(self.voters)),
@@ -38,7 +38,7 @@ impl Count {
     /// Formats the count as `2 of 5`, or as `2/3 of old, 1/2 of new` during joint consensus.
     #[deprecated = "the screen has words for joint consensus. Use `has`, `needs` and `voters`"]
     pub fn shares(&self) -> String {
-        let Share { has, of, .. } = self.voters;
+        let QuorumCount { has, of, .. } = self.voters;
         match self.outgoing {
             None => format!("{has} of {of}"),
             Some(old) => format!("{}/{} of old, {has}/{of} of new", old.has, old.of),

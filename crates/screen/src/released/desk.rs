@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::Attempt;
+use raft_play_files::__private::AttemptedCommands;
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::lesson::{CommandKind, Step};
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{Command, HostKind};
 
 use super::library::{Library, Opened};
@@ -23,10 +23,10 @@ use crate::export::animation::Shot;
 use crate::state::action::Size;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
-use crate::state::view::{OpenRow, Scene};
+use crate::state::view::{OpenRow, PaneInput};
 use crate::store::begin::{begin_with, headless_of};
 use crate::store::error::FileError;
-use crate::store::files::{self, Exports, Repeat, Rerun, Saves, Source, Tasks};
+use crate::store::files::{self, ClusterSource, ExportFiles, Repeat, RunToReplay, SaveFiles, TaskFiles};
 use crate::store::host::{Overwrite, Refusal, Store};
 use crate::store::simulated::{Desk, Homework};
 
@@ -39,21 +39,26 @@ type Cluster = NarratedWorld<KeyValue>;
 /// Returns a message for the user if the cluster can't start, or if there is no such save.
 #[deprecated = "use `App::showing`"]
 pub fn begin(begun: &Begun, host: HostKind) -> Result<Opened<NarratedWorld<KeyValue>>, String> {
-    released(begin_with(Played::key_value(), begun, BTreeMap::new(), host))
+    released(begin_with(
+        MachineVtable::key_value(),
+        begun,
+        BTreeMap::new(),
+        host,
+    ))
 }
 
 /// Returns the command that runs the same cluster from its beginning without a screen.
 #[deprecated = "`App::showing` fills in `Desk::headless`"]
 pub fn headless(begun: &Begun) -> String {
-    headless_of(Played::key_value(), begun)
+    headless_of(MachineVtable::key_value(), begun)
 }
 
-fn released(opened: Result<files::Opened<Cluster>, FileError>) -> Result<Opened<Cluster>, String> {
+fn released(opened: Result<files::OpenedCluster<Cluster>, FileError>) -> Result<Opened<Cluster>, String> {
     Ok(opened?.into())
 }
 
-const fn rerun(recording: Recording<'_>) -> Rerun<'_> {
-    Rerun {
+const fn rerun(recording: Recording<'_>) -> RunToReplay<'_> {
+    RunToReplay {
         recording,
         labels: None,
         slide: None,
@@ -85,59 +90,59 @@ impl<S: Store> Desk<S> {
 
 impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     fn list(&self) -> Vec<OpenRow> {
-        Saves::<Cluster>::list(self)
+        SaveFiles::<Cluster>::list(self)
     }
 
     fn preview(&self, name: &str) -> Vec<String> {
-        Saves::<Cluster>::preview(self, name)
+        SaveFiles::<Cluster>::preview(self, name)
     }
 
     fn open(&mut self, name: &str) -> Result<Opened<Cluster>, String> {
-        released(Saves::open(self, Source::Name(name.to_owned())))
+        released(SaveFiles::open(self, ClusterSource::Name(name.to_owned())))
     }
 
     fn peek(&mut self, name: &str) -> Result<Opened<Cluster>, String> {
-        released(Saves::peek(self, name))
+        released(SaveFiles::peek(self, name))
     }
 
     fn new_cluster(&mut self, nodes: u64) -> Result<Opened<Cluster>, String> {
-        released(Saves::open(self, Source::New { nodes, seed: None }))
+        released(SaveFiles::open(self, ClusterSource::New { nodes, seed: None }))
     }
 
     fn open_for(&mut self, student: &str) -> Result<Opened<Cluster>, String> {
-        released(Saves::open(self, Source::Student(student.to_owned())))
+        released(SaveFiles::open(self, ClusterSource::Student(student.to_owned())))
     }
 
     fn open_state(&mut self, save: Save) -> Result<Opened<Cluster>, String> {
-        released(Saves::open(self, Source::state(save, None)))
+        released(SaveFiles::open(self, ClusterSource::state(save, None)))
     }
 
     fn begin_past(&self, past: &Past) -> Result<Cluster, String> {
-        Ok(Saves::begin_past(self, past)?)
+        Ok(SaveFiles::begin_past(self, past)?)
     }
 
     fn adopt_past(&mut self, past: Option<&Past>) {
-        Saves::<Cluster>::adopt_past(self, past);
+        SaveFiles::<Cluster>::adopt_past(self, past);
     }
 
     fn save(&mut self, world: &mut Cluster, name: &str, overwrite: Overwrite) -> Result<PathBuf, Refusal> {
-        Ok(Saves::save(self, world, Pose::default(), name, overwrite)?)
+        Ok(SaveFiles::save(self, world, Pose::default(), name, overwrite)?)
     }
 
     fn save_last(&mut self, world: &mut Cluster) -> Result<PathBuf, String> {
-        Ok(Saves::save_last(self, world, Pose::default())?)
+        Ok(SaveFiles::save_last(self, world, Pose::default())?)
     }
 
     fn farewell(&self) -> String {
-        Saves::<Cluster>::farewell(self)
+        SaveFiles::<Cluster>::farewell(self)
     }
 
     fn current(&mut self, world: &mut Cluster) -> Option<Save> {
-        Saves::current_run(self, world).map(|run| run.save)
+        SaveFiles::current_run(self, world).map(|run| run.save)
     }
 
     fn current_run(&mut self, world: &mut Cluster) -> Option<SavedRun> {
-        Saves::current_run(self, world)
+        SaveFiles::current_run(self, world)
     }
 
     fn save_previous(&mut self, save: &Save) -> Result<(), String> {
@@ -145,35 +150,35 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn keep_previous(&mut self, run: &SavedRun) -> Result<(), String> {
-        Ok(Saves::<Cluster>::save_previous(self, run)?)
+        Ok(SaveFiles::<Cluster>::save_previous(self, run)?)
     }
 
     fn saves_last(&self) -> bool {
-        Saves::<Cluster>::saves_last(self)
+        SaveFiles::<Cluster>::saves_last(self)
     }
 
     fn has_last(&self) -> bool {
-        Saves::<Cluster>::has_last(self)
+        SaveFiles::<Cluster>::has_last(self)
     }
 
     fn update_progress(&mut self, recording: Recording<'_>, note: usize) {
-        Saves::<Cluster>::update_progress(self, recording, note);
+        SaveFiles::<Cluster>::update_progress(self, recording, note);
     }
 
     fn replace_notes(&mut self, notes: &[Step]) {
-        Saves::<Cluster>::replace_notes(self, notes);
+        SaveFiles::<Cluster>::replace_notes(self, notes);
     }
 
     fn lecture(&self, name: &str) -> Option<Result<Lecture, String>> {
-        Some(Saves::<Cluster>::lecture(self, name)?.map_err(String::from))
+        Some(SaveFiles::<Cluster>::lecture(self, name)?.map_err(String::from))
     }
 
     fn watch(&mut self, watcher: &Watcher) {
-        Saves::<Cluster>::watch(self, watcher);
+        SaveFiles::<Cluster>::watch(self, watcher);
     }
 
     fn take_run(&mut self) -> Option<Repeat> {
-        Tasks::take_run(self)
+        TaskFiles::take_run(self)
     }
 
     fn has_answers(&self) -> bool {
@@ -181,51 +186,51 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn ends_at(&self) -> Option<VirtualTime> {
-        Tasks::ends_at(self)
+        TaskFiles::ends_at(self)
     }
 
     fn permitted(&self) -> Option<Vec<CommandKind>> {
-        Tasks::permitted(self)
+        TaskFiles::permitted(self)
     }
 
     fn permits(&self, command: &Command, given: usize) -> Result<(), String> {
-        Ok(Tasks::permits(self, Attempt::of(command), given)?)
+        Ok(TaskFiles::permits(self, AttemptedCommands::of(command), given)?)
     }
 
     fn grade(&mut self, recording: Recording<'_>) -> Result<TaskProgress, String> {
-        Ok(Tasks::grade(self, recording)?)
+        Ok(TaskFiles::grade(self, recording)?)
     }
 
     fn assignment(&mut self, recording: Recording<'_>) -> Option<Assignment> {
-        Tasks::assignment(self, recording)
+        TaskFiles::assignment(self, recording)
     }
 
     fn answer(&mut self, question: usize, text: &str) -> Result<String, String> {
-        Ok(Tasks::answer(self, question, text)?)
+        Ok(TaskFiles::answer(self, question, text)?)
     }
 
     fn course_progress(&self) -> Option<Result<String, String>> {
-        Some(Tasks::course_progress(self)?.map_err(String::from))
+        Some(TaskFiles::course_progress(self)?.map_err(String::from))
     }
 
     fn keep_course_progress(&mut self, text: &str) -> Result<(), String> {
-        Ok(Tasks::keep_course_progress(self, text)?)
+        Ok(TaskFiles::keep_course_progress(self, text)?)
     }
 
     fn share_run(&mut self, world: &mut Cluster) -> Option<String> {
-        Exports::share_run(self, world, Pose::default())
+        ExportFiles::share_run(self, world, Pose::default())
     }
 
     fn share(&mut self, recording: Recording<'_>) -> Result<String, String> {
-        Ok(Exports::<Cluster>::share_commands(self, recording)?)
+        Ok(ExportFiles::<Cluster>::share_commands(self, recording)?)
     }
 
     fn share_state(&mut self, world: &mut Cluster) -> Result<String, String> {
-        Ok(Exports::share_state(self, world)?)
+        Ok(ExportFiles::share_state(self, world)?)
     }
 
     fn script(&mut self, name: &str, recording: Recording<'_>) -> Result<PathBuf, Refusal> {
-        Ok(Exports::<Cluster>::script(self, name, recording, None)?)
+        Ok(ExportFiles::<Cluster>::script(self, name, recording, None)?)
     }
 
     fn script_reaching(
@@ -234,11 +239,16 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
         recording: Recording<'_>,
         state: Fingerprint,
     ) -> Result<PathBuf, Refusal> {
-        Ok(Exports::<Cluster>::script(self, name, recording, Some(state))?)
+        Ok(ExportFiles::<Cluster>::script(
+            self,
+            name,
+            recording,
+            Some(state),
+        )?)
     }
 
     fn write(&mut self, name: &str, text: &str) -> Result<PathBuf, Refusal> {
-        Ok(Exports::<Cluster>::text(self, name, text)?)
+        Ok(ExportFiles::<Cluster>::text(self, name, text)?)
     }
 
     fn lamport(
@@ -247,7 +257,7 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
         recording: Recording<'_>,
         stretch: (VirtualTime, VirtualTime),
     ) -> Result<PathBuf, Refusal> {
-        Ok(Exports::<Cluster>::diagram(
+        Ok(ExportFiles::<Cluster>::diagram(
             self,
             name,
             rerun(recording),
@@ -256,14 +266,19 @@ impl<S: Store> Library<NarratedWorld<KeyValue>> for Desk<S> {
     }
 
     fn record(&mut self, name: &str, recording: Recording<'_>, shot: Shot) -> Result<PathBuf, Refusal> {
-        Ok(Exports::<Cluster>::animation(self, name, rerun(recording), shot)?)
+        Ok(ExportFiles::<Cluster>::animation(
+            self,
+            name,
+            rerun(recording),
+            shot,
+        )?)
     }
 
-    fn export(&mut self, name: &str, scene: &Scene<'_>, size: Size) -> Result<PathBuf, Refusal> {
-        export::<Cluster>(self, name, scene, size)
+    fn export(&mut self, name: &str, input: &PaneInput<'_>, size: Size) -> Result<PathBuf, Refusal> {
+        export::<Cluster>(self, name, input, size)
     }
 
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
-        Ok(Exports::<Cluster>::inform_speaker(self, notes)?)
+        Ok(ExportFiles::<Cluster>::inform_speaker(self, notes)?)
     }
 }

@@ -14,7 +14,7 @@ use crate::export::animation::Shot;
 use crate::state::action::Size;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
-use crate::state::view::{OpenRow, Scene};
+use crate::state::view::{OpenRow, PaneInput};
 use crate::store::error::FileError;
 use crate::store::files::{self, Repeat};
 use crate::store::host::{Overwrite, Refusal};
@@ -299,7 +299,7 @@ pub trait Library<W> {
     /// # Errors
     ///
     /// [`Refusal::Exists`] if the file exists.
-    fn export(&mut self, name: &str, scene: &Scene<'_>, size: Size) -> Result<PathBuf, Refusal>;
+    fn export(&mut self, name: &str, input: &PaneInput<'_>, size: Size) -> Result<PathBuf, Refusal>;
 }
 
 /// An opened save.
@@ -314,17 +314,17 @@ pub struct Opened<W> {
     pub notes: Vec<raft_play_files::lesson::Step>,
 }
 
-impl<W> From<files::Opened<W>> for Opened<W> {
+impl<W> From<files::OpenedCluster<W>> for Opened<W> {
     fn from(
-        files::Opened {
+        files::OpenedCluster {
             world, title, notes, ..
-        }: files::Opened<W>,
+        }: files::OpenedCluster<W>,
     ) -> Self {
         Self { world, title, notes }
     }
 }
 
-impl<W> From<Opened<W>> for files::Opened<W> {
+impl<W> From<Opened<W>> for files::OpenedCluster<W> {
     fn from(Opened { world, title, notes }: Opened<W>) -> Self {
         Self {
             title,

@@ -9,22 +9,22 @@ use super::pictures::export;
 use crate::cluster::observed::ObservedWorld;
 use crate::cluster::session::Recording;
 use crate::state::action::Size;
-use crate::state::view::{OpenRow, Scene};
-use crate::store::files::{Exports, Saves, Source};
+use crate::state::view::{OpenRow, PaneInput};
+use crate::store::files::{ClusterSource, ExportFiles, SaveFiles};
 use crate::store::host::{Overwrite, Refusal, Store};
 use crate::store::observed::ObservedDesk;
 
 impl<S: Store> Library<ObservedWorld> for ObservedDesk<S> {
     fn list(&self) -> Vec<OpenRow> {
-        Saves::list(self)
+        SaveFiles::list(self)
     }
 
     fn open(&mut self, name: &str) -> Result<Opened<ObservedWorld>, String> {
-        Ok(Saves::open(self, Source::Name(name.to_owned()))?.into())
+        Ok(SaveFiles::open(self, ClusterSource::Name(name.to_owned()))?.into())
     }
 
     fn new_cluster(&mut self, nodes: u64) -> Result<Opened<ObservedWorld>, String> {
-        Ok(Saves::open(self, Source::New { nodes, seed: None })?.into())
+        Ok(SaveFiles::open(self, ClusterSource::New { nodes, seed: None })?.into())
     }
 
     fn save(
@@ -33,26 +33,26 @@ impl<S: Store> Library<ObservedWorld> for ObservedDesk<S> {
         name: &str,
         overwrite: Overwrite,
     ) -> Result<PathBuf, Refusal> {
-        Ok(Saves::save(self, world, Pose::default(), name, overwrite)?)
+        Ok(SaveFiles::save(self, world, Pose::default(), name, overwrite)?)
     }
 
     fn save_last(&mut self, world: &mut ObservedWorld) -> Result<PathBuf, String> {
-        Ok(Saves::save_last(self, world, Pose::default())?)
+        Ok(SaveFiles::save_last(self, world, Pose::default())?)
     }
 
     fn farewell(&self) -> String {
-        Saves::farewell(self)
+        SaveFiles::farewell(self)
     }
 
     fn script(&mut self, name: &str, recording: Recording<'_>) -> Result<PathBuf, Refusal> {
-        Ok(Exports::script(self, name, recording, None)?)
+        Ok(ExportFiles::script(self, name, recording, None)?)
     }
 
     fn share(&mut self, recording: Recording<'_>) -> Result<String, String> {
         Ok(self.share_commands(recording)?)
     }
 
-    fn export(&mut self, name: &str, scene: &Scene<'_>, size: Size) -> Result<PathBuf, Refusal> {
-        export(self, name, scene, size)
+    fn export(&mut self, name: &str, input: &PaneInput<'_>, size: Size) -> Result<PathBuf, Refusal> {
+        export(self, name, input, size)
     }
 }

@@ -5,18 +5,18 @@
 
 use super::adapter::Adapter;
 use crate::cluster::session::Playable;
-use crate::store::files::Files;
+use crate::store::files::ScreenFiles;
 
 /// Owns the files of a screen.
 pub(crate) struct Owner<W>(Owned<W>);
 
 enum Owned<W> {
-    Boxed(Box<dyn Files<W>>),
+    Boxed(Box<dyn ScreenFiles<W>>),
     Inline(Adapter<W>),
 }
 
 impl<W: Playable> Owner<W> {
-    pub(crate) fn new(files: impl Files<W> + 'static) -> Self {
+    pub(crate) fn new(files: impl ScreenFiles<W> + 'static) -> Self {
         Self(Owned::Boxed(Box::new(files)))
     }
 
@@ -24,14 +24,14 @@ impl<W: Playable> Owner<W> {
         Self(Owned::Inline(adapter))
     }
 
-    pub(crate) fn get(&self) -> &dyn Files<W> {
+    pub(crate) fn get(&self) -> &dyn ScreenFiles<W> {
         match &self.0 {
             Owned::Boxed(files) => &**files,
             Owned::Inline(files) => files,
         }
     }
 
-    pub(crate) fn get_mut(&mut self) -> &mut dyn Files<W> {
+    pub(crate) fn get_mut(&mut self) -> &mut dyn ScreenFiles<W> {
         match &mut self.0 {
             Owned::Boxed(files) => &mut **files,
             Owned::Inline(files) => files,

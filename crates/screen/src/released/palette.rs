@@ -1,11 +1,11 @@
 //! The palette for a [`Context`], which knows neither the names of servers nor the state machine.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::{Names, Played};
-use raft_simulator::playground::Snapshot;
+use raft_simulator::__private::{MachineVtable, ServerNames};
+use raft_simulator::playground::ClusterView;
 
 use crate::cluster::position::Journey;
-use crate::input::palette::{self, Entered, Scope};
+use crate::input::palette::{self, CommandScope, Entered};
 use crate::state::action::Action;
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette};
@@ -15,7 +15,7 @@ use crate::state::view::{Host, Palette};
 #[deprecated = "give `Action::Words` to `App::update`"]
 pub struct Context<'a> {
     /// The state of the cluster.
-    pub snapshot: &'a Snapshot,
+    pub snapshot: &'a ClusterView,
     /// The selected server.
     pub selected: Option<NodeId>,
     /// The position in time.
@@ -26,16 +26,16 @@ pub struct Context<'a> {
     pub servers: Servers,
 }
 
-impl<'a> From<&Context<'a>> for Scope<'a> {
+impl<'a> From<&Context<'a>> for CommandScope<'a> {
     fn from(context: &Context<'a>) -> Self {
         Self {
-            snapshot: context.snapshot,
+            cluster: context.snapshot,
             selected: context.selected,
             journey: context.journey,
             host: context.host,
             servers: context.servers,
-            names: Names::usual(),
-            played: Played::key_value(),
+            names: ServerNames::usual(),
+            machine_vtable: MachineVtable::key_value(),
         }
     }
 }

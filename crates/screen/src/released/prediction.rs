@@ -1,11 +1,11 @@
-//! Predictions from a snapshot alone. The inspector asks an `Outlook`, which also has the record.
+//! Predictions from a `ClusterView` alone. The inspector asks an `ClusterOutlook`, which also has the record.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, Term};
-use raft_simulator::__private::explain::{Commit, Outlook, Prospect, Stage};
-use raft_simulator::playground::{NodeView, RoleView, Snapshot};
+use raft_simulator::__private::explain::{ClusterOutlook, CommitProgress, ReplicationStage, VoteProspect};
+use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 
 use crate::describe::prediction::{Count, known};
 
@@ -100,31 +100,35 @@ pub struct ElectionOutlook {
 
 /// Returns why the first entry after the server's commit index is not committed.
 #[deprecated = "the screen no longer uses it, and it knows nothing about timing or lost messages"]
-pub fn commit(node: &NodeView, snapshot: &Snapshot) -> CommitOutlook {
+pub fn commit(node: &NodeView, cluster: &ClusterView) -> CommitOutlook {
     let index = node.commit.next();
-    match Outlook::of(snapshot).commit(node) {
-        Commit::Complete => CommitOutlook::AllCommitted,
-        Commit::Down => CommitOutlook::Down,
-        Commit::NoLeader => CommitOutlook::NoLeader,
-        Commit::Unannounced(leader) if snapshot.node(leader).is_some_and(|own| own.commit >= index) => {
+    match ClusterOutlook::of(cluster).commit(node) {
+        CommitProgress::Complete => CommitOutlook::AllCommitted,
+        CommitProgress::Down => CommitOutlook::Down,
+        CommitProgress::NoLeader => CommitOutlook::NoLeader,
+        CommitProgress::Unannounced(leader)
+            if cluster.node(leader).is_some_and(|own| own.commit >= index) =>
+        {
             CommitOutlook::LeaderKnows { leader }
         }
-        Commit::Unannounced(leader) | Commit::AtLeader(leader) => CommitOutlook::LeaderWaits {
-            leader,
-            differs: false,
-        },
-        Commit::Differs(leader) => CommitOutlook::LeaderWaits {
+        CommitProgress::Unannounced(leader) | CommitProgress::AtLeader(leader) => {
+            CommitOutlook::LeaderWaits {
+                leader,
+                differs: false,
+            }
+        }
+        CommitProgress::Differs(leader) => CommitOutlook::LeaderWaits {
             leader,
             differs: true,
         },
-        Commit::EarlierTerm(own) => CommitOutlook::EarlierTerm {
+        CommitProgress::EarlierTerm(own) => CommitOutlook::EarlierTerm {
             term: node.log.term_at(index).unwrap_or(node.term),
-            known: known(node, index, snapshot),
-            own: own.map(|own| (own, known(node, own, snapshot))),
-            is_committed: snapshot.is_committed(node, index),
+            known: known(node, index, cluster),
+            own: own.map(|own| (own, known(node, own, cluster))),
+            is_committed: cluster.is_committed(node, index),
         },
-        Commit::Awaits(stages) => CommitOutlook::Waits {
-            known: known(node, index, snapshot),
+        CommitProgress::Awaits(stages) => CommitOutlook::Waits {
+            known: known(node, index, cluster),
             missing: stages
                 .into_iter()
                 .map(|(id, stage)| (id, missing(stage)))
@@ -133,26 +137,30 @@ pub fn commit(node: &NodeView, snapshot: &Snapshot) -> CommitOutlook {
     }
 }
 
-const fn missing(stage: Stage) -> Missing {
+const fn missing(stage: ReplicationStage) -> Missing {
     match stage {
-        Stage::Disk(left) => Missing::Disk(left),
-        Stage::Answer(left) => Missing::Answer(left),
-        Stage::Request(left) => Missing::Request(left),
-        Stage::Held | Stage::Lost | Stage::Unsent | Stage::IgnoresTerm | Stage::LaterTerm => Missing::Unsent,
-        Stage::Unheard | Stage::Unreached => Missing::CutOff,
-        Stage::Frozen => Missing::Frozen,
-        Stage::Down => Missing::Down,
-        Stage::Unknown => Missing::Unknown,
+        ReplicationStage::Disk(left) => Missing::Disk(left),
+        ReplicationStage::Answer(left) => Missing::Answer(left),
+        ReplicationStage::Request(left) => Missing::Request(left),
+        ReplicationStage::Held
+        | ReplicationStage::Lost
+        | ReplicationStage::Unsent
+        | ReplicationStage::IgnoresTerm
+        | ReplicationStage::LaterTerm => Missing::Unsent,
+        ReplicationStage::Unheard | ReplicationStage::Unreached => Missing::CutOff,
+        ReplicationStage::Frozen => Missing::Frozen,
+        ReplicationStage::Down => Missing::Down,
+        ReplicationStage::Unknown => Missing::Unknown,
     }
 }
 
 /// Predicts the result of the candidate's election. For any other server, predicts the result if
 /// its election timer expired now.
 #[deprecated = "the screen no longer uses it, and it knows nothing about timing or lost messages"]
-pub fn election(candidate: &NodeView, snapshot: &Snapshot) -> ElectionOutlook {
-    let candidacy = Outlook::of(snapshot).candidacy(candidate);
+pub fn election(candidate: &NodeView, cluster: &ClusterView) -> ElectionOutlook {
+    let forecast = ClusterOutlook::of(cluster).forecast_election(candidate);
     let (term, is_running) = (
-        candidacy.term,
+        forecast.term,
         matches!(candidate.role, RoleView::Candidate { .. }),
     );
 
@@ -160,16 +168,16 @@ pub fn election(candidate: &NodeView, snapshot: &Snapshot) -> ElectionOutlook {
         term,
         ..ElectionOutlook::default()
     };
-    for (id, prospect) in candidacy.prospects {
-        let has_voted = snapshot
+    for (id, prospect) in forecast.prospects {
+        let has_voted = cluster
             .node(id)
             .is_some_and(|own| (own.term, own.vote) == (term, Some(candidate.id)));
         let group = match prospect {
-            Prospect::Counted => &mut outlook.granting,
-            Prospect::Unheard | Prospect::Unreached => &mut outlook.unreachable,
-            Prospect::Loyal => &mut outlook.loyal,
-            Prospect::NewerLog => &mut outlook.ahead,
-            Prospect::Taken => &mut outlook.taken,
+            VoteProspect::Counted => &mut outlook.granting,
+            VoteProspect::Unheard | VoteProspect::Unreached => &mut outlook.unreachable,
+            VoteProspect::Loyal => &mut outlook.loyal,
+            VoteProspect::NewerLog => &mut outlook.ahead,
+            VoteProspect::Taken => &mut outlook.taken,
             _ if !is_running => &mut outlook.granting,
             _ if has_voted => &mut outlook.unreceived,
             _ => &mut outlook.asked,
@@ -189,9 +197,9 @@ mod tests {
 
     #[test]
     fn the_minority_leader_waits_for_its_own_disk_and_is_cut_off_from_two() {
-        let snapshot = minority_leader();
-        let leader = snapshot.node(id(3)).unwrap();
-        let CommitOutlook::Waits { known, missing } = commit(leader, &snapshot) else {
+        let cluster = minority_leader();
+        let leader = cluster.node(id(3)).unwrap();
+        let CommitOutlook::Waits { known, missing } = commit(leader, &cluster) else {
             panic!("S3 leads and has an entry to commit");
         };
         assert_eq!(known.has(), 0);
@@ -203,11 +211,11 @@ mod tests {
 
     #[test]
     fn an_incomplete_log_still_shows_crashes_and_cuts() {
-        let mut snapshot = minority_leader();
-        snapshot.nodes[3].unknown.log = true;
-        snapshot.nodes[4].condition = Condition::Down;
+        let mut cluster = minority_leader();
+        cluster.nodes[3].unknown.log = true;
+        cluster.nodes[4].condition = Condition::Down;
 
-        let CommitOutlook::Waits { missing, .. } = commit(&snapshot.nodes[2], &snapshot) else {
+        let CommitOutlook::Waits { missing, .. } = commit(&cluster.nodes[2], &cluster) else {
             panic!("S3 leads and has an entry to commit");
         };
         assert!(missing.contains(&(id(1), Missing::CutOff)) && missing.contains(&(id(5), Missing::Down)));
@@ -215,48 +223,48 @@ mod tests {
 
     #[test]
     fn a_stale_leader_could_not_win() {
-        let snapshot = minority_leader();
-        let outlook = election(snapshot.node(id(1)).unwrap(), &snapshot);
+        let cluster = minority_leader();
+        let outlook = election(cluster.node(id(1)).unwrap(), &cluster);
         assert_eq!(outlook.granting, ids([1, 2]));
         assert_eq!(outlook.unreachable, ids([3, 4, 5]));
     }
 
     #[test]
     fn with_check_quorum_nobody_votes_while_there_is_a_leader() {
-        let mut snapshot = stable(5);
-        let outlook = |snapshot: &Snapshot| election(snapshot.node(id(2)).unwrap(), snapshot);
-        assert_eq!(outlook(&snapshot).granting, ids([1, 2, 3, 4, 5]));
-        snapshot.settings.protections.check_quorum = true;
-        for timer in snapshot.nodes.iter_mut().filter_map(|node| node.timer.as_mut()) {
-            timer.deadline = snapshot.now.after(timer.duration);
+        let mut cluster = stable(5);
+        let outlook = |cluster: &ClusterView| election(cluster.node(id(2)).unwrap(), cluster);
+        assert_eq!(outlook(&cluster).granting, ids([1, 2, 3, 4, 5]));
+        cluster.settings.protections.check_quorum = true;
+        for timer in cluster.nodes.iter_mut().filter_map(|node| node.timer.as_mut()) {
+            timer.deadline = cluster.now.after(timer.duration);
         }
-        assert_eq!(outlook(&snapshot).loyal, ids([1, 2, 3, 4, 5]));
+        assert_eq!(outlook(&cluster).loyal, ids([1, 2, 3, 4, 5]));
         // S1 crashes, and S3 has not heard from it for the shortest election timeout.
-        let timeout = snapshot.settings.election_timeout.min();
-        snapshot.nodes[0].condition = Condition::Down;
-        let now = snapshot.now;
-        snapshot.nodes[2].timer.as_mut().unwrap().duration = timeout;
-        snapshot.nodes[2].timer.as_mut().unwrap().deadline = now;
-        assert_eq!(outlook(&snapshot).loyal, ids([2, 4, 5]));
-        assert_eq!(outlook(&snapshot).granting, ids([3]));
+        let timeout = cluster.settings.election_timeout.min();
+        cluster.nodes[0].condition = Condition::Down;
+        let now = cluster.now;
+        cluster.nodes[2].timer.as_mut().unwrap().duration = timeout;
+        cluster.nodes[2].timer.as_mut().unwrap().deadline = now;
+        assert_eq!(outlook(&cluster).loyal, ids([2, 4, 5]));
+        assert_eq!(outlook(&cluster).granting, ids([3]));
     }
 
     #[test]
     fn who_stands_may_still_win_in_the_term_that_it_stands_in() {
-        let mut snapshot = stable(5);
-        for node in &mut snapshot.nodes {
+        let mut cluster = stable(5);
+        for node in &mut cluster.nodes {
             node.role = RoleView::Follower { leader: None };
         }
-        let candidate = &mut snapshot.nodes[1];
+        let candidate = &mut cluster.nodes[1];
         (candidate.term, candidate.vote) = (candidate.term.next(), Some(candidate.id));
         candidate.role = RoleView::Candidate {
             granted: ids([2, 3]),
             refused: BTreeSet::new(),
         };
         let term = candidate.term;
-        (snapshot.nodes[3].term, snapshot.nodes[3].vote) = (term, Some(id(2)));
-        (snapshot.nodes[4].term, snapshot.nodes[4].vote) = (term, Some(id(1)));
-        let outlook = election(snapshot.node(id(2)).unwrap(), &snapshot);
+        (cluster.nodes[3].term, cluster.nodes[3].vote) = (term, Some(id(2)));
+        (cluster.nodes[4].term, cluster.nodes[4].vote) = (term, Some(id(1)));
+        let outlook = election(cluster.node(id(2)).unwrap(), &cluster);
         assert_eq!(outlook.term, term);
         assert_eq!(outlook.granting, ids([2, 3]));
         assert_eq!(outlook.unreceived, ids([4]));
@@ -266,26 +274,26 @@ mod tests {
 
     #[test]
     fn a_shorter_log_gets_no_vote_from_a_longer_one_while_the_rule_is_kept() {
-        let mut snapshot = minority_leader();
-        snapshot.cut.clear();
-        snapshot.partition.clear();
-        let ahead = |snapshot: &Snapshot| election(snapshot.node(id(2)).unwrap(), snapshot);
+        let mut cluster = minority_leader();
+        cluster.cut.clear();
+        cluster.partition.clear();
+        let ahead = |cluster: &ClusterView| election(cluster.node(id(2)).unwrap(), cluster);
         // S2 would start an election in term 4, but S3, S4 and S5 have voted for S3 in that term.
-        assert_eq!(ahead(&snapshot).taken, ids([3, 4, 5]));
-        snapshot.nodes[1].term = Term::new(7);
-        assert_eq!(ahead(&snapshot).ahead, ids([3, 4, 5]));
-        snapshot.settings.rules = snapshot.settings.rules.without(Rule::UpToDateCheck);
-        assert_eq!(ahead(&snapshot).granting, ids([1, 2, 3, 4, 5]));
+        assert_eq!(ahead(&cluster).taken, ids([3, 4, 5]));
+        cluster.nodes[1].term = Term::new(7);
+        assert_eq!(ahead(&cluster).ahead, ids([3, 4, 5]));
+        cluster.settings.rules = cluster.settings.rules.without(Rule::UpToDateCheck);
+        assert_eq!(ahead(&cluster).granting, ids([1, 2, 3, 4, 5]));
     }
 
     #[test]
     fn where_all_is_committed_nothing_is_asked() {
-        let snapshot = stable(5);
+        let cluster = stable(5);
         assert!(
-            snapshot
+            cluster
                 .nodes
                 .iter()
-                .all(|node| commit(node, &snapshot) == CommitOutlook::AllCommitted)
+                .all(|node| commit(node, &cluster) == CommitOutlook::AllCommitted)
         );
     }
 }

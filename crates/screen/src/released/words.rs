@@ -1,8 +1,8 @@
 //! Texts that call the servers `S1`, `S2` and so on, even if a lecturer has named them.
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_simulator::__private::Names;
-use raft_simulator::playground::{Command, MessageView, Snapshot, StoryLine};
+use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::{ClusterView, Command, MessageView, StoryLine};
 
 use crate::describe::message::{title, whereabouts};
 use crate::state::explanation::{Because, Explainable, explain};
@@ -12,13 +12,13 @@ use crate::state::prompt::{missing_server, toggle_link};
 /// Describes the kind, the sender and the receiver: `append S3→S1`.
 #[deprecated = "it does not know the names of the servers; `App` does"]
 pub fn label(message: &MessageView) -> String {
-    title(message, Names::usual())
+    title(message, ServerNames::usual())
 }
 
 /// Describes where a message is: `in 3.2 ms`, `held, 3.2 ms left`, `at S2, frozen`.
 #[deprecated = "it does not know the names of the servers; `App` does"]
 pub fn state(message: &MessageView, now: VirtualTime) -> String {
-    whereabouts(message, now, Names::usual())
+    whereabouts(message, now, ServerNames::usual())
 }
 
 /// Finds the cause of a thing's state. `passed` is the story up to now.
@@ -27,8 +27,8 @@ pub fn state(message: &MessageView, now: VirtualTime) -> String {
 ///
 /// Returns a message for the user if the thing doesn't exist.
 #[deprecated = "it does not know the names of the servers; `App` does"]
-pub fn find(thing: Explainable, snapshot: &Snapshot, passed: &[StoryLine]) -> Result<Because, String> {
-    explain(thing, snapshot, Names::usual(), passed)
+pub fn find(thing: Explainable, cluster: &ClusterView, passed: &[StoryLine]) -> Result<Because, String> {
+    explain(thing, cluster, ServerNames::usual(), passed)
 }
 
 /// Returns the command that toggles a link: cuts it, or restores it if it is cut.
@@ -37,20 +37,20 @@ pub fn find(thing: Explainable, snapshot: &Snapshot, passed: &[StoryLine]) -> Re
 ///
 /// Returns a message for the user if there is no such link, or if a partition separates the servers.
 #[deprecated = "it does not know the names of the servers; `App` does"]
-pub fn link(snapshot: &Snapshot, from: NodeId, to: NodeId, one_way: bool) -> Result<Command, String> {
-    toggle_link(snapshot, Names::usual(), from, to, one_way)
+pub fn link(cluster: &ClusterView, from: NodeId, to: NodeId, one_way: bool) -> Result<Command, String> {
+    toggle_link(cluster, ServerNames::usual(), from, to, one_way)
 }
 
 /// Returns the message for a server that doesn't exist.
 #[deprecated = "it does not know the names of the servers; `App` does"]
-pub fn no_such_node(snapshot: &Snapshot, id: NodeId) -> String {
-    missing_server(snapshot, Names::usual(), id)
+pub fn no_such_node(cluster: &ClusterView, id: NodeId) -> String {
+    missing_server(cluster, ServerNames::usual(), id)
 }
 
 impl MessageList {
     /// Describes the filter of the list. Returns an empty text if everything is listed.
     #[deprecated = "it does not know the names of the servers; `App` does"]
     pub fn filter(&self) -> String {
-        self.filter_in_words(Names::usual())
+        self.filter_in_words(ServerNames::usual())
     }
 }

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::drill::{self, Card, Meaning, Shown};
-use raft_simulator::playground::{Command, MessageId, NodeView, Place, Snapshot, Whereabouts};
+use raft_play_files::__private::drill::{self, CardValue, DrillCard, FieldDefinition};
+use raft_simulator::playground::{ClusterView, Command, MessageId, NodeView, Place, Whereabouts};
 use serde::Serialize;
 
 use crate::cluster::story::Step;
-use crate::describe::beginner::Vocabulary;
-use crate::describe::deciding::Deciding;
+use crate::describe::beginner::LearnerVocabulary;
+use crate::describe::decision::DecisionDisplay;
 
 /// An action in the course.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -131,14 +131,14 @@ impl Tool {
     }
 
     /// Returns the [obstacle](Self::obstacle), with advice for the learner who has met it.
-    pub(crate) fn refusal(self, id: NodeId, snapshot: &Snapshot) -> Option<String> {
-        let obstacle = self.obstacle(id, snapshot)?;
+    pub(crate) fn refusal(self, id: NodeId, cluster: &ClusterView) -> Option<String> {
+        let obstacle = self.obstacle(id, cluster)?;
         if !self.needs_server() {
             return Some(obstacle);
         }
 
-        let ids = snapshot.nodes.iter().map(|node| node.id);
-        let fitting: Vec<NodeId> = ids.filter(|id| self.obstacle(*id, snapshot).is_none()).collect();
+        let ids = cluster.nodes.iter().map(|node| node.id);
+        let fitting: Vec<NodeId> = ids.filter(|id| self.obstacle(*id, cluster).is_none()).collect();
         Some(match fitting[..] {
             [] => obstacle,
             [only] => format!("{obstacle} Select {only} with its digit, or click it."),
@@ -147,20 +147,20 @@ impl Tool {
     }
 
     /// Returns why the tool can do nothing at a server, or `None` if it can.
-    pub(crate) fn obstacle(self, id: NodeId, snapshot: &Snapshot) -> Option<String> {
-        let is_up = snapshot.node(id).is_some_and(NodeView::is_up);
-        let place = snapshot.node(id).map(|node| snapshot.place_in(id, node));
-        let leads = snapshot.leaders().iter().any(|leader| leader.id == id);
-        let is_alone = snapshot
+    pub(crate) fn obstacle(self, id: NodeId, cluster: &ClusterView) -> Option<String> {
+        let is_up = cluster.node(id).is_some_and(NodeView::is_up);
+        let place = cluster.node(id).map(|node| cluster.place_in(id, node));
+        let leads = cluster.leaders().iter().any(|leader| leader.id == id);
+        let is_alone = cluster
             .nodes
             .iter()
-            .all(|node| node.id == id || snapshot.cut.contains(&(id, node.id)));
+            .all(|node| node.id == id || cluster.cut.contains(&(id, node.id)));
 
         Some(match self {
             Self::Restart if is_up => format!("{id} is running already."),
             Self::CutOff if is_alone => format!("{id} is already cut off."),
-            Self::Repair if snapshot.cut.is_empty() => "No link is cut.".to_owned(),
-            Self::Deliver if stuck(snapshot).is_none() => "No message is stuck.".to_owned(),
+            Self::Repair if cluster.cut.is_empty() => "No link is cut.".to_owned(),
+            Self::Deliver if stuck(cluster).is_none() => "No message is stuck.".to_owned(),
             Self::Write | Self::Read | Self::Crash | Self::CutPower | Self::Timer if !is_up => {
                 format!("{id} is down.")
             }
@@ -178,8 +178,8 @@ impl Tool {
     }
 
     /// Returns the command for a server. A write sets `x` to `value`.
-    pub(crate) fn command(self, id: NodeId, value: u64, snapshot: &Snapshot) -> Command {
-        let others = snapshot
+    pub(crate) fn command(self, id: NodeId, value: u64, cluster: &ClusterView) -> Command {
+        let others = cluster
             .nodes
             .iter()
             .map(|node| node.id)
@@ -201,7 +201,7 @@ impl Tool {
             Self::CutOff => Command::Partition(vec![vec![id], others.collect()]),
             Self::Repair => Command::Heal,
             // Without one, the cluster refuses the command.
-            Self::Deliver => Command::Release(stuck(snapshot).unwrap_or(MessageId(u64::MAX))),
+            Self::Deliver => Command::Release(stuck(cluster).unwrap_or(MessageId(u64::MAX))),
         }
     }
 
@@ -222,8 +222,8 @@ impl Tool {
     }
 }
 
-fn stuck(snapshot: &Snapshot) -> Option<MessageId> {
-    let mut messages = snapshot.messages.iter();
+fn stuck(cluster: &ClusterView) -> Option<MessageId> {
+    let mut messages = cluster.messages.iter();
     let held = messages.find(|message| matches!(message.whereabouts, Whereabouts::Held { .. }));
     held.map(|message| message.id)
 }
@@ -260,7 +260,7 @@ pub struct Panel {
     /// The list that covers the picture.
     pub list: Option<List>,
     /// The introduced words.
-    pub(crate) knows: Vocabulary,
+    pub(crate) knows: LearnerVocabulary,
     /// The name of the whole: the core, the quiz, a story, or the goal of a level.
     pub(crate) heading: String,
     /// The current part of the core or step of a story, from 1, and their number.
@@ -269,25 +269,25 @@ pub struct Panel {
     pub(crate) task: Option<Button>,
     /// The entries that the text is about.
     #[serde(skip)]
-    pub(crate) marks: Option<Deciding>,
-    pub(crate) level: Option<Score>,
+    pub(crate) marks: Option<DecisionDisplay>,
+    pub(crate) level: Option<LevelScore>,
     /// It takes the place of the picture.
-    pub(crate) drill: Option<Drill>,
+    pub(crate) drill: Option<DrillPanel>,
 }
 
 /// A question about one server and one message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Drill {
-    pub(crate) cards: [Card; 2],
+pub(crate) struct DrillPanel {
+    pub(crate) cards: [DrillCard; 2],
     pub(crate) question: String,
-    pub(crate) choices: Vec<Shown>,
+    pub(crate) choices: Vec<CardValue>,
     /// The right choice and that of the learner, by index. Both are `None` before the answer.
     pub(crate) right: Option<usize>,
     pub(crate) chosen: Option<usize>,
     /// Empty before the answer.
-    pub(crate) steps: Vec<drill::Step>,
+    pub(crate) steps: Vec<drill::Figure2Step>,
     /// The names of Figure 2 that no earlier question has used. Empty after the answer.
-    pub(crate) names: Vec<Meaning>,
+    pub(crate) names: Vec<FieldDefinition>,
     /// For each question, whether its first answer was right.
     pub(crate) results: Vec<Option<bool>>,
 }
@@ -303,7 +303,7 @@ impl Panel {
 /// How far the learner is in a level.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct Score {
+pub(crate) struct LevelScore {
     pub(crate) rule: String,
     /// The harm that wins the level, with true if it has happened.
     pub(crate) parts: Vec<(String, bool)>,

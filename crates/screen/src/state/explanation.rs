@@ -5,10 +5,10 @@
 //! line caused the state, a sentence explains it.
 
 use raft_consensus::types::{AppendEntriesResponse, LogIndex, Message, NodeId, VirtualTime};
-use raft_play_files::__private::drill::{Case, Step};
-use raft_simulator::__private::Names;
+use raft_play_files::__private::drill::{DrillCase, Figure2Step};
+use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::{
-    Choice, Condition, Made, MessageId, MessageView, NodeView, RoleView, Snapshot, StoryLine,
+    Choice, ClusterView, Condition, Made, MessageId, MessageView, NodeView, RoleView, StoryLine,
 };
 
 use super::message_list::MessageList;
@@ -67,10 +67,10 @@ pub enum Cause {
 }
 
 /// Returns the thing to explain for an event that the user can choose next.
-pub fn thing_of(snapshot: &Snapshot, choice: Choice) -> Explainable {
+pub fn thing_of(cluster: &ClusterView, choice: Choice) -> Explainable {
     match choice {
         Choice::Message(id) => Explainable::Message(id),
-        Choice::Write(node) | Choice::Snapshot(node) => match snapshot.node(node) {
+        Choice::Write(node) | Choice::Snapshot(node) => match cluster.node(node) {
             Some(view) if view.durable < view.log.last_index() => Explainable::Entry {
                 node,
                 index: view.log.last_index(),
@@ -88,17 +88,17 @@ pub fn thing_of(snapshot: &Snapshot, choice: Choice) -> Explainable {
 /// Returns a message for the user if the thing doesn't exist.
 pub(crate) fn explain(
     thing: Explainable,
-    snapshot: &Snapshot,
-    names: &Names,
+    cluster: &ClusterView,
+    names: &ServerNames,
     passed: &[StoryLine],
 ) -> Result<Because, String> {
     let node = |id| {
-        let found = snapshot.node(id);
-        found.ok_or_else(|| super::prompt::missing_server(snapshot, names, id))
+        let found = cluster.node(id);
+        found.ok_or_else(|| super::prompt::missing_server(cluster, names, id))
     };
     let (thing, cause) = match thing {
         Explainable::Message(id) => {
-            let message = message::find(snapshot, id).ok_or_else(|| format!("{id} has already arrived"))?;
+            let message = message::find(cluster, id).ok_or_else(|| format!("{id} has already arrived"))?;
             of_message(message, names, passed)
         }
         Explainable::Entry { node: id, index } => of_entry(node(id)?, names, index, passed)?,
@@ -138,28 +138,28 @@ fn holds(made: Made, index: LogIndex) -> bool {
 
 /// The steps of Figure 2 that a message in flight would take.
 #[derive(Clone, Debug)]
-pub(crate) struct Arrival {
+pub(crate) struct ArrivalPreview {
     receiver: NodeId,
-    steps: Vec<Step>,
+    steps: Vec<Figure2Step>,
     lacks_rule: bool,
 }
 
-impl Arrival {
+impl ArrivalPreview {
     /// Returns `None` for anything but a message that Figure 2 alone decides.
-    pub(crate) fn of(thing: Explainable, snapshot: &Snapshot) -> Option<Self> {
+    pub(crate) fn of(thing: Explainable, cluster: &ClusterView) -> Option<Self> {
         let Explainable::Message(id) = thing else {
             return None;
         };
-        let envelope = &message::find(snapshot, id)?.envelope;
+        let envelope = &message::find(cluster, id)?.envelope;
         Some(Self {
             receiver: envelope.to,
-            steps: Case::steps_on_arrival(envelope, snapshot)?,
-            lacks_rule: snapshot.settings.rules.broken().next().is_some(),
+            steps: DrillCase::steps_on_arrival(envelope, cluster)?,
+            lacks_rule: cluster.settings.rules.broken().next().is_some(),
         })
     }
 
     /// Returns its lines, each with true if it is the deciding step.
-    pub(crate) fn lines(&self, names: &Names) -> Vec<(String, bool)> {
+    pub(crate) fn lines(&self, names: &ServerNames) -> Vec<(String, bool)> {
         let mut lines = vec![(
             format!("Figure 2 at {}, if it arrived now:", names.of(self.receiver)),
             false,
@@ -180,7 +180,7 @@ impl Arrival {
     }
 }
 
-fn of_message(message: &MessageView, names: &Names, passed: &[StoryLine]) -> (String, Cause) {
+fn of_message(message: &MessageView, names: &ServerNames, passed: &[StoryLine]) -> (String, Cause) {
     let envelope = &message.envelope;
     let (from, to) = (envelope.from, envelope.to);
     let line = |is_it: &dyn Fn(Made) -> bool| last_line(passed, from, message.sent, is_it);
@@ -231,7 +231,7 @@ fn of_message(message: &MessageView, names: &Names, passed: &[StoryLine]) -> (St
 
 fn of_entry(
     node: &NodeView,
-    names: &Names,
+    names: &ServerNames,
     index: LogIndex,
     passed: &[StoryLine],
 ) -> Result<(String, Cause), String> {
@@ -262,7 +262,7 @@ fn of_entry(
     ))
 }
 
-fn of_node(node: &NodeView, names: &Names, passed: &[StoryLine]) -> (String, Cause) {
+fn of_node(node: &NodeView, names: &ServerNames, passed: &[StoryLine]) -> (String, Cause) {
     let id = node.id;
     let name = names.of(id);
     let role = match (&node.role, node.condition) {
@@ -284,7 +284,7 @@ fn of_node(node: &NodeView, names: &Names, passed: &[StoryLine]) -> (String, Cau
     )
 }
 
-fn of_vote(node: &NodeView, names: &Names, passed: &[StoryLine]) -> (String, Cause) {
+fn of_vote(node: &NodeView, names: &ServerNames, passed: &[StoryLine]) -> (String, Cause) {
     let (id, term) = (node.id, node.term);
     let name = names.of(id);
     let Some(vote) = node.vote else {

@@ -3,7 +3,7 @@
 
 use raft_consensus::types::NodeId;
 use raft_play_files::lesson::Step;
-use raft_simulator::playground::{Command, NodeView, Snapshot, TimedCommand};
+use raft_simulator::playground::{ClusterView, Command, NodeView, TimedCommand};
 
 use super::view::Notes;
 use crate::describe::situation::servers;
@@ -31,9 +31,9 @@ pub struct FirstSteps {
 
 impl FirstSteps {
     /// Creates the hints and the notes that show them.
-    pub fn new(snapshot: &Snapshot) -> (Self, Notes) {
+    pub fn new(cluster: &ClusterView) -> (Self, Notes) {
         let notes = Notes {
-            steps: steps(snapshot, None),
+            steps: steps(cluster, None),
             ..Notes::default()
         };
         (Self::default(), notes)
@@ -41,10 +41,10 @@ impl FirstSteps {
 
     /// Shows the next hint when the user has done what the current one asks for, or something that a
     /// later one asks for. Does nothing while the user reads an earlier hint again.
-    pub fn follow(&mut self, snapshot: &Snapshot, last_leader: Option<NodeId>, notes: &mut Notes) {
-        let is_up = |id| snapshot.node(id).is_some_and(NodeView::is_up);
+    pub fn follow(&mut self, cluster: &ClusterView, last_leader: Option<NodeId>, notes: &mut Notes) {
+        let is_up = |id| cluster.node(id).is_some_and(NodeView::is_up);
         self.stopped = self.stopped.or(last_leader.filter(|id| !is_up(*id)));
-        notes.steps = steps(snapshot, self.stopped.filter(|id| !is_up(*id)));
+        notes.steps = steps(cluster, self.stopped.filter(|id| !is_up(*id)));
 
         self.reached = self.reached.max(notes.current);
         if notes.current != self.reached {
@@ -53,15 +53,15 @@ impl FirstSteps {
 
         let is_due = [
             true,
-            !snapshot.leaders().is_empty(),
-            snapshot.nodes.iter().any(has_committed_value),
+            !cluster.leaders().is_empty(),
+            cluster.nodes.iter().any(has_committed_value),
             self.has_asked_why || self.stopped.is_some(),
-            self.stopped.is_some_and(is_up) || !snapshot.partition.is_empty(),
+            self.stopped.is_some_and(is_up) || !cluster.partition.is_empty(),
         ];
         self.reached = self
             .reached
             .max(is_due.iter().rposition(|is_due| *is_due).unwrap_or(0));
-        self.has_parted |= !snapshot.partition.is_empty();
+        self.has_parted |= !cluster.partition.is_empty();
         notes.current = self.reached;
     }
 
@@ -74,7 +74,7 @@ impl FirstSteps {
     /// [`follow`](Self::follow), which turns to the next hint.
     pub(crate) fn is_over(
         &mut self,
-        snapshot: &Snapshot,
+        cluster: &ClusterView,
         leader: Option<NodeId>,
         commands: &[TimedCommand],
     ) -> bool {
@@ -87,8 +87,8 @@ impl FirstSteps {
             Command::Partition(_) => self.reached > ASK_WHY && !self.has_parted,
             _ => false,
         };
-        let has_healed = self.has_parted && snapshot.partition.is_empty();
-        let has_broken_rule = snapshot.settings.rules.broken().next().is_some();
+        let has_healed = self.has_parted && cluster.partition.is_empty();
+        let has_broken_rule = cluster.settings.rules.broken().next().is_some();
         has_healed || has_broken_rule || commands.len() > COMMANDS_MAX || !new.iter().all(belongs_to_tour)
     }
 }
@@ -100,12 +100,12 @@ fn has_committed_value(node: &NodeView) -> bool {
 }
 
 /// `down` is the leader that the user has stopped, while it is not running.
-fn steps(snapshot: &Snapshot, down: Option<NodeId>) -> Vec<Step> {
+fn steps(cluster: &ClusterView, down: Option<NodeId>) -> Vec<Step> {
     let election = format!(
         "{}, no leader. The first to time out asks for votes.",
-        servers(snapshot.nodes.len())
+        servers(cluster.nodes.len())
     );
-    let write = match snapshot.leaders().first() {
+    let write = match cluster.leaders().first() {
         Some(leader) => format!(
             "{} leads term {}. Press `n` to write a value.",
             leader.id, leader.term
@@ -117,7 +117,7 @@ fn steps(snapshot: &Snapshot, down: Option<NodeId>) -> Vec<Step> {
         Some(id) => format!("Wait for a new leader. Then press `r` to restart {id}."),
         None => "Press `c` to crash the leader. Who wins the election?".to_owned(),
     };
-    let partition = if snapshot.partition.is_empty() {
+    let partition = if cluster.partition.is_empty() {
         "Press `p`, then `Enter`, to partition the network."
     } else {
         "Press `n`, wait for a new leader, then heal with `h`."

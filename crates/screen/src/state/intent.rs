@@ -1,9 +1,9 @@
 //! Everything that a user can ask for.
 //!
 //! [`Action`] is released and exhaustive, so it can't grow. A new kind of action is a variant of
-//! [`Intent`] and a command of the palette. Keys and other programs reach it by [`Action::Words`].
+//! [`TypedIntent`] and a command of the palette. Keys and other programs reach it by [`Action::Words`].
 
-use raft_play_files::__private::language::Wait;
+use raft_play_files::__private::language::WaitCommand;
 use raft_simulator::playground::Command;
 
 use super::action::Action;
@@ -12,7 +12,7 @@ use crate::cluster::story::Step;
 
 /// The meaning of a line of the palette.
 #[derive(Clone, Debug)]
-pub(crate) enum Intent {
+pub(crate) enum TypedIntent {
     /// A released action.
     Released(Action),
     /// Executes commands at the same moment. A task allows all of them, or none.
@@ -28,7 +28,7 @@ pub(crate) enum Intent {
     /// Opens the help with the results of this search.
     Help(String),
     /// Lets time run.
-    Wait(Wait),
+    Wait(WaitCommand),
     /// Begins the run again with this seed.
     Seed(u64),
     /// Puts a slide at this moment, or deletes the last one.
@@ -39,7 +39,7 @@ pub(crate) enum Intent {
     Report,
 }
 
-impl Intent {
+impl TypedIntent {
     /// Returns the action with the same effect. `line` is the line of the palette that asked for it.
     pub(crate) fn into_action(self, line: &str) -> Action {
         match self {

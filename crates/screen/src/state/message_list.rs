@@ -1,8 +1,8 @@
 //! The list of messages in flight. In manual mode it lists all events that can happen next.
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_simulator::__private::Names;
-use raft_simulator::playground::{Choice, MessageId, MessageView, Snapshot, Whereabouts};
+use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::{Choice, ClusterView, MessageId, MessageView, Whereabouts};
 
 use super::prompt;
 use crate::cluster::speed::is_routine;
@@ -17,63 +17,63 @@ pub struct MessageList {
     place: usize,
     /// If set, lists only events of this server and messages from or to it.
     only: Option<NodeId>,
-    routine: Routine,
+    routine: RoutineMessages,
 }
 
 /// Whether the list includes routine messages: heartbeats, gossip and responses without new
 /// information.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Routine {
+enum RoutineMessages {
     Listed,
     LeftOut,
 }
 
 impl MessageList {
     /// Creates a list of everything. Selects the first message that is not routine.
-    pub fn new(snapshot: &Snapshot) -> Self {
+    pub fn new(cluster: &ClusterView) -> Self {
         let mut hand = Self {
             chosen: None,
             place: 0,
             only: None,
-            routine: Routine::Listed,
+            routine: RoutineMessages::Listed,
         };
-        let rows = hand.rows(snapshot);
+        let rows = hand.rows(cluster);
         let is_new =
-            |choice: &Choice| message_of(snapshot, *choice).is_some_and(|it| !is_routine(it, snapshot));
+            |choice: &Choice| message_of(cluster, *choice).is_some_and(|it| !is_routine(it, cluster));
         hand.choose_at(&rows, rows.iter().position(is_new).unwrap_or(0));
         hand
     }
 
     /// Returns the listed events, in order of time. Held and arrived messages are sorted by their
     /// original delivery time.
-    pub fn rows(&self, snapshot: &Snapshot) -> Vec<Choice> {
+    pub fn rows(&self, cluster: &ClusterView) -> Vec<Choice> {
         let mut rows: Vec<(VirtualTime, Choice)> = Vec::new();
-        if snapshot.settings.manual {
-            rows.extend(snapshot.choices());
+        if cluster.settings.manual {
+            rows.extend(cluster.choices());
         }
         let on_the_wire = |message: &&MessageView| message.whereabouts == Whereabouts::OnTheWire;
-        let messages = snapshot.messages.iter();
-        let others = messages.filter(|message| !snapshot.settings.manual || !on_the_wire(message));
+        let messages = cluster.messages.iter();
+        let others = messages.filter(|message| !cluster.settings.manual || !on_the_wire(message));
         rows.extend(others.map(|message| (message.due, Choice::Message(message.id))));
-        rows.retain(|(_, choice)| self.lists(snapshot, *choice));
+        rows.retain(|(_, choice)| self.lists(cluster, *choice));
         rows.sort_unstable();
         rows.into_iter().map(|(_, choice)| choice).collect()
     }
 
-    fn lists(&self, snapshot: &Snapshot, choice: Choice) -> bool {
-        let (is_of, is_listed) = match (choice, message_of(snapshot, choice)) {
+    fn lists(&self, cluster: &ClusterView, choice: Choice) -> bool {
+        let (is_of, is_listed) = match (choice, message_of(cluster, choice)) {
             (Choice::Message(_), None) => (false, false),
             (Choice::Message(_), Some(message)) => (
                 self.only
                     .is_none_or(|only| message.envelope.from == only || message.envelope.to == only),
-                self.routine == Routine::Listed || !is_routine(message, snapshot),
+                self.routine == RoutineMessages::Listed || !is_routine(message, cluster),
             ),
             (Choice::Timer(id) | Choice::Write(id) | Choice::Snapshot(id), _) => {
                 (self.only.is_none_or(|only| id == only), true)
             }
             (Choice::Gossip(id), _) => (
                 self.only.is_none_or(|only| id == only),
-                self.routine == Routine::Listed,
+                self.routine == RoutineMessages::Listed,
             ),
         };
         is_of && is_listed
@@ -87,22 +87,22 @@ impl MessageList {
     }
 
     /// Returns the selected message, or `None` if another event is selected.
-    pub fn message<'s>(&self, snapshot: &'s Snapshot) -> Option<&'s MessageView> {
-        let (_, choice) = self.chosen(&self.rows(snapshot))?;
-        message_of(snapshot, choice)
+    pub fn message<'s>(&self, cluster: &'s ClusterView) -> Option<&'s MessageView> {
+        let (_, choice) = self.chosen(&self.rows(cluster))?;
+        message_of(cluster, choice)
     }
 
     /// Moves the selection one row up or down.
-    pub fn step(&mut self, snapshot: &Snapshot, step: Step) {
-        let rows = self.rows(snapshot);
+    pub fn step(&mut self, cluster: &ClusterView, step: Step) {
+        let rows = self.rows(cluster);
         let mut place = self.chosen(&rows).map_or(0, |(place, _)| place);
         prompt::choose(&mut place, rows.len(), step);
         self.choose_at(&rows, place);
     }
 
     /// Selects a row. Returns true if it was selected already.
-    pub fn choose(&mut self, snapshot: &Snapshot, place: usize) -> bool {
-        let rows = self.rows(snapshot);
+    pub fn choose(&mut self, cluster: &ClusterView, place: usize) -> bool {
+        let rows = self.rows(cluster);
         let is_same = self.chosen(&rows).is_some_and(|(chosen, _)| chosen == place);
         self.choose_at(&rows, place);
         is_same
@@ -113,8 +113,8 @@ impl MessageList {
     }
 
     /// Stores the row of the selection, because the next action may remove the selected event.
-    pub fn settle(&mut self, snapshot: &Snapshot) {
-        let rows = self.rows(snapshot);
+    pub fn settle(&mut self, cluster: &ClusterView) {
+        let rows = self.rows(cluster);
         if let Some((place, _)) = self.chosen(&rows) {
             self.choose_at(&rows, place);
         }
@@ -133,23 +133,23 @@ impl MessageList {
     /// Hides or shows routine messages.
     pub fn fold(&mut self) {
         self.routine = match self.routine {
-            Routine::Listed => Routine::LeftOut,
-            Routine::LeftOut => Routine::Listed,
+            RoutineMessages::Listed => RoutineMessages::LeftOut,
+            RoutineMessages::LeftOut => RoutineMessages::Listed,
         };
     }
 
     /// Describes the filter of the list. Returns an empty text if everything is listed.
-    pub(crate) fn filter_in_words(&self, names: &Names) -> String {
+    pub(crate) fn filter_in_words(&self, names: &ServerNames) -> String {
         let mut parts = Vec::new();
         parts.extend(self.only.map(|id| format!("only {}", names.of(id))));
-        parts.extend((self.routine == Routine::LeftOut).then(|| "no heartbeats".to_owned()));
+        parts.extend((self.routine == RoutineMessages::LeftOut).then(|| "no heartbeats".to_owned()));
         parts.join(", ")
     }
 }
 
 /// Returns the message that an event delivers, or `None` for other events.
-pub fn message_of(snapshot: &Snapshot, choice: Choice) -> Option<&MessageView> {
-    let find = |id: MessageId| snapshot.messages.iter().find(|message| message.id == id);
+pub fn message_of(cluster: &ClusterView, choice: Choice) -> Option<&MessageView> {
+    let find = |id: MessageId| cluster.messages.iter().find(|message| message.id == id);
     match choice {
         Choice::Message(id) => find(id),
         Choice::Timer(_) | Choice::Write(_) | Choice::Snapshot(_) | Choice::Gossip(_) => None,

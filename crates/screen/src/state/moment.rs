@@ -1,14 +1,14 @@
 //! The event at which time stands, and what the picture says about it.
 
-use raft_simulator::__private::explain::Reason;
-use raft_simulator::__private::story::{Sentence, of_event, plain};
+use raft_simulator::__private::explain::EventReason;
+use raft_simulator::__private::story::{StyledSentence, of_event, plain};
 
-use super::view::{Overlay, Pace, Scene};
+use super::view::{Overlay, Pace, PaneInput};
 use crate::cluster::session::Banner;
-use crate::describe::deciding::Deciding;
+use crate::describe::decision::DecisionDisplay;
 use crate::describe::why::subject;
 
-impl Scene<'_> {
+impl PaneInput<'_> {
     /// True if notes take the place of the headline.
     fn shows_notes(&self) -> bool {
         !self.view.notes.hidden && !self.view.notes.steps.is_empty()
@@ -92,7 +92,7 @@ impl Scene<'_> {
     }
 
     /// Returns the marks, if time stands at a decision. The course chooses its own.
-    pub(crate) fn deciding(&self) -> Option<Deciding> {
+    pub(crate) fn decision_display(&self) -> Option<DecisionDisplay> {
         if let Some(panel) = &self.view.course {
             return panel.marks.clone();
         }
@@ -104,13 +104,13 @@ impl Scene<'_> {
             return None;
         }
 
-        Deciding::at(line, self.snapshot, self.story)
+        DecisionDisplay::at(line, self.snapshot, self.story)
     }
 
     /// Tells the event at which time stands, or else the situation. It has at least one form, the longest first.
-    pub(crate) fn headlines(&self) -> Vec<Sentence> {
-        if let Some(deciding) = self.deciding().filter(|own| !own.sentences.is_empty()) {
-            return deciding
+    pub(crate) fn headlines(&self) -> Vec<StyledSentence> {
+        if let Some(decision_display) = self.decision_display().filter(|own| !own.sentences.is_empty()) {
+            return decision_display
                 .sentences
                 .into_iter()
                 .map(|text| vec![plain(text)])
@@ -121,7 +121,7 @@ impl Scene<'_> {
         };
 
         let mut forms = of_event(&self.story[line], self.story.meaning(line));
-        if let Some(Reason::Violation(violation)) = self.story.meaning(line).cause.reason.as_deref() {
+        if let Some(EventReason::Violation(violation)) = self.story.meaning(line).cause.reason.as_deref() {
             forms.insert(1, vec![plain(format!("Violated: {}", violation.title))]);
         }
         for form in &mut forms {

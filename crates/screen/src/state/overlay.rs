@@ -4,7 +4,7 @@
 //!
 //! - a variant of [`Overlay`] and its [`Mode`] here
 //! - its reactions to input in `app/overlay.rs`
-//! - its drawing code and its mouse targets in `draw/over.rs`
+//! - its drawing code and its mouse targets in `draw/overlays.rs`
 //! - its keys in the key table, under its mode
 
 use raft_consensus::types::{LogIndex, NodeId};

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::list_of;
-use raft_simulator::playground::{Command, Snapshot};
+use raft_simulator::playground::{ClusterView, Command};
 use tui_input::Input;
 
 use super::view::{OpenDialog, OpenRow, PartitionDraft};
@@ -14,8 +14,8 @@ use crate::cluster::story::Step;
 pub use crate::released::words::{link, no_such_node};
 
 /// Returns a partition draft that isolates `selected` from all other servers.
-pub fn partition_draft(snapshot: &Snapshot, selected: NodeId) -> PartitionDraft {
-    let others = snapshot
+pub fn partition_draft(cluster: &ClusterView, selected: NodeId) -> PartitionDraft {
+    let others = cluster
         .nodes
         .iter()
         .map(|node| node.id)
@@ -71,26 +71,26 @@ pub fn partition(draft: &PartitionDraft) -> Result<Command, String> {
 /// Returns a message for the user if there is no such link, or if a partition separates the
 /// servers.
 pub(crate) fn toggle_link(
-    snapshot: &Snapshot,
-    names: &Names,
+    cluster: &ClusterView,
+    names: &ServerNames,
     from: NodeId,
     to: NodeId,
     one_way: bool,
 ) -> Result<Command, String> {
-    if snapshot.node(to).is_none() {
-        return Err(missing_server(snapshot, names, to));
+    if cluster.node(to).is_none() {
+        return Err(missing_server(cluster, names, to));
     }
     if from == to {
         return Err(format!("{} has no link to itself", names.of(from)));
     }
-    if are_parted(snapshot, from, to) {
+    if are_parted(cluster, from, to) {
         return Err(format!(
             "{} and {} are already partitioned. h heals",
             names.of(from),
             names.of(to)
         ));
     }
-    let is_cut = |from, to| snapshot.cut.contains(&(from, to));
+    let is_cut = |from, to| cluster.cut.contains(&(from, to));
     Ok(match (one_way, is_cut(from, to), is_cut(to, from)) {
         (true, false, _) => Command::CutOneWay { from, to },
         (true, true, _) => Command::MendOneWay { from, to },
@@ -100,8 +100,8 @@ pub(crate) fn toggle_link(
 }
 
 /// Returns true if the partition separates two servers.
-fn are_parted(snapshot: &Snapshot, from: NodeId, to: NodeId) -> bool {
-    let partition = &snapshot.partition;
+fn are_parted(cluster: &ClusterView, from: NodeId, to: NodeId) -> bool {
+    let partition = &cluster.partition;
     !partition.is_empty()
         && !partition
             .iter()
@@ -109,14 +109,14 @@ fn are_parted(snapshot: &Snapshot, from: NodeId, to: NodeId) -> bool {
 }
 
 /// Returns the message for a server that doesn't exist.
-pub(crate) fn missing_server(snapshot: &Snapshot, names: &Names, id: NodeId) -> String {
+pub(crate) fn missing_server(cluster: &ClusterView, names: &ServerNames, id: NodeId) -> String {
     // Own names have no range. One of them can also be the usual name of the server that is missing.
     if !names.is_empty() {
-        let servers = list_of(names, snapshot.nodes.iter().map(|node| &node.id));
+        let servers = list_of(names, cluster.nodes.iter().map(|node| &node.id));
         return format!("There is no server {}. The servers are {servers}", id.number());
     }
 
-    match (snapshot.nodes.first(), snapshot.nodes.last()) {
+    match (cluster.nodes.first(), cluster.nodes.last()) {
         (Some(first), Some(last)) if first.id != last.id => {
             format!("There is no {id}. The servers are {} to {}", first.id, last.id)
         }

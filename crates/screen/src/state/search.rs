@@ -5,7 +5,7 @@ use tui_input::Input;
 
 /// A question, and what was found for it.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Search {
+pub(crate) struct SearchSession {
     pub(crate) input: Input,
     /// The best one is first.
     pub(crate) results: Vec<SearchResult>,
@@ -25,13 +25,13 @@ pub(crate) struct SearchResult {
     /// Further lines, which are shown while it is selected.
     pub(crate) details: Vec<String>,
     /// The effect of choosing it.
-    pub(crate) link: Option<Link>,
+    pub(crate) link: Option<ResultLink>,
 }
 
 /// The effect of choosing a result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Link {
+pub(crate) enum ResultLink {
     /// Runs this command, which opens a slide, a step or a scene.
     Opens(String),
     /// Types this beginning into the palette. A search never changes the cluster by itself.

@@ -19,7 +19,7 @@ pub enum Servers {
 
 /// Condition for an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Need {
+enum ActionRequirement {
     Nothing,
     RunningServers,
     Simulator,
@@ -29,9 +29,9 @@ impl Servers {
     /// Returns true if the user can do this with these servers.
     pub fn allow(self, action: &Action) -> bool {
         match need_of(action) {
-            Need::Nothing => true,
-            Need::RunningServers => self != Self::Recorded,
-            Need::Simulator => self == Self::Simulated,
+            ActionRequirement::Nothing => true,
+            ActionRequirement::RunningServers => self != Self::Recorded,
+            ActionRequirement::Simulator => self == Self::Simulated,
         }
     }
 
@@ -63,10 +63,12 @@ pub(crate) fn needs_key_value(action: &Action) -> bool {
     matches!(action, Action::Grade | Action::Share(_) | Action::Learn(_))
 }
 
-fn need_of(action: &Action) -> Need {
+fn need_of(action: &Action) -> ActionRequirement {
     match action {
         Action::Do(command) => need_of_command(command),
-        Action::ProposeNext | Action::Propose { .. } | Action::Ask(Question::Propose) => Need::RunningServers,
+        Action::ProposeNext | Action::Propose { .. } | Action::Ask(Question::Propose) => {
+            ActionRequirement::RunningServers
+        }
         Action::Ask(
             Question::Partition
             | Question::Link { .. }
@@ -105,12 +107,12 @@ fn need_of(action: &Action) -> Need {
         | Action::Student(_)
         | Action::HandIn
         | Action::Grade
-        | Action::Answer(..) => Need::Simulator,
-        _ => Need::Nothing,
+        | Action::Answer(..) => ActionRequirement::Simulator,
+        _ => ActionRequirement::Nothing,
     }
 }
 
-fn need_of_command(command: &Command) -> Need {
+fn need_of_command(command: &Command) -> ActionRequirement {
     match command {
         Command::Propose { .. }
         | Command::Read { .. }
@@ -120,8 +122,8 @@ fn need_of_command(command: &Command) -> Need {
         | Command::Promote(_)
         | Command::ForcePromote(_)
         | Command::Demote(_)
-        | Command::Remove(_) => Need::RunningServers,
+        | Command::Remove(_) => ActionRequirement::RunningServers,
         Command::Via { command, .. } => need_of_command(command),
-        _ => Need::Simulator,
+        _ => ActionRequirement::Simulator,
     }
 }

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use raft_consensus::__private::is_plain_figure_2;
 use raft_consensus::types::{Entries, LogIndex, Message, NodeId, Payload, VirtualTime};
 use raft_simulator::__private::detail_with_names;
-use raft_simulator::__private::explain::{Fact, Misstep, Outlook, list_of};
-use raft_simulator::__private::story::{Outcome, Request, Sentence, Status};
+use raft_simulator::__private::explain::{ClusterOutlook, StoryEvent, UnsafeStep, list_of};
+use raft_simulator::__private::story::{RequestStatus, RowContent, StyledSentence, TrackedRequest};
 use raft_simulator::check::Property;
 use raft_simulator::playground::{
     BarEnd, ClientBar, Condition, MessageId, MessageView, NodeView, RoleView, Whereabouts,
@@ -15,26 +15,26 @@ use raft_simulator::playground::{
 
 use super::overlay::Overlay;
 use super::servers::Servers;
-use super::view::{Pace, Scene, Selection};
+use super::view::{Pace, PaneInput, Selection};
 use crate::cluster::harm;
 use crate::cluster::session::Banner;
 use crate::cluster::speed::is_routine;
-use crate::describe::beginner::Vocabulary;
-use crate::describe::election::{self, Contest};
-use crate::describe::face::Face;
-use crate::describe::groups::{Cut, Group, cut_links, groups};
-use crate::describe::verdict::Verdict;
+use crate::describe::beginner::LearnerVocabulary;
+use crate::describe::card_texts::CardTexts;
+use crate::describe::election::{self, ElectionContest};
+use crate::describe::groups::{CutLink, PartitionGroup, cut_links, groups};
+use crate::describe::verdict::ObserverRemark;
 use crate::describe::why::subject;
 use crate::describe::{content, message, request, server, situation};
 
-impl<'a> Scene<'a> {
+impl<'a> PaneInput<'a> {
     /// Returns what is possible at the shown moment.
-    pub(crate) fn outlook(&self) -> Outlook<'a> {
+    pub(crate) fn outlook(&self) -> ClusterOutlook<'a> {
         self.story.outlook(self.snapshot)
     }
 
     /// Returns the groups of the partition, or of the one that the user is drafting.
-    pub(crate) fn groups(&self) -> Vec<Group> {
+    pub(crate) fn groups(&self) -> Vec<PartitionGroup> {
         let draft = self.view.draft();
         let partition = draft.map_or(&self.snapshot.partition, |draft| &draft.groups);
         let is_plain = |node: &NodeView| {
@@ -53,10 +53,10 @@ impl<'a> Scene<'a> {
         let is_early = self.view.vocabulary().is_some_and(|knows| !knows.has("majority"));
         // A note can ask who votes, unless all do.
         if is_early || !(tells_majority || do_all_vote) {
-            return groups.into_iter().map(Group::uncounted).collect();
+            return groups.into_iter().map(PartitionGroup::uncounted).collect();
         }
         if self.is_level() {
-            return groups.into_iter().map(Group::plain).collect();
+            return groups.into_iter().map(PartitionGroup::plain).collect();
         }
         groups
     }
@@ -72,7 +72,7 @@ impl<'a> Scene<'a> {
     }
 
     /// Returns the links that are cut within a group.
-    pub(crate) fn cut_links(&self) -> Vec<Cut> {
+    pub(crate) fn cut_links(&self) -> Vec<CutLink> {
         cut_links(self.snapshot)
     }
 
@@ -126,8 +126,8 @@ impl<'a> Scene<'a> {
             return 0;
         };
 
-        let deciding = self.deciding().unwrap_or_default();
-        let pointed = deciding.indices().chain(self.view.finger().flatten());
+        let decision_display = self.decision_display().unwrap_or_default();
+        let pointed = decision_display.indices().chain(self.view.finger().flatten());
         let ends = self
             .snapshot
             .nodes
@@ -166,7 +166,7 @@ impl<'a> Scene<'a> {
             forms.extend(names.own_name(vote).map(|name| format!("✓{name}")));
             return forms;
         }
-        if details.is_empty() && self.story.played().is_own() && node.condition != Condition::Down {
+        if details.is_empty() && self.story.machine_vtable().is_own() && node.condition != Condition::Down {
             return content::state_or_progress(node);
         }
         if details.is_empty() && self.view.shows_values() {
@@ -192,47 +192,47 @@ impl<'a> Scene<'a> {
     }
 
     /// Returns what a server does not know about its own role.
-    pub(crate) fn verdict_on_role(&self, node: &NodeView) -> Option<Verdict> {
+    pub(crate) fn verdict_on_role(&self, node: &NodeView) -> Option<ObserverRemark> {
         if !self.shows_verdicts() {
             return None;
         }
         let name = || self.story.names().of(node.id);
-        let of_member = Verdict::of_member(node, self.snapshot, name());
-        Verdict::of_leader(node, self.snapshot, name()).or(of_member)
+        let of_member = ObserverRemark::of_member(node, self.snapshot, name());
+        ObserverRemark::of_leader(node, self.snapshot, name()).or(of_member)
     }
 
     /// Returns all that a server does not know about itself, the most important first.
-    pub(crate) fn verdicts(&self, node: &NodeView) -> Vec<Verdict> {
+    pub(crate) fn verdicts(&self, node: &NodeView) -> Vec<ObserverRemark> {
         if self.view.course.is_some() {
             return Vec::new();
         }
         let name = || self.story.names().of(node.id);
         let all = [
             self.verdict_on_role(node),
-            Verdict::of_clock(node, name()),
-            Verdict::of_backlog(node, name()),
+            ObserverRemark::of_clock(node, name()),
+            ObserverRemark::of_backlog(node, name()),
         ];
         all.into_iter().flatten().collect()
     }
 
     /// Returns what the client does not know about a request.
-    pub(crate) fn verdict_on_request(&self, bar: &ClientBar) -> Option<Verdict> {
+    pub(crate) fn verdict_on_request(&self, bar: &ClientBar) -> Option<ObserverRemark> {
         match self.mistake(bar) {
-            Some(mistake) => Some(Verdict::of_answer(bar, mistake)),
-            None => Verdict::of_write(bar, self.status_of(bar)?),
+            Some(mistake) => Some(ObserverRemark::of_answer(bar, mistake)),
+            None => ObserverRemark::of_write(bar, self.status_of(bar)?),
         }
     }
 
     /// Returns the texts of a server in the picture.
-    pub(crate) fn face(&self, node: &NodeView) -> Face {
+    pub(crate) fn face(&self, node: &NodeView) -> CardTexts {
         match self.view.vocabulary() {
-            Some(knows) => Face::for_learner(node, self.snapshot, knows, self.activity(node, knows)),
-            None => Face::of(node, self.snapshot, self.details(node)),
+            Some(knows) => CardTexts::for_learner(node, self.snapshot, knows, self.activity(node, knows)),
+            None => CardTexts::of(node, self.snapshot, self.details(node)),
         }
     }
 
     /// Returns what a server of the course is doing.
-    pub(crate) fn activity(&self, node: &NodeView, knows: &Vocabulary) -> String {
+    pub(crate) fn activity(&self, node: &NodeView, knows: &LearnerVocabulary) -> String {
         let electors = self.electors(node).and_then(|forms| forms.into_iter().next());
         electors.unwrap_or_else(|| knows.activity(node, self.snapshot))
     }
@@ -249,7 +249,7 @@ impl<'a> Scene<'a> {
         let passed = self.journey.passed(self.story.len());
         let (_, line) = subject::wins_before(self.story, passed)
             .find(|(winner, _)| (winner.id, winner.term) == (node.id, node.term))?;
-        let Fact::Won { votes, .. } = &self.story.meaning(line).fact else {
+        let StoryEvent::Won { votes, .. } = &self.story.meaning(line).event else {
             return None;
         };
 
@@ -265,34 +265,35 @@ impl<'a> Scene<'a> {
     }
 
     /// Returns the latest requests, as the Story knows them now.
-    fn told_requests(&self) -> impl Iterator<Item = &'a Request> + use<'a> {
+    fn told_requests(&self) -> impl Iterator<Item = &'a TrackedRequest> + use<'a> {
         self.story
-            .chronicle()
+            .history()
             .requests(self.journey.passed(self.story.len()))
     }
 
     /// Returns the write of the Story that a client has sent.
-    pub(crate) fn write_of(&self, bar: &ClientBar) -> Option<&'a Request> {
+    pub(crate) fn write_of(&self, bar: &ClientBar) -> Option<&'a TrackedRequest> {
         let (at, _) = *bar.tries.last().filter(|_| bar.way.is_none())?;
         self.told_requests()
             .find(|own| own.at == at && request::is_same_write(own, bar))
     }
 
     /// Returns what has become of a write. In the course and before a question, only its answer may tell.
-    pub(crate) fn status_of(&self, bar: &ClientBar) -> Option<Status> {
+    pub(crate) fn status_of(&self, bar: &ClientBar) -> Option<RequestStatus> {
         if !self.shows_verdicts() {
             return None;
         }
-        self.write_of(bar).map(Request::status)
+        self.write_of(bar).map(TrackedRequest::status)
     }
 
     /// States the situation in one sentence.
-    pub(crate) fn situation(&self) -> Sentence {
+    pub(crate) fn situation(&self) -> StyledSentence {
         let passed = self.journey.passed(self.story.len());
         situation::situation(self.snapshot, self.story, passed, &|position| {
-            let has_it = |own: &&Request| own.entry.as_ref().is_some_and(|entry| entry.position == position);
+            let has_it =
+                |own: &&TrackedRequest| own.entry.as_ref().is_some_and(|entry| entry.position == position);
             match self.told_requests().find(has_it)?.status() {
-                Status::Doomed if !self.shows_verdicts() => Some(Status::Waits),
+                RequestStatus::Doomed if !self.shows_verdicts() => Some(RequestStatus::Waits),
                 status => Some(status),
             }
         })
@@ -302,7 +303,7 @@ impl<'a> Scene<'a> {
     pub(crate) fn why_no_winner(&self) -> Option<String> {
         let reason = self
             .outlook()
-            .leaderless(self.story.chronicle(), self.journey.passed(self.story.len()))?;
+            .leaderless(self.story.history(), self.journey.passed(self.story.len()))?;
         Some(situation::obstacle(reason, self.story.names()))
     }
 
@@ -324,16 +325,16 @@ impl<'a> Scene<'a> {
     }
 
     /// Returns the step that the broken rule has allowed, if it has a name.
-    pub(crate) fn misstep(&self) -> Option<String> {
+    pub(crate) fn unsafe_step(&self) -> Option<String> {
         let row = subject::violation(self.story, self.journey.passed(self.story.len()))?;
-        let Outcome::Violation(violation) = self.story.rows().all()[row].latest() else {
+        let RowContent::Violation(violation) = self.story.rows().all()[row].latest() else {
             return None;
         };
-        let misstep = violation
-            .misstep
+        let unsafe_step = violation
+            .unsafe_step
             .as_ref()
-            .filter(|own| !matches!(own, Misstep::Other(_)));
-        misstep.map(|own| own.words(self.story.names()))
+            .filter(|own| !matches!(own, UnsafeStep::Other(_)));
+        unsafe_step.map(|own| own.words(self.story.names()))
     }
 
     /// Returns why the answer to a request is wrong, or `None` if it is not known to be.
@@ -414,10 +415,10 @@ impl<'a> Scene<'a> {
 
     /// Returns how many of these servers ask for votes. The texts of the course speak of single messages, so
     /// it draws all of them.
-    pub(crate) fn contest(&self, servers: &BTreeSet<NodeId>) -> Contest {
+    pub(crate) fn contest(&self, servers: &BTreeSet<NodeId>) -> ElectionContest {
         match self.view.course {
-            Some(_) => Contest::None,
-            None => Contest::of(servers, self.snapshot),
+            Some(_) => ElectionContest::None,
+            None => ElectionContest::of(servers, self.snapshot),
         }
     }
 
@@ -449,7 +450,7 @@ impl<'a> Scene<'a> {
             return false;
         };
 
-        let is_taught = |knows: &Vocabulary| knows.has("committed") && !knows.has("partition");
+        let is_taught = |knows: &LearnerVocabulary| knows.has("committed") && !knows.has("partition");
         let learns = |to: &NodeView| to.is_up() && to.commit < request.commit.min(request.previous.index);
         self.view.vocabulary().is_some_and(is_taught)
             && is_routine(message, self.snapshot)
@@ -477,7 +478,7 @@ impl<'a> Scene<'a> {
                 }
                 other => message::carried(other, |index, entry| match self.snapshot.node(envelope.from) {
                     Some(sender) => content::in_log(&sender.log, index, entry, self.story),
-                    None => content::entry(entry, self.story.played(), self.story.names()),
+                    None => content::entry(entry, self.story.machine_vtable(), self.story.names()),
                 }),
             },
         }

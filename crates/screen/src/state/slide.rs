@@ -1,7 +1,8 @@
 //! The slide that the audience sees.
 
-use raft_play_files::__private::lessons::{
-    Backdrop, Block, Choice, Heading, Look, Part, Slide, Span, Verdict, blocks_of_note,
+use raft_play_files::__private::slides::{
+    ChoiceVerdict, ClusterVisibility, LecturePart, LectureSlide, PartHeading, QuestionChoice, TextBlock,
+    TextSpan, TextStyle, blocks_of_note,
 };
 
 use super::view::View;
@@ -13,7 +14,7 @@ const TITLE_LETTERS: usize = 120;
 
 /// A position in a lecture.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Position {
+pub(crate) struct SlidePosition {
     /// The scene, by index.
     pub(crate) scene: usize,
     /// The note, by index.
@@ -24,18 +25,18 @@ pub(crate) struct Position {
 
 /// The answer that a student has chosen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Chosen {
+pub(crate) struct ChosenAnswer {
     /// The slide with the question, before it was played.
-    pub(crate) at: Position,
+    pub(crate) at: SlidePosition,
     /// The choice, by index.
     pub(crate) choice: usize,
 }
 
 /// All slides of a lecture or a lesson.
 #[derive(Clone, Copy)]
-pub(crate) struct Slides<'a> {
+pub(crate) struct LectureSlides<'a> {
     pub(crate) title: &'a str,
-    pub(crate) parts: &'a [Part],
+    pub(crate) parts: &'a [LecturePart],
     /// True if the audience counts each part as one slide.
     pub(crate) is_deck: bool,
 }
@@ -44,7 +45,7 @@ pub(crate) struct Slides<'a> {
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(crate) struct ShownSlide {
-    pub(crate) at: Position,
+    pub(crate) at: SlidePosition,
     pub(crate) title: Option<String>,
     /// The title of the whole lecture.
     pub(crate) lecture: String,
@@ -54,12 +55,12 @@ pub(crate) struct ShownSlide {
     pub(crate) label: String,
     /// The same for the last slide.
     pub(crate) last_label: String,
-    pub(crate) blocks: Vec<Block>,
+    pub(crate) blocks: Vec<TextBlock>,
     /// The texts that take the same place before or after it, so that the cluster stays still.
-    pub(crate) neighbours: Vec<Vec<Block>>,
+    pub(crate) neighbours: Vec<Vec<TextBlock>>,
     /// The text of its last step, if it has later ones.
-    pub(crate) whole: Option<Vec<Block>>,
-    pub(crate) backdrop: Backdrop,
+    pub(crate) whole: Option<Vec<TextBlock>>,
+    pub(crate) visibility: ClusterVisibility,
     /// True if it has only a title or a statement, or opens the lecture. Its text is centred then.
     pub(crate) is_cover: bool,
     /// True if its text is that of a scene's note, in which a page makes buttons of keys.
@@ -83,25 +84,25 @@ impl ShownSlide {
     }
 }
 
-impl Slides<'_> {
+impl LectureSlides<'_> {
     /// Returns the content at a position.
-    pub(crate) fn shown(&self, at: Position, chosen: Option<Chosen>) -> ShownSlide {
+    pub(crate) fn shown(&self, at: SlidePosition, chosen: Option<ChosenAnswer>) -> ShownSlide {
         let part = &self.parts[at.scene];
         let slide = &part.slides[at.note];
         let chosen = chosen.filter(|chosen| chosen.at.scene == at.scene);
         let blocks = blocks_at(part, at, chosen);
 
         let is_first_level = part.heading.as_ref().is_some_and(|heading| heading.level == 1);
-        let backdrop = if at.is_played && slide.plays() {
-            Backdrop::Shown
+        let visibility = if at.is_played && slide.plays() {
+            ClusterVisibility::Shown
         } else {
-            slide.backdrop
+            slide.visibility
         };
         let may_be_cover = part.heading.is_none() || (at.scene == 0 && is_first_level);
         let is_cover = blocks.is_empty() || (may_be_cover && is_brief(&blocks));
 
         let last = part.slides.len() - 1;
-        let continues = |later: &&Slide| match (&later.blocks, &slide.blocks) {
+        let continues = |later: &&LectureSlide| match (&later.blocks, &slide.blocks) {
             (Some(later), Some(own)) => later.start == own.start && later.end > own.end,
             _ => false,
         };
@@ -117,9 +118,9 @@ impl Slides<'_> {
             lecture: self.title.to_owned(),
             number: self.number(at),
             blocks,
-            whole: whole.map(|_| blocks_at(part, Position { note: last, ..at }, None)),
-            backdrop,
-            is_cover: is_cover && backdrop == Backdrop::Hidden,
+            whole: whole.map(|_| blocks_at(part, SlidePosition { note: last, ..at }, None)),
+            visibility,
+            is_cover: is_cover && visibility == ClusterVisibility::Hidden,
             is_note: slide.blocks.is_none(),
             hides_counts: slide.is_authored,
             ..ShownSlide::default()
@@ -127,7 +128,7 @@ impl Slides<'_> {
     }
 
     /// Returns the texts of a part that can be captions.
-    pub(crate) fn captions(&self, scene: usize) -> Vec<Vec<Block>> {
+    pub(crate) fn captions(&self, scene: usize) -> Vec<Vec<TextBlock>> {
         let part = &self.parts[scene];
         let mut captions = Vec::new();
         for (note, slide) in part.slides.iter().enumerate() {
@@ -139,7 +140,7 @@ impl Slides<'_> {
                 continue;
             }
 
-            let mut at = Position {
+            let mut at = SlidePosition {
                 scene,
                 note,
                 is_played: false,
@@ -153,49 +154,50 @@ impl Slides<'_> {
     }
 
     /// Returns the choices at a position, if a student can be right or wrong there.
-    pub(crate) fn open_choices(&self, at: Position) -> Option<&[Choice]> {
+    pub(crate) fn open_choices(&self, at: SlidePosition) -> Option<&[QuestionChoice]> {
         let part = &self.parts[at.scene];
         let (_, choices) = question_of(part, at.note).filter(|_| !at.is_played)?;
         choices.iter().any(|choice| choice.is_right).then_some(choices)
     }
 
-    fn number(&self, at: Position) -> (usize, usize) {
+    fn number(&self, at: SlidePosition) -> (usize, usize) {
         if self.is_deck {
             return (at.scene + 1, self.parts.len());
         }
-        let count = |parts: &[Part]| parts.iter().map(|part| part.slides.len()).sum::<usize>();
+        let count = |parts: &[LecturePart]| parts.iter().map(|part| part.slides.len()).sum::<usize>();
         (count(&self.parts[..at.scene]) + at.note + 1, count(self.parts))
     }
 }
 
 /// True if a text can be above the cluster, provided that it needs few lines.
-pub(crate) fn is_caption(blocks: &[Block]) -> bool {
-    let has_picture =
-        |block: &Block| matches!(block, Block::Paragraph(text) if text.iter().any(Span::is_picture));
+pub(crate) fn is_caption(blocks: &[TextBlock]) -> bool {
+    let has_picture = |block: &TextBlock| matches!(block, TextBlock::Paragraph(text) if text.iter().any(TextSpan::is_picture));
     blocks.len() <= CAPTION_BLOCKS && blocks.iter().all(|block| block.is_prose() && !has_picture(block))
 }
 
-fn is_title(heading: &Heading) -> bool {
+fn is_title(heading: &PartHeading) -> bool {
     heading.text.chars().nth(TITLE_LETTERS).is_none()
 }
 
 /// True for a few short paragraphs and headings.
-fn is_brief(blocks: &[Block]) -> bool {
+fn is_brief(blocks: &[TextBlock]) -> bool {
     const BYTES: usize = 160;
 
-    let bytes = |span: &Span| match span {
-        Span::Words(words, _) => words.len(),
-        Span::Break | Span::Picture(_) => 0,
+    let bytes = |span: &TextSpan| match span {
+        TextSpan::Words(words, _) => words.len(),
+        TextSpan::Break | TextSpan::Picture(_) => 0,
     };
-    let is_short = |block: &Block| match block {
-        Block::Heading(text) | Block::Paragraph(text) => text.iter().map(bytes).sum::<usize>() <= BYTES,
+    let is_short = |block: &TextBlock| match block {
+        TextBlock::Heading(text) | TextBlock::Paragraph(text) => {
+            text.iter().map(bytes).sum::<usize>() <= BYTES
+        }
         _ => false,
     };
     blocks.len() <= CAPTION_BLOCKS && blocks.iter().all(is_short)
 }
 
 /// Returns the number of a part's blocks that earlier slides have shown.
-fn seen_before(part: &Part, note: usize) -> usize {
+fn seen_before(part: &LecturePart, note: usize) -> usize {
     let earlier = part.slides[..note].iter().rev();
     earlier
         .filter_map(|slide| slide.blocks.as_ref())
@@ -205,17 +207,17 @@ fn seen_before(part: &Part, note: usize) -> usize {
 }
 
 /// Returns the last choices that are new on a slide, with their index among the part's blocks.
-fn question_of(part: &Part, note: usize) -> Option<(usize, &[Choice])> {
+fn question_of(part: &LecturePart, note: usize) -> Option<(usize, &[QuestionChoice])> {
     let end = part.slides[note].blocks.as_ref()?.end;
     (seen_before(part, note)..end)
         .rev()
         .find_map(|place| match &part.blocks[place] {
-            Block::Choices(choices) => Some((place, &choices[..])),
+            TextBlock::Choices(choices) => Some((place, &choices[..])),
             _ => None,
         })
 }
 
-fn blocks_at(part: &Part, at: Position, chosen: Option<Chosen>) -> Vec<Block> {
+fn blocks_at(part: &LecturePart, at: SlidePosition, chosen: Option<ChosenAnswer>) -> Vec<TextBlock> {
     let slide = &part.slides[at.note];
     let Some(range) = slide.blocks.clone() else {
         let answer = slide.note.then.as_ref().filter(|_| at.is_played);
@@ -230,7 +232,7 @@ fn blocks_at(part: &Part, at: Position, chosen: Option<Chosen>) -> Vec<Block> {
     };
     let mut blocks = part.blocks[range.clone()].to_vec();
     for (place, block) in (range.start..answered).zip(&mut blocks) {
-        if let Block::Choices(choices) = block {
+        if let TextBlock::Choices(choices) = block {
             let own = asked.filter(|((question, _), _)| *question == place);
             mark(choices, own.map(|(_, chosen)| chosen.choice));
         }
@@ -246,43 +248,43 @@ fn blocks_at(part: &Part, at: Position, chosen: Option<Chosen>) -> Vec<Block> {
         .as_ref()
         .filter(|heading| range.start == 0 && !is_title(heading))
     {
-        blocks.insert(0, Block::Heading(vec![Span::plain(&heading.text)]));
+        blocks.insert(0, TextBlock::Heading(vec![TextSpan::plain(&heading.text)]));
     }
     blocks
 }
 
-fn mark(choices: &mut [Choice], chosen: Option<usize>) {
+fn mark(choices: &mut [QuestionChoice], chosen: Option<usize>) {
     for (place, choice) in choices.iter_mut().enumerate() {
         choice.verdict = if choice.is_right {
-            Some(Verdict::Right)
+            Some(ChoiceVerdict::Right)
         } else {
-            (chosen == Some(place)).then_some(Verdict::Wrong)
+            (chosen == Some(place)).then_some(ChoiceVerdict::Wrong)
         };
     }
 }
 
 /// Returns the solution of a question, after a word on the student's choice.
-fn verdict_on(chosen: Option<(usize, bool)>, solution: &str) -> Vec<Span> {
+fn verdict_on(chosen: Option<(usize, bool)>, solution: &str) -> Vec<TextSpan> {
     let span = |words: String, verdict| {
-        let look = Look {
+        let style = TextStyle {
             verdict: Some(verdict),
-            ..Look::default()
+            ..TextStyle::default()
         };
-        Span::Words(words, look)
+        TextSpan::Words(words, style)
     };
 
     let own = chosen.map(|(place, is_right)| match ('A'..='Z').nth(place) {
-        Some(letter) if !is_right => span(format!("✗ Not {letter}. "), Verdict::Wrong),
-        Some(_) | None => span("✓ Right: ".to_owned(), Verdict::Right),
+        Some(letter) if !is_right => span(format!("✗ Not {letter}. "), ChoiceVerdict::Wrong),
+        Some(_) | None => span("✓ Right: ".to_owned(), ChoiceVerdict::Right),
     });
     own.into_iter()
-        .chain([span(format!("{solution} "), Verdict::Right)])
+        .chain([span(format!("{solution} "), ChoiceVerdict::Right)])
         .collect()
 }
 
-fn begin_with(blocks: &mut Vec<Block>, spans: Vec<Span>) {
+fn begin_with(blocks: &mut Vec<TextBlock>, spans: Vec<TextSpan>) {
     match blocks.first_mut() {
-        Some(Block::Paragraph(text)) => drop(text.splice(..0, spans)),
-        _ => blocks.insert(0, Block::Paragraph(spans)),
+        Some(TextBlock::Paragraph(text)) => drop(text.splice(..0, spans)),
+        _ => blocks.insert(0, TextBlock::Paragraph(spans)),
     }
 }

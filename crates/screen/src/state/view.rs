@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, NodeId};
-use raft_play_files::__private::lessons::{INCLUDED, lecture_title};
+use raft_play_files::__private::slides::{INCLUDED, lecture_title};
 use raft_play_files::lesson::CommandKind;
 use raft_play_files::save::topic;
 use raft_play_files::save::topic::About;
-use raft_simulator::playground::{ClientBar, ClientsView, DiskRecords, Snapshot};
+use raft_simulator::playground::{ClientBar, ClientsView, ClusterView, DiskRecords};
 use tui_input::Input;
 
 use super::action::Action;
@@ -21,13 +21,15 @@ use crate::cluster::position::Journey;
 use crate::cluster::session::Banner;
 use crate::cluster::speed::Speed;
 use crate::cluster::story::{Step, Story};
-use crate::describe::beginner::Vocabulary;
+use crate::describe::beginner::LearnerVocabulary;
+#[expect(deprecated, reason = "released names stay")]
+pub use crate::released::renamed::Scene;
 
 /// The cluster, its story and the view: the main part of a picture.
 #[derive(Clone, Copy, Debug)]
-pub struct Scene<'a> {
+pub struct PaneInput<'a> {
     /// The state of the cluster.
-    pub snapshot: &'a Snapshot,
+    pub snapshot: &'a ClusterView,
     /// The known story, oldest line first. It leaves out heartbeats.
     pub story: &'a Story,
     /// The position in time.
@@ -189,22 +191,19 @@ impl View {
     /// Returns the current speed. The automatic speed is higher if the current note waits for
     /// something that takes long. In presentations it is lower while important messages are in
     /// flight, because an audience needs more time to find them.
-    pub fn speed_now(&self, snapshot: &Snapshot) -> Speed {
+    pub fn speed_now(&self, cluster: &ClusterView) -> Speed {
         let note = self
             .notes
             .steps
             .get(self.notes.current)
             .filter(|_| self.speed == Speed::Auto);
         let awaited = note.and_then(|note| note.until.as_ref());
-        let seconds = awaited.map_or(0, |condition| condition.expected_time(snapshot).as_secs());
-        let is_first_screen = self.welcomes && snapshot.nodes.iter().all(|node| node.term.number() == 0);
+        let seconds = awaited.map_or(0, |condition| condition.expected_time(cluster).as_secs());
+        let is_first_screen = self.welcomes && cluster.nodes.iter().all(|node| node.term.number() == 0);
         let denominator = match seconds {
             // A newcomer reads the screen before the first election.
             0 if is_first_screen && self.speed == Speed::Auto => 25,
-            0 if self.presents
-                && self.speed == Speed::Auto
-                && self.speed.ratio(snapshot) == Some((1, 40)) =>
-            {
+            0 if self.presents && self.speed == Speed::Auto && self.speed.ratio(cluster) == Some((1, 40)) => {
                 100
             }
             0 => return self.speed,
@@ -472,7 +471,7 @@ impl View {
     }
 
     /// Returns the words that the course has introduced. `None` outside of the course.
-    pub(crate) fn vocabulary(&self) -> Option<&Vocabulary> {
+    pub(crate) fn vocabulary(&self) -> Option<&LearnerVocabulary> {
         self.course.as_ref().map(|panel| &panel.knows)
     }
 
@@ -488,29 +487,29 @@ impl View {
 
     /// Returns the default target of a proposal: the selected server if it leads, else the leader
     /// with the highest term.
-    pub fn proposal_goal(&self, snapshot: &Snapshot) -> Option<NodeId> {
-        let leaders = snapshot.leaders();
+    pub fn proposal_goal(&self, cluster: &ClusterView) -> Option<NodeId> {
+        let leaders = cluster.leaders();
         let leads = |id: &NodeId| leaders.iter().any(|leader| leader.id == *id);
-        let selected = self.selected(snapshot).filter(leads);
+        let selected = self.selected(cluster).filter(leads);
         selected.or(leaders.first().map(|leader| leader.id))
     }
 
     /// Returns the selected server, or `None` if there are no servers.
-    pub fn selected(&self, snapshot: &Snapshot) -> Option<NodeId> {
-        let leader = || self.followed_leader(snapshot);
-        let first = || snapshot.nodes.first().map(|node| node.id);
+    pub fn selected(&self, cluster: &ClusterView) -> Option<NodeId> {
+        let leader = || self.followed_leader(cluster);
+        let first = || cluster.nodes.first().map(|node| node.id);
         match self.selection {
-            Selection::Node(id) if snapshot.node(id).is_some() => Some(id),
+            Selection::Node(id) if cluster.node(id).is_some() => Some(id),
             Selection::Node(_) | Selection::Leader => leader().or_else(first),
         }
     }
 
     /// Returns the leader that the selection follows. While two servers lead, this is the one that
     /// was followed before.
-    pub fn followed_leader(&self, snapshot: &Snapshot) -> Option<NodeId> {
-        let leaders = snapshot.leaders();
+    pub fn followed_leader(&self, cluster: &ClusterView) -> Option<NodeId> {
+        let leaders = cluster.leaders();
         let leads = |id: &NodeId| leaders.iter().any(|leader| leader.id == *id);
-        let last = self.last_leader.filter(|id| snapshot.node(*id).is_some());
+        let last = self.last_leader.filter(|id| cluster.node(*id).is_some());
         let newest = leaders.first().map(|leader| leader.id);
         last.filter(leads).or(newest).or(last)
     }

@@ -5,16 +5,16 @@ use std::path::PathBuf;
 
 use raft_consensus::RuleSet;
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::Labels;
+use raft_play_files::__private::LogLabels;
 use raft_play_files::save;
 use raft_play_files::save::Save;
 use raft_play_files::save::share::Begun;
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::__private::{Played, begin_world, restore_world};
+use raft_simulator::__private::{MachineVtable, begin_world, restore_world};
 use raft_simulator::playground::{HostKind, Program, Settings, WorldOptions};
 
 use super::error::FileError;
-use super::files::Opened;
+use super::files::OpenedCluster;
 use super::open::{NODES, OpenError};
 use super::simulated::Desk;
 use crate::cluster::progress::Watcher;
@@ -28,7 +28,7 @@ pub struct DataFolder {
     /// The rules that the servers keep.
     pub rules: RuleSet,
     /// The labels of the typed logs that founded it.
-    pub labels: Option<Labels>,
+    pub labels: Option<LogLabels>,
 }
 
 impl From<PathBuf> for DataFolder {
@@ -62,12 +62,18 @@ pub fn blank_desk<S>(store: S, host: HostKind) -> Desk<S> {
 
 /// Starts a cluster of the key-value store that no screen shows.
 pub fn cluster_at(begun: &Begun) -> Result<NarratedWorld<KeyValue>, OpenError> {
-    Ok(begin_with(Played::key_value(), begun, BTreeMap::new(), HostKind::Inline)?.world)
+    Ok(begin_with(
+        MachineVtable::key_value(),
+        begun,
+        BTreeMap::new(),
+        HostKind::Inline,
+    )?
+    .world)
 }
 
 /// Returns the command that runs the same cluster from its beginning without a screen.
-pub(crate) fn headless_of(played: &Played, begun: &Begun) -> String {
-    format!("{} run {}", played.program, arguments(begun))
+pub(crate) fn headless_of(vtable: &MachineVtable, begun: &Begun) -> String {
+    format!("{} run {}", vtable.program, arguments(begun))
 }
 
 /// Returns the arguments that name a start.
@@ -81,11 +87,11 @@ pub(super) fn arguments(begun: &Begun) -> String {
 
 /// Starts a run from its starting point. The user's programs are the servers of a new cluster.
 pub(crate) fn begin_with<M: Inspect + Default>(
-    played: &'static Played,
+    vtable: &'static MachineVtable,
     begun: &Begun,
     programs: BTreeMap<NodeId, Box<dyn Program>>,
     host: HostKind,
-) -> Result<Opened<NarratedWorld<M>>, FileError> {
+) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
     let save = match begun {
         Begun::Fresh { nodes, seed } => {
             let options = WorldOptions {
@@ -95,25 +101,25 @@ pub(crate) fn begin_with<M: Inspect + Default>(
                 host,
                 data_dir: None,
             };
-            let world = begin_world(played, options, programs)?;
-            return Ok(Opened::bare(NarratedWorld::from_the_start(world)));
+            let world = begin_world(vtable, options, programs)?;
+            return Ok(OpenedCluster::bare(NarratedWorld::from_the_start(world)));
         }
         Begun::Shipped(name) => {
             save::shipped(name).ok_or_else(|| FileError::UnknownScene(name.clone()))??
         }
         Begun::Save(save) => (**save).clone(),
     };
-    opened(played, save, host)
+    opened(vtable, save, host)
 }
 
 /// Creates a cluster that continues a save.
 pub(super) fn opened<M: Inspect + Default>(
-    played: &'static Played,
+    vtable: &'static MachineVtable,
     save: Save,
     host: HostKind,
-) -> Result<Opened<NarratedWorld<M>>, FileError> {
-    let world = restore_world(played, save.image, host, None)?;
-    Ok(Opened {
+) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
+    let world = restore_world(vtable, save.image, host, None)?;
+    Ok(OpenedCluster {
         world: NarratedWorld::from_here(world).followed_by(save.then),
         title: save.title,
         notes: save.notes,

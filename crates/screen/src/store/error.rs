@@ -2,8 +2,8 @@
 
 use std::path::PathBuf;
 
-use raft_play_files::__private::OtherFormat;
-use raft_play_files::__private::lessons::WriteError;
+use raft_play_files::__private::WrongExtensionError;
+use raft_play_files::__private::slides::LessonWriteError;
 use raft_play_files::save::script::FormatError;
 use raft_play_files::save::share::ShareError;
 use raft_play_files::save::{DocumentError, SaveError};
@@ -39,9 +39,9 @@ pub(crate) enum FileError {
     #[error("the script was not saved: {0}")]
     Script(FormatError),
     #[error(transparent)]
-    OtherFormat(#[from] OtherFormat),
+    OtherFormat(#[from] WrongExtensionError),
     #[error(transparent)]
-    Lesson(#[from] WriteError),
+    Lesson(#[from] LessonWriteError),
     #[error(transparent)]
     World(#[from] WorldError),
     #[error(transparent)]
@@ -81,7 +81,7 @@ pub(crate) enum FileError {
     #[error(transparent)]
     Task(#[from] TaskError),
     #[error(transparent)]
-    Unsupported(#[from] Unsupported),
+    Unsupported(#[from] UnsupportedError),
 }
 
 /// Why the current task refuses something.
@@ -120,7 +120,7 @@ pub(crate) enum TaskError {
     not(feature = "terminal"),
     allow(dead_code, reason = "only the terminal shows real clusters")
 )]
-pub(crate) enum Unsupported {
+pub(crate) enum UnsupportedError {
     #[error("{ONLY_KEY_VALUE}")]
     OwnMachine,
     #[error("a save can't contain your programs. To start again: {again}")]

@@ -1,4 +1,4 @@
-//! The one way in which the application reaches files: [`Saves`], [`Tasks`] and [`Exports`].
+//! The one way in which the application reaches files: [`SaveFiles`], [`TaskFiles`] and [`ExportFiles`].
 //!
 //! A `Desk` implements all methods, for simulated clusters. The defaults are for real clusters, which have no
 //! tasks, no past and no automatic saves.
@@ -10,18 +10,18 @@ use std::path::PathBuf;
 
 use raft_consensus::__private::AnyRule;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::lessons::{Finding, Lesson, Written};
-use raft_play_files::__private::{Attempt, Labels, labelled};
+use raft_play_files::__private::slides::{AuthorFinding, CompiledLecture, WrittenLesson};
+use raft_play_files::__private::{AttemptedCommands, LogLabels, labelled};
 use raft_play_files::homework::TaskText;
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::lesson::{CommandKind, Step};
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::TimedCommand;
 
-use super::error::{FileError, TaskError, Unsupported};
+use super::error::{FileError, TaskError, UnsupportedError};
 use super::host::Overwrite;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
@@ -33,18 +33,18 @@ use crate::state::assignment::Assignment;
 use crate::state::opening::Opening;
 use crate::state::overlay::TaskProgress;
 use crate::state::slide::ShownSlide;
-use crate::state::view::{OpenRow, Scene};
+use crate::state::view::{OpenRow, PaneInput};
 
 /// All files of a screen that shows clusters of the type `W`.
-pub(crate) trait Files<W>: Saves<W> + Tasks + Exports<W> {}
+pub(crate) trait ScreenFiles<W>: SaveFiles<W> + TaskFiles + ExportFiles<W> {}
 
-impl<W, F: Saves<W> + Tasks + Exports<W>> Files<W> for F {}
+impl<W, F: SaveFiles<W> + TaskFiles + ExportFiles<W>> ScreenFiles<W> for F {}
 
 /// Opens clusters, and keeps the user's work. It remembers where the current cluster came from.
-pub(crate) trait Saves<W> {
+pub(crate) trait SaveFiles<W> {
     /// Returns the state machine that the saves belong to.
-    fn played(&self) -> &'static Played {
-        Played::key_value()
+    fn played(&self) -> &'static MachineVtable {
+        MachineVtable::key_value()
     }
 
     /// Returns the saves that can be opened.
@@ -58,16 +58,16 @@ pub(crate) trait Saves<W> {
     }
 
     /// Opens a cluster, which becomes the current one. After a failure, the current one stays.
-    fn open(&mut self, source: Source) -> Result<Opened<W>, FileError>;
+    fn open(&mut self, source: ClusterSource) -> Result<OpenedCluster<W>, FileError>;
 
     /// Opens a save, but the current cluster stays the one that is saved and shared.
-    fn peek(&mut self, name: &str) -> Result<Opened<W>, FileError> {
-        Err(Unsupported::OpeningOverRealCluster(name.to_owned()).into())
+    fn peek(&mut self, name: &str) -> Result<OpenedCluster<W>, FileError> {
+        Err(UnsupportedError::OpeningOverRealCluster(name.to_owned()).into())
     }
 
     /// Returns a cluster at the start of the current cluster's past.
     fn begin_past(&self, _past: &Past) -> Result<W, FileError> {
-        Err(Unsupported::OnlySaves.into())
+        Err(UnsupportedError::OnlySaves.into())
     }
 
     /// Must be called when the past of the current cluster is recovered, or with `None` if it is given up.
@@ -114,7 +114,7 @@ pub(crate) trait Saves<W> {
 
     /// Writes the save named `previous`. Only a screen without [`Slots`](super::history::Slots) needs this.
     fn save_previous(&mut self, _run: &SavedRun) -> Result<(), FileError> {
-        Err(Unsupported::Writing.into())
+        Err(UnsupportedError::Writing.into())
     }
 
     /// Returns the sentence for the user who has left the screen.
@@ -131,7 +131,7 @@ pub(crate) trait Saves<W> {
     }
 
     /// Returns such warnings for the scenes of a lecture.
-    fn check_scene_files(&self, _lecture: &Lecture) -> Vec<Finding> {
+    fn check_scene_files(&self, _lecture: &Lecture) -> Vec<AuthorFinding> {
         Vec::new()
     }
 
@@ -146,7 +146,7 @@ pub(crate) trait Saves<W> {
     }
 
     /// Rehearses the text of a lesson's file. By default, it can open only included scenes.
-    fn read_lesson(&self, _name: &str, text: &str) -> Lesson {
+    fn read_lesson(&self, _name: &str, text: &str) -> CompiledLecture {
         super::lesson::read_shared(text)
     }
 
@@ -160,7 +160,7 @@ pub(crate) trait Saves<W> {
 }
 
 /// The task that the user is solving, and the progress in the course.
-pub(crate) trait Tasks {
+pub(crate) trait TaskFiles {
     /// Returns the time at which the current task ends, or `None` without a task.
     fn ends_at(&self) -> Option<VirtualTime> {
         None
@@ -177,7 +177,7 @@ pub(crate) trait Tasks {
     }
 
     /// Checks if the current task permits a line after `given` commands.
-    fn permits(&self, _attempt: Attempt<'_>, _given: usize) -> Result<(), FileError> {
+    fn permits(&self, _attempt: AttemptedCommands<'_>, _given: usize) -> Result<(), FileError> {
         Ok(())
     }
 
@@ -208,7 +208,7 @@ pub(crate) trait Tasks {
 }
 
 /// Gives a run to others, as a code or as a file. A method that writes a file returns its path.
-pub(crate) trait Exports<W> {
+pub(crate) trait ExportFiles<W> {
     /// Returns a share code for the cluster and its attached past, or `None` if they are too large.
     fn share_run(&mut self, _world: &mut W, _pose: Pose) -> Option<String> {
         None
@@ -230,17 +230,17 @@ pub(crate) trait Exports<W> {
 
     /// Writes a text.
     fn text(&mut self, _name: &str, _text: &str) -> Result<PathBuf, FileError> {
-        Err(Unsupported::Writing.into())
+        Err(UnsupportedError::Writing.into())
     }
 
     /// Writes a lesson, and the save that it starts from.
     fn lesson(
         &mut self,
         _name: &str,
-        _written: &Written,
+        _written: &WrittenLesson,
         _overwrite: Overwrite,
     ) -> Result<PathBuf, FileError> {
-        Err(Unsupported::OnlySaves.into())
+        Err(UnsupportedError::OnlySaves.into())
     }
 
     /// Writes a picture of the screen.
@@ -250,15 +250,15 @@ pub(crate) trait Exports<W> {
     fn diagram(
         &mut self,
         _name: &str,
-        _run: Rerun<'_>,
+        _run: RunToReplay<'_>,
         _stretch: (VirtualTime, VirtualTime),
     ) -> Result<PathBuf, FileError> {
-        Err(Unsupported::Writing.into())
+        Err(UnsupportedError::Writing.into())
     }
 
     /// Records a part of the run as an animated image or a terminal recording.
-    fn animation(&mut self, _name: &str, _run: Rerun<'_>, _shot: Shot) -> Result<PathBuf, FileError> {
-        Err(Unsupported::Writing.into())
+    fn animation(&mut self, _name: &str, _run: RunToReplay<'_>, _shot: Shot) -> Result<PathBuf, FileError> {
+        Err(UnsupportedError::Writing.into())
     }
 
     /// Shows the speaker notes of a lecture in another window.
@@ -277,7 +277,7 @@ pub(crate) struct OwnSave {
 }
 
 /// The origin of a cluster.
-pub(crate) enum Source {
+pub(crate) enum ClusterSource {
     /// A new cluster. Without a seed, it gets a random one.
     New { nodes: u64, seed: Option<u64> },
     /// The start of a share code.
@@ -292,15 +292,15 @@ pub(crate) enum Source {
     Student(String),
 }
 
-impl Source {
+impl ClusterSource {
     /// Returns a state without a past, with the labels of its typed logs.
-    pub(crate) fn state(save: Save, labels: Option<Labels>) -> Self {
+    pub(crate) fn state(save: Save, labels: Option<LogLabels>) -> Self {
         Self::Run(Box::new(labelled(save.into(), labels)))
     }
 }
 
 /// An opened cluster.
-pub(crate) struct Opened<W> {
+pub(crate) struct OpenedCluster<W> {
     pub(crate) world: W,
     pub(crate) title: Option<String>,
     pub(crate) notes: Vec<Step>,
@@ -308,7 +308,7 @@ pub(crate) struct Opened<W> {
     pub(crate) pose: Option<Pose>,
 }
 
-impl<W> Opened<W> {
+impl<W> OpenedCluster<W> {
     /// Returns a cluster without a title or notes.
     pub(crate) const fn bare(world: W) -> Self {
         Self {
@@ -322,9 +322,9 @@ impl<W> Opened<W> {
 
 /// The current run, for a picture that is drawn by playing it again from its start.
 #[derive(Clone, Copy)]
-pub(crate) struct Rerun<'a> {
+pub(crate) struct RunToReplay<'a> {
     pub(crate) recording: Recording<'a>,
-    pub(crate) labels: Option<&'a Labels>,
+    pub(crate) labels: Option<&'a LogLabels>,
     /// The slide of a lecture or a lesson.
     pub(crate) slide: Option<&'a ShownSlide>,
 }
@@ -334,7 +334,7 @@ pub(crate) struct Screenshot<'a> {
     pub(crate) svg: &'a str,
     /// True if the host makes a PNG file of it. Only a browser can.
     pub(crate) becomes_png: bool,
-    pub(crate) scene: Scene<'a>,
+    pub(crate) pane_input: PaneInput<'a>,
     pub(crate) size: Size,
 }
 

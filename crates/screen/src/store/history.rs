@@ -68,9 +68,10 @@ pub trait Slots: Send + Sync {
 
 /// The hash of a save's text. It names one version of a piece of work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Version(u64);
+#[serde(rename = "Version")]
+pub(crate) struct SaveHash(u64);
 
-impl Version {
+impl SaveHash {
     #[expect(clippy::cast_possible_truncation, reason = "half of the hash is enough")]
     pub(crate) fn of(text: &str) -> Self {
         Self(digest(text) as u64)
@@ -79,31 +80,32 @@ impl Version {
 
 /// The description of a save in the history.
 #[derive(Debug, Serialize, Deserialize)]
-struct Label {
+#[serde(rename = "Label")]
+struct SaveLabel {
     /// `None` if the user has only watched.
-    work: Option<Version>,
+    work: Option<SaveHash>,
     date: String,
     title: String,
     summary: String,
 }
 
 /// A run to save.
-pub(crate) struct Piece {
+pub(crate) struct RunToSave {
     pub(crate) run: SavedRun,
     pub(crate) title: String,
     pub(crate) summary: String,
     /// False if the user has only watched.
     pub(crate) is_work: bool,
     /// The version that it replaces.
-    pub(crate) continues: Option<Version>,
+    pub(crate) continues: Option<SaveHash>,
 }
 
 /// The place of a saved run.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Kept {
+pub(crate) struct SaveSlot {
     /// `None` if it was not saved, because it has no work and `last` has.
     pub(crate) name: Option<&'static str>,
-    pub(crate) version: Option<Version>,
+    pub(crate) version: Option<SaveHash>,
 }
 
 /// Returns the name of a place in the history, from 0.
@@ -115,7 +117,7 @@ fn name_of(place: usize) -> String {
 }
 
 impl dyn Slots {
-    fn label(&self, name: &str) -> Option<Label> {
+    fn label(&self, name: &str) -> Option<SaveLabel> {
         let head = self.read(name, LABEL_BYTES)?;
         ron_options()
             .from_str(head.lines().next()?.strip_prefix(LABEL_START)?)
@@ -123,7 +125,7 @@ impl dyn Slots {
     }
 
     /// Returns the version of the work in an automatic save. `None` for any other name.
-    pub(crate) fn version(&self, name: &str) -> Option<Version> {
+    pub(crate) fn version(&self, name: &str) -> Option<SaveHash> {
         let is_automatic =
             [LAST, SPARE].contains(&name) || (0..PIECES_MAX).any(|place| name_of(place) == name);
         is_automatic.then(|| self.label(name))??.work
@@ -137,13 +139,13 @@ impl dyn Slots {
     }
 
     /// Returns the name that this version has in the history.
-    pub(crate) fn find(&self, version: Version) -> Option<String> {
+    pub(crate) fn find(&self, version: SaveHash) -> Option<String> {
         self.names()
             .find(|name| self.label(name).is_some_and(|label| label.work == Some(version)))
     }
 
     /// True if this version is saved.
-    pub(crate) fn has(&self, version: Version) -> bool {
+    pub(crate) fn has(&self, version: SaveHash) -> bool {
         [LAST, SPARE]
             .iter()
             .any(|name| self.version(name) == Some(version))
@@ -155,10 +157,10 @@ impl dyn Slots {
         let last = [LAST, SPARE].into_iter().filter(|name| self.size(name).is_some());
         let row = |name: String| {
             let (title, origin) = match self.label(&name) {
-                Some(Label {
+                Some(SaveLabel {
                     title, summary, date, ..
                 }) if title.is_empty() => (summary, date),
-                Some(Label {
+                Some(SaveLabel {
                     title, summary, date, ..
                 }) => (format!("{title}: {summary}"), date),
                 None => (String::new(), "earlier release".to_owned()),
@@ -173,28 +175,28 @@ impl dyn Slots {
     }
 
     /// Saves a run as `last`. If that fails, the history is as before.
-    pub(crate) fn keep(&self, piece: &Piece) -> Result<Kept, String> {
-        let body = piece
+    pub(crate) fn keep(&self, to_save: &RunToSave) -> Result<SaveSlot, String> {
+        let body = to_save
             .run
             .text(self.limits().0.saturating_sub(LABEL_BYTES as u64))
             .map_err(|error| error.to_string())?;
-        let label = Label {
-            work: piece.is_work.then(|| Version::of(&body)),
+        let label = SaveLabel {
+            work: to_save.is_work.then(|| SaveHash::of(&body)),
             date: self.date(),
-            title: piece.title.chars().take(TITLE_CHARS).collect(),
-            summary: piece.summary.clone(),
+            title: to_save.title.chars().take(TITLE_CHARS).collect(),
+            summary: to_save.summary.clone(),
         };
         let line = ron_options()
             .to_string(&label)
             .map_err(|error| error.to_string())?;
         let _lock = self.lock();
-        let (name, has_other_work) = match self.has_other_work(LAST, piece) {
+        let (name, has_other_work) = match self.has_other_work(LAST, to_save) {
             Some(has_other_work) => (LAST, has_other_work),
             // A save that can't be read stays where its own program looks for it.
-            None => (SPARE, self.has_other_work(SPARE, piece).unwrap_or(true)),
+            None => (SPARE, self.has_other_work(SPARE, to_save).unwrap_or(true)),
         };
-        if has_other_work && !piece.is_work {
-            return Ok(Kept {
+        if has_other_work && !to_save.is_work {
+            return Ok(SaveSlot {
                 name: None,
                 version: None,
             });
@@ -209,7 +211,7 @@ impl dyn Slots {
             // If this fails too, the other work is still in the history.
             let _ = self.rename(&name_of(0), name);
         }
-        let replaced = piece
+        let replaced = to_save
             .continues
             .filter(|_| written.is_ok())
             .and_then(|version| self.find(version));
@@ -219,29 +221,29 @@ impl dyn Slots {
         if is_moved || replaced.is_some() {
             self.tidy();
         }
-        written.map(|()| Kept {
+        written.map(|()| SaveSlot {
             name: Some(name),
             version: label.work,
         })
     }
 
     /// Returns whether a save has work besides the version that a piece continues, or `None` if it can't be read.
-    fn has_other_work(&self, name: &str, piece: &Piece) -> Option<bool> {
+    fn has_other_work(&self, name: &str, to_save: &RunToSave) -> Option<bool> {
         if self.size(name).is_none() {
             return Some(false);
         }
         let text = match self.label(name) {
-            Some(label) if label.work.is_some() && label.work == piece.continues => return Some(false),
+            Some(label) if label.work.is_some() && label.work == to_save.continues => return Some(false),
             _ => self.read(name, usize::try_from(self.limits().0).unwrap_or(usize::MAX))?,
         };
-        let run = parse_run(&text, name, machine_of(&piece.run)).ok()?;
+        let run = parse_run(&text, name, machine_of(&to_save.run)).ok()?;
         let has_marks = run.past.as_ref().is_some_and(|past| !past.bookmarks.is_empty());
         let has_work = !run.is_unchanged() || has_marks || run.save.solution.is_some();
         Some(self.label(name).map_or(has_work, |label| label.work.is_some()))
     }
 
     /// Makes a version that is saved already the one named `previous`.
-    pub(crate) fn promote(&self, version: Version) -> Result<(), String> {
+    pub(crate) fn promote(&self, version: SaveHash) -> Result<(), String> {
         let _lock = self.lock();
         self.tidy();
         let promoted = match self.find(version) {

@@ -2,15 +2,15 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::Export;
-use raft_play_files::__private::lessons::PictureError;
+use raft_play_files::__private::ExportKind;
+use raft_play_files::__private::slides::PictureError;
 use raft_play_files::homework::TaskText;
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::save;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::shelf::{LAST, PREVIOUS};
 use raft_play_files::save::{DocumentError, Save, SavedRun, Shelf};
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 
 use super::error::FileError;
 use crate::cluster::progress::Watcher;
@@ -129,8 +129,8 @@ pub trait Store {
 
     /// Returns the state machine that the saves belong to. This is no API.
     #[doc(hidden)]
-    fn __private_played(&self) -> &'static Played {
-        Played::key_value()
+    fn __private_played(&self) -> &'static MachineVtable {
+        MachineVtable::key_value()
     }
 
     /// If a name opens a save of the user, returns the name that replaces it, and a hash that changes with
@@ -187,10 +187,14 @@ pub enum Refusal {
 pub(super) fn write_new(
     store: &mut impl Store,
     name: &str,
-    export: Export,
+    export: ExportKind,
     text: &str,
 ) -> Result<PathBuf, FileError> {
-    let extension = if export == Export::Picture { "svg" } else { "txt" };
+    let extension = if export == ExportKind::Picture {
+        "svg"
+    } else {
+        "txt"
+    };
     let path = store.path(name, extension);
     export.check(&path)?;
     Ok(store.write(&path, text, Overwrite::No)?)

@@ -2,15 +2,16 @@
 
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::language::Line;
-use raft_play_files::__private::lessons::{
-    Finding, Lesson, Loss, PictureError, Surroundings, Written, included_text,
-};
+use raft_play_files::__private::language::CanonicalLine;
 use raft_play_files::__private::lookup::warning_about_distant_save;
+use raft_play_files::__private::slides::{
+    AuthorFinding, CompileEnvironment, CompiledLecture, ContentLoss, PictureError, WrittenLesson,
+    included_text,
+};
 use raft_play_files::save::SavedRun;
 use raft_play_files::save::scalar::neutralised;
-use raft_simulator::__private::{Names, Played};
-use raft_simulator::playground::Snapshot;
+use raft_simulator::__private::{MachineVtable, ServerNames};
+use raft_simulator::playground::ClusterView;
 use ratatui::layout::Rect;
 
 use super::error::FileError;
@@ -19,22 +20,22 @@ use super::lookup::means_included;
 use crate::cluster::position::PRESENT;
 use crate::cluster::progress::Watcher;
 use crate::draw::notes;
-use crate::draw::slide::Plan;
-use crate::input::palette::{self, Scope};
+use crate::draw::slide::SlideLayout;
+use crate::input::palette::{self, CommandScope};
 use crate::state::action::Action;
-use crate::state::intent::Intent;
+use crate::state::intent::TypedIntent;
 use crate::state::servers::Servers;
-use crate::state::slide::{Position, ShownSlide, Slides};
+use crate::state::slide::{LectureSlides, ShownSlide, SlidePosition};
 use crate::state::view::{Host, Selection, View};
 
 /// The text of an open lesson.
 #[derive(Clone, Debug)]
-pub(crate) struct LessonFile {
-    pub(crate) origin: Origin,
+pub(crate) struct OpenLessonFile {
+    pub(crate) origin: LessonOrigin,
     pub(crate) text: String,
     /// True if a student goes through it, without presenter mode and speaker notes.
     pub(crate) is_alone: bool,
-    /// See [`Lesson::opens_file`].
+    /// See [`CompiledLecture::opens_file`].
     pub(crate) opens_file: Option<usize>,
     /// True if it shows pictures.
     pub(crate) reads_pictures: bool,
@@ -42,7 +43,7 @@ pub(crate) struct LessonFile {
 
 /// The place of a lesson.
 #[derive(Clone, Debug)]
-pub(crate) enum Origin {
+pub(crate) enum LessonOrigin {
     /// A file, or the included lesson, by its name.
     Name(String),
     /// A share code.
@@ -50,24 +51,24 @@ pub(crate) enum Origin {
 }
 
 /// Loads a save by the name that a lesson has for it.
-type Load<'a> = &'a dyn Fn(&str) -> Result<SavedRun, String>;
+type LoadSaveFn<'a> = &'a dyn Fn(&str) -> Result<SavedRun, String>;
 
 /// Reads a picture by its path within the lesson's folder.
-type ReadPicture<'a> = &'a dyn Fn(&Path) -> Result<Vec<u8>, PictureError>;
+type ReadPictureFn<'a> = &'a dyn Fn(&Path) -> Result<Vec<u8>, PictureError>;
 
-struct Screen<'a> {
-    load: Load<'a>,
-    picture: ReadPicture<'a>,
+struct ScreenEnvironment<'a> {
+    load: LoadSaveFn<'a>,
+    picture: ReadPictureFn<'a>,
     /// Returns the warning about a save from another folder.
     warning: &'a dyn Fn(&str) -> Option<String>,
 }
 
-impl Surroundings for Screen<'_> {
-    fn line_of(&self, typed: &str) -> Result<Line, String> {
+impl CompileEnvironment for ScreenEnvironment<'_> {
+    fn line_of(&self, typed: &str) -> Result<CanonicalLine, String> {
         palette::line_in(typed, "`raft-play grade --words` lists the commands")
     }
 
-    fn check_view(&self, line: &str, snapshot: &Snapshot) -> Result<(), String> {
+    fn check_view(&self, line: &str, cluster: &ClusterView) -> Result<(), String> {
         const NOT_ALLOWED: &str = "A lecture or a script can't do this. It has the commands for the cluster, `until` and `wait`, \
             and for the view `status`, `fields`, `zoom`, `node` and `speed`";
         const FOR_VIEW: [&str; 7] = ["status", "fields", "zoom", "node", "leader", "follow", "speed"];
@@ -75,7 +76,7 @@ impl Surroundings for Screen<'_> {
         if !FOR_VIEW.contains(&line.split(' ').next().unwrap_or_default()) {
             return Err(NOT_ALLOWED.to_owned());
         }
-        change_view(&mut View::default(), line, snapshot)
+        change_view(&mut View::default(), line, cluster)
     }
 
     fn load(&self, name: &str) -> Result<SavedRun, String> {
@@ -92,24 +93,26 @@ impl Surroundings for Screen<'_> {
 }
 
 /// Executes a line of a lesson that is about the view.
-pub(crate) fn change_view(view: &mut View, line: &str, snapshot: &Snapshot) -> Result<(), String> {
-    let scope = Scope {
+pub(crate) fn change_view(view: &mut View, line: &str, cluster: &ClusterView) -> Result<(), String> {
+    let scope = CommandScope {
         // The reader of lessons has replaced own names already.
-        names: Names::usual(),
-        played: Played::key_value(),
-        snapshot,
+        names: ServerNames::usual(),
+        machine_vtable: MachineVtable::key_value(),
+        cluster,
         selected: None,
         journey: &PRESENT,
         host: Host::Terminal,
         servers: Servers::Simulated,
     };
     match palette::intent(line, &scope)? {
-        Intent::Released(Action::ToggleFields) => view.shows_fields = !view.shows_fields,
-        Intent::Released(Action::Zoom(pane)) => view.zoom = pane,
-        Intent::Released(Action::Pick(id)) => view.selection = Selection::Node(id),
-        Intent::Released(Action::PickLeader | Action::FollowLeader) => view.selection = Selection::Leader,
-        Intent::Released(Action::SetSpeed(speed)) => view.speed = speed,
-        Intent::Report => {}
+        TypedIntent::Released(Action::ToggleFields) => view.shows_fields = !view.shows_fields,
+        TypedIntent::Released(Action::Zoom(pane)) => view.zoom = pane,
+        TypedIntent::Released(Action::Pick(id)) => view.selection = Selection::Node(id),
+        TypedIntent::Released(Action::PickLeader | Action::FollowLeader) => {
+            view.selection = Selection::Leader
+        }
+        TypedIntent::Released(Action::SetSpeed(speed)) => view.speed = speed,
+        TypedIntent::Report => {}
         _ => return Err("This needs an argument".to_owned()),
     }
     Ok(())
@@ -126,7 +129,7 @@ pub fn text_of(store: &impl Store, name: &str) -> Option<Result<String, String>>
 }
 
 /// Rehearses the lesson in a file. It can open any save, as a task can, but only the pictures in its folder.
-pub fn read_file(store: &impl Store, name: &str, text: &str) -> Lesson {
+pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture {
     let folder = folder_of(store, name);
     let load = |save: &str| load_beside(store, &folder, save);
     let picture = |path: &Path| {
@@ -137,18 +140,18 @@ pub fn read_file(store: &impl Store, name: &str, text: &str) -> Lesson {
         store.__private_picture(&path)
     };
 
-    let screen = Screen {
+    let environment = ScreenEnvironment {
         load: &load,
         picture: &picture,
         warning: &|save| warning_about_save(store, &folder, save),
     };
-    read_in(text, name, &screen)
+    read_in(text, name, &environment)
 }
 
 /// Lends the surroundings of a script in a file.
-pub fn around_file<T>(store: &impl Store, name: &str, work: impl FnOnce(&dyn Surroundings) -> T) -> T {
+pub fn around_file<T>(store: &impl Store, name: &str, work: impl FnOnce(&dyn CompileEnvironment) -> T) -> T {
     let folder = folder_of(store, name);
-    work(&Screen {
+    work(&ScreenEnvironment {
         load: &|save| load_beside(store, &folder, save),
         picture: &|_| Err(PictureError::Missing),
         warning: &|save| warning_about_save(store, &folder, save),
@@ -186,14 +189,14 @@ fn load_beside(store: &impl Store, folder: &Path, save: &str) -> Result<SavedRun
 }
 
 /// Rehearses the lesson in a share code. Its author must not read the files of its readers.
-pub fn read_shared(text: &str) -> Lesson {
+pub fn read_shared(text: &str) -> CompiledLecture {
     read(text, "lesson", &|_| {
         Err("A lecture from a link can open only included scenes".to_owned())
     })
 }
 
 /// Rehearses a lesson that has just been written.
-pub fn read_written(written: &Written, name: &str) -> Result<Lesson, String> {
+pub fn read_written(written: &WrittenLesson, name: &str) -> Result<CompiledLecture, String> {
     let start = |_: &str| {
         written
             .start
@@ -201,31 +204,31 @@ pub fn read_written(written: &Written, name: &str) -> Result<Lesson, String> {
             .map(|(_, start)| start)
             .ok_or_else(String::new)
     };
-    let lesson = read(&written.text, name, &start);
-    let mistake = lesson.mistakes().next().map(|mistake| mistake.text.clone());
-    mistake.map_or(Ok(lesson), |mistake| {
+    let lecture = read(&written.text, name, &start);
+    let mistake = lecture.mistakes().next().map(|mistake| mistake.text.clone());
+    mistake.map_or(Ok(lecture), |mistake| {
         Err(format!("This run can't become a lecture. {mistake}"))
     })
 }
 
-fn read(text: &str, name: &str, load: Load<'_>) -> Lesson {
-    let screen = Screen {
+fn read(text: &str, name: &str, load: LoadSaveFn<'_>) -> CompiledLecture {
+    let environment = ScreenEnvironment {
         load,
         picture: &|_| Err(PictureError::Missing),
         warning: &|_| None,
     };
-    read_in(text, name, &screen)
+    read_in(text, name, &environment)
 }
 
-fn read_in(text: &str, name: &str, around: &dyn Surroundings) -> Lesson {
+fn read_in(text: &str, name: &str, around: &dyn CompileEnvironment) -> CompiledLecture {
     let title = Path::new(name).file_stem().unwrap_or_default().to_string_lossy();
-    Lesson::read(text, &title, around)
+    CompiledLecture::read(text, &title, around)
 }
 
 /// Fails if a lesson has mistakes.
-pub(crate) fn check(lesson: &Lesson, name: &str) -> Result<(), FileError> {
+pub(crate) fn check(lecture: &CompiledLecture, name: &str) -> Result<(), FileError> {
     let name = neutralised(name);
-    let mistakes: Vec<String> = lesson
+    let mistakes: Vec<String> = lecture
         .mistakes()
         .map(|mistake| format!("{name}: {mistake}"))
         .collect();
@@ -237,25 +240,27 @@ pub(crate) fn check(lesson: &Lesson, name: &str) -> Result<(), FileError> {
 }
 
 /// Names each slide of a lesson that a screen of 80×24 can't show at once.
-pub fn overflows(lesson: &Lesson) -> Vec<Finding> {
-    let slides = Slides {
-        title: &lesson.title,
-        parts: &lesson.parts,
-        is_deck: lesson.is_deck,
+pub fn overflows(lecture: &CompiledLecture) -> Vec<AuthorFinding> {
+    let slides = LectureSlides {
+        title: &lecture.title,
+        parts: &lecture.parts,
+        is_deck: lecture.is_deck,
     };
 
     let mut findings = Vec::new();
-    for (scene, part) in lesson.parts.iter().enumerate() {
+    for (scene, part) in lecture.parts.iter().enumerate() {
         // The last step of a deck's slide has the text of all others.
-        let skipped = if lesson.is_deck { part.slides.len() - 1 } else { 0 };
+        let skipped = if lecture.is_deck { part.slides.len() - 1 } else { 0 };
         for (note, slide) in part.slides.iter().enumerate().skip(skipped) {
-            let at = Position {
+            let at = SlidePosition {
                 scene,
                 note,
                 is_played: slide.blocks.is_some(),
             };
             let problem = overflow_of(&slides.shown(at, None));
-            findings.extend(problem.map(|problem| Finding::of_loss(Loss::TooLong, slide.line, problem)));
+            findings.extend(
+                problem.map(|problem| AuthorFinding::of_loss(ContentLoss::TooLong, slide.line, problem)),
+            );
         }
     }
     findings
@@ -263,13 +268,13 @@ pub fn overflows(lesson: &Lesson) -> Vec<Finding> {
 
 /// Says so if a screen of 80×24 can't show a slide at once.
 fn overflow_of(slide: &ShownSlide) -> Option<String> {
-    let plan = Plan::of(
+    let layout = SlideLayout::of(
         slide,
-        slide.backdrop,
+        slide.visibility,
         Rect::new(0, 0, notes::USUAL_COLUMNS, notes::USUAL_ROWS),
     );
-    let (rows, most) = plan.rows();
-    (plan.screenfuls() > 1).then(|| {
+    let (rows, most) = layout.rows();
+    (layout.screenfuls() > 1).then(|| {
         format!(
             "This slide needs {rows} lines, but a screen of 80×24 shows {most}. \
              PgDn shows the rest. To avoid that, split it"

@@ -1,7 +1,7 @@
 //! Finds out what `open NAME` means if the name is no save, as the command line does.
 
-use raft_play_files::__private::lessons::{PlainScript, included_text};
 use raft_play_files::__private::lookup;
+use raft_play_files::__private::slides::{PlainScript, included_text};
 use raft_play_files::__private::typed::is_logs;
 use raft_play_files::save::text::read_text;
 

@@ -2,13 +2,13 @@
 
 use std::path::PathBuf;
 
-use raft_play_files::__private::Export;
+use raft_play_files::__private::ExportKind;
 use raft_play_files::recording::Recorder;
 use raft_play_files::save::Fingerprint;
 use raft_play_files::save::past::Pose;
 
-use super::error::{FileError, Unsupported};
-use super::files::{Exports, Opened, Saves, Screenshot, Source, Tasks};
+use super::error::{FileError, UnsupportedError};
+use super::files::{ClusterSource, ExportFiles, OpenedCluster, SaveFiles, Screenshot, TaskFiles};
 use super::host::{Overwrite, Store, write_new};
 use crate::cluster::observed::ObservedWorld;
 use crate::cluster::session::Recording;
@@ -22,11 +22,11 @@ pub struct ObservedDesk<S> {
     pub farewell: String,
 }
 
-impl<S: Store> Saves<ObservedWorld> for ObservedDesk<S> {
-    fn open(&mut self, source: Source) -> Result<Opened<ObservedWorld>, FileError> {
+impl<S: Store> SaveFiles<ObservedWorld> for ObservedDesk<S> {
+    fn open(&mut self, source: ClusterSource) -> Result<OpenedCluster<ObservedWorld>, FileError> {
         Err(FileError::from(match source {
-            Source::Name(name) => Unsupported::OpeningOverRealCluster(name),
-            _ => Unsupported::SimulatingOverRealCluster,
+            ClusterSource::Name(name) => UnsupportedError::OpeningOverRealCluster(name),
+            _ => UnsupportedError::SimulatingOverRealCluster,
         }))
     }
 
@@ -59,22 +59,22 @@ impl<S: Store> Saves<ObservedWorld> for ObservedDesk<S> {
     }
 }
 
-impl<S> Tasks for ObservedDesk<S> {}
+impl<S> TaskFiles for ObservedDesk<S> {}
 
-impl<S: Store> Exports<ObservedWorld> for ObservedDesk<S> {
+impl<S: Store> ExportFiles<ObservedWorld> for ObservedDesk<S> {
     fn share_commands(&mut self, _: Recording<'_>) -> Result<String, FileError> {
-        Err(Unsupported::SharingRealCluster.into())
+        Err(UnsupportedError::SharingRealCluster.into())
     }
 
     fn share_state(&mut self, _: &mut ObservedWorld) -> Result<String, FileError> {
-        Err(Unsupported::SharingRealCluster.into())
+        Err(UnsupportedError::SharingRealCluster.into())
     }
 
     fn script(&mut self, _: &str, _: Recording<'_>, _: Option<Fingerprint>) -> Result<PathBuf, FileError> {
-        Err(Unsupported::ScriptOfRealCluster.into())
+        Err(UnsupportedError::ScriptOfRealCluster.into())
     }
 
     fn screenshot(&mut self, name: &str, screenshot: &Screenshot<'_>) -> Result<PathBuf, FileError> {
-        write_new(&mut self.store, name, Export::Picture, screenshot.svg)
+        write_new(&mut self.store, name, ExportKind::Picture, screenshot.svg)
     }
 }

@@ -3,7 +3,7 @@
 pub(crate) mod lecture;
 
 use raft_play_files::__private::language::any_rule_named;
-use raft_play_files::__private::lessons::unpack_lesson;
+use raft_play_files::__private::slides::unpack_lesson;
 use raft_play_files::__private::typed::{for_screen, labels_of};
 use raft_play_files::__private::{story_as_course, story_of};
 use raft_play_files::course::{Course, Progress};
@@ -13,10 +13,10 @@ use raft_play_files::save::share::{Code, Shared};
 use raft_play_files::{possible, quiz};
 use raft_simulator::playground::{ImageError, WorldError};
 
-use self::lecture::Talk;
-use super::error::{FileError, Unsupported};
-use super::files::{Files, Opened, Source};
-use super::lesson::{LessonFile, Origin};
+use self::lecture::PreparedLecture;
+use super::error::{FileError, UnsupportedError};
+use super::files::{ClusterSource, OpenedCluster, ScreenFiles};
+use super::lesson::{LessonOrigin, OpenLessonFile};
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 
@@ -52,48 +52,48 @@ impl From<FileError> for OpenError {
 }
 
 /// An opened cluster, and what the user does with it.
-pub(crate) struct Found<W> {
-    pub(crate) opened: Opened<W>,
+pub(crate) struct ResolvedOpening<W> {
+    pub(crate) opened: OpenedCluster<W>,
     /// The opening, with its seed and its true kind.
     pub(crate) opening: Opening,
-    pub(crate) purpose: Purpose,
+    pub(crate) purpose: OpeningPurpose,
 }
 
 /// The activity that follows after a cluster is opened.
-pub(crate) enum Purpose {
+pub(crate) enum OpeningPurpose {
     /// The user acts, freely or in a task.
     Play,
     /// The commands of a share code are repeated.
     Repeat(Box<Script>),
-    Lecture(Box<Talk>),
+    Lecture(Box<PreparedLecture>),
     /// The course, a quiz or a story goes on at a chapter and a step, by index. The progress is an error if it can't
     /// be read.
     Course(Box<Course>, (usize, usize), Result<Progress, String>),
 }
 
 /// The clusters of a lecture or a course.
-pub(crate) trait Starts {
+pub(crate) trait LectureClusters {
     /// Opens a part, as it last began within its first `played` notes. It has a title, and no past.
     fn open<W: Playable>(
         &self,
-        files: &mut dyn Files<W>,
+        files: &mut dyn ScreenFiles<W>,
         part: usize,
         played: usize,
-    ) -> Result<Opened<W>, FileError>;
+    ) -> Result<OpenedCluster<W>, FileError>;
 }
 
-impl Starts for Lecture {
+impl LectureClusters for Lecture {
     fn open<W: Playable>(
         &self,
-        files: &mut dyn Files<W>,
+        files: &mut dyn ScreenFiles<W>,
         part: usize,
         _: usize,
-    ) -> Result<Opened<W>, FileError> {
+    ) -> Result<OpenedCluster<W>, FileError> {
         let scene = &self.scenes[part];
         // The store of an application may know no revisions.
         let mut opened = files
-            .open(Source::Name(self.source_of(scene)))
-            .or_else(|_| files.open(Source::Name(scene.name.clone())))?;
+            .open(ClusterSource::Name(self.source_of(scene)))
+            .or_else(|_| files.open(ClusterSource::Name(scene.name.clone())))?;
 
         opened.world.replace_past(None);
         opened.pose = None;
@@ -102,37 +102,37 @@ impl Starts for Lecture {
     }
 }
 
-impl Starts for Course {
+impl LectureClusters for Course {
     fn open<W: Playable>(
         &self,
-        files: &mut dyn Files<W>,
+        files: &mut dyn ScreenFiles<W>,
         part: usize,
         played: usize,
-    ) -> Result<Opened<W>, FileError> {
+    ) -> Result<OpenedCluster<W>, FileError> {
         let chapter = &self.chapters[part];
-        let mut opened = files.open(Source::state(chapter.start_after(played)?, None))?;
+        let mut opened = files.open(ClusterSource::state(chapter.start_after(played)?, None))?;
         opened.title.get_or_insert_with(|| chapter.title.clone());
         Ok(opened)
     }
 }
 
-impl<W> Found<W> {
-    pub(crate) const fn plain(opened: Opened<W>, opening: Opening) -> Self {
+impl<W> ResolvedOpening<W> {
+    pub(crate) const fn plain(opened: OpenedCluster<W>, opening: Opening) -> Self {
         Self {
             opened,
             opening,
-            purpose: Purpose::Play,
+            purpose: OpeningPurpose::Play,
         }
     }
 }
 
-impl<W: Playable> dyn Files<W> + '_ {
+impl<W: Playable> dyn ScreenFiles<W> + '_ {
     /// Opens a cluster. If that fails, the current one stays the one that is saved and shared.
-    pub(crate) fn find(&mut self, opening: Opening) -> Result<Found<W>, FileError> {
+    pub(crate) fn find(&mut self, opening: Opening) -> Result<ResolvedOpening<W>, FileError> {
         let lesson = self.lesson_in(&opening);
         let is_cluster = matches!(opening, Opening::New(..) | Opening::Name(_) | Opening::Run(_));
         if self.played().is_own() && (lesson.is_some() || !is_cluster) {
-            return Err(Unsupported::OwnMachine.into());
+            return Err(UnsupportedError::OwnMachine.into());
         }
         if let Some(file) = lesson {
             return self.find_lesson(file?, opening);
@@ -147,21 +147,21 @@ impl<W: Playable> dyn Files<W> + '_ {
                 if let Some(resolved) = self.resolve_name(name) {
                     return self.find(resolved);
                 }
-                Source::Name(name.clone())
+                ClusterSource::Name(name.clone())
             }
-            Opening::Run(run) => Source::Run(run.clone()),
+            Opening::Run(run) => ClusterSource::Run(run.clone()),
             Opening::Code(code) => match Code::parse(code)? {
-                Code::Run(run) => Source::Run(run),
+                Code::Run(run) => ClusterSource::Run(run),
                 Code::Commands(shared) => return self.find_commands(*shared, opening),
                 _ => return Err(FileError::UnknownCode),
             },
-            Opening::Task(text) => Source::Task(text.clone()),
-            Opening::Student(name) => Source::Student(name.clone()),
+            Opening::Task(text) => ClusterSource::Task(text.clone()),
+            Opening::Student(name) => ClusterSource::Student(name.clone()),
             Opening::Logs(state, _) => {
                 if let Some(reason) = state.servers.iter().find_map(possible::wrong_alone) {
                     return Err(FileError::Invalid(reason));
                 }
-                Source::state(for_screen(state).save()?, Some(labels_of(state)))
+                ClusterSource::state(for_screen(state).save()?, Some(labels_of(state)))
             }
             Opening::Lecture(name, from) => {
                 let lecture = self.lecture(name).unwrap_or_else(|| Ok(Lecture::listed(name)?))?;
@@ -179,22 +179,22 @@ impl<W: Playable> dyn Files<W> + '_ {
                 return self.find_chapter((course, Ok(Progress::default())), (1, 1), opening);
             }
         };
-        Ok(Found::plain(self.open(source)?, opening))
+        Ok(ResolvedOpening::plain(self.open(source)?, opening))
     }
 
     /// Returns the lesson that an opening names, or `None` if it names something else.
-    fn lesson_in(&self, opening: &Opening) -> Option<Result<LessonFile, FileError>> {
+    fn lesson_in(&self, opening: &Opening) -> Option<Result<OpenLessonFile, FileError>> {
         let (origin, text) = match opening {
             Opening::Name(name) | Opening::Lecture(name, _) => {
-                (Origin::Name(name.clone()), self.lesson_text(name)?)
+                (LessonOrigin::Name(name.clone()), self.lesson_text(name)?)
             }
             Opening::Code(code) => (
-                Origin::Code(code.clone()),
+                LessonOrigin::Code(code.clone()),
                 unpack_lesson(code)?.map_err(FileError::from),
             ),
             _ => return None,
         };
-        Some(text.map(|text| LessonFile {
+        Some(text.map(|text| OpenLessonFile {
             origin,
             text,
             is_alone: !matches!(opening, Opening::Lecture(..)),
@@ -203,28 +203,31 @@ impl<W: Playable> dyn Files<W> + '_ {
         }))
     }
 
-    fn find_new(&mut self, nodes: u64, seed: Option<u64>) -> Result<Found<W>, FileError> {
-        let mut opened = self.open(Source::New { nodes, seed })?;
+    fn find_new(&mut self, nodes: u64, seed: Option<u64>) -> Result<ResolvedOpening<W>, FileError> {
+        let mut opened = self.open(ClusterSource::New { nodes, seed })?;
 
         // The address of the page must name the seed that was drawn.
         let seed = opened.world.snapshot().seed;
-        Ok(Found::plain(opened, Opening::New(Some(nodes), Some(seed))))
+        Ok(ResolvedOpening::plain(
+            opened,
+            Opening::New(Some(nodes), Some(seed)),
+        ))
     }
 
     fn find_commands(
         &mut self,
         Shared { begun, script }: Shared,
         opening: Opening,
-    ) -> Result<Found<W>, FileError> {
-        Ok(Found {
-            opened: self.open(Source::Start(begun))?,
+    ) -> Result<ResolvedOpening<W>, FileError> {
+        Ok(ResolvedOpening {
+            opened: self.open(ClusterSource::Start(begun))?,
             opening,
-            purpose: Purpose::Repeat(Box::new(script)),
+            purpose: OpeningPurpose::Repeat(Box::new(script)),
         })
     }
 
     /// Opens the course at a chapter or a step, or else where the user has stopped.
-    fn find_course(&mut self, named: Option<String>) -> Result<Found<W>, FileError> {
+    fn find_course(&mut self, named: Option<String>) -> Result<ResolvedOpening<W>, FileError> {
         let course = Course::included();
         let progress = match self.course_progress() {
             Some(text) => text.map_err(String::from).and_then(|text| Progress::parse(&text)),
@@ -244,16 +247,16 @@ impl<W: Playable> dyn Files<W> + '_ {
         (course, progress): (Course, Result<Progress, String>),
         (chapter, step): (usize, usize),
         opening: Opening,
-    ) -> Result<Found<W>, FileError> {
+    ) -> Result<ResolvedOpening<W>, FileError> {
         if course.chapters.is_empty() {
             return Err(FileError::EmptyQuiz);
         }
 
         let at = (chapter - 1, step - 1);
-        Ok(Found {
+        Ok(ResolvedOpening {
             opened: course.open(self, at.0, at.1)?,
             opening,
-            purpose: Purpose::Course(Box::new(course), at, progress),
+            purpose: OpeningPurpose::Course(Box::new(course), at, progress),
         })
     }
 }

@@ -16,13 +16,13 @@ use raft_play_files::lesson::Step;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::share::Begun;
 use raft_server::machine::Inspect;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{HostKind, ProgramSource, TRACE_VERSION};
 
 pub use self::homework::Homework;
 use super::begin::{arguments, begin_with};
 use super::error::FileError;
-use super::files::Opened;
+use super::files::OpenedCluster;
 pub use super::host::Store;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
@@ -67,7 +67,7 @@ fn script_of(recording: Recording<'_>) -> Script {
 }
 
 impl<S: Store> Desk<S> {
-    fn played(&self) -> &'static Played {
+    fn machine_vtable(&self) -> &'static MachineVtable {
         self.store.__private_played()
     }
 
@@ -76,14 +76,14 @@ impl<S: Store> Desk<S> {
         &self,
         begun: &Begun,
         host: HostKind,
-    ) -> Result<Opened<NarratedWorld<M>>, FileError> {
+    ) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
         let programs = match (begun, &self.programs) {
             (Begun::Fresh { nodes, .. }, Some(programs)) => {
                 programs.start(*nodes).map_err(FileError::Invalid)?
             }
             _ => BTreeMap::new(),
         };
-        begin_with(self.played(), begun, programs, host)
+        begin_with(self.machine_vtable(), begun, programs, host)
     }
 
     /// Returns the options that name the programs of the current cluster, or `None` if it has none.
@@ -101,7 +101,7 @@ impl<S: Store> Desk<S> {
 
     /// Returns the command that starts the same cluster on the screen.
     fn command_line(&self) -> String {
-        let (program, start) = (self.played().program, arguments(&self.begun));
+        let (program, start) = (self.machine_vtable().program, arguments(&self.begun));
         match self.begun {
             Begun::Fresh { .. } => format!("{program} {start}{}", self.program_options().unwrap_or_default()),
             Begun::Shipped(_) | Begun::Save(_) => format!("{program} --load {start}"),

@@ -13,14 +13,14 @@ use raft_server::machine::SessionTable;
 use raft_server::node::Routes;
 use raft_simulator::check::Outline;
 use raft_simulator::playground::{
-    Clock, Condition, DiskView, Mark, MessageId, MessageView, NodeView, PeerView, RoleView, Settings,
-    Snapshot, StoryLine, TimerView, Unknown, Weight, Whereabouts, Why,
+    Clock, ClusterView, Condition, DiskView, Mark, MessageId, MessageView, NodeView, PeerView, RoleView,
+    Settings, StoryLine, TimerView, Unknown, Weight, Whereabouts, Why,
 };
 
 use crate::cluster::session::Banner;
 use crate::cluster::story::Story;
 use crate::input::keymap::{KeyGroup, KeyHint};
-use crate::state::view::{Notes, Pace, Scene, Selection, View};
+use crate::state::view::{Notes, Pace, PaneInput, Selection, View};
 
 pub fn id(number: u64) -> NodeId {
     NodeId::new(number)
@@ -120,8 +120,8 @@ fn lead(node: &mut NodeView, peers: &[(u64, u64, u64, bool)], now: VirtualTime) 
     });
 }
 
-fn snapshot(now: VirtualTime, nodes: Vec<NodeView>) -> Snapshot {
-    Snapshot {
+fn snapshot(now: VirtualTime, nodes: Vec<NodeView>) -> ClusterView {
+    ClusterView {
         now,
         seed: 42,
         settings: Settings::default(),
@@ -140,11 +140,11 @@ fn snapshot(now: VirtualTime, nodes: Vec<NodeView>) -> Snapshot {
 }
 
 /// Adds a message in flight. `permille` is how much of its way it has travelled, in thousandths.
-pub fn send(snapshot: &mut Snapshot, from: u64, to: u64, term: u64, message: Message, permille: u64) {
+pub fn send(cluster: &mut ClusterView, from: u64, to: u64, term: u64, message: Message, permille: u64) {
     let whole = 13_000_000;
-    let sent = snapshot.now.nanos().saturating_sub(whole * permille / 1000);
-    snapshot.messages.push(MessageView {
-        id: MessageId(snapshot.messages.len() as u64),
+    let sent = cluster.now.nanos().saturating_sub(whole * permille / 1000);
+    cluster.messages.push(MessageView {
+        id: MessageId(cluster.messages.len() as u64),
         envelope: Envelope {
             from: id(from),
             to: id(to),
@@ -171,20 +171,20 @@ fn append(previous: (u64, u64), entries: &[(u64, &str)]) -> Message {
 }
 
 /// Partitions the cluster and cuts all links between the groups, as the simulator does.
-fn part(snapshot: &mut Snapshot, groups: &[&[u64]]) {
-    snapshot.partition = groups.iter().map(|group| ids(group.iter().copied())).collect();
-    for group in &snapshot.partition {
-        for other in &snapshot.partition {
+fn part(cluster: &mut ClusterView, groups: &[&[u64]]) {
+    cluster.partition = groups.iter().map(|group| ids(group.iter().copied())).collect();
+    for group in &cluster.partition {
+        for other in &cluster.partition {
             let apart = group
                 .iter()
                 .flat_map(|&one| other.iter().map(move |&another| (one, another)));
-            snapshot.cut.extend(apart.filter(|_| group != other));
+            cluster.cut.extend(apart.filter(|_| group != other));
         }
     }
 }
 
 /// A cluster that has just started.
-pub fn fresh(count: u64) -> Snapshot {
+pub fn fresh(count: u64) -> ClusterView {
     let now = micros(42_000);
     let nodes = (1..=count).map(|number| follower(number, 0, None, Log::default(), now));
     let mut nodes: Vec<_> = nodes.collect();
@@ -195,7 +195,7 @@ pub fn fresh(count: u64) -> Snapshot {
 }
 
 /// S1 leads, everything is committed, and heartbeats are in flight.
-pub fn stable(count: u64) -> Snapshot {
+pub fn stable(count: u64) -> ClusterView {
     let now = micros(3_400_000);
     let entries = [(1, "-"), (1, "x=1"), (1, "y=2")];
     let mut nodes: Vec<_> = (1..=count)
@@ -203,10 +203,10 @@ pub fn stable(count: u64) -> Snapshot {
         .collect();
     let peers: Vec<_> = (2..=count).map(|number| (number, 3, 4, false)).collect();
     lead(&mut nodes[0], &peers, now);
-    let mut snapshot = snapshot(now, nodes);
+    let mut cluster = snapshot(now, nodes);
     for number in 2..=count {
         send(
-            &mut snapshot,
+            &mut cluster,
             1,
             number,
             1,
@@ -214,20 +214,20 @@ pub fn stable(count: u64) -> Snapshot {
             150 * number % 1000,
         );
     }
-    snapshot
+    cluster
 }
 
 /// S2 is a candidate. S4 has granted its vote, and S5's refusal is in flight.
-pub fn election(count: u64) -> Snapshot {
-    let mut snapshot = stable(count);
-    snapshot.messages.clear();
-    for node in &mut snapshot.nodes {
+pub fn election(count: u64) -> ClusterView {
+    let mut cluster = stable(count);
+    cluster.messages.clear();
+    for node in &mut cluster.nodes {
         node.role = RoleView::Follower { leader: None };
     }
-    snapshot.nodes[0].condition = Condition::Down;
-    snapshot.nodes[0].timer = None;
-    snapshot.nodes[0].commit = index(0);
-    let candidate = &mut snapshot.nodes[1];
+    cluster.nodes[0].condition = Condition::Down;
+    cluster.nodes[0].timer = None;
+    cluster.nodes[0].commit = index(0);
+    let candidate = &mut cluster.nodes[1];
     candidate.term = Term::new(2);
     candidate.vote = Some(id(2));
     candidate.role = RoleView::Candidate {
@@ -238,11 +238,11 @@ pub fn election(count: u64) -> Snapshot {
         origin: raft_consensus::types::ElectionOrigin::Timeout,
         last: LogPosition::new(index(3), Term::new(1)),
     };
-    send(&mut snapshot, 2, 1, 2, Message::RequestVote(request), 500);
-    send(&mut snapshot, 2, 3, 2, Message::RequestVote(request), 700);
+    send(&mut cluster, 2, 1, 2, Message::RequestVote(request), 500);
+    send(&mut cluster, 2, 3, 2, Message::RequestVote(request), 700);
     if count >= 5 {
         send(
-            &mut snapshot,
+            &mut cluster,
             4,
             2,
             2,
@@ -250,7 +250,7 @@ pub fn election(count: u64) -> Snapshot {
             300,
         );
         send(
-            &mut snapshot,
+            &mut cluster,
             5,
             2,
             2,
@@ -258,11 +258,11 @@ pub fn election(count: u64) -> Snapshot {
             600,
         );
     }
-    snapshot
+    cluster
 }
 
 /// Two leaders in a partitioned network: S1 in term 3 with S2, and S3 in term 4 with S4 and S5.
-pub fn minority_leader() -> Snapshot {
+pub fn minority_leader() -> ClusterView {
     let now = micros(12_402_000);
     let old = [(1, "-"), (1, "x=1"), (3, "-"), (3, "x=2"), (3, "x=3")];
     let new = [(1, "-"), (1, "x=1"), (3, "-"), (3, "x=2"), (4, "-"), (4, "x=4")];
@@ -298,14 +298,14 @@ pub fn minority_leader() -> Snapshot {
     );
     (nodes[2].commit, nodes[2].applied, nodes[2].durable) = (index(5), index(5), index(5));
     nodes[2].writes = vec![(WriteSequence::new(9), now.after(Duration::from_micros(600)))];
-    let mut snapshot = snapshot(now, nodes);
-    part(&mut snapshot, &[&[1, 2], &[3, 4, 5]]);
-    send(&mut snapshot, 3, 4, 4, append((5, 4), &[(4, "x=4")]), 400);
-    send(&mut snapshot, 3, 5, 4, append((5, 4), &[(4, "x=4")]), 300);
-    send(&mut snapshot, 1, 2, 3, append((5, 3), &[]), 500);
+    let mut cluster = snapshot(now, nodes);
+    part(&mut cluster, &[&[1, 2], &[3, 4, 5]]);
+    send(&mut cluster, 3, 4, 4, append((5, 4), &[(4, "x=4")]), 400);
+    send(&mut cluster, 3, 5, 4, append((5, 4), &[(4, "x=4")]), 300);
+    send(&mut cluster, 1, 2, 3, append((5, 3), &[]), 500);
     let through = index(5);
     send(
-        &mut snapshot,
+        &mut cluster,
         2,
         1,
         3,
@@ -315,36 +315,36 @@ pub fn minority_leader() -> Snapshot {
         }),
         300,
     );
-    snapshot
+    cluster
 }
 
 /// One link is cut in both directions and one in a single direction. One server is frozen, and one
 /// has failed.
-pub fn hurt() -> Snapshot {
-    let mut snapshot = stable(5);
-    snapshot
+pub fn hurt() -> ClusterView {
+    let mut cluster = stable(5);
+    cluster
         .cut
         .extend([(id(1), id(3)), (id(3), id(1)), (id(1), id(4))]);
-    snapshot.nodes[1].condition = Condition::Frozen;
-    snapshot.nodes[1].backlog = 3;
-    let failed = &mut snapshot.nodes[4];
+    cluster.nodes[1].condition = Condition::Frozen;
+    cluster.nodes[1].backlog = 3;
+    let failed = &mut cluster.nodes[4];
     failed.condition = Condition::Down;
     failed.role = RoleView::Follower { leader: None };
     failed.timer = None;
     failed.commit = index(0);
     failed.failure = Some("disk full while syncing".to_owned());
-    snapshot
+    cluster
 }
 
 /// A partition into three groups. One of them is a single server.
-pub fn three_groups() -> Snapshot {
-    let mut snapshot = stable(7);
-    part(&mut snapshot, &[&[1, 2, 3], &[4], &[5, 6, 7]]);
-    snapshot
+pub fn three_groups() -> ClusterView {
+    let mut cluster = stable(7);
+    part(&mut cluster, &[&[1, 2, 3], &[4], &[5, 6, 7]]);
+    cluster
 }
 
 /// Logs with many entries, and values that don't fit into a cell.
-pub fn long_logs(length: u64) -> Snapshot {
+pub fn long_logs(length: u64) -> ClusterView {
     let now = micros(99_000_000);
     let of = |number: u64| match number % 10 {
         0 => entry(number / 10 + 1, "-"),
@@ -378,16 +378,16 @@ pub fn long_logs(length: u64) -> Snapshot {
 }
 
 /// A cluster with many messages in flight.
-pub fn busy(count: u64, messages: u64) -> Snapshot {
-    let mut snapshot = stable(count);
+pub fn busy(count: u64, messages: u64) -> ClusterView {
+    let mut cluster = stable(count);
     for number in 0..messages {
         let (from, to) = (number % count + 1, (number * 7 + 1) % count + 1);
         if from != to {
             let message = append((2, 1), &[(1, "y=2")]);
-            send(&mut snapshot, from, to, 1, message, number * 131 % 1000);
+            send(&mut cluster, from, to, 1, message, number * 131 % 1000);
         }
     }
-    snapshot
+    cluster
 }
 
 fn line(at_millis: u64, node: u64, short: &str, long: &str, mark: Option<Mark>, weight: Weight) -> StoryLine {
@@ -612,9 +612,9 @@ pub fn keys() -> Vec<KeyHint> {
 }
 
 /// Combines a cluster state, a story and a view into a scene.
-pub fn scene<'a>(snapshot: &'a Snapshot, story: &'a Story, view: &'a View) -> Scene<'a> {
-    Scene {
-        snapshot,
+pub fn scene<'a>(cluster: &'a ClusterView, story: &'a Story, view: &'a View) -> PaneInput<'a> {
+    PaneInput {
+        snapshot: cluster,
         story,
         journey: &crate::cluster::position::PRESENT,
         view,

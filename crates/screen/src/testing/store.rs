@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use raft_play_files::__private::lessons::is_lesson_name;
+use raft_play_files::__private::slides::is_lesson_name;
 use raft_play_files::save;
 use raft_play_files::save::{BYTES_MAX, Save, SavedRun};
 

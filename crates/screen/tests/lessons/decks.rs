@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use raft_play_files::__private::lessons::{Backdrop, Block, Loss};
+use raft_play_files::__private::slides::{ClusterVisibility, ContentLoss, TextBlock};
 use raft_play_files::save::Shelf;
 use raft_play_screen::__private::lesson::{read_file, read_shared};
 use raft_play_screen::__private::{blank_desk, handout, slide_html};
@@ -16,10 +16,10 @@ const PNG: &[u8] = b"\x89PNG\r\n\x1a\n";
 
 /// Returns each part as `title: text (notes)`.
 fn parts(text: &str) -> Vec<String> {
-    let lesson = read(text);
-    assert_eq!(lesson.mistakes().next(), None, "{text}");
+    let lecture = read(text);
+    assert_eq!(lecture.mistakes().next(), None, "{text}");
 
-    let parts = lesson.parts.into_iter().map(|part| {
+    let parts = lecture.parts.into_iter().map(|part| {
         let title = part.heading.map(|heading| heading.text).unwrap_or_default();
         let texts = part.slides.iter().filter(|_| !part.blocks.is_empty());
         let texts: Vec<_> = texts.map(|slide| slide.note.show.replace('\n', " / ")).collect();
@@ -145,8 +145,8 @@ fn slides_keep_their_numbers_when_a_quotation_becomes_a_note() {
     let slides =
         "> a\n\n---\n\n> b\n\n```raft\nelect 1\n```\n\n> c\n\n---\n\nd\n```raft\nheal\n```\n> e\n\nf\n";
     let steps = |setting: &str| {
-        let lesson = read(&format!("---\n{setting}\n---\n{slides}"));
-        lesson
+        let lecture = read(&format!("---\n{setting}\n---\n{slides}"));
+        lecture
             .parts
             .iter()
             .map(|part| part.slides.len())
@@ -158,10 +158,14 @@ fn slides_keep_their_numbers_when_a_quotation_becomes_a_note() {
 #[test]
 fn a_heading_of_any_level_keeps_the_cluster() {
     for heading in ["##", "###", "####"] {
-        let lesson = read(&format!(
+        let lecture = read(&format!(
             "## One\n```raft\nelect 1\n```\nA\n\n{heading} Question\nWho leads?\n"
         ));
-        assert_eq!(lesson.parts[1].slides[0].backdrop, Backdrop::IfRoom, "{heading}");
+        assert_eq!(
+            lecture.parts[1].slides[0].visibility,
+            ClusterVisibility::IfRoom,
+            "{heading}"
+        );
     }
 }
 
@@ -175,7 +179,7 @@ fn html_gives_its_words_and_what_only_looks_like_html_stays() {
     );
 
     let code = ["a *b* [c]", "  d"].map(str::to_owned).to_vec();
-    assert_eq!(read(html).parts[0].blocks.last(), Some(&Block::Code(code)));
+    assert_eq!(read(html).parts[0].blocks.last(), Some(&TextBlock::Code(code)));
 }
 
 #[test]
@@ -205,8 +209,8 @@ fn a_lesson_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
 
     let name = folder.join("test.md");
     let finding = |text: String| {
-        let lesson = read_file(&Shelf::new(&folder, None), name.to_str().unwrap(), &text);
-        lesson.findings.first().map(|it| (it.loss, it.text.clone()))
+        let lecture = read_file(&Shelf::new(&folder, None), name.to_str().unwrap(), &text);
+        lecture.findings.first().map(|it| (it.loss, it.text.clone()))
     };
     let picture = |source: &str| finding(format!("![]({source})")).unwrap().0;
     let save = |name: &str| finding(format!("```raft\nopen {name}\n```\nA")).map(|(_, text)| text);
@@ -217,7 +221,7 @@ fn a_lesson_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
         "<img/b c.png>",
         "data:image/png;base64,iVBORw0KGgo=",
     ] {
-        assert_eq!(picture(source), Some(Loss::Picture), "{source}");
+        assert_eq!(picture(source), Some(ContentLoss::Picture), "{source}");
     }
     assert_eq!(save("a"), None);
 
@@ -232,7 +236,11 @@ fn a_lesson_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
         outside.push("up/a".to_owned());
     }
     for path in outside {
-        assert_eq!(picture(&format!("{path}.png")), Some(Loss::Unshown), "{path}");
+        assert_eq!(
+            picture(&format!("{path}.png")),
+            Some(ContentLoss::Unshown),
+            "{path}"
+        );
         assert_eq!(save(&format!("{path}.ron")), None, "{path}");
 
         let from_link = read_shared(&format!("```raft\nopen {path}.ron\n```\nA"));
@@ -248,7 +256,7 @@ fn a_lesson_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
         "file:///a.png",
         "img",
     ] {
-        assert_eq!(picture(source), Some(Loss::Unshown), "{source}");
+        assert_eq!(picture(source), Some(ContentLoss::Unshown), "{source}");
     }
 }
 

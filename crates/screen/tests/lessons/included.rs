@@ -1,6 +1,6 @@
 //! The included lectures are ready for a class, and no picture answers a question.
 
-use raft_play_files::__private::lessons::{included_text, lecture_names};
+use raft_play_files::__private::slides::{included_text, lecture_names};
 use raft_play_screen::__private::lesson::overflows;
 use raft_play_screen::app::NextTurn;
 use raft_play_screen::state::opening::Opening;

@@ -1,7 +1,7 @@
 //! Each mistake is found with its line, and a stranger's lesson can do no harm.
 
-use raft_play_files::__private::language::{Vocabulary, verbs};
-use raft_play_files::__private::lessons::pack_lesson;
+use raft_play_files::__private::language::{CommandVocabulary, verbs};
+use raft_play_files::__private::slides::pack_lesson;
 use raft_play_screen::__private::lesson::overflows;
 use raft_play_screen::input::palette;
 use raft_play_screen::state::opening::Opening;
@@ -10,8 +10,8 @@ use super::{presents, read, seen};
 use crate::learner::Learner;
 
 fn findings(text: &str) -> Vec<String> {
-    let lesson = read(text);
-    let all = lesson.findings.iter().cloned().chain(overflows(&lesson));
+    let lecture = read(text);
+    let all = lecture.findings.iter().cloned().chain(overflows(&lecture));
     all.map(|it| format!("{}{it}", if it.is_mistake { "" } else { "(remark) " }))
         .collect()
 }
@@ -120,8 +120,8 @@ fn a_word_means_the_same_on_the_screen_and_in_a_file() {
     }
     assert!(verbs().all(|verb| commands.contains(&(verb.name, verb.name))));
 
-    let of_files = Vocabulary::of_verbs(raft_simulator::__private::Played::key_value());
-    let find = |word| of_files.find(word).ok().map(|headword| headword.name);
+    let of_files = CommandVocabulary::of_verbs(raft_simulator::__private::MachineVtable::key_value());
+    let find = |word| of_files.find(word).ok().map(|command_name| command_name.name);
     for (word, name) in &commands {
         let verb = verbs().find(|verb| verb.name == *name).map(|verb| verb.name);
         assert_eq!(find(word), verb, "{word}");
@@ -203,7 +203,7 @@ fn one_failed_until_gives_one_error() {
         "crsh 1",
         "nodes 3\nuntil 3 leaders",
     ];
-    let lesson = read(&blocks.map(|block| format!("A\n```raft\n{block}\n```\n")).concat());
-    let lines: Vec<usize> = lesson.findings.iter().map(|finding| finding.line).collect();
-    assert_eq!(lines, [5, 15, 20], "{:?}", lesson.findings);
+    let lecture = read(&blocks.map(|block| format!("A\n```raft\n{block}\n```\n")).concat());
+    let lines: Vec<usize> = lecture.findings.iter().map(|finding| finding.line).collect();
+    assert_eq!(lines, [5, 15, 20], "{:?}", lecture.findings);
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use raft_play_files::__private::lessons::{Place, pack_lesson};
+use raft_play_files::__private::slides::{SlideAddress, pack_lesson};
 use raft_play_screen::__private::show_place;
 use raft_play_screen::app::NextTurn;
 use raft_play_screen::export::picture;
@@ -164,7 +164,7 @@ fn a_student_chooses_an_answer() {
         .sees(&["✓ Right: B) No. Two of five"]);
 
     let mut alone = student(folder.path(), DECK);
-    show_place(&mut alone.app, Place::before((5, 1))).unwrap();
+    show_place(&mut alone.app, SlideAddress::before((5, 1))).unwrap();
     alone.press("b").press("PgDn").sees(&["✓ A) Yes", "✗ B) Only"]);
 
     // A lecturer's keys keep their meaning, because some clickers send `b`.
@@ -188,7 +188,7 @@ fn each_slide_has_a_link() {
             let mut second = Learner::opens(folder.path(), opening.clone(), None);
             show_place(
                 &mut second.app,
-                Place::in_link(&format!("#x&from={from}")).unwrap(),
+                SlideAddress::in_link(&format!("#x&from={from}")).unwrap(),
             )
             .unwrap();
             assert_eq!(
@@ -198,7 +198,7 @@ fn each_slide_has_a_link() {
             );
         }
         assert!(
-            show_place(&mut first.app, Place::before((9, 1)))
+            show_place(&mut first.app, SlideAddress::before((9, 1)))
                 .unwrap_err()
                 .contains("no scene 9")
         );
@@ -254,13 +254,13 @@ fn a_clicker_plays_the_answer_to_a_question_and_then_the_lecture_goes_on() {
                 teacher.frame();
             }
         }
-        let snapshot = teacher.app.scene().snapshot;
+        let cluster = teacher.app.scene().snapshot;
         assert!(
-            is_at_end(&teacher) && snapshot.nodes.iter().all(|node| node.term.number() >= 2),
+            is_at_end(&teacher) && cluster.nodes.iter().all(|node| node.term.number() >= 2),
             "{question}"
         );
         assert!(
-            question == "possible" || snapshot.leaders().len() == 1,
+            question == "possible" || cluster.leaders().len() == 1,
             "{question}"
         );
 

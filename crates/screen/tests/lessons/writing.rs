@@ -10,8 +10,8 @@ use super::{Seen, presents, presents_file, read, slides};
 use crate::learner::Learner;
 
 fn note(teacher: &mut Learner, text: &str) -> Seen {
-    let snapshot = teacher.command(&format!("note {text}")).app.scene().snapshot;
-    (text.to_owned(), snapshot.now.nanos(), snapshot.trace_hash)
+    let cluster = teacher.command(&format!("note {text}")).app.scene().snapshot;
+    (text.to_owned(), cluster.now.nanos(), cluster.trace_hash)
 }
 
 #[test]
@@ -119,14 +119,14 @@ fn a_save_with_bookmarks_plays_from_one_to_the_next() {
     let mut teacher = Learner::new(folder.path());
     let mut marked = Vec::new();
     for (line, name) in [("elect 2", "elected"), ("crash 2", "crashed")] {
-        let snapshot = teacher
+        let cluster = teacher
             .command(line)
             .run(30)
             .command(&format!("bookmark {name}"))
             .app
             .scene()
             .snapshot;
-        marked.push((name.to_owned(), snapshot.now.nanos(), snapshot.trace_hash));
+        marked.push((name.to_owned(), cluster.now.nanos(), cluster.trace_hash));
     }
 
     let path = folder.path().join("run.ron");

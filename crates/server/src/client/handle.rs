@@ -10,12 +10,12 @@ use raft_consensus::types::{NodeId, Term};
 
 use super::Client;
 use super::call::Call;
+use super::closure_query::ClosureQuery;
 use super::error::AskError;
-use super::reader::Reader;
-use super::requester::{Requester, USUAL_TIMEOUT};
+use super::requester::{ClusterRequester, USUAL_TIMEOUT};
 use super::typed::TypedError;
 use crate::machine::{Machine, Typed};
-use crate::node::Query;
+use crate::node::StateQuery;
 use crate::reporting::status::Status;
 use crate::wire::{Fault, HelloFault};
 
@@ -53,7 +53,7 @@ use crate::wire::{Fault, HelloFault};
 /// ```
 #[derive(Debug)]
 pub struct Handle<T> {
-    requester: Requester,
+    requester: ClusterRequester,
     /// With a function type, threads can share the handle even if they can't share a `T`.
     machine: PhantomData<fn() -> T>,
 }
@@ -94,7 +94,10 @@ impl Client {
                 asked: type_name::<T>(),
             });
         }
-        Ok(Handle::of(Requester::new(vec![self.clone()], USUAL_TIMEOUT)))
+        Ok(Handle::of(ClusterRequester::new(
+            vec![self.clone()],
+            USUAL_TIMEOUT,
+        )))
     }
 }
 
@@ -139,9 +142,9 @@ impl<T: Machine> Handle<T> {
     /// If many calls wait, their closures run less often. With 10,000 calls, each runs up to 20 times a
     /// second.
     pub fn until<R: Send + 'static>(&self, find: impl FnMut(&T) -> Option<R> + Send + 'static) -> Call<R> {
-        let reader = Reader::new(find);
+        let query = ClosureQuery::new(find);
         let handle = self.clone();
-        Call::new(async move { handle.explained(handle.find(reader)).await })
+        Call::new(async move { handle.explained(handle.find(query)).await })
     }
 
     /// Waits until this server is the leader, and returns its term.
@@ -178,33 +181,30 @@ impl<T> Handle<T> {
         &self.requester.servers()[0]
     }
 
-    fn of(requester: Requester) -> Self {
+    fn of(requester: ClusterRequester) -> Self {
         Self {
             requester,
             machine: PhantomData,
         }
     }
 
-    async fn find<R: Send + 'static>(&self, reader: Reader<R>) -> Result<R, AskError> {
+    async fn find<R: Send + 'static>(&self, query: ClosureQuery<R>) -> Result<R, AskError> {
         // After this read, the server has applied every acknowledged command. Its state never goes back, so
         // each later look at it is linearizable, too.
         self.requester.ask(|server| server.read(Bytes::new())).await?;
 
-        let look = |server: &Client| server.ask_local(Query::Closure(reader.closure()));
+        let look = |server: &Client| server.ask_local(StateQuery::Closure(query.closure()));
         let seen = self.requester.ask(look).await?;
-        if let Some(result) = reader.take_result() {
+        if let Some(result) = query.take_result() {
             return Ok(result);
         }
 
-        let waited = self
-            .client()
-            .await_condition(reader.closure(), seen.applied)
-            .await;
+        let waited = self.client().await_condition(query.closure(), seen.applied).await;
         if waited == Err(AskError::Stopped) {
             // A server drops its requests before it records why it has stopped.
             self.client().watch.until(|_| false).await;
         }
-        reader
+        query
             .take_result()
             .ok_or(waited.err().unwrap_or(AskError::Unknown))
     }

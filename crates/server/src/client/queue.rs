@@ -21,12 +21,12 @@ const SHARED_MAX: usize = 1024;
 
 /// Sends the messages of all clients of a server, and numbers them.
 #[derive(Clone, Debug)]
-pub(crate) struct Queue {
+pub(crate) struct ClientQueue {
     messages: Sender<ServerMessage>,
     last: Arc<AtomicU64>,
 }
 
-impl Queue {
+impl ClientQueue {
     pub(crate) fn new(messages: Sender<ServerMessage>) -> Self {
         Self {
             messages,
@@ -79,7 +79,7 @@ mod tests {
     #[test]
     fn commands_keep_their_order_and_their_tokens() {
         let (sender, messages) = crossbeam_channel::unbounded();
-        let queue = Queue::new(sender);
+        let queue = ClientQueue::new(sender);
         let (mut a, mut b) = (Stream::open(queue.clone()), Stream::open(queue));
         let taken = || -> Vec<(u64, Vec<Bytes>)> {
             let shared = |message| match message {

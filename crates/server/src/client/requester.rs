@@ -10,7 +10,7 @@ use raft_consensus::types::SessionCommand;
 
 use super::Client;
 use super::error::AskError;
-use super::session_pool::{SessionPool, Slot, Turn};
+use super::session_pool::{SessionPool, SessionSlot, SessionStep};
 use super::ticket::{Done, Ticket};
 use super::typed::TypedError;
 use super::waiting::{LONGEST_WAIT, within};
@@ -27,14 +27,14 @@ const PAUSE: Duration = Duration::from_millis(20);
 
 /// Sends requests to the servers of one cluster. Clones share their sessions.
 #[derive(Clone, Debug)]
-pub(crate) struct Requester {
-    shared: Arc<Shared>,
+pub(crate) struct ClusterRequester {
+    shared: Arc<SharedRequesterState>,
     /// The time for all attempts of a request.
     patience: Duration,
 }
 
 #[derive(Debug)]
-struct Shared {
+struct SharedRequesterState {
     servers: Vec<Client>,
     /// Position of the server that is asked next.
     current: AtomicUsize,
@@ -42,15 +42,15 @@ struct Shared {
 }
 
 /// Why a request failed at all servers.
-struct Failed {
+struct AllServersError {
     error: AskError,
     /// True if an earlier attempt may have taken effect.
     is_uncertain: bool,
 }
 
-impl Requester {
+impl ClusterRequester {
     pub(super) fn new(servers: Vec<Client>, patience: Duration) -> Self {
-        let shared = Shared {
+        let shared = SharedRequesterState {
             servers,
             current: AtomicUsize::new(0),
             sessions: SessionPool::default(),
@@ -82,9 +82,9 @@ impl Requester {
         loop {
             let slot = self.take_slot(end).await?;
             let propose = |server: &Client| send(server, slot.guard(command.clone()));
-            let Failed { error, is_uncertain } = match self.repeat(end, propose).await {
+            let AllServersError { error, is_uncertain } = match self.repeat(end, propose).await {
                 Ok(done) => return Ok(done),
-                Err(failed) => failed,
+                Err(failure) => failure,
             };
 
             if error == AskError::Session(SessionRefusal::NoSession) {
@@ -101,7 +101,7 @@ impl Requester {
     /// Sends a request that does no harm if it is repeated.
     pub(super) async fn ask<T>(&self, ask: impl Fn(&Client) -> Ticket<T>) -> Result<T, AskError> {
         let answer = self.repeat(self.deadline(), ask).await;
-        answer.map_err(|failed| failed.error)
+        answer.map_err(|failure| failure.error)
     }
 
     /// Names the cause of an error, if a server has stopped for a lasting reason.
@@ -118,16 +118,16 @@ impl Requester {
         Instant::now() + self.patience.min(LONGEST_WAIT)
     }
 
-    async fn take_slot(&self, end: Instant) -> Result<Slot<'_>, AskError> {
+    async fn take_slot(&self, end: Instant) -> Result<SessionSlot<'_>, AskError> {
         loop {
             match self.shared.sessions.next_turn() {
-                Turn::Send(slot) => return Ok(slot),
-                Turn::Open(opening) => {
+                SessionStep::Send(slot) => return Ok(slot),
+                SessionStep::Open(opening) => {
                     // If an answer is lost, an unused session stays until it expires.
                     let opened = self.repeat(end, |server| server.open_session(SESSION_TIMEOUT));
-                    opening.finish(opened.await.map_err(|failed| failed.error)?);
+                    opening.finish(opened.await.map_err(|failure| failure.error)?);
                 }
-                Turn::Wait(opened) => {
+                SessionStep::Wait(opened) => {
                     let left = end.saturating_duration_since(Instant::now());
                     let is_in_time = within(left, opened).await.is_some();
                     if !is_in_time || Instant::now() >= end {
@@ -140,8 +140,12 @@ impl Requester {
     }
 
     /// Repeats a request at one server after the other, until it is answered or can't succeed.
-    async fn repeat<T>(&self, end: Instant, ask: impl Fn(&Client) -> Ticket<T>) -> Result<T, Failed> {
-        let Shared { servers, current, .. } = &*self.shared;
+    async fn repeat<T>(
+        &self,
+        end: Instant,
+        ask: impl Fn(&Client) -> Ticket<T>,
+    ) -> Result<T, AllServersError> {
+        let SharedRequesterState { servers, current, .. } = &*self.shared;
         let count = u32::try_from(servers.len()).unwrap_or(u32::MAX).max(1);
         let mut is_uncertain = false;
         loop {
@@ -160,7 +164,7 @@ impl Requester {
 
             let can_succeed = error.is_temporary() || error == AskError::Unknown;
             if !can_succeed || Instant::now() + PAUSE >= end {
-                return Err(Failed { error, is_uncertain });
+                return Err(AllServersError { error, is_uncertain });
             }
             is_uncertain |= !error.had_no_effect();
             // A server that starts again gets a new client, and a removed one never returns.
@@ -168,7 +172,7 @@ impl Requester {
                 server.ended().is_some() || (error == AskError::NotAMember && server.watch.is_removed())
             };
             if servers.iter().all(is_gone) {
-                return Err(Failed { error, is_uncertain });
+                return Err(AllServersError { error, is_uncertain });
             }
 
             current.store((place + 1) % servers.len(), Ordering::Relaxed);
@@ -177,7 +181,7 @@ impl Requester {
     }
 }
 
-impl Drop for Shared {
+impl Drop for SharedRequesterState {
     /// Closes the sessions, without waiting for it.
     fn drop(&mut self) {
         if let Some(server) = self.servers.get(*self.current.get_mut()) {
@@ -209,7 +213,7 @@ mod tests {
 
         let cluster = Cluster::local(1, KeyValue::default).unwrap();
         let server = &cluster.servers()[0];
-        let requester = Requester::new(vec![server.client()], Duration::from_secs(60));
+        let requester = ClusterRequester::new(vec![server.client()], Duration::from_secs(60));
         let result = block_on(requester.propose("append x a".into(), lose_answer_and_session));
         assert_eq!(result, Err(AskError::Unknown));
         assert_eq!(server.read("x").wait().unwrap().answer, "a");
@@ -219,7 +223,7 @@ mod tests {
     fn a_new_session_replaces_one_that_has_expired() {
         let cluster = Cluster::local(1, KeyValue::default).unwrap();
         let server = &cluster.servers()[0];
-        let requester = Requester::new(vec![server.client()], Duration::from_secs(60));
+        let requester = ClusterRequester::new(vec![server.client()], Duration::from_secs(60));
         let propose = |command: &'static str| {
             block_on(requester.propose(command.into(), Client::propose_in))
                 .unwrap()

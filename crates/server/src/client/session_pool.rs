@@ -17,11 +17,11 @@ use raft_consensus::types::{SerialNumber, SessionCommand, SessionId};
 use crate::machine::WINDOW;
 
 #[derive(Debug, Default)]
-pub(super) struct SessionPool(Mutex<Pool>);
+pub(super) struct SessionPool(Mutex<PoolState>);
 
 #[derive(Debug, Default)]
-struct Pool {
-    open: BTreeMap<SessionId, Serials>,
+struct PoolState {
+    open: BTreeMap<SessionId, SessionSerials>,
     /// The callers that wait for each session that is being opened. Dropping a sender wakes its caller.
     openings: BTreeMap<u64, Vec<oneshot::Sender<()>>>,
     next_opening: u64,
@@ -29,14 +29,14 @@ struct Pool {
 
 /// The serial numbers of one session.
 #[derive(Debug)]
-struct Serials {
+struct SessionSerials {
     /// The oldest command whose caller still waits. The answers to all earlier ones are acknowledged.
     oldest: u64,
     /// For each command from that one on, true if its caller still waits.
     awaited: VecDeque<bool>,
 }
 
-impl Serials {
+impl SessionSerials {
     fn release(&mut self, serial: SerialNumber) {
         let place = usize::try_from(serial.number() - self.oldest).expect("it is within the window");
         self.awaited[place] = false;
@@ -48,17 +48,17 @@ impl Serials {
 }
 
 /// The next step of a caller that has a command.
-pub(super) enum Turn<'a> {
+pub(super) enum SessionStep<'a> {
     /// It sends its command.
-    Send(Slot<'a>),
+    Send(SessionSlot<'a>),
     /// It opens a session, and then asks again.
-    Open(Opening<'a>),
+    Open(OpeningSession<'a>),
     /// It waits for another caller's session, and then asks again.
     Wait(oneshot::Receiver<()>),
 }
 
 /// The place of a command in a session.
-pub(super) struct Slot<'a> {
+pub(super) struct SessionSlot<'a> {
     pool: &'a SessionPool,
     session: SessionId,
     serial: SerialNumber,
@@ -66,13 +66,13 @@ pub(super) struct Slot<'a> {
 }
 
 /// A session that a caller is opening.
-pub(super) struct Opening<'a> {
+pub(super) struct OpeningSession<'a> {
     pool: &'a SessionPool,
     number: u64,
 }
 
 impl SessionPool {
-    pub(super) fn next_turn(&self) -> Turn<'_> {
+    pub(super) fn next_turn(&self) -> SessionStep<'_> {
         let mut pool = self.lock();
         for (&session, serials) in &mut pool.open {
             // The servers keep every answer from the oldest awaited one on.
@@ -80,7 +80,7 @@ impl SessionPool {
                 let acknowledged = SerialNumber::new(serials.oldest);
                 let serial = SerialNumber::new(serials.oldest + serials.awaited.len() as u64);
                 serials.awaited.push_back(true);
-                return Turn::Send(Slot {
+                return SessionStep::Send(SessionSlot {
                     pool: self,
                     session,
                     serial,
@@ -94,25 +94,25 @@ impl SessionPool {
         if let Some(waiting) = openings.find(|waiting| waiting.len() + 1 < WINDOW) {
             let (sender, receiver) = oneshot::channel();
             waiting.push(sender);
-            return Turn::Wait(receiver);
+            return SessionStep::Wait(receiver);
         }
 
         let number = pool.next_opening;
         pool.next_opening += 1;
         pool.openings.insert(number, Vec::new());
-        Turn::Open(Opening { pool: self, number })
+        SessionStep::Open(OpeningSession { pool: self, number })
     }
 
     pub(super) fn sessions(&self) -> Vec<SessionId> {
         self.lock().open.keys().copied().collect()
     }
 
-    fn lock(&self) -> MutexGuard<'_, Pool> {
+    fn lock(&self) -> MutexGuard<'_, PoolState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Slot<'_> {
+impl SessionSlot<'_> {
     pub(super) fn guard(&self, command: Bytes) -> SessionCommand {
         SessionCommand {
             session: self.session,
@@ -128,7 +128,7 @@ impl Slot<'_> {
     }
 }
 
-impl Drop for Slot<'_> {
+impl Drop for SessionSlot<'_> {
     fn drop(&mut self) {
         if let Some(serials) = self.pool.lock().open.get_mut(&self.session) {
             serials.release(self.serial);
@@ -136,9 +136,9 @@ impl Drop for Slot<'_> {
     }
 }
 
-impl Opening<'_> {
+impl OpeningSession<'_> {
     pub(super) fn finish(self, session: SessionId) {
-        let serials = Serials {
+        let serials = SessionSerials {
             oldest: 1,
             awaited: VecDeque::new(),
         };
@@ -146,7 +146,7 @@ impl Opening<'_> {
     }
 }
 
-impl Drop for Opening<'_> {
+impl Drop for OpeningSession<'_> {
     fn drop(&mut self) {
         // Waking runs the code of a runtime, so it must happen without the lock.
         let waiting = self.pool.lock().openings.remove(&self.number);
@@ -160,17 +160,17 @@ mod tests {
 
     fn pool_with_session() -> SessionPool {
         let pool = SessionPool::default();
-        let Turn::Open(opening) = pool.next_turn() else {
+        let SessionStep::Open(opening) = pool.next_turn() else {
             panic!("a new pool has no session");
         };
         opening.finish(SessionId::new(7));
         pool
     }
 
-    fn slot(pool: &SessionPool) -> Option<Slot<'_>> {
+    fn slot(pool: &SessionPool) -> Option<SessionSlot<'_>> {
         match pool.next_turn() {
-            Turn::Send(slot) => Some(slot),
-            Turn::Open(_) | Turn::Wait(_) => None,
+            SessionStep::Send(slot) => Some(slot),
+            SessionStep::Open(_) | SessionStep::Wait(_) => None,
         }
     }
 
@@ -191,15 +191,15 @@ mod tests {
     #[test]
     fn callers_wait_for_a_session_until_its_opener_gives_up() {
         let pool = SessionPool::default();
-        let mut turns: Vec<_> = (0..2 * WINDOW).map(|_| pool.next_turn()).collect();
-        let openers = turns.iter().filter(|turn| matches!(turn, Turn::Open(_)));
+        let mut steps: Vec<_> = (0..2 * WINDOW).map(|_| pool.next_turn()).collect();
+        let openers = steps.iter().filter(|step| matches!(step, SessionStep::Open(_)));
         assert_eq!(openers.count(), 2);
 
-        let Turn::Wait(waiter) = turns.remove(1) else {
+        let SessionStep::Wait(waiter) = steps.remove(1) else {
             panic!("the second caller waits for the first");
         };
         assert_eq!(waiter.try_recv(), Err(oneshot::TryRecvError::Empty));
-        turns.remove(0);
+        steps.remove(0);
         assert_eq!(waiter.try_recv(), Err(oneshot::TryRecvError::Disconnected));
     }
 }

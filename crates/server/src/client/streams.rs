@@ -8,8 +8,8 @@ use crossbeam_channel::{Receiver, Sender, unbounded};
 use raft_consensus::ReadWay;
 use raft_consensus::types::{ClientRequest, SessionCommand};
 
-use super::queue::{Queue, SharedCommands};
-use crate::engine::mailbox::{Reply, Request, ServerMessage, StreamAnswer, StreamId};
+use super::queue::{ClientQueue, SharedCommands};
+use crate::engine::mailbox::{EngineRequest, ReplyChannel, ServerMessage, StreamAnswer, StreamId};
 use crate::engine::yielding;
 
 /// Sends many commands and reads without waiting for each answer.
@@ -19,7 +19,7 @@ use crate::engine::yielding;
 #[derive(Debug)]
 pub struct Stream {
     id: StreamId,
-    mailbox: Queue,
+    mailbox: ClientQueue,
     next: u64,
     /// The last message with single commands, and its number.
     shared: Option<(SharedCommands, u64)>,
@@ -27,7 +27,7 @@ pub struct Stream {
 }
 
 impl Stream {
-    pub(crate) fn open(mailbox: Queue) -> Self {
+    pub(crate) fn open(mailbox: ClientQueue) -> Self {
         let (id, (sender, receiver)) = (StreamId::unique(), unbounded());
         mailbox.send(ServerMessage::StreamOpened(id, sender));
         Self {
@@ -64,7 +64,7 @@ impl Stream {
     pub fn propose_in(&mut self, guarded: SessionCommand) -> u64 {
         self.send(|reply| {
             ServerMessage::Request(
-                Box::new(Request::Client(ClientRequest::ProposeIn(guarded))),
+                Box::new(EngineRequest::Client(ClientRequest::ProposeIn(guarded))),
                 reply,
             )
         })
@@ -73,14 +73,14 @@ impl Stream {
     /// Sends a query to the state machine. Returns its token. The read sees all writes that were
     /// acknowledged before, but not necessarily the commands that the stream still waits for.
     pub fn read_by(&mut self, way: ReadWay, query: impl Into<Bytes>) -> u64 {
-        let request = Box::new(Request::Read(way, query.into()));
+        let request = Box::new(EngineRequest::Read(way, query.into()));
         self.send(|reply| ServerMessage::Request(request, reply))
     }
 
-    fn send(&mut self, message: impl FnOnce(Reply) -> ServerMessage) -> u64 {
+    fn send(&mut self, message: impl FnOnce(ReplyChannel) -> ServerMessage) -> u64 {
         let token = self.next;
         self.next += 1;
-        self.mailbox.send(message(Reply::Stream(self.id, token)));
+        self.mailbox.send(message(ReplyChannel::Stream(self.id, token)));
         token
     }
 
@@ -115,7 +115,7 @@ impl Drop for Stream {
 
 /// Answers to all streams of a server.
 #[derive(Default)]
-pub(crate) struct Streams {
+pub(crate) struct OpenStreams {
     open: BTreeMap<StreamId, OpenStream>,
 }
 
@@ -125,7 +125,7 @@ struct OpenStream {
     answers: Vec<StreamAnswer>,
 }
 
-impl Streams {
+impl OpenStreams {
     pub(crate) fn begin(&mut self, id: StreamId, sender: Sender<Vec<StreamAnswer>>) {
         let answers = Vec::new();
         self.open.insert(id, OpenStream { sender, answers });

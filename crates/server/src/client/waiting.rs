@@ -18,34 +18,34 @@ pub(super) const LONGEST_WAIT: Duration = Duration::from_secs(10 * 365 * 24 * 36
 const SLACK_MAX: Duration = Duration::from_millis(20);
 
 thread_local! {
-    static LAST_ALARM: RefCell<Option<Arc<Alarm>>> = const { RefCell::new(None) };
+    static LAST_ALARM: RefCell<Option<Arc<SharedTimer>>> = const { RefCell::new(None) };
 }
 
 /// One timer for all waits that end at nearly the same time. Each new timer wakes the thread of the timers
 /// twice, which costs more than a command.
-struct Alarm {
+struct SharedTimer {
     due: Instant,
-    bell: Arc<Bell>,
+    signal: Arc<TimerSignal>,
     _timer: Delay,
 }
 
 #[derive(Default)]
-struct Bell {
+struct TimerSignal {
     has_rung: AtomicBool,
     event: Event,
 }
 
-impl Wake for Bell {
+impl Wake for TimerSignal {
     fn wake(self: Arc<Self>) {
         self.has_rung.store(true, Ordering::SeqCst);
         self.event.notify(usize::MAX);
     }
 }
 
-impl Alarm {
+impl SharedTimer {
     fn new(now: Instant, time: Duration) -> Arc<Self> {
-        let bell = Arc::<Bell>::default();
-        let waker = Waker::from(Arc::clone(&bell));
+        let signal = Arc::<TimerSignal>::default();
+        let waker = Waker::from(Arc::clone(&signal));
         let mut timer = Delay::new(time);
         if Pin::new(&mut timer)
             .poll(&mut Context::from_waker(&waker))
@@ -55,7 +55,7 @@ impl Alarm {
         }
         Arc::new(Self {
             due: now + time,
-            bell,
+            signal,
             _timer: timer,
         })
     }
@@ -64,7 +64,7 @@ impl Alarm {
         let longest = time + (time / 100).min(SLACK_MAX);
         let shared = LAST_ALARM.try_with(|last| {
             let mut last = last.borrow_mut();
-            last.take_if(|alarm| !(now + time..=now + longest).contains(&alarm.due));
+            last.take_if(|timer| !(now + time..=now + longest).contains(&timer.due));
             Arc::clone(last.get_or_insert_with(|| Self::new(now, longest)))
         });
         // A destructor can send a request while its thread ends.
@@ -72,9 +72,9 @@ impl Alarm {
     }
 }
 
-struct Unpark(Thread);
+struct ThreadWaker(Thread);
 
-impl Wake for Unpark {
+impl Wake for ThreadWaker {
     fn wake(self: Arc<Self>) {
         self.0.unpark();
     }
@@ -82,7 +82,7 @@ impl Wake for Unpark {
 
 /// Returns a waker that unblocks this thread.
 pub(super) fn waker_of_thread() -> Waker {
-    Waker::from(Arc::new(Unpark(thread::current())))
+    Waker::from(Arc::new(ThreadWaker(thread::current())))
 }
 
 /// Runs a future on this thread.
@@ -99,11 +99,11 @@ pub(super) fn block_on<T>(future: impl Future<Output = T>) -> T {
 
 /// Returns the result of a future, or `None` if it takes longer than `most`.
 pub(super) async fn within<F: Future + Unpin>(most: Duration, mut future: F) -> Option<F::Output> {
-    let alarm = Alarm::shared(Instant::now(), most.min(LONGEST_WAIT));
-    let mut ringing = alarm.bell.event.listen();
+    let timer = SharedTimer::shared(Instant::now(), most.min(LONGEST_WAIT));
+    let mut ringing = timer.signal.event.listen();
     std::future::poll_fn(|context| match Pin::new(&mut future).poll(context) {
         Poll::Ready(result) => Poll::Ready(Some(result)),
-        Poll::Pending if alarm.bell.has_rung.load(Ordering::SeqCst) => Poll::Ready(None),
+        Poll::Pending if timer.signal.has_rung.load(Ordering::SeqCst) => Poll::Ready(None),
         Poll::Pending => Pin::new(&mut ringing).poll(context).map(|()| None),
     })
     .await

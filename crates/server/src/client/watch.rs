@@ -35,19 +35,19 @@ pub struct Watch {
         clippy::disallowed_types,
         reason = "the main thread can't respond while it waits for its disk"
     )]
-    shared: Arc<std::sync::Mutex<Watched>>,
-    changes: Arc<Changes>,
+    shared: Arc<std::sync::Mutex<WatchedStatus>>,
+    changes: Arc<ChangeCounts>,
 }
 
 #[derive(Debug, Default)]
-struct Changes {
+struct ChangeCounts {
     any: Event,
     /// The role or the term has changed, or the server was removed or has stopped.
     of_role: Event,
 }
 
 #[derive(Debug)]
-struct Watched {
+struct WatchedStatus {
     status: Status,
     health: Health,
     /// `None` while the server runs.
@@ -61,7 +61,7 @@ struct Watched {
 impl Watch {
     #[expect(clippy::disallowed_types, reason = "see `Watch`")]
     pub(crate) fn new(status: Status, health: Health) -> Self {
-        let watched = Watched {
+        let watched = WatchedStatus {
             status,
             health,
             ended: None,
@@ -167,8 +167,8 @@ impl Watch {
         self.change(|watched| watched.ended = watched.ended.take().or(Some(ended)));
     }
 
-    fn change(&self, change: impl FnOnce(&mut Watched)) {
-        let role = |own: &Watched| {
+    fn change(&self, change: impl FnOnce(&mut WatchedStatus)) {
+        let role = |own: &WatchedStatus| {
             (
                 own.status.role,
                 own.status.term,
@@ -189,7 +189,7 @@ impl Watch {
         }
     }
 
-    fn lock(&self) -> std::sync::MutexGuard<'_, Watched> {
+    fn lock(&self) -> std::sync::MutexGuard<'_, WatchedStatus> {
         self.shared.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -208,9 +208,9 @@ async fn look_after_each<R>(event: &Event, mut look: impl FnMut() -> Option<R>) 
 }
 
 /// Reports a failure if the main thread ends without a result.
-pub(crate) struct EndOfThread(pub(crate) Watch);
+pub(crate) struct ThreadExitGuard(pub(crate) Watch);
 
-impl Drop for EndOfThread {
+impl Drop for ThreadExitGuard {
     fn drop(&mut self) {
         let reason = "the files of the server could not be closed".to_owned();
         self.0.end(Err(ServerFailure::Panicked(reason)));

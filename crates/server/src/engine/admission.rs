@@ -12,7 +12,7 @@ use raft_consensus::types::{ClientRequest, LocalTime, Message, ProposalId};
 use raft_consensus::{ProposalRefusal, ReadWay, Role};
 
 use crate::machine::StateMachine;
-use crate::node::budget::{OVERHEAD, Share};
+use crate::node::budget::{BudgetShare, OVERHEAD};
 use crate::node::{Node, NodeInput};
 
 /// The number of election timeouts that a writer waits. A forwarding server gives up after four.
@@ -27,10 +27,10 @@ const FORWARDED_MAX: u64 = 16 << 20;
 /// From this number of bytes on, a writer waits for commits. A few of them would reach the leader's limit.
 const LONG: u64 = 1 << 20;
 
-pub(crate) struct Admission<S: Store> {
+pub(crate) struct WriteAdmission<S: Store> {
     election_timeout: Duration,
     /// Oldest first.
-    waiting: VecDeque<Writer<S>>,
+    waiting: VecDeque<WaitingWrite<S>>,
     /// The sum over `waiting`.
     bytes: u64,
     /// True from the first wait or long request until the queue is empty again.
@@ -43,14 +43,14 @@ pub(crate) struct Admission<S: Store> {
 }
 
 /// One request, or several commands.
-struct Writer<S: Store> {
+struct WaitingWrite<S: Store> {
     request: NodeInput<S>,
     bytes: u64,
     since: LocalTime,
 }
 
 /// The end of a wait.
-pub(crate) enum Verdict {
+pub(crate) enum AdmissionVerdict {
     Admitted,
     /// Too many writers wait, or this one has waited too long.
     Refused(ProposalRefusal),
@@ -87,7 +87,7 @@ fn with_overhead(content: &Bytes) -> u64 {
     OVERHEAD + content.len() as u64
 }
 
-impl<S: Store> Writer<S> {
+impl<S: Store> WaitingWrite<S> {
     /// Keeps the commands that begin within `room` bytes. Returns the others, if there are any.
     fn split_off(&mut self, room: u64) -> Option<Self> {
         let NodeInput::ProposeMany { first, commands } = &mut self.request else {
@@ -120,7 +120,7 @@ impl<S: Store> Writer<S> {
     }
 }
 
-impl<S: Store> Admission<S> {
+impl<S: Store> WriteAdmission<S> {
     pub(crate) fn new(election_timeout: Duration) -> Self {
         Self {
             election_timeout,
@@ -139,7 +139,7 @@ impl<S: Store> Admission<S> {
 
     pub(crate) fn add(&mut self, request: NodeInput<S>, bytes: u64, since: LocalTime) {
         self.bytes += bytes;
-        self.waiting.push_back(Writer {
+        self.waiting.push_back(WaitingWrite {
             request,
             bytes,
             since,
@@ -157,7 +157,7 @@ impl<S: Store> Admission<S> {
         node: &Node<M, S>,
         now: LocalTime,
         is_closed: bool,
-    ) -> Option<(NodeInput<S>, Verdict)> {
+    ) -> Option<(NodeInput<S>, AdmissionVerdict)> {
         let first = self.waiting.front()?;
         let waited = now.since(first.since);
         // Unlike the memory, the disk can't be exceeded by one command.
@@ -166,22 +166,22 @@ impl<S: Store> Admission<S> {
         let room = if is_closed || !fits { 0 } else { self.room(node) };
         self.is_backed_up |= room == 0;
 
-        let (writer, verdict) = if room > 0 {
-            (self.take_first(room)?, Verdict::Admitted)
+        let (write, verdict) = if room > 0 {
+            (self.take_first(room)?, AdmissionVerdict::Admitted)
         } else if waited >= self.election_timeout * PATIENCE {
             self.was_full |= !fits || node.room_in_memory() == 0;
             (
                 self.waiting.pop_front()?,
-                Verdict::Refused(self.refusal(node, fits)),
+                AdmissionVerdict::Refused(self.refusal(node, fits)),
             )
         } else {
             let excess = self.take_excess(node.room_for_waiting_writes())?;
-            (excess, Verdict::Refused(self.refusal(node, fits)))
+            (excess, AdmissionVerdict::Refused(self.refusal(node, fits)))
         };
 
-        self.bytes -= writer.bytes;
+        self.bytes -= write.bytes;
         self.is_backed_up &= !self.waiting.is_empty();
-        Some((writer.request, verdict))
+        Some((write.request, verdict))
     }
 
     /// True if the leader must step down now, because its own disk or state machine keeps a healthy majority
@@ -229,7 +229,7 @@ impl<S: Store> Admission<S> {
             .unwrap_or(ProposalRefusal::TooMuchUncommitted { weight, limit })
     }
 
-    fn take_first(&mut self, room: u64) -> Option<Writer<S>> {
+    fn take_first(&mut self, room: u64) -> Option<WaitingWrite<S>> {
         let mut first = self.waiting.pop_front()?;
         if let Some(rest) = first.split_off(room) {
             self.waiting.push_front(rest);
@@ -240,7 +240,7 @@ impl<S: Store> Admission<S> {
     }
 
     /// Removes the newest requests, if they begin beyond `limit` bytes of the queue.
-    fn take_excess(&mut self, limit: u64) -> Option<Writer<S>> {
+    fn take_excess(&mut self, limit: u64) -> Option<WaitingWrite<S>> {
         let last = self.waiting.back_mut()?;
         match limit.saturating_sub(self.bytes - last.bytes) {
             0 => self.waiting.pop_back(),
@@ -255,5 +255,5 @@ fn uncommitted_max<M: StateMachine, S: Store>(node: &Node<M, S>) -> u64 {
 }
 
 fn forwarded_max<M: StateMachine, S: Store>(node: &Node<M, S>) -> u64 {
-    node.share(Share::WINDOW).min(FORWARDED_MAX)
+    node.share(BudgetShare::WINDOW).min(FORWARDED_MAX)
 }

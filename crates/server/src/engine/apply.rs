@@ -16,7 +16,7 @@ use crate::node::{Work, Worked};
 pub(super) const TURN: Duration = Duration::from_millis(2);
 
 /// Handle of the apply thread.
-pub(crate) struct Applier<M> {
+pub(crate) struct ApplyThread<M> {
     work: Sender<Work<M>>,
     /// Returns the state machine with its results.
     pub(crate) worked: Receiver<Worked<M>>,
@@ -24,7 +24,7 @@ pub(crate) struct Applier<M> {
     is_busy: bool,
 }
 
-impl<M: StateMachine> Applier<M> {
+impl<M: StateMachine> ApplyThread<M> {
     /// Starts the thread.
     pub(crate) fn start(name: String) -> io::Result<(Self, JoinHandle<()>)> {
         let (work, received) = unbounded::<Work<M>>();

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 /// Returns the time since a fixed moment.
-pub(crate) type Clock = fn() -> Duration;
+pub(crate) type MonotonicClock = fn() -> Duration;
 
 #[cfg(unix)]
 pub(crate) fn system() -> Duration {

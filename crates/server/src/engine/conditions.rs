@@ -7,25 +7,25 @@ use std::time::Duration;
 
 use raft_consensus::types::{LocalTime, LogIndex};
 
-use crate::node::{ClientAnswer, Closure};
+use crate::node::{ClientAnswer, QueryClosure};
 
 /// The pause after a round, for each closure in it. So many waiting callers hardly slow the writers.
 const PAUSE_FOR_EACH: Duration = Duration::from_micros(5);
 
-pub(super) type Condition = (Arc<Closure>, oneshot::Sender<ClientAnswer>);
+pub(super) type ConditionalRead = (Arc<QueryClosure>, oneshot::Sender<ClientAnswer>);
 
 #[derive(Default)]
-pub(crate) struct Conditions {
-    parked: Vec<Condition>,
+pub(crate) struct ConditionalReads {
+    parked: Vec<ConditionalRead>,
     /// The oldest state that one of them has seen. `None` if none is parked.
     seen: Option<LogIndex>,
     next_round: LocalTime,
 }
 
-impl Conditions {
+impl ConditionalReads {
     pub(crate) fn park(
         &mut self,
-        closure: Arc<Closure>,
+        closure: Arc<QueryClosure>,
         seen: LogIndex,
         caller: oneshot::Sender<ClientAnswer>,
     ) {
@@ -43,7 +43,7 @@ impl Conditions {
         (self.seen? < applied).then(|| self.next_round.since(now))
     }
 
-    pub(super) fn begin_round(&mut self, now: LocalTime) -> Vec<Condition> {
+    pub(super) fn begin_round(&mut self, now: LocalTime) -> Vec<ConditionalRead> {
         self.forget_abandoned();
         let count = u32::try_from(self.parked.len()).unwrap_or(u32::MAX);
         self.next_round = now.after(PAUSE_FOR_EACH * count);

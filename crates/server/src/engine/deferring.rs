@@ -20,39 +20,39 @@ use raft_consensus::types::{Configuration, Entries, LogIndex, LogPosition, Snaps
 
 use crate::node::cache::last_to_evict;
 use crate::node::{NodeSettings, recovered_state};
-use crate::storage::space::Volume;
+use crate::storage::space::VolumeProbe;
 use crate::storage::wal::{OpenError, StoredEntries, TornTail, Wal, WalError, WalSync};
 
 /// The heaviest write of the main thread, in bytes.
 const QUICK_BYTES: u64 = 1 << 20;
 
 pub(crate) struct DeferringWal<D: Disk> {
-    shared: Arc<Shared<D>>,
+    shared: Arc<SharedWal<D>>,
     deferred: Sender<Write>,
     /// The last finished sync, if another thread had the log at that moment.
     unsettled: Option<WalSync<D::Synced>>,
 }
 
-pub(crate) struct Shared<D> {
+pub(crate) struct SharedWal<D> {
     wal: Mutex<Wal<D>>,
     /// Only the holder of the lock takes these writes. So all writes reach the log in their order.
     deferred: Receiver<Write>,
     /// The weight of their entries, and of those that are being written.
     deferred_bytes: AtomicU64,
-    volume: Volume,
+    volume: VolumeProbe,
 }
 
 /// The work that makes a write durable, with all earlier ones.
-pub(crate) enum Rest<D: Disk> {
+pub(crate) enum RemainingSyncWork<D: Disk> {
     Sync(WalSync<D::Sync>),
-    WriteAndSync(Arc<Shared<D>>),
+    WriteAndSync(Arc<SharedWal<D>>),
 }
 
 impl<D: Disk> DeferringWal<D> {
     /// Opens a log. Of its entries, only the newest `cached` bytes stay in memory.
     pub(crate) fn open(
         disk: D,
-        volume: Volume,
+        volume: VolumeProbe,
         settings: &NodeSettings,
         cached: u64,
     ) -> Result<(Self, Persistent, Option<TornTail>), OpenError> {
@@ -77,11 +77,11 @@ impl<D: Disk> DeferringWal<D> {
         Ok((Self::new(wal, volume), content, cut))
     }
 
-    fn new(wal: Wal<D>, volume: Volume) -> Self {
+    fn new(wal: Wal<D>, volume: VolumeProbe) -> Self {
         let (sender, deferred) = unbounded();
         let wal = Mutex::new(wal);
         Self {
-            shared: Arc::new(Shared {
+            shared: Arc::new(SharedWal {
                 wal,
                 deferred,
                 deferred_bytes: AtomicU64::new(0),
@@ -118,7 +118,7 @@ impl<D: Disk> DeferringWal<D> {
     }
 }
 
-impl<D: Disk> Shared<D> {
+impl<D: Disk> SharedWal<D> {
     /// Begins the deferred writes, and returns the sync of the last. `None` if an earlier call had them all.
     fn begin_deferred(&self) -> Result<Option<WalSync<D::Sync>>, WalError> {
         let mut wal = self.wal.lock().map_err(|_| WalError::Failed)?;
@@ -143,21 +143,23 @@ impl<D: Disk + 'static> GroupSync for DeferringWal<D> {}
 
 /// Only one sync may run at a time, and they must run in order.
 impl<D: Disk + 'static> Store for DeferringWal<D> {
-    type Sync = Rest<D>;
+    type Sync = RemainingSyncWork<D>;
     type Synced = Option<WalSync<D::Synced>>;
     type Error = WalError;
 
-    fn begin(&mut self, write: &Write) -> Result<Rest<D>, WalError> {
+    fn begin(&mut self, write: &Write) -> Result<RemainingSyncWork<D>, WalError> {
         let is_quick =
             |wal: &Wal<D>| wal.is_ready() && write.append.weight() <= QUICK_BYTES && !replaces_files(write);
         match self.shared.wal.try_lock() {
-            Ok(mut wal) if self.deferred.is_empty() && is_quick(&wal) => wal.begin(write).map(Rest::Sync),
+            Ok(mut wal) if self.deferred.is_empty() && is_quick(&wal) => {
+                wal.begin(write).map(RemainingSyncWork::Sync)
+            }
             Ok(_) | Err(_) => {
                 self.shared
                     .deferred_bytes
                     .fetch_add(write.append.weight(), Ordering::Relaxed);
                 self.deferred.send(write.clone()).map_err(|_| WalError::Failed)?;
-                Ok(Rest::WriteAndSync(Arc::clone(&self.shared)))
+                Ok(RemainingSyncWork::WriteAndSync(Arc::clone(&self.shared)))
             }
         }
     }
@@ -167,7 +169,7 @@ impl<D: Disk + 'static> Store for DeferringWal<D> {
         last: LogPosition,
         configuration: &Configuration,
     ) -> io::Result<Box<dyn SnapshotWriter>> {
-        Ok(Box::new(LateWriter {
+        Ok(Box::new(LazySnapshotWriter {
             shared: Arc::clone(&self.shared),
             last,
             configuration: configuration.clone(),
@@ -177,13 +179,13 @@ impl<D: Disk + 'static> Store for DeferringWal<D> {
     }
 
     fn log_reader(&self) -> Option<Box<dyn LogReader>> {
-        Some(Box::new(Reader(Arc::clone(&self.shared))))
+        Some(Box::new(WalEntryReader(Arc::clone(&self.shared))))
     }
 
-    fn sync(rest: Rest<D>) -> Result<Self::Synced, WalError> {
-        let sync = match rest {
-            Rest::Sync(sync) => Some(sync),
-            Rest::WriteAndSync(shared) => shared.begin_deferred()?,
+    fn sync(work: RemainingSyncWork<D>) -> Result<Self::Synced, WalError> {
+        let sync = match work {
+            RemainingSyncWork::Sync(sync) => Some(sync),
+            RemainingSyncWork::WriteAndSync(shared) => shared.begin_deferred()?,
         };
         sync.map(Wal::<D>::sync).transpose()
     }
@@ -194,9 +196,9 @@ impl<D: Disk + 'static> Store for DeferringWal<D> {
     }
 }
 
-struct Reader<D>(Arc<Shared<D>>);
+struct WalEntryReader<D>(Arc<SharedWal<D>>);
 
-impl<D: Disk> LogReader for Reader<D> {
+impl<D: Disk> LogReader for WalEntryReader<D> {
     fn read(&mut self, first: LogIndex) -> io::Result<Entries> {
         let wal = self
             .0
@@ -211,15 +213,15 @@ impl<D: Disk> LogReader for Reader<D> {
 }
 
 /// Creates the file of a snapshot at its first write, and so on the snapshot thread.
-struct LateWriter<D> {
-    shared: Arc<Shared<D>>,
+struct LazySnapshotWriter<D> {
+    shared: Arc<SharedWal<D>>,
     last: LogPosition,
     configuration: Configuration,
     file: Option<Box<dyn SnapshotWriter>>,
     length: u64,
 }
 
-impl<D: Disk> LateWriter<D> {
+impl<D: Disk> LazySnapshotWriter<D> {
     fn take_file(&mut self) -> io::Result<Box<dyn SnapshotWriter>> {
         self.file.take().map_or_else(|| self.create_file(), Ok)
     }
@@ -234,7 +236,7 @@ impl<D: Disk> LateWriter<D> {
     }
 }
 
-impl<D: Disk> SnapshotWriter for LateWriter<D> {
+impl<D: Disk> SnapshotWriter for LazySnapshotWriter<D> {
     fn write(&mut self, data: &[u8]) -> io::Result<()> {
         self.length += data.len() as u64;
 
@@ -278,7 +280,7 @@ mod tests {
             room_bytes: 0,
         };
         let (wal, _) = Wal::open(SimulatedDisk::new(), identity, options).unwrap();
-        let mut store = DeferringWal::new(wal, Volume::unknown());
+        let mut store = DeferringWal::new(wal, VolumeProbe::unknown());
         let shared = Arc::clone(&store.shared);
         let segment = || shared.wal.lock().unwrap().segment();
         let mut random = fastrand::Rng::with_seed(1);
@@ -300,8 +302,8 @@ mod tests {
             assert_eq!(segment(), before);
 
             // The sync thread runs only the last sync of a group.
-            if let Some((through, rest)) = open.drain(..random.usize(..=open.len())).next_back() {
-                store.settle(DeferringWal::sync(rest).unwrap());
+            if let Some((through, work)) = open.drain(..random.usize(..=open.len())).next_back() {
+                store.settle(DeferringWal::sync(work).unwrap());
                 let mut disk = shared.wal.lock().unwrap().disk().clone();
                 disk.power_cut_losing_everything();
                 assert!(

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use raft_consensus::types::LocalTime;
 
-use crate::storage::space::{Space, Volume};
+use crate::storage::space::{DiskSpace, VolumeProbe};
 
 /// Other programs can fill the volume, too.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -13,14 +13,14 @@ const INTERVAL_IN_SNAPSHOT: Duration = Duration::from_millis(1);
 /// The server's own writes between two measurements, in bytes.
 const WRITTEN_MAX: u64 = 1 << 20;
 
-pub(crate) struct Gauge {
-    volume: Volume,
+pub(crate) struct FreeSpaceGauge {
+    volume: VolumeProbe,
     measured: Option<LocalTime>,
     written: u64,
 }
 
-impl Gauge {
-    pub(crate) fn new(volume: Volume) -> Self {
+impl FreeSpaceGauge {
+    pub(crate) fn new(volume: VolumeProbe) -> Self {
         Self {
             volume,
             measured: None,
@@ -33,7 +33,7 @@ impl Gauge {
     }
 
     /// Returns the free space, if it is time to measure it. A snapshot can take much of it in a moment.
-    pub(crate) fn measure(&mut self, now: LocalTime, is_taking_snapshot: bool) -> Option<Space> {
+    pub(crate) fn measure(&mut self, now: LocalTime, is_taking_snapshot: bool) -> Option<DiskSpace> {
         let due = if is_taking_snapshot {
             INTERVAL_IN_SNAPSHOT
         } else {

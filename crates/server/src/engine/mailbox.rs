@@ -17,7 +17,7 @@ use raft_consensus::types::{
 use crate::client::queue::SharedCommands;
 use crate::network::links::{ClosedLinks, PeerVersions};
 use crate::node::snapshot::{SnapshotReceived, SnapshotWritten};
-use crate::node::{ClientAnswer, Closure, Query};
+use crate::node::{ClientAnswer, QueryClosure, StateQuery};
 use crate::reporting::journal::JournalPage;
 use crate::wire::{Hello, WireError, may_be_one_cluster};
 
@@ -36,9 +36,9 @@ pub(crate) enum ServerMessage {
     /// The link to another server failed for this reason, or works again.
     LinkReport(NodeId, Option<String>),
     /// A client proposes a command.
-    Command(Bytes, Reply),
+    Command(Bytes, ReplyChannel),
     /// A client sends another request.
-    Request(Box<Request>, Reply),
+    Request(Box<EngineRequest>, ReplyChannel),
     /// A client opens a stream. The sender takes its answers.
     StreamOpened(StreamId, Sender<Vec<StreamAnswer>>),
     /// A stream proposes several commands. The number is the token of the first. The others have
@@ -49,9 +49,9 @@ pub(crate) enum ServerMessage {
     /// A client closes its stream.
     StreamClosed(StreamId),
     /// Query to the state machine of this server.
-    ReadLocal(Query, oneshot::Sender<ClientAnswer>),
+    ReadLocal(StateQuery, oneshot::Sender<ClientAnswer>),
     /// A client waits until a closure finds its result in a state after this entry.
-    Await(Arc<Closure>, LogIndex, oneshot::Sender<ClientAnswer>),
+    Await(Arc<QueryClosure>, LogIndex, oneshot::Sender<ClientAnswer>),
     /// An observer reads the journal after this position.
     ReadJournal(u64, oneshot::Sender<JournalPage>),
     /// Request to take a snapshot now.
@@ -69,7 +69,7 @@ pub(crate) enum ServerMessage {
 }
 
 /// A client request other than a plain command.
-pub(crate) enum Request {
+pub(crate) enum EngineRequest {
     Client(ClientRequest),
     /// A command that the state machine is known to understand.
     Verified(SessionCommand),
@@ -79,7 +79,7 @@ pub(crate) enum Request {
 }
 
 /// Where to send an answer.
-pub(crate) enum Reply {
+pub(crate) enum ReplyChannel {
     /// To a [`Ticket`](crate::Ticket).
     Once(oneshot::Sender<ClientAnswer>),
     /// To the ticket of this membership change.

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 
 use raft_consensus::types::ProposalId;
 
-use crate::engine::mailbox::Reply;
+use crate::engine::mailbox::ReplyChannel;
 
 /// Maximum distance between the oldest and the newest request ID in the queue, if few requests
 /// wait.
@@ -15,15 +15,15 @@ const MAX_SPARSE_LEN: usize = 4096;
 #[derive(Default)]
 pub(crate) struct OpenRequests {
     /// Requests that wait much longer than later ones.
-    late: BTreeMap<ProposalId, Reply>,
+    late: BTreeMap<ProposalId, ReplyChannel>,
     /// ID of the first request in `replies`.
     first: u64,
-    replies: VecDeque<Option<Reply>>,
+    replies: VecDeque<Option<ReplyChannel>>,
     count: usize,
 }
 
 impl OpenRequests {
-    pub(crate) fn add(&mut self, reply: Reply) -> ProposalId {
+    pub(crate) fn add(&mut self, reply: ReplyChannel) -> ProposalId {
         let id = ProposalId::new(self.first + self.replies.len() as u64);
         self.replies.push_back(Some(reply));
         self.count += 1;
@@ -31,7 +31,7 @@ impl OpenRequests {
     }
 
     /// Adds requests with consecutive IDs.
-    pub(crate) fn add_all(&mut self, replies: impl Iterator<Item = Reply>) {
+    pub(crate) fn add_all(&mut self, replies: impl Iterator<Item = ReplyChannel>) {
         let before = self.replies.len();
         self.replies.extend(replies.map(Some));
         self.count += self.replies.len() - before;
@@ -43,7 +43,7 @@ impl OpenRequests {
     }
 
     #[inline]
-    pub(crate) fn take(&mut self, id: ProposalId) -> Option<Reply> {
+    pub(crate) fn take(&mut self, id: ProposalId) -> Option<ReplyChannel> {
         // Usually the oldest request is answered, and the next one still waits.
         let waits = |place| self.replies.get(place).is_some_and(Option::is_some);
         if id.number() == self.first && waits(0) && waits(1) {
@@ -53,7 +53,7 @@ impl OpenRequests {
         self.take_any(id)
     }
 
-    fn take_any(&mut self, id: ProposalId) -> Option<Reply> {
+    fn take_any(&mut self, id: ProposalId) -> Option<ReplyChannel> {
         let reply = match id.number().checked_sub(self.first) {
             None => self.late.remove(&id),
             Some(place) => {
@@ -70,7 +70,7 @@ impl OpenRequests {
     }
 
     /// Returns the reply channels of all waiting requests.
-    pub(crate) fn into_replies(self) -> impl Iterator<Item = Reply> {
+    pub(crate) fn into_replies(self) -> impl Iterator<Item = ReplyChannel> {
         let Self { late, replies, .. } = self;
         late.into_values().chain(replies.into_iter().flatten())
     }
@@ -92,7 +92,7 @@ impl OpenRequests {
     }
 
     #[inline]
-    fn drop_first(&mut self) -> Option<Reply> {
+    fn drop_first(&mut self) -> Option<ReplyChannel> {
         self.first += 1;
         self.replies.pop_front().flatten()
     }
@@ -108,13 +108,13 @@ mod tests {
         let mut open = OpenRequests::default();
         let stream = StreamId::unique();
         let token = |reply| match reply {
-            Some(Reply::Stream(_, token)) => Some(token),
-            Some(Reply::Once(_) | Reply::Change(..)) | None => None,
+            Some(ReplyChannel::Stream(_, token)) => Some(token),
+            Some(ReplyChannel::Once(_) | ReplyChannel::Change(..)) | None => None,
         };
         let rounds = 10 * MAX_SPARSE_LEN as u64;
         let mut waiting = Vec::new();
         for number in 0..rounds {
-            let id = open.add(Reply::Stream(stream, number));
+            let id = open.add(ReplyChannel::Stream(stream, number));
             assert_eq!(open.last_of(1), id);
             if number % 5_000 == 3 {
                 waiting.push((id, number));
@@ -140,7 +140,7 @@ mod tests {
         let mut waiting = BTreeMap::new();
 
         for token in 0..2_000 {
-            let id = open.add(Reply::Stream(stream, token));
+            let id = open.add(ReplyChannel::Stream(stream, token));
             ids.push(id);
             waiting.insert(id, token);
 
@@ -149,8 +149,8 @@ mod tests {
                 let oldest = waiting.keys().next().copied().filter(|_| random.bool());
                 let id = oldest.unwrap_or_else(|| ids[random.usize(ids.len().saturating_sub(8)..ids.len())]);
                 let taken = match open.take(id) {
-                    Some(Reply::Stream(_, token)) => Some(token),
-                    Some(Reply::Once(_) | Reply::Change(..)) | None => None,
+                    Some(ReplyChannel::Stream(_, token)) => Some(token),
+                    Some(ReplyChannel::Once(_) | ReplyChannel::Change(..)) | None => None,
                 };
 
                 assert_eq!(taken, waiting.remove(&id));
@@ -166,7 +166,7 @@ mod tests {
         let mut open = OpenRequests::default();
         let stream = StreamId::unique();
         let ids: Vec<_> = (0..3 * MAX_SPARSE_LEN as u64)
-            .map(|number| open.add(Reply::Stream(stream, number)))
+            .map(|number| open.add(ReplyChannel::Stream(stream, number)))
             .collect();
         for id in ids {
             assert!(open.late.is_empty());

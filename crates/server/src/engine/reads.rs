@@ -10,11 +10,11 @@ use raft_consensus::durable::Store;
 use raft_consensus::types::{LocalTime, LogIndex, ProposalRefusal};
 
 use crate::engine::apply::TURN;
-use crate::engine::conditions::Conditions;
-use crate::engine::mailbox::Reply;
+use crate::engine::conditions::ConditionalReads;
+use crate::engine::mailbox::ReplyChannel;
 use crate::machine::StateMachine;
-use crate::node::budget::Share;
-use crate::node::{Applying, ClientAnswer, Node, Query, Work};
+use crate::node::budget::BudgetShare;
+use crate::node::{Applying, ClientAnswer, Node, StateQuery, Work};
 
 /// The most queries in a task. A task can end early, so it must be cheap to make.
 const TASK_MAX: usize = 256;
@@ -23,28 +23,28 @@ const TASK_MAX: usize = 256;
 const READ_BYTES: usize = 256;
 
 /// A long query. It counts until it is dropped, wherever it waits.
-struct Counted(Bytes, Arc<AtomicU64>);
+struct LongQuery(Bytes, Arc<AtomicU64>);
 
-impl AsRef<[u8]> for Counted {
+impl AsRef<[u8]> for LongQuery {
     fn as_ref(&self) -> &[u8] {
         &self.0
     }
 }
 
-impl Drop for Counted {
+impl Drop for LongQuery {
     fn drop(&mut self) {
         self.1.fetch_sub(self.0.len() as u64, Ordering::Relaxed);
     }
 }
 
 /// Queries that the current state may answer, in the order in which they became due.
-pub(crate) struct Reads {
-    waiting: VecDeque<(Query, Reply)>,
-    pub(crate) conditions: Conditions,
-    /// The bytes of all [`Counted`] queries.
+pub(crate) struct ReadQueue {
+    waiting: VecDeque<(StateQuery, ReplyChannel)>,
+    pub(crate) conditions: ConditionalReads,
+    /// The bytes of all [`LongQuery`] queries.
     counted: Arc<AtomicU64>,
     /// The answers that must be sent.
-    pub(crate) answered: Vec<(Reply, ClientAnswer)>,
+    pub(crate) answered: Vec<(ReplyChannel, ClientAnswer)>,
     applying: Applying,
     /// When a query was last slow.
     slow: Option<Instant>,
@@ -54,14 +54,14 @@ pub(crate) struct Reads {
     were_last: bool,
 }
 
-impl Reads {
+impl ReadQueue {
     /// The main thread answers again when no query was slow for this many turns.
     const CALM_TURNS: u32 = 5_000;
 
     pub(crate) fn new(applying: Applying) -> Self {
         Self {
             waiting: VecDeque::new(),
-            conditions: Conditions::default(),
+            conditions: ConditionalReads::default(),
             counted: Arc::default(),
             answered: Vec::new(),
             applying,
@@ -83,7 +83,7 @@ impl Reads {
         }
 
         self.counted.fetch_add(query.len() as u64, Ordering::Relaxed);
-        Ok(Bytes::from_owner(Counted(query, Arc::clone(&self.counted))))
+        Ok(Bytes::from_owner(LongQuery(query, Arc::clone(&self.counted))))
     }
 
     /// Returns a refusal if too many reads wait.
@@ -93,14 +93,14 @@ impl Reads {
     ) -> Result<(), ProposalRefusal> {
         let count = self.waiting.len() + node.open_reads();
         let weight = (count * READ_BYTES) as u64 + self.counted.load(Ordering::Relaxed);
-        let limit = node.share(Share::WAITING_READS);
+        let limit = node.share(BudgetShare::WAITING_READS);
         if weight >= limit {
             return Err(ProposalRefusal::TooMuchUncommitted { weight, limit });
         }
         Ok(())
     }
 
-    pub(crate) fn add(&mut self, query: Query, reply: Reply) {
+    pub(crate) fn add(&mut self, query: StateQuery, reply: ReplyChannel) {
         self.waiting.push_back((query, reply));
     }
 
@@ -114,7 +114,7 @@ impl Reads {
         match self.conditions.pause_left(volatile.applied, now) {
             Some(Duration::ZERO) => {
                 for (closure, caller) in self.conditions.begin_round(now) {
-                    self.add(Query::Condition(closure), Reply::Once(caller));
+                    self.add(StateQuery::Condition(closure), ReplyChannel::Once(caller));
                 }
             }
             Some(pause) => return Some(pause),
@@ -122,7 +122,7 @@ impl Reads {
             None if node.is_removed() && volatile.applied == volatile.commit => {
                 for (_, caller) in self.conditions.begin_round(now) {
                     self.answered.push((
-                        Reply::Once(caller),
+                        ReplyChannel::Once(caller),
                         ClientAnswer::Refused(ProposalRefusal::NotAMember),
                     ));
                 }
@@ -132,9 +132,9 @@ impl Reads {
         None
     }
 
-    fn settle(&mut self, query: Query, reply: Reply, applied: LogIndex, answer: Bytes) {
+    fn settle(&mut self, query: StateQuery, reply: ReplyChannel, applied: LogIndex, answer: Bytes) {
         match (query, reply) {
-            (Query::Condition(closure), Reply::Once(caller)) if answer == Query::NOT_YET => {
+            (StateQuery::Condition(closure), ReplyChannel::Once(caller)) if answer == StateQuery::NOT_YET => {
                 self.conditions.park(closure, applied, caller);
             }
             (_, reply) => self
@@ -144,7 +144,7 @@ impl Reads {
     }
 
     /// Gives up all queries, when the server stops.
-    pub(crate) fn abandon(&mut self) -> impl Iterator<Item = Reply> {
+    pub(crate) fn abandon(&mut self) -> impl Iterator<Item = ReplyChannel> {
         self.waiting.drain(..).map(|(_, reply)| reply)
     }
 

@@ -15,32 +15,32 @@ use raft_consensus::durable::{Finished, GroupSync, Inbound, Stamp, Write};
 use raft_consensus::types::{ClientRequest, Configuration, LocalTime, LogIndex, MembershipChange, NodeId};
 use raft_consensus::{ChangeRefusal, Role};
 
-use self::peers::Peers;
-use crate::client::streams::Streams;
+use self::peers::PeerKnowledge;
+use crate::client::streams::OpenStreams;
 use crate::client::watch::Watch;
-use crate::engine::admission::Admission;
-use crate::engine::apply::Applier;
-use crate::engine::gauge::Gauge;
-use crate::engine::handover::Handover;
+use crate::engine::admission::WriteAdmission;
+use crate::engine::apply::ApplyThread;
+use crate::engine::gauge::FreeSpaceGauge;
+use crate::engine::handover::HandoverBuffer;
 use crate::engine::log_reads::ReadThread;
-use crate::engine::mailbox::{LinkId, Mailbox, Reply, Request, ServerMessage, StreamAnswer};
+use crate::engine::mailbox::{EngineRequest, LinkId, Mailbox, ReplyChannel, ServerMessage, StreamAnswer};
 use crate::engine::open_requests::OpenRequests;
-use crate::engine::reads::Reads;
+use crate::engine::reads::ReadQueue;
 use crate::engine::snapshots::SnapshotThread;
-use crate::engine::sync::Syncer;
-use crate::engine::timers::{ExpiredTimer, Timers};
+use crate::engine::sync::WalSyncer;
+use crate::engine::timers::{ExpiredTimer, ServerTimers};
 use crate::engine::transfer::ShutdownTransfer;
 use crate::engine::yielding;
-use crate::identity::addresses::Addresses;
-use crate::identity::founding::Founding;
-use crate::identity::lost_folder::LostFolder;
+use crate::identity::addresses::AddressBook;
+use crate::identity::founding::FoundingFile;
+use crate::identity::lost_folder::LostFolderEvidence;
 use crate::machine::StateMachine;
-use crate::network::links::Links;
+use crate::network::links::IncomingLinks;
 use crate::network::transport::Transport;
-use crate::node::{ClientAnswer, Effects, Node, NodeError, NodeInput, Query, ROUTES_MOST, Worked};
+use crate::node::{ClientAnswer, Effects, Node, NodeError, NodeInput, ROUTES_MOST, StateQuery, Worked};
 use crate::observer::TracingObserver;
-use crate::reporting::journal::{Journal, JournalPage};
-use crate::reporting::report::Reporter;
+use crate::reporting::journal::{JournalPage, ServerJournal};
+use crate::reporting::report::ChangeReporter;
 use crate::reporting::status::{Health, Status};
 
 /// Maximum number of inputs in a batch. This number of commands ends it, too.
@@ -53,7 +53,7 @@ const LONG_RUN: u64 = 64;
 const SYNC_HERE_BYTES: u64 = 256 << 10;
 
 /// Why the server can't continue: a failure of a file, the log store or the state machine.
-type Failure = Box<dyn std::error::Error>;
+type EngineError = Box<dyn std::error::Error>;
 
 /// The main thread of a server, with everything that it owns.
 pub(crate) struct Engine<M, S: GroupSync, T> {
@@ -63,35 +63,35 @@ pub(crate) struct Engine<M, S: GroupSync, T> {
     pub(crate) mailbox: Mailbox,
     pub(crate) messages: Receiver<ServerMessage>,
     pub(crate) synced: Receiver<Finished<S>>,
-    pub(crate) syncer: Syncer<S>,
-    pub(crate) applier: Applier<M>,
+    pub(crate) syncer: WalSyncer<S>,
+    pub(crate) applier: ApplyThread<M>,
     pub(crate) snapshots: SnapshotThread,
     /// `None` if the store can't read its entries.
     pub(crate) log_reads: Option<ReadThread>,
-    pub(crate) gauge: Gauge,
-    pub(crate) timers: Timers,
-    pub(crate) founding: Founding,
-    pub(crate) peers: Peers,
-    pub(crate) addresses: Addresses,
+    pub(crate) gauge: FreeSpaceGauge,
+    pub(crate) timers: ServerTimers,
+    pub(crate) founding: FoundingFile,
+    pub(crate) peers: PeerKnowledge,
+    pub(crate) addresses: AddressBook,
     pub(crate) health: Health,
     /// Local time, read after the current input had arrived.
     pub(crate) now: LocalTime,
     pub(crate) observer: TracingObserver,
-    pub(crate) journal: Journal,
+    pub(crate) journal: ServerJournal,
     /// Observers that read the journal after these positions.
     pub(crate) journal_reads: Vec<(u64, oneshot::Sender<JournalPage>)>,
     pub(crate) open_requests: OpenRequests,
     /// The newest proposed commands. They were not passed to the node yet.
     pub(crate) commands: Vec<Bytes>,
-    pub(crate) streams: Streams,
-    pub(crate) links: Links,
+    pub(crate) streams: OpenStreams,
+    pub(crate) links: IncomingLinks,
     pub(crate) watch: Watch,
-    pub(crate) reporter: Reporter,
-    pub(crate) reads: Reads,
-    pub(crate) admission: Admission<S>,
-    pub(crate) handover: Handover<S>,
+    pub(crate) reporter: ChangeReporter,
+    pub(crate) reads: ReadQueue,
+    pub(crate) admission: WriteAdmission<S>,
+    pub(crate) handover: HandoverBuffer<S>,
     /// Servers that were removed from the cluster, and whether their connections are closed.
-    pub(crate) removed: BTreeMap<NodeId, Connections>,
+    pub(crate) removed: BTreeMap<NodeId, RemovedPeerConnections>,
     /// Set while a leader is transferring its leadership to shut down.
     pub(crate) transfer: Option<ShutdownTransfer>,
     /// True while the server only waits for its other threads.
@@ -100,7 +100,7 @@ pub(crate) struct Engine<M, S: GroupSync, T> {
 
 /// Connections with a removed server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Connections {
+pub(crate) enum RemovedPeerConnections {
     /// They are open for up to one more gossip interval. So the removed server can learn of its
     /// removal, and a removed leader can transfer its leadership.
     Open,
@@ -109,7 +109,7 @@ pub(crate) enum Connections {
 }
 
 /// An input for the main thread.
-enum Event<M, S: GroupSync> {
+enum EngineEvent<M, S: GroupSync> {
     Message(ServerMessage),
     Synced(Finished<S>),
     Worked(Box<Worked<M>>),
@@ -136,11 +136,11 @@ impl Wake for SnapshotWaker {
 impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Runs until the server is shut down or fails. Returns the node, so that the caller can close
     /// the store last.
-    pub(crate) fn run(mut self) -> Result<Node<M, S>, Failure> {
+    pub(crate) fn run(mut self) -> Result<Node<M, S>, EngineError> {
         let ended = self.serve();
         if let Err(error) = &ended
             && (matches!(error.downcast_ref(), Some(NodeError::<S::Error>::Machine(_)))
-                || error.is::<LostFolder>())
+                || error.is::<LostFolderEvidence>())
         {
             self.watch.note_lasting_failure();
         }
@@ -148,7 +148,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         ended.map(|()| self.node)
     }
 
-    fn serve(&mut self) -> Result<(), Failure> {
+    fn serve(&mut self) -> Result<(), EngineError> {
         self.addresses.update(&self.node)?;
         // The first step must not wait for an input, because it greets the peers.
         self.timers.await_end_of_waits(Duration::ZERO);
@@ -171,13 +171,15 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Waits for the syncs and for the apply thread, so that their clients get results. The server
     /// joins these threads anyway, so this does not delay the shutdown.
-    fn finish(&mut self) -> Result<(), Failure> {
+    fn finish(&mut self) -> Result<(), EngineError> {
         self.is_finishing = true;
         loop {
             let event = if self.node.has_writes_under_way() {
-                self.synced.recv().map(Event::Synced)
+                self.synced.recv().map(EngineEvent::Synced)
             } else if self.node.is_machine_away() {
-                self.applier.wait().map(|worked| Event::Worked(Box::new(worked)))
+                self.applier
+                    .wait()
+                    .map(|worked| EngineEvent::Worked(Box::new(worked)))
             } else {
                 return Ok(());
             };
@@ -195,7 +197,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     fn answer_rest(&mut self) {
         let open = std::mem::take(&mut self.open_requests).into_replies();
         for reply in open.chain(self.reads.abandon()) {
-            if let Reply::Stream(stream, token) = reply {
+            if let ReplyChannel::Stream(stream, token) = reply {
                 let end = ClientAnswer::Unknown;
                 self.streams.add_answer(stream, StreamAnswer { token, end });
             }
@@ -204,7 +206,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     /// Waits for an input. Then passes all available inputs to the node, up to [`MAX_BATCH_LEN`].
-    fn receive_inputs(&mut self) -> Result<RunState, Failure> {
+    fn receive_inputs(&mut self) -> Result<RunState, EngineError> {
         let first = self.next().or_else(|| yielding::poll(|| self.next()));
         let first = first.or_else(|| {
             self.transport.rest();
@@ -245,58 +247,58 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             && state.persistent.log.last_index().since(last_before) >= LONG_RUN
     }
 
-    fn handle_event(&mut self, event: Event<M, S>) -> Result<RunState, Failure> {
+    fn handle_event(&mut self, event: EngineEvent<M, S>) -> Result<RunState, EngineError> {
         match event {
-            Event::Message(message) => return self.handle_message(message),
-            Event::Synced(finished) => self.absorb(NodeInput::Synced(finished))?,
-            Event::Worked(worked) => self.take_back(*worked)?,
-            Event::Disconnected => return Ok(RunState::Stopping),
+            EngineEvent::Message(message) => return self.handle_message(message),
+            EngineEvent::Synced(finished) => self.absorb(NodeInput::Synced(finished))?,
+            EngineEvent::Worked(worked) => self.take_back(*worked)?,
+            EngineEvent::Disconnected => return Ok(RunState::Stopping),
         }
         Ok(RunState::Running)
     }
 
     /// Returns an available input, or `None`. Finished syncs come first, because messages and
     /// clients wait for them.
-    fn next(&self) -> Option<Event<M, S>> {
+    fn next(&self) -> Option<EngineEvent<M, S>> {
         // `try_recv` on an empty channel costs a memory fence, which is much for each command.
         if !self.synced.is_empty()
             && let Ok(finished) = self.synced.try_recv()
         {
-            return Some(Event::Synced(finished));
+            return Some(EngineEvent::Synced(finished));
         }
         if self.applier.is_busy() {
             match self.applier.worked.try_recv() {
-                Ok(worked) => return Some(Event::Worked(Box::new(worked))),
-                Err(TryRecvError::Disconnected) => return Some(Event::Disconnected),
+                Ok(worked) => return Some(EngineEvent::Worked(Box::new(worked))),
+                Err(TryRecvError::Disconnected) => return Some(EngineEvent::Disconnected),
                 Err(TryRecvError::Empty) => {}
             }
         }
         match self.messages.try_recv() {
-            Ok(message) => Some(Event::Message(message)),
-            Err(TryRecvError::Disconnected) => Some(Event::Disconnected),
+            Ok(message) => Some(EngineEvent::Message(message)),
+            Err(TryRecvError::Disconnected) => Some(EngineEvent::Disconnected),
             Err(TryRecvError::Empty) => None,
         }
     }
 
     /// Waits for an input. Returns `None` when a timer expires.
-    fn wait(&self) -> Option<Event<M, S>> {
+    fn wait(&self) -> Option<EngineEvent<M, S>> {
         let timeout = self.timers.next().saturating_duration_since(Instant::now());
         if !self.syncer.has_thread() && !self.applier.is_busy() {
             return match yielding::receive(&self.messages, timeout) {
-                Ok(message) => Some(Event::Message(message)),
+                Ok(message) => Some(EngineEvent::Message(message)),
                 Err(RecvTimeoutError::Timeout) => None,
-                Err(RecvTimeoutError::Disconnected) => Some(Event::Disconnected),
+                Err(RecvTimeoutError::Disconnected) => Some(EngineEvent::Disconnected),
             };
         }
         select! {
-            recv(self.synced) -> finished => Some(finished.map_or(Event::Disconnected, Event::Synced)),
-            recv(self.applier.worked) -> worked => Some(worked.map_or(Event::Disconnected, |worked| Event::Worked(Box::new(worked)))),
-            recv(self.messages) -> message => Some(message.map_or(Event::Disconnected, Event::Message)),
+            recv(self.synced) -> finished => Some(finished.map_or(EngineEvent::Disconnected, EngineEvent::Synced)),
+            recv(self.applier.worked) -> worked => Some(worked.map_or(EngineEvent::Disconnected, |worked| EngineEvent::Worked(Box::new(worked)))),
+            recv(self.messages) -> message => Some(message.map_or(EngineEvent::Disconnected, EngineEvent::Message)),
             default(timeout) => None,
         }
     }
 
-    fn handle_message(&mut self, message: ServerMessage) -> Result<RunState, Failure> {
+    fn handle_message(&mut self, message: ServerMessage) -> Result<RunState, EngineError> {
         // The thread can pause at any point. An earlier time would let a read use a lease that has ended,
         // or end a follower's promise to its leader too soon.
         if matches!(
@@ -356,7 +358,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Stops at once, or starts a leadership transfer. After a transfer was started, the server
     /// runs until it has ended.
-    fn shut_down(&mut self) -> Result<RunState, Failure> {
+    fn shut_down(&mut self) -> Result<RunState, EngineError> {
         let election_timeout = self.node.settings().raft.election_timeout;
         let heartbeat_interval = self.timers.heartbeat_interval;
         self.transfer =
@@ -367,15 +369,15 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         // If another transfer is running, this one is refused, and the server waits for the other.
         let (unused, _) = oneshot::channel();
         self.on_request(
-            Request::Client(ClientRequest::Transfer(target)),
-            Reply::Once(unused),
+            EngineRequest::Client(ClientRequest::Transfer(target)),
+            ReplyChannel::Once(unused),
         )?;
         Ok(RunState::Running)
     }
 
     /// Processes the messages in the next bytes of a link. Closes the link if the bytes are
     /// invalid.
-    fn on_link_bytes(&mut self, link: LinkId, chunks: Vec<Bytes>) -> Result<(), Failure> {
+    fn on_link_bytes(&mut self, link: LinkId, chunks: Vec<Bytes>) -> Result<(), EngineError> {
         let length = chunks.iter().map(Bytes::len).sum();
         self.mailbox.unread.fetch_sub(length, Ordering::Relaxed);
         let Some(mut incoming) = self.links.take(link, chunks) else {
@@ -405,7 +407,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         Ok(())
     }
 
-    fn handle_expired_timers(&mut self) -> Result<(), Failure> {
+    fn handle_expired_timers(&mut self) -> Result<(), EngineError> {
         while let Some(timer) = self.timers.take_expired() {
             if timer == ExpiredTimer::Gossip {
                 self.disconnect_removed();
@@ -430,14 +432,14 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         let known = self.node.routes().known().keys();
         for &node in known.filter(|node| self.node.has_removed(**node)) {
             let connections = match before.get(&node) {
-                None => Connections::Open,
-                Some(Connections::Open) => {
+                None => RemovedPeerConnections::Open,
+                Some(RemovedPeerConnections::Open) => {
                     self.transport.disconnect(node);
-                    Connections::Closed
+                    RemovedPeerConnections::Closed
                 }
-                Some(Connections::Closed) => Connections::Closed,
+                Some(RemovedPeerConnections::Closed) => RemovedPeerConnections::Closed,
             };
-            if connections == Connections::Closed && self.links.close_removed(node) {
+            if connections == RemovedPeerConnections::Closed && self.links.close_removed(node) {
                 self.observer.removed_disconnected(node);
             }
             self.removed.insert(node, connections);
@@ -465,13 +467,13 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
     }
 
-    fn absorb(&mut self, input: NodeInput<S>) -> Result<(), Failure> {
+    fn absorb(&mut self, input: NodeInput<S>) -> Result<(), EngineError> {
         Ok(self
             .node
             .absorb_substituted(self.now, input, &mut self.effects, &mut self.journal)?)
     }
 
-    fn take_back(&mut self, mut worked: Worked<M>) -> Result<(), Failure> {
+    fn take_back(&mut self, mut worked: Worked<M>) -> Result<(), EngineError> {
         self.applier.end();
         self.reads.finish(worked.take_answers());
         let (effects, observer) = (&mut self.effects, &mut self.journal);
@@ -479,7 +481,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     /// Acts on all inputs, until no immediate work is left.
-    fn act(&mut self) -> Result<RunState, Failure> {
+    fn act(&mut self) -> Result<RunState, EngineError> {
         loop {
             self.founding.advance(self.node.state())?;
             self.health.cluster = self.cluster();
@@ -524,7 +526,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     fn collect_due_reads(&mut self) {
         for (id, query) in self.node.take_due_reads() {
             if let Some(reply) = self.open_requests.take(id) {
-                self.reads.add(Query::Bytes(query), reply);
+                self.reads.add(StateQuery::Bytes(query), reply);
             }
         }
         if let Some(pause) = self.reads.resume_conditions(&self.node, self.now) {
@@ -538,8 +540,10 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
         for (reply, end) in self.reads.answered.drain(..) {
             match reply {
-                Reply::Once(sender) | Reply::Change(_, sender) => drop(sender.send(end)),
-                Reply::Stream(stream, token) => self.streams.add_answer(stream, StreamAnswer { token, end }),
+                ReplyChannel::Once(sender) | ReplyChannel::Change(_, sender) => drop(sender.send(end)),
+                ReplyChannel::Stream(stream, token) => {
+                    self.streams.add_answer(stream, StreamAnswer { token, end })
+                }
             }
         }
         self.streams.flush();
@@ -576,7 +580,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Executes the effects of the node. Returns true if a write is already durable, so that there
     /// is more to do.
-    fn execute_effects(&mut self) -> Result<bool, Failure> {
+    fn execute_effects(&mut self) -> Result<bool, EngineError> {
         let cluster = self.health.cluster;
         let stamp = if self.transport.follows_cluster() || cluster == self.mailbox.cluster {
             Stamp::InHello(cluster)
@@ -586,7 +590,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         for mut sent in self.effects.sent.drain(..) {
             sent.message.set_stamp(stamp);
             let to = sent.message.get().to;
-            if self.removed.get(&to) == Some(&Connections::Closed) {
+            if self.removed.get(&to) == Some(&RemovedPeerConnections::Closed) {
                 continue;
             }
             if self.links.note_address(to, sent.address.is_some()) {
@@ -607,15 +611,15 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
         for (id, end) in self.effects.answers.drain(..) {
             match self.open_requests.take(id) {
-                Some(Reply::Once(sender)) => drop(sender.send(end)),
-                Some(Reply::Change(change, sender)) => {
+                Some(ReplyChannel::Once(sender)) => drop(sender.send(end)),
+                Some(ReplyChannel::Change(change, sender)) => {
                     let configuration = self.node.state().persistent.log.configuration();
                     let is_done = matches!(end, ClientAnswer::ChangeRefused(ChangeRefusal::NoSuchServer(_)))
                         && is_in(configuration, &change);
                     let done = ClientAnswer::ChangeRefused(ChangeRefusal::NothingToChange);
                     drop(sender.send(if is_done { done } else { end }));
                 }
-                Some(Reply::Stream(stream, token)) => {
+                Some(ReplyChannel::Stream(stream, token)) => {
                     self.streams.add_answer(stream, StreamAnswer { token, end });
                 }
                 None => {}

@@ -29,9 +29,9 @@ use fastrand::Rng;
 use raft_consensus::Role;
 use raft_consensus::types::{ClientRequest, Envelope, MembershipChange, NodeId, Term};
 
-use self::caller::{Caller, Timed};
-use self::clients::Clients;
-use self::host::{Fault, Host, Traits};
+use self::caller::{SessionCaller, TimedCall};
+use self::clients::SimulatedClients;
+use self::host::{HostFault, HostProperties, SimulatedHost};
 use crate::node::{ClientAnswer, NodeInput};
 
 /// The election timeout. All times are in ticks of a millisecond.
@@ -43,22 +43,26 @@ const PATIENCE: u64 = 200 * TIMEOUT;
 /// The time of a command in a session can be this far behind the leader's clock.
 const TIME_LAG: u64 = 100 + TIMEOUT / 5;
 
-const PASSING_FAULTS: [Fault; 8] = [
-    Fault::Down,
-    Fault::CutOff,
-    Fault::SlowDisk,
-    Fault::HangingDisk,
-    Fault::FullDisk,
-    Fault::SlowMachine,
-    Fault::FailingSnapshots,
-    Fault::HangingSnapshots,
+const PASSING_FAULTS: [HostFault; 8] = [
+    HostFault::Down,
+    HostFault::CutOff,
+    HostFault::SlowDisk,
+    HostFault::HangingDisk,
+    HostFault::FullDisk,
+    HostFault::SlowMachine,
+    HostFault::FailingSnapshots,
+    HostFault::HangingSnapshots,
 ];
 
 /// The faults that let a log fill, while the server works otherwise.
-const FILLING_FAULTS: [Fault; 3] = [Fault::FullDisk, Fault::FailingSnapshots, Fault::HangingSnapshots];
+const FILLING_FAULTS: [HostFault; 3] = [
+    HostFault::FullDisk,
+    HostFault::FailingSnapshots,
+    HostFault::HangingSnapshots,
+];
 
 #[derive(Debug, thiserror::Error)]
-enum Violation {
+enum SimulationViolation {
     #[error("{0} has stopped: {1}")]
     Stopped(NodeId, String),
     #[error("the log of {0} takes {1} bytes of memory")]
@@ -83,24 +87,24 @@ enum Violation {
     WrongPace(Duration, u64),
 }
 
-struct Simulation {
+struct EngineSimulation {
     random: Rng,
     now: u64,
-    hosts: BTreeMap<NodeId, Host>,
+    hosts: BTreeMap<NodeId, SimulatedHost>,
     /// The messages on their way, by the time of their arrival.
     network: BTreeMap<u64, Vec<Envelope>>,
-    clients: Clients,
-    callers: BTreeMap<NodeId, Caller>,
+    clients: SimulatedClients,
+    callers: BTreeMap<NodeId, SessionCaller>,
     /// The newest term, and when it began.
     newest_term: (Option<Term>, u64),
     /// The first command of a session that was sent in this term.
-    first_of_term: Option<Timed>,
+    first_of_term: Option<TimedCall>,
     has_cache: bool,
     /// Clients do not write while one of these servers reports a short disk, as the manual asks.
     heeded: BTreeSet<NodeId>,
 }
 
-impl Simulation {
+impl EngineSimulation {
     fn new(seed: u64) -> Self {
         let mut random = Rng::with_seed(seed);
         let count = if random.u8(..4) == 0 { 5 } else { 3 };
@@ -109,20 +113,20 @@ impl Simulation {
 
         let ids = (1..=count).map(NodeId::new);
         let hosts = ids.map(|id| {
-            let traits = Traits {
+            let properties = HostProperties {
                 has_cache,
                 applies_apart: random.bool(),
                 // Without a cache, the writes during a restore must fit into memory.
                 restore_time: random.u64(1..=if has_cache { 12 * TIMEOUT } else { TIMEOUT / 2 }),
             };
-            (id, Host::new(id, count, traits, random.fork()))
+            (id, SimulatedHost::new(id, count, properties, random.fork()))
         });
         Self {
             hosts: hosts.collect(),
             random,
             now: 0,
             network: BTreeMap::new(),
-            clients: Clients::default(),
+            clients: SimulatedClients::default(),
             callers: BTreeMap::new(),
             newest_term: (None, 0),
             first_of_term: None,
@@ -131,7 +135,7 @@ impl Simulation {
         }
     }
 
-    fn tick(&mut self) -> Result<(), Violation> {
+    fn tick(&mut self) -> Result<(), SimulationViolation> {
         self.now += 1;
         for envelope in self.network.remove(&self.now).unwrap_or_default() {
             self.hosts.get_mut(&envelope.to).unwrap().receive(envelope);
@@ -155,9 +159,9 @@ impl Simulation {
         self.check_callers()
     }
 
-    fn check_callers(&mut self) -> Result<(), Violation> {
+    fn check_callers(&mut self) -> Result<(), SimulationViolation> {
         // While a deposed leader runs, it can still give commands their times.
-        let leads = |host: &&Host| {
+        let leads = |host: &&SimulatedHost| {
             host.state()
                 .is_some_and(|state| matches!(state.role, Role::Leader(_)))
         };
@@ -177,7 +181,10 @@ impl Simulation {
             let longest = Duration::from_millis(last.answered - first.sent + TIME_LAG);
             let advance = last.time.saturating_sub(first.time);
             if !(shortest..=longest).contains(&advance) {
-                return Err(Violation::WrongPace(advance, last.answered - first.sent));
+                return Err(SimulationViolation::WrongPace(
+                    advance,
+                    last.answered - first.sent,
+                ));
             }
         }
         Ok(())
@@ -188,7 +195,7 @@ impl Simulation {
         self.heeded.iter().filter(is_short).copied().collect()
     }
 
-    fn run_for(&mut self, ticks: u64) -> Result<(), Violation> {
+    fn run_for(&mut self, ticks: u64) -> Result<(), SimulationViolation> {
         (0..ticks).try_for_each(|_| self.tick())
     }
 
@@ -207,15 +214,15 @@ impl Simulation {
     }
 
     fn term(&self) -> Option<Term> {
-        let states = self.hosts.values().filter_map(Host::state);
+        let states = self.hosts.values().filter_map(SimulatedHost::state);
         states.map(|state| state.persistent.metadata.term).max()
     }
 
-    fn host(&mut self, id: NodeId) -> &mut Host {
+    fn host(&mut self, id: NodeId) -> &mut SimulatedHost {
         self.hosts.get_mut(&id).unwrap()
     }
 
-    fn pass_through_faults(&mut self) -> Result<(), Violation> {
+    fn pass_through_faults(&mut self) -> Result<(), SimulationViolation> {
         for _ in 0..self.random.u8(2..8) {
             let pause = self.random.u64(..6 * TIMEOUT);
             self.run_for(pause)?;
@@ -234,9 +241,9 @@ impl Simulation {
         self.run_for(6 * TIMEOUT)
     }
 
-    fn catch_up(&mut self) -> Result<(), Violation> {
-        self.hosts.values_mut().for_each(Host::mend);
-        let before: Vec<u64> = self.hosts.values().map(Host::restores).collect();
+    fn catch_up(&mut self) -> Result<(), SimulationViolation> {
+        self.hosts.values_mut().for_each(SimulatedHost::mend);
+        let before: Vec<u64> = self.hosts.values().map(SimulatedHost::restores).collect();
         let term = self.term();
         let served = self.await_service(&self.hosts.keys().copied().collect());
 
@@ -244,13 +251,13 @@ impl Simulation {
         let is_bounded = self.has_cache && self.term() == term;
         let mut hosts = self.hosts.iter().zip(before).filter(|_| is_bounded);
         match hosts.find(|((_, host), before)| host.restores() > before + 2) {
-            Some(((id, _), _)) => Err(Violation::Restores(*id)),
+            Some(((id, _), _)) => Err(SimulationViolation::Restores(*id)),
             None => served,
         }
     }
 
     /// Runs until each of these servers has answered a new read and a new write in good time.
-    fn await_service(&mut self, servers: &BTreeSet<NodeId>) -> Result<(), Violation> {
+    fn await_service(&mut self, servers: &BTreeSet<NodeId>) -> Result<(), SimulationViolation> {
         let since = self.now;
         loop {
             let is_waiting = |id: &&NodeId| !self.clients.has_served(**id, since);
@@ -259,14 +266,14 @@ impl Simulation {
                 return Ok(());
             }
             if self.now > since + PATIENCE {
-                return Err(Violation::NoProgress(waiting));
+                return Err(SimulationViolation::NoProgress(waiting));
             }
             self.run_for(TIMEOUT)?;
         }
     }
 
     /// Runs until each server has replaced its snapshot, even if earlier attempts have failed.
-    fn await_snapshots(&mut self) -> Result<(), Violation> {
+    fn await_snapshots(&mut self) -> Result<(), SimulationViolation> {
         let since = self.now;
         let before: Vec<_> = self
             .hosts
@@ -276,7 +283,7 @@ impl Simulation {
         for (id, snapshot) in before {
             while self.hosts[&id].snapshot() == snapshot {
                 if self.now > since + PATIENCE {
-                    return Err(Violation::NoSnapshot(id));
+                    return Err(SimulationViolation::NoSnapshot(id));
                 }
                 self.run_for(TIMEOUT)?;
             }
@@ -285,14 +292,16 @@ impl Simulation {
     }
 
     /// The servers' own logs fill their disks. A follower with a fault can make the leader keep its entries.
-    fn fill_disks(&mut self) -> Result<(), Violation> {
-        self.hosts.values_mut().for_each(Host::tighten_disk);
+    fn fill_disks(&mut self) -> Result<(), SimulationViolation> {
+        self.hosts.values_mut().for_each(SimulatedHost::tighten_disk);
         let mut healthy: BTreeSet<NodeId> = self.hosts.keys().copied().collect();
         let server = self.any_server();
         if self.leader() != Some(server) {
-            let fault = self
-                .random
-                .choice([Fault::HangingDisk, Fault::HangingSnapshots, Fault::FullDisk]);
+            let fault = self.random.choice([
+                HostFault::HangingDisk,
+                HostFault::HangingSnapshots,
+                HostFault::FullDisk,
+            ]);
             self.host(server).cause(fault.unwrap());
             healthy.remove(&server);
         }
@@ -301,10 +310,10 @@ impl Simulation {
     }
 
     /// No server finishes a snapshot, while clients that heed no warning fill the logs.
-    fn outlast_snapshots(&mut self) -> Result<(), Violation> {
+    fn outlast_snapshots(&mut self) -> Result<(), SimulationViolation> {
         let fault = self
             .random
-            .choice([Fault::FailingSnapshots, Fault::HangingSnapshots])
+            .choice([HostFault::FailingSnapshots, HostFault::HangingSnapshots])
             .unwrap();
         for host in self.hosts.values_mut() {
             host.tighten_disk();
@@ -316,20 +325,20 @@ impl Simulation {
         let is_power_cut = self.random.bool();
         for host in self.hosts.values_mut() {
             if is_power_cut {
-                host.cause(Fault::Down);
+                host.cause(HostFault::Down);
             }
             host.end_faults();
         }
         self.await_room(&self.hosts.keys().copied().collect())
     }
 
-    fn await_room(&mut self, healthy: &BTreeSet<NodeId>) -> Result<(), Violation> {
+    fn await_room(&mut self, healthy: &BTreeSet<NodeId>) -> Result<(), SimulationViolation> {
         self.heeded.clone_from(healthy);
         self.run_for(40 * TIMEOUT)?;
         self.await_service(healthy)
             .map_err(|violation| match self.short_disks() {
                 short if short.is_empty() => violation,
-                short => Violation::DiskStaysShort(short),
+                short => SimulationViolation::DiskStaysShort(short),
             })?;
 
         self.heeded.clear();
@@ -337,7 +346,7 @@ impl Simulation {
     }
 
     /// A minority has faults for ever, and an operator tries to remove any server.
-    fn lose_minority(&mut self) -> Result<(), Violation> {
+    fn lose_minority(&mut self) -> Result<(), SimulationViolation> {
         let mut healthy: BTreeSet<NodeId> = self.hosts.keys().copied().collect();
         for _ in 0..self.hosts.len() / 2 {
             let (server, fault) = (self.any_server(), self.random.choice(PASSING_FAULTS).unwrap());
@@ -374,7 +383,7 @@ impl Simulation {
     }
 
     /// The logs of all followers fill, and then the leader dies.
-    fn fill_followers(&mut self) -> Result<(), Violation> {
+    fn fill_followers(&mut self) -> Result<(), SimulationViolation> {
         let Some(leader) = self.leader() else {
             return Ok(());
         };
@@ -384,22 +393,22 @@ impl Simulation {
             self.host(id).cause(fault);
         }
         self.run_for(10 * TIMEOUT)?;
-        self.host(leader).cause(Fault::Down);
+        self.host(leader).cause(HostFault::Down);
 
-        if self.has_cache && fault != Fault::FullDisk {
+        if self.has_cache && fault != HostFault::FullDisk {
             return self.await_service(&followers);
         }
         let since = self.now;
         while !followers.iter().any(|id| self.clients.has_read(*id, since)) {
             if self.now > since + PATIENCE {
-                return Err(Violation::NoReads);
+                return Err(SimulationViolation::NoReads);
             }
             self.run_for(TIMEOUT)?;
         }
         Ok(())
     }
 
-    fn run(&mut self) -> Result<(), Violation> {
+    fn run(&mut self) -> Result<(), SimulationViolation> {
         self.pass_through_faults()?;
         self.catch_up()?;
         self.await_snapshots()?;
@@ -419,9 +428,9 @@ impl Simulation {
 
 fn run_seeds(seeds: std::ops::RangeInclusive<u64>) {
     let failure_of = |seed| {
-        let mut simulation = Simulation::new(seed);
+        let mut simulation = EngineSimulation::new(seed);
         let violation = simulation.run().err()?;
-        let hosts: Vec<String> = simulation.hosts.values().map(Host::to_string).collect();
+        let hosts: Vec<String> = simulation.hosts.values().map(SimulatedHost::to_string).collect();
         Some(format!(
             "seed {seed}, at {} ms: {violation}\n{}",
             simulation.now,
@@ -446,15 +455,15 @@ fn two_full_servers_do_not_keep_the_leadership_between_them() {
 
 #[test]
 fn a_leader_pauses_a_snapshot_that_a_follower_cannot_store_and_warns_once() {
-    let mut simulation = Simulation::new(1);
+    let mut simulation = EngineSimulation::new(1);
     simulation.catch_up().unwrap();
     let leader = simulation.leader().unwrap();
     let follower = *simulation.hosts.keys().find(|id| **id != leader).unwrap();
-    simulation.host(follower).cause(Fault::Down);
+    simulation.host(follower).cause(HostFault::Down);
     simulation.run_for(20 * TIMEOUT).unwrap();
 
     simulation.host(follower).mend();
-    simulation.host(follower).cause(Fault::FullDisk);
+    simulation.host(follower).cause(HostFault::FullDisk);
     simulation.run_for(60 * TIMEOUT).unwrap();
 
     let attempts = simulation.host(follower).snapshot_failures().len();

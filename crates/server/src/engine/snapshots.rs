@@ -19,7 +19,7 @@ const PACE_BYTES: usize = 256 << 10;
 const MAX_PAUSE: Duration = Duration::from_millis(100);
 
 /// A job for the thread.
-enum Job {
+enum SnapshotThreadJob {
     /// Write a snapshot of the state machine.
     WriteSnapshot(SnapshotJob),
     /// Write a piece of the leader's snapshot.
@@ -28,7 +28,7 @@ enum Job {
 
 /// Handle of the snapshot thread. When it is dropped, the thread ends after the current part.
 pub(crate) struct SnapshotThread {
-    jobs: Sender<Job>,
+    jobs: Sender<SnapshotThreadJob>,
     is_stopping: Arc<AtomicBool>,
 }
 
@@ -46,12 +46,12 @@ impl SnapshotThread {
     /// Writes a snapshot of the state machine. If the thread has panicked, the job is dropped. The
     /// server reports the panic when it stops.
     pub(crate) fn write(&self, job: SnapshotJob) {
-        drop(self.jobs.send(Job::WriteSnapshot(job)));
+        drop(self.jobs.send(SnapshotThreadJob::WriteSnapshot(job)));
     }
 
     /// Writes a piece of the leader's snapshot. Pieces must come in order.
     pub(crate) fn write_piece(&self, piece: PieceJob) {
-        drop(self.jobs.send(Job::WritePiece(piece)));
+        drop(self.jobs.send(SnapshotThreadJob::WritePiece(piece)));
     }
 }
 
@@ -62,13 +62,13 @@ impl Drop for SnapshotThread {
 }
 
 /// Limits the load on the disk: after [`PACE_BYTES`], the thread sleeps as long as they took.
-struct Pace<'a> {
+struct DiskPacer<'a> {
     is_stopping: &'a AtomicBool,
     since: Instant,
     bytes: usize,
 }
 
-impl Pace<'_> {
+impl DiskPacer<'_> {
     /// Counts the bytes of a part, and sleeps if it is time. Returns true if the thread must stop.
     fn pause(&mut self, bytes: usize) -> bool {
         self.bytes += bytes;
@@ -80,19 +80,19 @@ impl Pace<'_> {
     }
 }
 
-fn work(jobs: &Receiver<Job>, messages: &Sender<ServerMessage>, is_stopping: &AtomicBool) {
+fn work(jobs: &Receiver<SnapshotThreadJob>, messages: &Sender<ServerMessage>, is_stopping: &AtomicBool) {
     let mut keeper = PieceKeeper::default();
     for job in jobs.iter().take_while(|_| !is_stopping.load(Ordering::Relaxed)) {
-        let mut pace = Pace {
+        let mut pacer = DiskPacer {
             is_stopping,
             since: Instant::now(),
             bytes: 0,
         };
         let result = match job {
-            Job::WriteSnapshot(job) => Some(ServerMessage::SnapshotWritten(Box::new(
-                job.run_counting(|bytes| pace.pause(bytes)),
+            SnapshotThreadJob::WriteSnapshot(job) => Some(ServerMessage::SnapshotWritten(Box::new(
+                job.run_counting(|bytes| pacer.pause(bytes)),
             ))),
-            Job::WritePiece(piece) => keeper
+            SnapshotThreadJob::WritePiece(piece) => keeper
                 .keep(piece)
                 .map(|received| ServerMessage::SnapshotReceived(Box::new(received))),
         };

@@ -10,7 +10,7 @@ use crossbeam_channel::{Receiver, Sender, unbounded};
 use raft_consensus::durable::{Finished, GroupSync, Pending};
 
 use crate::engine::yielding;
-use crate::reporting::report::SyncTime;
+use crate::reporting::report::SyncTimeHistogram;
 
 /// A longer sync on the main thread would delay reads and answers to heartbeats.
 const QUICK: Duration = Duration::from_millis(20);
@@ -19,9 +19,9 @@ const STREAK: u32 = 32;
 
 /// The number of quick syncs in a row, up to [`STREAK`]. Only one thread syncs at a time.
 #[derive(Clone, Default)]
-pub(crate) struct Streak(Arc<AtomicU32>);
+pub(crate) struct QuickSyncStreak(Arc<AtomicU32>);
 
-impl Streak {
+impl QuickSyncStreak {
     fn length(&self) -> u32 {
         self.0.load(Ordering::Relaxed)
     }
@@ -33,11 +33,11 @@ impl Streak {
 }
 
 /// Syncs the writes of a server.
-pub(crate) enum Syncer<S: GroupSync> {
+pub(crate) enum WalSyncer<S: GroupSync> {
     /// On the main thread, for stores without a disk.
     MainThread,
     /// On the sync thread.
-    SyncThread(Sender<Pending<S>>, Streak),
+    SyncThread(Sender<Pending<S>>, QuickSyncStreak),
 }
 
 /// Channel with the finished syncs, and the sync thread if there is one.
@@ -46,7 +46,7 @@ pub(crate) struct FinishedSyncs<S: GroupSync> {
     pub(crate) thread: Option<JoinHandle<()>>,
 }
 
-impl<S: GroupSync + 'static> Syncer<S> {
+impl<S: GroupSync + 'static> WalSyncer<S> {
     /// Creates a syncer without a thread.
     pub(crate) fn without_thread() -> (Self, FinishedSyncs<S>) {
         let finished_syncs = FinishedSyncs {
@@ -57,10 +57,10 @@ impl<S: GroupSync + 'static> Syncer<S> {
     }
 
     /// Creates a syncer with a thread.
-    pub(crate) fn with_thread(name: String, time: SyncTime) -> io::Result<(Self, FinishedSyncs<S>)> {
+    pub(crate) fn with_thread(name: String, time: SyncTimeHistogram) -> io::Result<(Self, FinishedSyncs<S>)> {
         let (writes, pending) = unbounded();
         let (finished, receiver) = unbounded();
-        let streak = Streak::default();
+        let streak = QuickSyncStreak::default();
         let syncer = Self::SyncThread(writes, streak.clone());
         let thread = thread::Builder::new()
             .name(name)
@@ -108,8 +108,8 @@ impl<S: GroupSync + 'static> Syncer<S> {
 fn sync_all<S: GroupSync>(
     pending: &Receiver<Pending<S>>,
     finished: &Sender<Finished<S>>,
-    time: &SyncTime,
-    streak: &Streak,
+    time: &SyncTimeHistogram,
+    streak: &QuickSyncStreak,
 ) {
     for first in yielding::messages(pending) {
         let group: Vec<_> = std::iter::once(first).chain(pending.try_iter()).collect();

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use raft_consensus::TimerChange;
 use raft_consensus::types::LocalTime;
 
-use crate::engine::clock::Clock;
+use crate::engine::clock::MonotonicClock;
 use crate::options::ServerOptions;
 
 /// Difference between the longest and the shortest election timeout, as a part of the shortest. It
@@ -14,8 +14,8 @@ use crate::options::ServerOptions;
 const TIMEOUT_SPREAD: f64 = 0.4;
 
 /// The clock and the timers of a server.
-pub(crate) struct Timers {
-    clock: Clock,
+pub(crate) struct ServerTimers {
+    clock: MonotonicClock,
     started: Duration,
     election_timeout: Duration,
     pub(crate) heartbeat_interval: Duration,
@@ -36,7 +36,7 @@ pub(crate) enum ExpiredTimer {
     Waits,
 }
 
-impl Timers {
+impl ServerTimers {
     pub(crate) fn new(options: &ServerOptions) -> Self {
         let &ServerOptions {
             clock,

@@ -11,13 +11,13 @@ use raft_consensus::{Progress, Role, State};
 const MISSED_HEARTBEATS: u32 = 3;
 
 /// The voter that should lead next.
-pub(crate) struct Successor {
+pub(crate) struct LeaderSuccessor {
     pub(crate) id: NodeId,
     /// True if it has answered recently.
     is_reachable: bool,
 }
 
-impl Successor {
+impl LeaderSuccessor {
     /// Selects the most up-to-date voter, and prefers voters that answer. Returns `None` if there
     /// is no other voter, or if this server is not the leader.
     pub(crate) fn of(state: &State, now: LocalTime, heartbeat_interval: Duration) -> Option<Self> {
@@ -78,7 +78,7 @@ impl ShutdownTransfer {
         heartbeat_interval: Duration,
         election_timeout: Duration,
     ) -> Option<Self> {
-        let successor = Successor::of(state, now, heartbeat_interval)?;
+        let successor = LeaderSuccessor::of(state, now, heartbeat_interval)?;
         let target = successor.is_reachable.then_some(successor.id)?;
         let answer_timeout = heartbeat_interval * MISSED_HEARTBEATS;
         Some(Self {

@@ -29,12 +29,12 @@ const MANY: usize = 8;
 static LARGE_WRITES: AtomicU32 = AtomicU32::new(0);
 
 thread_local! {
-    static HISTORY: RefCell<History> = RefCell::default();
+    static HISTORY: RefCell<YieldHistory> = RefCell::default();
 }
 
 /// How the yields of a thread have gone.
 #[derive(Default)]
-struct History {
+struct YieldHistory {
     /// The number of yields since the last slow one.
     quick: u32,
     pause: Duration,
@@ -43,7 +43,7 @@ struct History {
     large_writes: u32,
 }
 
-impl History {
+impl YieldHistory {
     fn is_paused(&self, now: Instant) -> bool {
         self.paused_until.is_some_and(|until| now < until)
     }
@@ -68,9 +68,9 @@ impl History {
 pub(crate) fn poll<T>(mut look: impl FnMut() -> Option<T>) -> Option<T> {
     let large_writes = LARGE_WRITES.load(Ordering::Relaxed);
     if HISTORY.with_borrow(|history| history.large_writes != large_writes) {
-        HISTORY.set(History {
+        HISTORY.set(YieldHistory {
             large_writes,
-            ..History::default()
+            ..YieldHistory::default()
         });
     }
 
@@ -135,7 +135,7 @@ mod tests {
         let step = Duration::from_micros(10);
         let begun = Instant::now();
         let mut now = begun;
-        let mut history = History::default();
+        let mut history = YieldHistory::default();
         let mut lost = Duration::ZERO;
         let mut paused = Duration::ZERO;
 

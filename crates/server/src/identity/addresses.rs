@@ -22,7 +22,8 @@ use crate::storage::real::RealDisk;
 const FILE: &str = "addresses";
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-struct Stored {
+#[serde(rename = "Stored")]
+struct StoredAddresses {
     /// The addresses in the options.
     given: BTreeMap<NodeId, Address>,
     /// The addresses in use.
@@ -32,16 +33,16 @@ struct Stored {
     taking_part: BTreeSet<NodeId>,
 }
 
-pub(crate) struct Addresses {
+pub(crate) struct AddressBook {
     /// `None` for a server in memory.
     disk: Option<RealDisk>,
-    stored: Stored,
+    stored: StoredAddresses,
     /// The thread that writes the file. On the main thread, its syncs would delay heartbeats.
     writer: Option<JoinHandle<io::Result<()>>>,
 }
 
 /// The thread keeps the directory locked, so it must end with the server.
-impl Drop for Addresses {
+impl Drop for AddressBook {
     fn drop(&mut self) {
         drop(finish(self.writer.take()));
     }
@@ -52,18 +53,19 @@ fn finish(writer: Option<JoinHandle<io::Result<()>>>) -> io::Result<()> {
     writer.map_or(Ok(()), |thread| thread.join().unwrap_or_else(panicked))
 }
 
-impl Addresses {
+impl AddressBook {
     /// Adds the stored addresses to those of the options.
     pub(crate) fn open(
         disk: Option<RealDisk>,
         routes: &mut Routes,
         log: TracingObserver,
     ) -> io::Result<Self> {
-        let before: Stored = match disk.as_ref().map_or(Ok(None), |disk| side_file::read(disk, FILE)) {
+        let before: StoredAddresses = match disk.as_ref().map_or(Ok(None), |disk| side_file::read(disk, FILE))
+        {
             // Gossip brings all of it back.
             Err(error) if error.kind() == ErrorKind::InvalidData => {
                 log.addresses_damaged();
-                Stored::default()
+                StoredAddresses::default()
             }
             read => read?.unwrap_or_default(),
         };
@@ -89,7 +91,7 @@ impl Addresses {
         }
         Ok(Self {
             disk,
-            stored: Stored { given, ..before },
+            stored: StoredAddresses { given, ..before },
             writer: None,
         })
     }
@@ -143,7 +145,7 @@ impl Addresses {
 
 /// Deletes the stored addresses.
 pub(crate) fn forget(disk: &mut impl Disk) -> io::Result<()> {
-    side_file::write(disk, FILE, &Stored::default())
+    side_file::write(disk, FILE, &StoredAddresses::default())
 }
 
 fn addresses_in(routes: &Routes) -> BTreeMap<NodeId, Address> {

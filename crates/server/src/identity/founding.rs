@@ -33,19 +33,20 @@ const MARK: &str = "has-founding";
 const FIRST: LogIndex = LogIndex::new(1);
 
 #[derive(Debug, Serialize, Deserialize)]
-enum Stored {
+#[serde(rename = "Stored")]
+enum StoredFounding {
     /// The number for each term that entry 1 can have. So the file fits the log after any crash.
     Open(BTreeMap<Term, u64>),
     Settled(u64),
 }
 
-pub(crate) struct Founding {
+pub(crate) struct FoundingFile {
     /// `None` for a server in memory.
     disk: Option<RealDisk>,
-    stored: Stored,
+    stored: StoredFounding,
 }
 
-impl Founding {
+impl FoundingFile {
     /// Changes nothing on the disk.
     pub(crate) fn open(disk: Option<RealDisk>, given: ClusterId, log: &Log) -> io::Result<Self> {
         let stored = disk
@@ -55,18 +56,18 @@ impl Founding {
             .as_ref()
             .map_or(Ok(false), |disk| side_file::exists(disk, MARK))?;
         let stored = match stored {
-            Some(Stored::Open(numbers)) if numbers.is_empty() && given.number() != 0 => {
-                Stored::Settled(given.number())
+            Some(StoredFounding::Open(numbers)) if numbers.is_empty() && given.number() != 0 => {
+                StoredFounding::Settled(given.number())
             }
             Some(stored) => stored,
-            None if given.number() == 0 && log.last_index() < FIRST => Stored::Open(BTreeMap::new()),
+            None if given.number() == 0 && log.last_index() < FIRST => StoredFounding::Open(BTreeMap::new()),
             None if is_marked => {
                 return Err(io::Error::other(format!(
                     "the file `{FILE}` is missing. Copy it from another server of this cluster. If this is the \
                      only server, delete the file `{MARK}` instead"
                 )));
             }
-            None => Stored::Settled(given.number()),
+            None => StoredFounding::Settled(given.number()),
         };
         Ok(Self { disk, stored })
     }
@@ -90,8 +91,8 @@ impl Founding {
     /// Returns the number for the messages of a server with this log.
     pub(crate) fn cluster(&self, log: &Log) -> ClusterId {
         ClusterId::new(match &self.stored {
-            Stored::Settled(number) => *number,
-            Stored::Open(numbers) => match log.term_at(FIRST) {
+            StoredFounding::Settled(number) => *number,
+            StoredFounding::Open(numbers) => match log.term_at(FIRST) {
                 Some(term) => numbers.get(&term).copied().unwrap_or(0),
                 // A crash can lose entry 1 after a peer has seen its number. A 0 would look like a lost
                 // folder.
@@ -102,7 +103,7 @@ impl Founding {
 
     /// Draws or settles the number. Call it before the messages of a step leave, and before its write.
     pub(crate) fn advance(&mut self, state: &State) -> io::Result<()> {
-        let Stored::Open(numbers) = &mut self.stored else {
+        let StoredFounding::Open(numbers) = &mut self.stored else {
             return Ok(());
         };
         let (log, term) = (&state.persistent.log, state.persistent.metadata.term);
@@ -118,7 +119,7 @@ impl Founding {
     }
 
     pub(crate) fn is_settled(&self) -> bool {
-        matches!(self.stored, Stored::Settled(_))
+        matches!(self.stored, StoredFounding::Settled(_))
     }
 
     /// Returns false if a message that names the number `theirs` is of another founding than this log.
@@ -127,7 +128,7 @@ impl Founding {
         if theirs != own && !may_be_one_cluster(theirs, own) {
             return Ok(false);
         }
-        let Stored::Open(numbers) = &mut self.stored else {
+        let StoredFounding::Open(numbers) = &mut self.stored else {
             return Ok(theirs == own || may_be_from_newcomer(theirs, message));
         };
         // Within one founding, logs with a common entry also have the same entry 1 (§5.3).
@@ -154,7 +155,7 @@ impl Founding {
     }
 
     fn settle(&mut self, cluster: ClusterId) -> io::Result<()> {
-        self.stored = Stored::Settled(cluster.number());
+        self.stored = StoredFounding::Settled(cluster.number());
         self.store()
     }
 
@@ -167,7 +168,10 @@ impl Founding {
 
 /// True if the server of this directory has had a committed entry.
 pub(crate) fn has_committed(disk: &impl Disk) -> io::Result<bool> {
-    Ok(matches!(side_file::read(disk, FILE)?, Some(Stored::Settled(_))))
+    Ok(matches!(
+        side_file::read(disk, FILE)?,
+        Some(StoredFounding::Settled(_))
+    ))
 }
 
 /// Gives a stopped server a new number.
@@ -179,7 +183,7 @@ pub(crate) fn renew(disk: &mut impl Disk) -> io::Result<ClusterId> {
 
 /// Gives a stopped server this number.
 pub(crate) fn assign(disk: &mut impl Disk, cluster: ClusterId) -> io::Result<()> {
-    side_file::write(disk, FILE, &Stored::Settled(cluster.number()))
+    side_file::write(disk, FILE, &StoredFounding::Settled(cluster.number()))
 }
 
 pub(crate) fn draw() -> ClusterId {
@@ -216,7 +220,7 @@ mod tests {
     fn number_follows_entry_1_until_it_is_committed() {
         let folder = tempfile::tempdir().unwrap();
         let open = |log: &Log| {
-            Founding::open(RealDisk::open(folder.path()).ok(), ClusterId::default(), log).unwrap()
+            FoundingFile::open(RealDisk::open(folder.path()).ok(), ClusterId::default(), log).unwrap()
         };
         let admit = |log: &Log, theirs, message| open(log).admit(theirs, &message, log).unwrap();
         let log_of = |term| {

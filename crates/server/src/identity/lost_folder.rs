@@ -8,7 +8,7 @@
 //! 2. It drops a blank message from such a voter, and answers with a [notice].
 //! 3. A server that gets a notice stops, if it is blank. So a stray one can't stop a healthy server.
 //!    It stores an [alarm](super::alarm) first, because no peer may be there to object to its next start.
-//! 4. A leader's first message would end that state. So a blank server [asks](Inquiry) before it takes one.
+//! 4. A leader's first message would end that state. So a blank server [asks](LostFolderInquiry) before it takes one.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use raft_consensus::types::{
     ClusterId, Configuration, Envelope, Gossip, LocalTime, LogIndex, Message, NodeId, Route, RouteNews, Term,
 };
 
-use crate::identity::alarm::Alarm;
+use crate::identity::alarm::StartupAlarm;
 use crate::node::Routes;
 
 /// The longest wait for peers that do not answer. A link needs less to connect again.
@@ -29,14 +29,14 @@ const HELD_MAX: usize = 4096;
 
 #[derive(Debug, thiserror::Error)]
 #[error("{}", self.alarm().explain(self.own))]
-pub(crate) struct LostFolder {
+pub(crate) struct LostFolderEvidence {
     pub(crate) own: NodeId,
     pub(crate) witness: NodeId,
 }
 
-impl LostFolder {
-    pub(crate) fn alarm(&self) -> Alarm {
-        Alarm::LostFolder {
+impl LostFolderEvidence {
+    pub(crate) fn alarm(&self) -> StartupAlarm {
+        StartupAlarm::LostFolder {
             witness: self.witness,
         }
     }
@@ -66,7 +66,7 @@ pub(crate) fn is_notice(envelope: &Envelope) -> bool {
 }
 
 /// The questions of a server without a term. It gossips, and an ordinary reply means that it is unknown.
-pub(crate) struct Inquiry {
+pub(crate) struct LostFolderInquiry {
     unanswered: BTreeSet<NodeId>,
     patience: Duration,
     next_question: LocalTime,
@@ -75,7 +75,7 @@ pub(crate) struct Inquiry {
     waiting_since: Option<LocalTime>,
 }
 
-impl Inquiry {
+impl LostFolderInquiry {
     pub(crate) fn new(routes: &Routes, members: &Configuration, election_timeout: Duration) -> Self {
         // A server that joins knows no members yet.
         let may_know = |id: &&NodeId| members.voters.is_empty() || members.is_member(**id);

@@ -34,7 +34,7 @@ pub(super) fn may_be_from_newcomer(theirs: ClusterId, message: &Message) -> bool
     }
 }
 
-pub(crate) struct Newcomers {
+pub(crate) struct NewMemberTracker {
     /// When each member last sent the number of this cluster.
     settled: NodeMap<LocalTime>,
     /// For this long, another number under the same ID is that of a stranger. Later, it can be that of
@@ -42,7 +42,7 @@ pub(crate) struct Newcomers {
     election_timeout: Duration,
 }
 
-impl Newcomers {
+impl NewMemberTracker {
     pub(crate) fn new(election_timeout: Duration) -> Self {
         Self {
             settled: NodeMap::new(),

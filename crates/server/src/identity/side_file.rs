@@ -28,14 +28,15 @@ pub(crate) fn read<T: DeserializeOwned>(disk: &impl Disk, file: &str) -> io::Res
         ))
     };
     match ron::from_str(text) {
-        Ok(Head { version }) if version > 1 => Err(later(&format!("version {version}"))),
+        Ok(VersionHeader { version }) if version > 1 => Err(later(&format!("version {version}"))),
         Ok(_) | Err(_) => ron::from_str(text).map(Some).map_err(|_| later("a later format")),
     }
 }
 
 /// The first version of each file has no such field.
 #[derive(serde::Deserialize)]
-struct Head {
+#[serde(rename = "Head")]
+struct VersionHeader {
     version: u64,
 }
 

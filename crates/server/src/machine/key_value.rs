@@ -25,11 +25,11 @@ use super::{Inspect, MachineSnapshot, RestoreError, SnapshotTask, StateMachine, 
 /// command. A snapshot shares its strings with the state, and is converted to text when it is read.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct KeyValue {
-    values: Values,
-    snapshot: Option<(LogIndex, Values)>,
+    values: ValueMap,
+    snapshot: Option<(LogIndex, ValueMap)>,
 }
 
-type Values = BTreeMap<Arc<str>, Arc<str>>;
+type ValueMap = BTreeMap<Arc<str>, Arc<str>>;
 
 /// A command of the key-value store. The log contains it as text.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -108,7 +108,7 @@ impl KeyValue {
         let pairs = values.iter().map(|(key, value)| (key.as_str(), value.as_str()));
         let text: String = pairs.flat_map(|(key, value)| [key, " ", value, "\n"]).collect();
         let is_possible =
-            read(&mut text.as_bytes(), &Values::new()).is_ok_and(|read| read.len() == values.len());
+            read(&mut text.as_bytes(), &ValueMap::new()).is_ok_and(|read| read.len() == values.len());
         is_possible
             .then(|| Bytes::from(text))
             .ok_or(RestoreError::Malformed("no key or value holds white space"))
@@ -146,12 +146,12 @@ impl KeyValue {
 }
 
 /// Serializes values line by line.
-struct Lines {
+struct ValueLineWriter {
     values: btree_map::IntoIter<Arc<str>, Arc<str>>,
     line: io::Cursor<Vec<u8>>,
 }
 
-impl Read for Lines {
+impl Read for ValueLineWriter {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let mut filled = 0;
         while filled < buffer.len() {
@@ -168,17 +168,17 @@ impl Read for Lines {
     }
 }
 
-/// Parses a snapshot. Accepts exactly the texts that [`Lines`] produces.
+/// Parses a snapshot. Accepts exactly the texts that [`ValueLineWriter`] produces.
 ///
 /// Keys and values that did not change are shared with the old state. So restoring a similar state
 /// needs little memory.
-fn read(text: &mut dyn BufRead, old: &Values) -> Result<Values, RestoreError> {
+fn read(text: &mut dyn BufRead, old: &ValueMap) -> Result<ValueMap, RestoreError> {
     let malformed = || {
         RestoreError::Malformed(
             "each line holds a key, a space and a value, without further white space and in ascending order",
         )
     };
-    let (mut values, mut line) = (Values::new(), Vec::new());
+    let (mut values, mut line) = (ValueMap::new(), Vec::new());
     while text.read_until(b'\n', &mut line)? > 0 {
         let whole = std::str::from_utf8(&line).map_err(|_| RestoreError::Malformed("it is no text"))?;
         let pair = whole.strip_suffix('\n').and_then(|line| line.split_once(' '));
@@ -221,7 +221,7 @@ impl StateMachine for KeyValue {
 
     fn snapshot(&self) -> Option<MachineSnapshot> {
         let (last_applied, values) = self.snapshot.clone()?;
-        let reader = Box::new(Lines {
+        let reader = Box::new(ValueLineWriter {
             values: values.into_iter(),
             line: io::Cursor::default(),
         });

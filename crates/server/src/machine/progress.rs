@@ -19,23 +19,23 @@ const COMMANDS_KEPT: usize = 6;
 thread_local! {
     /// Real servers read only this flag, which needs no initialisation.
     static IS_FOLLOWED: Cell<bool> = const { Cell::new(false) };
-    static PROGRESS: RefCell<Progress> = RefCell::default();
+    static PROGRESS: RefCell<MachineCallProgress> = RefCell::default();
 }
 
 /// The calls of the state machines on one thread. Clones belong to the same thread.
 #[derive(Clone, Debug, Default)]
-pub struct Progress(Arc<Mutex<Calls>>);
+pub struct MachineCallProgress(Arc<Mutex<MachineCalls>>);
 
 #[derive(Debug, Default)]
-struct Calls {
+struct MachineCalls {
     count: u64,
-    running: Option<RunningCall>,
+    running: Option<RunningMachineCall>,
     latest: BTreeMap<LogIndex, Bytes>,
 }
 
 /// A call that has not returned yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct RunningCall {
+pub struct RunningMachineCall {
     /// Tells it from other calls for the same entry.
     number: u64,
     /// The index of its entry.
@@ -45,9 +45,9 @@ pub struct RunningCall {
 }
 
 /// Ends a call when it is dropped, also after a panic.
-struct CallGuard(Progress);
+struct CallGuard(MachineCallProgress);
 
-impl Progress {
+impl MachineCallProgress {
     /// Records the calls on this thread from now on.
     pub fn follow_this_thread(self) {
         PROGRESS.set(self);
@@ -60,7 +60,7 @@ impl Progress {
     }
 
     /// Returns the call that the thread is in.
-    pub fn running(&self) -> Option<RunningCall> {
+    pub fn running(&self) -> Option<RunningMachineCall> {
         self.lock().running.clone()
     }
 
@@ -74,7 +74,7 @@ impl Progress {
             .collect()
     }
 
-    fn lock(&self) -> MutexGuard<'_, Calls> {
+    fn lock(&self) -> MutexGuard<'_, MachineCalls> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -94,7 +94,7 @@ pub(super) fn followed<T>(index: LogIndex, command: Option<&Bytes>, call: impl F
 }
 
 fn begin_call(index: LogIndex, command: Option<&Bytes>) -> CallGuard {
-    let progress = PROGRESS.with_borrow(Progress::clone);
+    let progress = PROGRESS.with_borrow(MachineCallProgress::clone);
     let command = command.cloned();
 
     let mut calls = progress.lock();
@@ -105,7 +105,7 @@ fn begin_call(index: LogIndex, command: Option<&Bytes>) -> CallGuard {
         calls.latest.pop_first();
     }
     calls.count += 1;
-    calls.running = Some(RunningCall {
+    calls.running = Some(RunningMachineCall {
         number: calls.count,
         index,
         command,

@@ -36,7 +36,7 @@ pub struct Sessions<M> {
     /// Indices of entries that were executed although their serial numbers were already executed.
     again: BTreeSet<LogIndex>,
     /// After a failure, nothing more is applied.
-    failure: Option<ApplyFailure>,
+    failure: Option<ApplyError>,
     /// The entry that is being applied. It stays after a panic.
     applying: Option<LogIndex>,
     /// Only real servers have one, and they never clone their state machine.
@@ -45,7 +45,7 @@ pub struct Sessions<M> {
 
 #[derive(Clone, Debug, thiserror::Error)]
 #[error("the state machine can't apply entry {index}: {reason}")]
-pub(crate) struct ApplyFailure {
+pub(crate) struct ApplyError {
     index: LogIndex,
     reason: String,
 }
@@ -215,7 +215,7 @@ impl<M: StateMachine> Sessions<M> {
     #[cold]
     fn fail(&mut self, index: LogIndex, error: &io::Error) -> Execution {
         let reason = error.to_string();
-        self.failure = Some(ApplyFailure { index, reason });
+        self.failure = Some(ApplyError { index, reason });
         Execution::Nothing
     }
 

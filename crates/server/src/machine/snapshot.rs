@@ -78,7 +78,7 @@ impl SnapshotTask {
 
     /// Blocks until the snapshot is complete.
     pub fn wait(mut self) -> Result<(), SnapshotError> {
-        let waker = Waker::from(Arc::new(Unpark(thread::current())));
+        let waker = Waker::from(Arc::new(SnapshotThreadWaker(thread::current())));
         let mut context = Context::from_waker(&waker);
         loop {
             match Pin::new(&mut self).poll(&mut context) {
@@ -104,9 +104,9 @@ impl fmt::Debug for SnapshotTask {
 }
 
 /// Wakes the thread that waits for a snapshot.
-struct Unpark(Thread);
+struct SnapshotThreadWaker(Thread);
 
-impl Wake for Unpark {
+impl Wake for SnapshotThreadWaker {
     fn wake(self: Arc<Self>) {
         self.0.unpark();
     }

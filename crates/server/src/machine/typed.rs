@@ -27,8 +27,10 @@ use serde::de::DeserializeOwned;
 
 pub use self::context::Context;
 pub use self::encoding::EncodingError;
-use self::encoding::{Mismatch, Unsent, decoded, decoded_whole, encoded, encoded_for_storage, text_of};
-use self::round_trip::Doubt;
+use self::encoding::{
+    RoundTripError, UnsentCommandError, decoded, decoded_whole, encoded, encoded_for_storage, text_of,
+};
+use self::round_trip::RoundTripWarning;
 use self::verified::VerifiedState;
 use super::{
     Inspect, MachineSnapshot, RestoreError, SnapshotTask, StateMachine, message_of_panic, plain, read_all,
@@ -166,7 +168,7 @@ pub struct Typed<T> {
 
 /// Stored bytes that this version of the application does not understand.
 #[derive(Debug, thiserror::Error)]
-enum Incompatible {
+enum IncompatibleDataError {
     #[error(
         "its command is `{command}`, but {mismatch}. Nothing is lost. Start a version of your program that \
          reads this command: a new field needs `#[serde(default)]` and `skip_serializing_if`, and an old \
@@ -176,13 +178,13 @@ enum Incompatible {
     Command {
         index: LogIndex,
         command: String,
-        mismatch: Mismatch,
+        mismatch: RoundTripError,
     },
     #[error(
         "{0}. Start a version of your program that reads this state: a new field needs `#[serde(default)]` \
          and `skip_serializing_if`, and an old one must keep its name and its type"
     )]
-    Snapshot(Mismatch),
+    Snapshot(RoundTripError),
 }
 
 impl<T: Machine> Typed<T> {
@@ -204,15 +206,18 @@ impl<T: Machine> Typed<T> {
     ///
     /// If serde can't tell, the command is accepted, and the first one of its type logs a warning.
     pub fn encode(command: &T::Command) -> Result<Bytes, EncodingError> {
-        let (bytes, doubt) = Self::encode_without_warning(command)?;
-        if let Some(doubt) = doubt {
-            doubt.warn_once();
+        let (bytes, warning) = Self::encode_without_warning(command)?;
+        if let Some(warning) = warning {
+            warning.warn_once();
         }
         Ok(bytes)
     }
 
-    fn encode_without_warning(command: &T::Command) -> Result<(Bytes, Option<Doubt>), EncodingError> {
-        encoded_for_storage(command).map_err(|mismatch| EncodingError::Value(Unsent(mismatch).into()))
+    fn encode_without_warning(
+        command: &T::Command,
+    ) -> Result<(Bytes, Option<RoundTripWarning>), EncodingError> {
+        encoded_for_storage(command)
+            .map_err(|mismatch| EncodingError::Value(UnsentCommandError(mismatch).into()))
     }
 
     /// Decodes the answer to a command.
@@ -225,7 +230,7 @@ impl<T: Machine> Typed<T> {
     }
 
     /// Applies a command, unless it can't be decoded.
-    fn execute(&mut self, index: LogIndex, command: &[u8]) -> Result<Bytes, Mismatch> {
+    fn execute(&mut self, index: LogIndex, command: &[u8]) -> Result<Bytes, RoundTripError> {
         if is_refusal(command) {
             return Ok(Bytes::copy_from_slice(command));
         }
@@ -246,8 +251,8 @@ impl<T: Machine> Typed<T> {
 
     fn encode_answer(&self, answer: &T::Answer) -> Bytes {
         match encoded_for_storage(answer) {
-            Ok((bytes, Some(doubt))) if self.is_hosted => {
-                doubt.warn_once();
+            Ok((bytes, Some(warning))) if self.is_hosted => {
+                warning.warn_once();
                 bytes
             }
             Ok((bytes, _)) => bytes,
@@ -259,7 +264,7 @@ impl<T: Machine> Typed<T> {
 
     /// A command that panics halfway must leave no trace, so this keeps a copy of the state.
     #[cold]
-    fn execute_or_skip(&mut self, index: LogIndex, command: &[u8]) -> Result<Bytes, Mismatch> {
+    fn execute_or_skip(&mut self, index: LogIndex, command: &[u8]) -> Result<Bytes, RoundTripError> {
         let before = encoded_for_storage(&self.state);
         catch_unwind(AssertUnwindSafe(|| self.apply_at(index, command))).or_else(|_| {
             let (state, _) = before?;
@@ -268,7 +273,7 @@ impl<T: Machine> Typed<T> {
         })
     }
 
-    fn keep_snapshot(&mut self, index: LogIndex) -> Result<(), Mismatch> {
+    fn keep_snapshot(&mut self, index: LogIndex) -> Result<(), RoundTripError> {
         let mut state = VerifiedState::encode(&self.state)?;
         if !self.is_hosted {
             state.verify()?;
@@ -310,7 +315,7 @@ impl<T: Machine> StateMachine for Typed<T> {
         }
 
         self.execute(index, command).map_err(|mismatch| {
-            io::Error::other(Incompatible::Command {
+            io::Error::other(IncompatibleDataError::Command {
                 index,
                 command: quoted(command),
                 mismatch,
@@ -342,7 +347,7 @@ impl<T: Machine> StateMachine for Typed<T> {
 
     fn restore(&mut self, reader: &mut dyn Read) -> Result<(), RestoreError> {
         let state = decoded_whole(&read_all(reader)?);
-        self.state = state.map_err(|mismatch| io::Error::other(Incompatible::Snapshot(mismatch)))?;
+        self.state = state.map_err(|mismatch| io::Error::other(IncompatibleDataError::Snapshot(mismatch)))?;
         Ok(())
     }
 
@@ -428,7 +433,7 @@ fn quoted(command: &[u8]) -> String {
     shortened(&String::from_utf8_lossy(command), QUOTED_MAX)
 }
 
-fn refusal_of_command(mismatch: &Mismatch) -> Bytes {
+fn refusal_of_command(mismatch: &RoundTripError) -> Bytes {
     refusal(format_args!("the command was refused, because {mismatch}"))
 }
 

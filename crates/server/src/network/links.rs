@@ -91,11 +91,11 @@ pub struct LinkError {
 }
 
 /// All links to a server.
-pub(crate) struct Links {
+pub(crate) struct IncomingLinks {
     cluster: ClusterId,
     own: NodeId,
     election_timeout: Duration,
-    open: BTreeMap<LinkId, Incoming>,
+    open: BTreeMap<LinkId, IncomingLink>,
     /// The computers that opened the links.
     hosts: BTreeMap<LinkId, IpAddr>,
     closed: ClosedLinks,
@@ -108,28 +108,28 @@ pub(crate) struct Links {
 }
 
 /// The receiving end of one link.
-pub(crate) struct Incoming {
+pub(crate) struct IncomingLink {
     pub(crate) decoder: Decoder,
     /// True until the hello was accepted.
     is_new: bool,
-    incomplete: Option<Incomplete>,
+    incomplete: Option<IncompleteFrame>,
 }
 
 /// The frame at the end of a link, as it was at its last progress.
 #[derive(Clone, Copy)]
-struct Incomplete {
+struct IncompleteFrame {
     offset: u64,
     bytes: usize,
     time: LocalTime,
 }
 
-impl Incoming {
+impl IncomingLink {
     fn sender(&self) -> Option<NodeId> {
         self.decoder.hello().map(|hello| hello.from)
     }
 }
 
-impl Links {
+impl IncomingLinks {
     pub(crate) fn new(mailbox: &Mailbox, election_timeout: Duration) -> Self {
         Self {
             cluster: mailbox.cluster,
@@ -152,12 +152,12 @@ impl Links {
 
     /// Takes a link out of the map to decode its messages, after adding the received bytes. Returns
     /// `None` if the link was closed because of invalid bytes.
-    pub(crate) fn take(&mut self, link: LinkId, chunks: Vec<Bytes>) -> Option<Incoming> {
+    pub(crate) fn take(&mut self, link: LinkId, chunks: Vec<Bytes>) -> Option<IncomingLink> {
         let known = self.open.remove(&link);
         if known.is_none() && self.closed.error(link).is_some() {
             return None;
         }
-        let mut incoming = known.unwrap_or_else(|| Incoming {
+        let mut incoming = known.unwrap_or_else(|| IncomingLink {
             decoder: Decoder::new(self.cluster, self.own, Limits::default())
                 .with_versions(self.versions.own)
                 .following_cluster(),
@@ -180,7 +180,7 @@ impl Links {
     pub(crate) fn keep(
         &mut self,
         link: LinkId,
-        mut incoming: Incoming,
+        mut incoming: IncomingLink,
         now: LocalTime,
     ) -> Result<Option<NodeId>, LinkError> {
         if let Some(hello) = incoming.decoder.hello().filter(|_| incoming.is_new) {
@@ -190,7 +190,7 @@ impl Links {
         let (before, mut arriving) = (incoming.incomplete.take(), None);
         if let Some((offset, length)) = incoming.decoder.incomplete() {
             let bytes = incoming.decoder.incomplete_bytes();
-            let current = Incomplete {
+            let current = IncompleteFrame {
                 offset,
                 bytes,
                 time: now,
@@ -212,7 +212,7 @@ impl Links {
     }
 
     /// Closes a link because of invalid bytes. Later bytes of the link are ignored.
-    pub(crate) fn refuse(&mut self, link: LinkId, incoming: &Incoming, error: WireError) -> LinkError {
+    pub(crate) fn refuse(&mut self, link: LinkId, incoming: &IncomingLink, error: WireError) -> LinkError {
         self.closed.insert(link, error.clone());
         let host = self.hosts.get(&link).copied();
         self.note(host, incoming.sender(), error)
@@ -222,7 +222,7 @@ impl Links {
     /// if there were any.
     pub(crate) fn close_removed(&mut self, node: NodeId) -> bool {
         self.unreachable.remove(&node);
-        let is_from = |incoming: &Incoming| incoming.sender() == Some(node);
+        let is_from = |incoming: &IncomingLink| incoming.sender() == Some(node);
         let error = WireError {
             offset: 0,
             fault: HelloFault::Removed(node).into(),

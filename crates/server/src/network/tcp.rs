@@ -20,8 +20,8 @@ use std::sync::Arc;
 
 use raft_consensus::types::{ClusterId, NodeId};
 
-use self::incoming::{Acceptor, HttpHandler};
-use self::outgoing::Outgoing;
+use self::incoming::{HttpHandler, LinkAcceptor};
+use self::outgoing::OutgoingLink;
 pub use self::stream::{PlainTcp, StreamLayer};
 #[cfg(feature = "tls")]
 pub use self::tls::{MutualTls, TlsStream};
@@ -43,7 +43,7 @@ use crate::wire::{Encoder, Limits};
 /// options.peers.push((other, address("server-2:7101")));
 /// let begin = Begin::Found(Configuration::of_voters([id, other]));
 /// let links = TcpLinks::bind("0.0.0.0:7101")?;
-/// let directory = std::path::Path::new("data");
+/// let directory = std::path::SearchPath::new("data");
 /// let server = Server::start(&options, begin, directory, KeyValue::default(), |mailbox| {
 ///     links.open(mailbox)
 /// })?;
@@ -52,7 +52,7 @@ use crate::wire::{Encoder, Limits};
 /// ```
 #[derive(Debug)]
 pub struct TcpLinks<L = PlainTcp> {
-    acceptor: Acceptor,
+    acceptor: LinkAcceptor,
     layer: Arc<L>,
     http: Option<HttpHandler>,
 }
@@ -85,7 +85,7 @@ impl<L: StreamLayer> TcpLinks<L> {
     /// If the address can't be used.
     pub fn with_layer(address: &str, layer: L) -> io::Result<Self> {
         let layer = Arc::new(layer);
-        let acceptor = Acceptor::start(TcpListener::bind(address)?, Arc::clone(&layer))?;
+        let acceptor = LinkAcceptor::start(TcpListener::bind(address)?, Arc::clone(&layer))?;
         Ok(Self {
             acceptor,
             layer,
@@ -117,11 +117,11 @@ impl<L: StreamLayer> TcpLinks<L> {
 #[derive(Debug)]
 pub struct TcpTransport<L = PlainTcp> {
     /// Stops to accept links when it is dropped.
-    _acceptor: Acceptor,
+    _acceptor: LinkAcceptor,
     layer: Arc<L>,
     own: Mailbox,
     encoder: Encoder,
-    links: BTreeMap<NodeId, Outgoing>,
+    links: BTreeMap<NodeId, OutgoingLink>,
 }
 
 impl<L: StreamLayer> Transport for TcpTransport<L> {
@@ -138,7 +138,7 @@ impl<L: StreamLayer> Transport for TcpTransport<L> {
             return;
         };
         let hello = self.own.hello(sent.message.get().to);
-        let is_usable = |link: &Outgoing| link.version == hello.version && link.address == address;
+        let is_usable = |link: &OutgoingLink| link.version == hello.version && link.address == address;
         if self.links.get(&hello.to).is_some_and(|link| !is_usable(link)) {
             // Its thread sends what is waiting, and closes the connection.
             self.links.remove(&hello.to);
@@ -147,7 +147,7 @@ impl<L: StreamLayer> Transport for TcpTransport<L> {
         let link = self
             .links
             .entry(hello.to)
-            .or_insert_with(|| Outgoing::start(own, hello, address, Arc::clone(layer)));
+            .or_insert_with(|| OutgoingLink::start(own, hello, address, Arc::clone(layer)));
         link.push(cluster, frame);
     }
 

@@ -7,7 +7,7 @@ use raft_consensus::Limits;
 use raft_consensus::durable::Store;
 
 use super::Node;
-use super::cache::Cache;
+use super::cache::EntryCache;
 use crate::machine::StateMachine;
 
 /// The least limit that a server chooses by itself, in bytes.
@@ -21,9 +21,9 @@ const SNAPSHOT_WEIGHT: u64 = 64 << 20;
 
 /// A part of the limit, in 32nds. A follower's log, two windows and the requests leave 4 for messages.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Share(u64);
+pub(crate) struct BudgetShare(u64);
 
-impl Share {
+impl BudgetShare {
     /// The entries on their way to one follower, or the requests on their way to the leader.
     pub(crate) const WINDOW: Self = Self(1);
     /// The uncommitted entries, or the cache. Without a cache, also those that cause a snapshot, or those
@@ -34,7 +34,7 @@ impl Share {
     pub(super) const LEADERS_LOG: Self = Self(12);
     /// It is larger than the leader's. So if all snapshots fail, writers get a refusal without effect.
     pub(super) const FOLLOWERS_LOG: Self = Self(14);
-    /// The same with the [reserve](raft_consensus::__private::Room::Reserve). It borrows from the waiting
+    /// The same with the [reserve](raft_consensus::__private::LogRoom::Reserve). It borrows from the waiting
     /// writes.
     pub(super) const LOG_WITH_RESERVE: Self = Self(22);
     pub(super) const WAITING_WRITES: Self = Self(8);
@@ -52,7 +52,7 @@ impl Share {
 
 /// The choice of the limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Budget {
+pub(crate) enum MemoryBudget {
     /// The playground shows what happens without a limit.
     Unlimited,
     /// The limit follows from the options and from the size of the state.
@@ -63,11 +63,11 @@ pub(crate) enum Budget {
     Fixed(u64),
 }
 
-impl Budget {
+impl MemoryBudget {
     /// Lowers the limits of the algorithm to their shares.
     fn fit(self, mut limits: Limits, has_cache: bool) -> Limits {
         if let Self::Fixed(limit) = self {
-            let part = Share::PART_OF_LOG.of(limit);
+            let part = BudgetShare::PART_OF_LOG.of(limit);
             // With a cache, applied entries leave memory without a snapshot. Without one, a snapshot must
             // come before they fill their share.
             let weight = limits.compaction.weight;
@@ -78,7 +78,7 @@ impl Budget {
             });
             limits.uncommitted_weight = limits.uncommitted_weight.min(part);
 
-            let window = Share::WINDOW.of(limit);
+            let window = BudgetShare::WINDOW.of(limit);
             limits.in_flight.weight = limits.in_flight.weight.min(window);
             limits.weight_per_request = limits.weight_per_request.min(window);
         }
@@ -87,7 +87,7 @@ impl Budget {
 
     /// Returns the size of the cache in bytes.
     pub(crate) fn cached(self, limits: &Limits) -> u64 {
-        Share::PART_OF_LOG.of(self.limit(limits, 0))
+        BudgetShare::PART_OF_LOG.of(self.limit(limits, 0))
     }
 
     /// Returns the limit in bytes, if the log must grow to the size of this snapshot.
@@ -101,8 +101,8 @@ impl Budget {
                     .uncommitted_weight
                     .max(limits.compaction.weight.unwrap_or(0));
                 DEFAULT
-                    .max(Share::PART_OF_LOG.limit_for(part))
-                    .max(Share::LEADERS_LOG.limit_for(snapshot))
+                    .max(BudgetShare::PART_OF_LOG.limit_for(part))
+                    .max(BudgetShare::LEADERS_LOG.limit_for(snapshot))
             }
         }
     }
@@ -110,7 +110,7 @@ impl Budget {
 
 impl<M: StateMachine, S: Store> Node<M, S> {
     /// `cache` is `None` if the store can't read its entries.
-    pub(crate) fn set_budget(&mut self, budget: Budget, cache: Option<Cache>) {
+    pub(crate) fn set_budget(&mut self, budget: MemoryBudget, cache: Option<EntryCache>) {
         let limits = budget.fit(self.settings.raft.limits, cache.is_some());
         self.settings.raft.limits = limits;
         self.raft.change_settings(|settings| settings.limits = limits);
@@ -121,7 +121,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Returns a share of the current limit, in bytes.
-    pub(crate) fn share(&self, share: Share) -> u64 {
+    pub(crate) fn share(&self, share: BudgetShare) -> u64 {
         // Only a log without a cache must hold entries of the size of a snapshot in memory.
         let snapshot = if self.cache.is_some() {
             0
@@ -141,7 +141,10 @@ mod tests {
         for (weight, snapshot, expected) in [(1, 0, 512), (64, 192, 512), (65, 0, 520), (64, 600, 1_600)] {
             let mut limits = Limits::default();
             limits.compaction.weight = Some(weight << 20);
-            assert_eq!(Budget::Automatic.limit(&limits, snapshot << 20), expected << 20);
+            assert_eq!(
+                MemoryBudget::Automatic.limit(&limits, snapshot << 20),
+                expected << 20
+            );
         }
     }
 }

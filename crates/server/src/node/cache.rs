@@ -15,26 +15,26 @@ use raft_consensus::durable::Store;
 use raft_consensus::types::{Entries, LogIndex, Term};
 
 use super::Node;
-use super::budget::{OVERHEAD, Share};
+use super::budget::{BudgetShare, OVERHEAD};
 use crate::machine::StateMachine;
 
 /// The least limit for the entries that a leader keeps for its followers, in bytes.
 const KEPT_MIN: u64 = 1 << 30;
 
 #[derive(Debug)]
-pub(crate) struct Cache {
+pub(crate) struct EntryCache {
     /// The entries that the host is reading, with the terms in which they were asked for.
     reading: BTreeMap<LogIndex, Term>,
     kept_min: u64,
 }
 
-impl Default for Cache {
+impl Default for EntryCache {
     fn default() -> Self {
         Self::keeping(KEPT_MIN)
     }
 }
 
-impl Cache {
+impl EntryCache {
     pub(crate) fn keeping(kept_min: u64) -> Self {
         Self {
             reading: BTreeMap::new(),
@@ -46,7 +46,7 @@ impl Cache {
 /// An entry that is needed, and that the store does not return.
 #[derive(Debug, thiserror::Error)]
 #[error("the disk failed: entry {index} can't be read: {source}")]
-pub(crate) struct ReadError {
+pub(crate) struct MissingEntryError {
     index: LogIndex,
     source: io::Error,
 }
@@ -80,7 +80,9 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
         let state = self.state();
         let most = state.volatile.applied.min(state.volatile.durability.through);
-        if let Some(through) = last_to_evict(&state.persistent.log, self.share(Share::PART_OF_LOG), most) {
+        if let Some(through) =
+            last_to_evict(&state.persistent.log, self.share(BudgetShare::PART_OF_LOG), most)
+        {
             self.raft.__private_evict(through);
         }
     }
@@ -120,7 +122,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         &mut self,
         index: LogIndex,
         read: io::Result<Entries>,
-    ) -> Result<(), ReadError> {
+    ) -> Result<(), MissingEntryError> {
         let asked = self.cache.as_mut().and_then(|cache| cache.reading.remove(&index));
         // A snapshot or another leader may have removed the entry. If not, the next step asks again.
         let persistent = &self.state().persistent;
@@ -128,11 +130,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             return Ok(());
         }
 
-        let entries = read.map_err(|source| ReadError { index, source })?;
+        let entries = read.map_err(|source| MissingEntryError { index, source })?;
         if entries.first_index() == index && self.raft.__private_load(&entries) {
             return Ok(());
         }
         let source = io::Error::other("the store returns other entries than it was given");
-        Err(ReadError { index, source })
+        Err(MissingEntryError { index, source })
     }
 }

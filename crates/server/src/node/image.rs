@@ -11,8 +11,8 @@ use raft_consensus::types::{
 };
 use raft_consensus::{Output, Persistent, Raft, Role, State};
 
-use super::proposals::Proposals;
-use super::snapshot::{self, Backlog, SnapshotInProgress};
+use super::proposals::OpenProposals;
+use super::snapshot::{self, PieceBacklog, SnapshotInProgress};
 use super::work::{Applying, MachinePlace};
 use super::{Node, NodeSettings, StartError};
 use crate::machine::{SerialCheck, Sessions, StateMachine};
@@ -171,8 +171,8 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
             due_reads: None,
             is_snapshot_wanted: false,
             snapshot_retry: super::Backoff::default(),
-            backlog: Backlog::default(),
-            budget: super::Budget::Unlimited,
+            backlog: PieceBacklog::default(),
+            budget: super::MemoryBudget::Unlimited,
             refuses_snapshots: false,
             cache: None,
             volume: super::VolumeState::default(),
@@ -199,8 +199,11 @@ fn check_recovered(recovered: &Recovered, memory: &Persistent) -> Result<(), Sta
     }
 }
 
-fn open_proposals(listed: Vec<(LogIndex, Term, ProposalId)>, state: &State) -> Result<Proposals, StartError> {
-    let mut proposals = Proposals::default();
+fn open_proposals(
+    listed: Vec<(LogIndex, Term, ProposalId)>,
+    state: &State,
+) -> Result<OpenProposals, StartError> {
+    let mut proposals = OpenProposals::default();
     for (index, term, id) in listed {
         let is_open = index > state.volatile.applied;
         if !is_open || !proposals.insert(LogPosition::new(index, term), id) {
@@ -216,7 +219,7 @@ fn open_proposals(listed: Vec<(LogIndex, Term, ProposalId)>, state: &State) -> R
 /// heartbeats, or the response of a leader. Also checks that only reads wait for rounds.
 fn check_reads(
     reads: &[(ProposalId, Bytes, Option<LogIndex>)],
-    proposals: &Proposals,
+    proposals: &OpenProposals,
     state: &State,
 ) -> Result<(), StartError> {
     let in_rounds: Vec<ProposalId> = match &state.role {

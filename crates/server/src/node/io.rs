@@ -286,7 +286,7 @@ pub enum NodeError<E: std::error::Error + 'static = WalError> {
 fn describe(error: &RestoreError) -> String {
     if let RestoreError::Io(error) = error
         && let Some(cause) = error.get_ref()
-        && cause.is::<crate::machine::ApplyFailure>()
+        && cause.is::<crate::machine::ApplyError>()
     {
         return cause.to_string();
     }

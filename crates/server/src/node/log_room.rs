@@ -4,13 +4,13 @@
 //! snapshot frees it, so slow or failing snapshots have the same effect. Then a leader lets writers wait, and
 //! a follower lets its leader wait. They do the same if their [volume](super::volume) is nearly full.
 
-use raft_consensus::__private::Room;
+use raft_consensus::__private::LogRoom;
 use raft_consensus::Role;
 use raft_consensus::durable::Store;
 use raft_consensus::types::ProposalRefusal;
 
 use super::Node;
-use super::budget::{Budget, OVERHEAD, Share};
+use super::budget::{BudgetShare, MemoryBudget, OVERHEAD};
 use super::cache::bytes_in_memory;
 use crate::machine::StateMachine;
 
@@ -18,8 +18,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// Returns the limit for the writes that wait, in bytes.
     pub(crate) fn room_for_waiting_writes(&self) -> u64 {
         // A log that uses its reserve takes that memory from the waiting writes.
-        let borrowed = self.log_bytes().saturating_sub(self.share(Share::FOLLOWERS_LOG));
-        self.share(Share::WAITING_WRITES).saturating_sub(borrowed)
+        let borrowed = self
+            .log_bytes()
+            .saturating_sub(self.share(BudgetShare::FOLLOWERS_LOG));
+        self.share(BudgetShare::WAITING_WRITES).saturating_sub(borrowed)
     }
 
     /// Returns the number of bytes that writers may still add to the log's memory.
@@ -35,7 +37,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// Lets the leader wait while the log is full.
     pub(super) fn throttle_leader(&mut self) {
-        if self.budget == Budget::Unlimited {
+        if self.budget == MemoryBudget::Unlimited {
             return;
         }
 
@@ -49,12 +51,12 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let is_memory_full = volatile.commit > freed && self.room_in_memory() == 0;
 
         // The reserve is for the entries that can end the shortage, such as the no-op of a new leader.
-        let room = if is_memory_full && self.log_bytes() >= self.share(Share::LOG_WITH_RESERVE) {
-            Room::Exhausted
+        let room = if is_memory_full && self.log_bytes() >= self.share(BudgetShare::LOG_WITH_RESERVE) {
+            LogRoom::Exhausted
         } else if is_memory_full || !self.has_disk_room(1) {
-            Room::Reserve
+            LogRoom::Reserve
         } else {
-            Room::Enough
+            LogRoom::Enough
         };
         self.raft.__private_throttle(room);
     }
@@ -62,9 +64,9 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     fn log_limit(&self) -> u64 {
         let leads = matches!(self.state().role, Role::Leader(_));
         self.share(if leads {
-            Share::LEADERS_LOG
+            BudgetShare::LEADERS_LOG
         } else {
-            Share::FOLLOWERS_LOG
+            BudgetShare::FOLLOWERS_LOG
         })
     }
 

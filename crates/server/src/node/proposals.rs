@@ -10,11 +10,11 @@ use raft_consensus::types::{LogIndex, LogPosition, ProposalId, Term};
 /// A leader adds at the end and removes at the front, so this is a queue. Searches are needed only
 /// after a change of leader.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Proposals {
+pub(super) struct OpenProposals {
     open: VecDeque<(LogPosition, ProposalId)>,
 }
 
-impl Proposals {
+impl OpenProposals {
     /// Adds a request. Returns false and changes nothing if another one waits for the same entry.
     #[inline]
     pub(super) fn insert(&mut self, entry: LogPosition, id: ProposalId) -> bool {
@@ -86,7 +86,7 @@ mod tests {
 
     #[test]
     fn proposals_are_sorted_by_entry_across_leaders() {
-        let mut proposals = Proposals::default();
+        let mut proposals = OpenProposals::default();
         for (number, (index, term)) in [(5, 1), (6, 1), (7, 1), (5, 3), (6, 3)].into_iter().enumerate() {
             assert!(proposals.insert(entry(index, term), ProposalId::new(number as u64)));
         }

@@ -9,20 +9,20 @@ use bytes::Bytes;
 use crate::machine::StateMachine;
 
 /// A closure gets the state machine, and says if it has found its result. It returns that by its own means.
-pub(crate) type Closure = dyn Fn(&dyn Any) -> bool + Send + Sync + RefUnwindSafe;
+pub(crate) type QueryClosure = dyn Fn(&dyn Any) -> bool + Send + Sync + RefUnwindSafe;
 
 /// A question about the state. It changes nothing.
 #[derive(Clone)]
-pub(crate) enum Query {
+pub(crate) enum StateQuery {
     /// For [`StateMachine::query`].
     Bytes(Bytes),
     /// From a caller in this process.
-    Closure(Arc<Closure>),
+    Closure(Arc<QueryClosure>),
     /// The same, but it is asked about further states until it has its result.
-    Condition(Arc<Closure>),
+    Condition(Arc<QueryClosure>),
 }
 
-impl Query {
+impl StateQuery {
     /// The answer of a closure without a result. Otherwise its answer is empty.
     pub(crate) const NOT_YET: &[u8] = b"?";
 

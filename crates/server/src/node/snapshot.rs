@@ -39,7 +39,7 @@ use raft_consensus::types::{
 };
 use raft_consensus::{Input, Observer};
 
-use super::snapshot_timing::Timing;
+use super::snapshot_timing::SnapshotTiming;
 use super::{Backoff, ClientAnswer, Effects, Node, NodeError};
 use crate::machine::{
     MachineSnapshot, RestoreError, SessionTable, Sessions, SnapshotError, SnapshotTask, StateMachine,
@@ -247,14 +247,14 @@ pub struct PieceJob {
     piece: InstallSnapshot,
     /// `Some` for the first piece.
     writer: Option<io::Result<Box<dyn SnapshotWriter>>>,
-    backlog: Backlog,
+    backlog: PieceBacklog,
 }
 
 /// Counts the bytes of pieces that are not written yet.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Backlog(Arc<AtomicU64>);
+pub(super) struct PieceBacklog(Arc<AtomicU64>);
 
-impl Backlog {
+impl PieceBacklog {
     /// A snapshot does not begin behind another one. After its disk has hung, a server would restore them
     /// all.
     fn has_room_for(&self, piece: &InstallSnapshot) -> bool {
@@ -361,9 +361,9 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     fn is_snapshot_due(&self, now: LocalTime) -> bool {
         match self.snapshot_timing() {
-            Timing::Early => false,
-            Timing::Usual => self.raft.snapshot_due(now).is_some(),
-            Timing::Overdue => true,
+            SnapshotTiming::Early => false,
+            SnapshotTiming::Usual => self.raft.snapshot_due(now).is_some(),
+            SnapshotTiming::Overdue => true,
         }
     }
 

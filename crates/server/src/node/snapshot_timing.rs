@@ -5,7 +5,7 @@ use raft_consensus::durable::Store;
 use raft_consensus::types::LogIndex;
 
 use super::Node;
-use super::budget::{Budget, OVERHEAD, Share};
+use super::budget::{BudgetShare, MemoryBudget, OVERHEAD};
 use crate::machine::StateMachine;
 
 /// From this number of bytes on, a snapshot is replaced only after entries of a similar size.
@@ -13,7 +13,7 @@ const LARGE_SNAPSHOT: u64 = 1 << 20;
 
 /// A correction of the policy for snapshots, which knows neither the size of the state nor the limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Timing {
+pub(super) enum SnapshotTiming {
     /// A snapshot would write much more than it frees.
     Early,
     /// The policy decides.
@@ -23,16 +23,16 @@ pub(super) enum Timing {
 }
 
 impl<M: StateMachine, S: Store> Node<M, S> {
-    pub(super) fn snapshot_timing(&self) -> Timing {
+    pub(super) fn snapshot_timing(&self) -> SnapshotTiming {
         if !self.can_compact() {
-            return Timing::Usual;
+            return SnapshotTiming::Usual;
         }
 
         // The followers can commit without the leader's disk. Its waiting writes must not escape the limit.
         let volatile = &self.state().volatile;
         let last = self.snapshot_index();
         if volatile.applied == last || volatile.durability.through < last {
-            return Timing::Early;
+            return SnapshotTiming::Early;
         }
 
         // A snapshot after entries of its own size at most doubles what a steady state writes. Without a
@@ -40,11 +40,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let size = self.snapshot_bytes();
         let worthwhile = if self.cache.is_some() { size } else { size / 2 };
         if self.is_snapshot_overdue() {
-            Timing::Overdue
+            SnapshotTiming::Overdue
         } else if size >= LARGE_SNAPSHOT && self.weight_of_applied() < worthwhile {
-            Timing::Early
+            SnapshotTiming::Early
         } else {
-            Timing::Usual
+            SnapshotTiming::Usual
         }
     }
 
@@ -57,8 +57,8 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             let freed =
                 || self.weight_of_applied() + OVERHEAD * volatile.applied.since(self.snapshot_index());
             let is_worth_it =
-                || volatile.applied == volatile.commit || freed() >= self.share(Share::PART_OF_LOG);
-            return self.log_bytes() >= self.share(Share::OVERDUE_LOG) && is_worth_it();
+                || volatile.applied == volatile.commit || freed() >= self.share(BudgetShare::PART_OF_LOG);
+            return self.log_bytes() >= self.share(BudgetShare::OVERDUE_LOG) && is_worth_it();
         }
 
         // With a cache, the log costs disk space instead of memory.
@@ -82,7 +82,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// A state machine can refuse all snapshots. Such a server must go on as long as it has memory.
     pub(super) fn note_refused_snapshot(&mut self) {
-        self.refuses_snapshots = self.budget == Budget::Automatic;
+        self.refuses_snapshots = self.budget == MemoryBudget::Automatic;
     }
 
     /// True if snapshots keep the log within its share.
@@ -92,7 +92,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     pub(super) fn can_compact(&self) -> bool {
         let state = self.state();
-        if matches!(self.budget, Budget::Unlimited | Budget::WithoutSnapshots) {
+        if matches!(
+            self.budget,
+            MemoryBudget::Unlimited | MemoryBudget::WithoutSnapshots
+        ) {
             return false;
         }
 

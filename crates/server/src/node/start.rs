@@ -8,8 +8,8 @@ use raft_consensus::types::disk::Disk;
 use raft_consensus::types::{LogIndex, NodeId, WriteSequence};
 use raft_consensus::{Log, Output, Persistent, Raft, State};
 
-use super::proposals::Proposals;
-use super::snapshot::Backlog;
+use super::proposals::OpenProposals;
+use super::snapshot::PieceBacklog;
 use super::work::{Applying, MachinePlace};
 use super::{Effects, Node, NodeSettings, StartError, snapshot};
 use crate::machine::{AnswerFile, Sessions, StateMachine};
@@ -63,12 +63,12 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             is_hosted: false,
             is_snapshot_wanted: false,
             snapshot_retry: super::Backoff::default(),
-            backlog: Backlog::default(),
-            budget: super::Budget::Unlimited,
+            backlog: PieceBacklog::default(),
+            budget: super::MemoryBudget::Unlimited,
             refuses_snapshots: false,
             cache: None,
             volume: super::VolumeState::default(),
-            proposals: Proposals::default(),
+            proposals: OpenProposals::default(),
             queries: BTreeMap::new(),
             due_reads: None,
             waiting_since: None,

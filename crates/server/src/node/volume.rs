@@ -6,13 +6,13 @@ use raft_consensus::types::{LocalTime, LogIndex, Message, ProposalRefusal};
 
 use super::{Backoff, Node};
 use crate::machine::StateMachine;
-use crate::storage::space::Space;
+use crate::storage::space::DiskSpace;
 
 /// The last known state of the log's volume.
 #[derive(Debug)]
 pub(super) struct VolumeState {
     /// The host's last measurement.
-    pub(super) space: Space,
+    pub(super) space: DiskSpace,
     /// The last entry that it includes for sure. Later writes may still wait for the sync thread.
     measured: LogIndex,
     /// True if the last snapshot did not fit.
@@ -24,7 +24,7 @@ pub(super) struct VolumeState {
 impl Default for VolumeState {
     fn default() -> Self {
         Self {
-            space: Space::UNKNOWN,
+            space: DiskSpace::UNKNOWN,
             measured: LogIndex::GENESIS,
             lacks_room_for_snapshot: false,
             retry: Backoff::default(),
@@ -39,7 +39,7 @@ impl VolumeState {
 }
 
 impl<M: StateMachine, S: Store> Node<M, S> {
-    pub(crate) fn set_space(&mut self, space: Space) {
+    pub(crate) fn set_space(&mut self, space: DiskSpace) {
         self.volume.space = space;
         self.volume.measured = self.state().volatile.durability.through;
     }
@@ -123,10 +123,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// Returns the answer to a writer whose commands do not fit on the disk.
     pub(crate) fn refusal_of_disk(&self) -> ProposalRefusal {
-        let Space { size, free } = self.volume.space;
+        let DiskSpace { size, free } = self.volume.space;
         ProposalRefusal::TooMuchUncommitted {
             weight: size.saturating_sub(free),
-            limit: Space { size, free: size }.room_for_commands(),
+            limit: DiskSpace { size, free: size }.room_for_commands(),
         }
     }
 

@@ -14,7 +14,7 @@ use raft_consensus::types::{ClusterTime, Entries, LocalTime, LogIndex, Snapshot,
 use raft_consensus::{Input, Observer};
 
 use super::snapshot::SnapshotInProgress;
-use super::{Effects, Node, NodeError, Query};
+use super::{Effects, Node, NodeError, StateQuery};
 use crate::machine::{Execution, RestoreError, SerialCheck, Sessions, StateMachine};
 
 /// Maximum number of runs of entries in a task. A task can end early, so it must be cheap to make.
@@ -76,11 +76,11 @@ impl<M: StateMachine> MachinePlace<M> {
 /// A state machine with a task for another thread.
 pub struct Work<M> {
     machine: Sessions<M>,
-    task: Task,
+    task: MachineTask,
     check: SerialCheck,
 }
 
-enum Task {
+enum MachineTask {
     /// Apply committed entries.
     Apply(Vec<Entries>),
     /// Take a snapshot after this index.
@@ -88,16 +88,16 @@ enum Task {
     /// Restore the state from a snapshot of the leader.
     Restore(Snapshot),
     /// Answer queries.
-    Query(Vec<Query>),
+    Query(Vec<StateQuery>),
 }
 
 /// A state machine that has finished its task, and the result.
 pub struct Worked<M> {
     machine: Sessions<M>,
-    result: TaskResult,
+    result: MachineTaskResult,
 }
 
-enum TaskResult {
+enum MachineTaskResult {
     /// The entries, and the results of those that were applied.
     Applied(Vec<Entries>, Vec<Execution>),
     Snapshot(SnapshotInProgress),
@@ -110,8 +110,10 @@ impl<M> Worked<M> {
     /// Returns the answers to the first queries of [`Node::take_queries`].
     pub(crate) fn take_answers(&mut self) -> Vec<Bytes> {
         match &mut self.result {
-            TaskResult::Answers(answers) => std::mem::take(answers),
-            TaskResult::Applied(..) | TaskResult::Snapshot(_) | TaskResult::Restored(_) => Vec::new(),
+            MachineTaskResult::Answers(answers) => std::mem::take(answers),
+            MachineTaskResult::Applied(..)
+            | MachineTaskResult::Snapshot(_)
+            | MachineTaskResult::Restored(_) => Vec::new(),
         }
     }
 }
@@ -119,7 +121,7 @@ impl<M> Worked<M> {
 #[cfg(test)]
 impl<M> Worked<M> {
     pub(crate) fn is_restore(&self) -> bool {
-        matches!(self.result, TaskResult::Restored(_))
+        matches!(self.result, MachineTaskResult::Restored(_))
     }
 }
 
@@ -138,7 +140,7 @@ impl<M: StateMachine> Work<M> {
             check,
         } = self;
         let result = match task {
-            Task::Apply(runs) => {
+            MachineTask::Apply(runs) => {
                 let mut executions = Vec::new();
                 for (index, entry) in runs.iter().flat_map(Entries::iter) {
                     executions.push(machine.apply(index, &entry.payload, check));
@@ -146,9 +148,9 @@ impl<M: StateMachine> Work<M> {
                         break;
                     }
                 }
-                TaskResult::Applied(runs, executions)
+                MachineTaskResult::Applied(runs, executions)
             }
-            Task::Query(queries) => {
+            MachineTask::Query(queries) => {
                 let mut answers = Vec::new();
                 for query in queries {
                     answers.push(query.ask(machine.machine()));
@@ -156,12 +158,14 @@ impl<M: StateMachine> Work<M> {
                         break;
                     }
                 }
-                TaskResult::Answers(answers)
+                MachineTaskResult::Answers(answers)
             }
-            Task::MakeSnapshot(index) => TaskResult::Snapshot(SnapshotInProgress::begin(&mut machine, index)),
-            Task::Restore(snapshot) => {
+            MachineTask::MakeSnapshot(index) => {
+                MachineTaskResult::Snapshot(SnapshotInProgress::begin(&mut machine, index))
+            }
+            MachineTask::Restore(snapshot) => {
                 let restored = super::snapshot::restore_if_behind(&mut machine, &snapshot);
-                TaskResult::Restored(restored.map(|()| snapshot))
+                MachineTaskResult::Restored(restored.map(|()| snapshot))
             }
         };
         Worked { machine, result }
@@ -179,21 +183,21 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     pub fn take_work(&mut self) -> Option<Work<M>> {
         self.machine.if_here()?;
         let task = if let Some(snapshot) = self.to_restore.take() {
-            Task::Restore(snapshot)
+            MachineTask::Restore(snapshot)
         } else if let Some(index) = self.take_wanted_snapshot() {
-            Task::MakeSnapshot(index)
+            MachineTask::MakeSnapshot(index)
         } else {
-            Task::Apply(self.take_runs()?)
+            MachineTask::Apply(self.take_runs()?)
         };
         self.lend(task)
     }
 
     /// Returns the state machine with queries for another thread, unless one has it already.
-    pub(crate) fn take_queries(&mut self, queries: Vec<Query>) -> Option<Work<M>> {
-        self.lend(Task::Query(queries))
+    pub(crate) fn take_queries(&mut self, queries: Vec<StateQuery>) -> Option<Work<M>> {
+        self.lend(MachineTask::Query(queries))
     }
 
-    fn lend(&mut self, task: Task) -> Option<Work<M>> {
+    fn lend(&mut self, task: MachineTask) -> Option<Work<M>> {
         let check = super::serial_check(&self.raft);
         let other_thread = MachinePlace::OtherThread(self.machine.running_time());
         match std::mem::replace(&mut self.machine, other_thread) {
@@ -244,13 +248,13 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         machine.check()?;
         self.machine = MachinePlace::Here(machine);
         let (runs, executions) = match result {
-            TaskResult::Applied(runs, executions) => (runs, executions),
-            TaskResult::Answers(_) => return Ok(()),
-            TaskResult::Snapshot(taking) => {
+            MachineTaskResult::Applied(runs, executions) => (runs, executions),
+            MachineTaskResult::Answers(_) => return Ok(()),
+            MachineTaskResult::Snapshot(taking) => {
                 self.taking = Some(taking);
                 return Ok(());
             }
-            TaskResult::Restored(restored) => {
+            MachineTaskResult::Restored(restored) => {
                 self.on_restored(now, restored?, effects, observer);
                 return Ok(());
             }

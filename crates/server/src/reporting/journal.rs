@@ -128,7 +128,7 @@ pub struct JournalWrite {
 }
 
 /// The journal of a running server. It also passes the events of the algorithm to the log.
-pub(crate) struct Journal {
+pub(crate) struct ServerJournal {
     log: TracingObserver,
     /// `None` while no observer reads the journal.
     last_read: Option<Instant>,
@@ -142,7 +142,7 @@ pub(crate) struct Journal {
     last: Option<Summary>,
 }
 
-impl Observer for Journal {
+impl Observer for ServerJournal {
     const ENABLED: bool = true;
 
     fn is_enabled(&self) -> bool {
@@ -165,7 +165,7 @@ impl Observer for Journal {
     }
 }
 
-impl Journal {
+impl ServerJournal {
     pub(crate) fn new(log: TracingObserver) -> Self {
         Self {
             log,

@@ -12,7 +12,7 @@ const INTERVAL: Duration = Duration::from_secs(10);
 
 /// The progress of a follower since it last had all committed entries.
 #[derive(Debug, Default)]
-pub(super) struct Lag {
+pub(super) struct FollowerLag {
     /// The snapshot that it received last, and the number of them.
     snapshot: LogIndex,
     snapshots: u32,
@@ -20,7 +20,7 @@ pub(super) struct Lag {
     sample: Option<(LocalTime, u64)>,
 }
 
-impl Lag {
+impl FollowerLag {
     /// Returns true if there is new evidence that the follower falls behind. `snapshot` is the leader's.
     pub(super) fn is_growing(&mut self, peer: &PeerStatus, snapshot: LogIndex, now: LocalTime) -> bool {
         let sample = self.sample.take();
@@ -53,7 +53,7 @@ mod tests {
 
     /// Each step is the flow, the leader's snapshot and the lag. The steps are ten seconds apart.
     fn verdicts(steps: [(ReplicationStatus, u64, u64); 4]) -> [bool; 4] {
-        let (mut seen, mut now) = (Lag::default(), LocalTime::default());
+        let (mut seen, mut now) = (FollowerLag::default(), LocalTime::default());
         steps.map(|(flow, snapshot, lag)| {
             let peer = PeerStatus {
                 id: NodeId::new(2),

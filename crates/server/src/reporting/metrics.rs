@@ -11,10 +11,10 @@ use crate::node::shortage::Shortage;
 use crate::reporting::status::Status;
 
 /// Returns the value of a gauge.
-type Value = fn(&Status) -> u64;
+type GaugeReader = fn(&Status) -> u64;
 
 /// Names and descriptions of the gauges.
-const GAUGES: [(&str, &str, Value); 12] = [
+const GAUGES: [(&str, &str, GaugeReader); 12] = [
     ("raft_is_leader", "1 if the server is the leader", |status| {
         u64::from(status.role == RoleName::Leader)
     }),
@@ -64,9 +64,9 @@ const GAUGES: [(&str, &str, Value); 12] = [
 ];
 
 /// The metrics of one server. Each has the label `server`.
-pub(crate) struct Metrics {
+pub(crate) struct ServerMetrics {
     server: String,
-    gauges: [(Gauge, Value); GAUGES.len()],
+    gauges: [(Gauge, GaugeReader); GAUGES.len()],
     /// Entries that each follower lacks.
     lags: BTreeMap<NodeId, Gauge>,
     /// One gauge for each cause.
@@ -77,7 +77,7 @@ pub(crate) struct Metrics {
     measured: Option<(LogIndex, Instant)>,
 }
 
-impl Metrics {
+impl ServerMetrics {
     pub(crate) fn new(node: NodeId) -> Self {
         let server = node.number().to_string();
         metrics::describe_gauge!("raft_lag", "Entries that a follower lacks");

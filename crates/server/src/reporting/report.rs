@@ -12,11 +12,11 @@ use raft_consensus::types::{LocalTime, LogIndex, NodeId, Term};
 use crate::network::links::LinkError;
 use crate::node::shortage::Shortage;
 use crate::observer::TracingObserver;
-use crate::reporting::lag::Lag;
+use crate::reporting::lag::FollowerLag;
 #[cfg(feature = "metrics")]
-use crate::reporting::metrics::Metrics;
+use crate::reporting::metrics::ServerMetrics;
 use crate::reporting::status::Status;
-use crate::reporting::trouble::{Topic, TroubleLog};
+use crate::reporting::trouble::{TroubleLog, TroubleTopic};
 use crate::stderr_log;
 
 /// While a link keeps failing, its error is logged once in this time.
@@ -30,7 +30,7 @@ const MAX_LINK_ERRORS: usize = 16;
 
 /// Trouble with another server that only an operator can end.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
-pub(crate) enum Alert {
+pub(crate) enum OperatorAlert {
     #[error(
         "refused a server without data that calls itself {0}. If {0} has lost its folder, remove it from the \
          cluster, and add a new server"
@@ -52,7 +52,7 @@ pub(crate) enum Alert {
 }
 
 /// Reports the changes of one server.
-pub(crate) struct Reporter {
+pub(crate) struct ChangeReporter {
     term: Term,
     leader: Option<NodeId>,
     /// The last entry of the latest snapshot.
@@ -60,20 +60,20 @@ pub(crate) struct Reporter {
     /// Followers whose loss of data was reported in this term.
     damaged: BTreeSet<NodeId>,
     /// The followers that lack committed entries of this term's leader.
-    lags: BTreeMap<NodeId, Lag>,
+    lags: BTreeMap<NodeId, FollowerLag>,
     /// The shortage that was logged last, and when.
     shortage: Option<(Shortage, LocalTime)>,
     /// When each alert was logged last.
-    alerts: BTreeMap<Alert, LocalTime>,
+    alerts: BTreeMap<OperatorAlert, LocalTime>,
     /// The link errors that were logged last, oldest first.
     link_errors: VecDeque<(Instant, LinkError)>,
     trouble: TroubleLog,
     #[cfg(feature = "metrics")]
-    metrics: Metrics,
-    sync_time: SyncTime,
+    metrics: ServerMetrics,
+    sync_time: SyncTimeHistogram,
 }
 
-impl Reporter {
+impl ChangeReporter {
     pub(crate) fn new(node: NodeId) -> Self {
         Self {
             term: Term::default(),
@@ -86,8 +86,8 @@ impl Reporter {
             link_errors: VecDeque::new(),
             trouble: TroubleLog::new(node),
             #[cfg(feature = "metrics")]
-            metrics: Metrics::new(node),
-            sync_time: SyncTime::of(node),
+            metrics: ServerMetrics::new(node),
+            sync_time: SyncTimeHistogram::of(node),
         }
     }
 
@@ -108,7 +108,7 @@ impl Reporter {
             if let Some(acknowledged) = peer.lost_data.filter(|_| self.damaged.insert(peer.id)) {
                 log.data_lost(peer.id, acknowledged);
                 self.trouble.print_once(
-                    Topic::DataLost(peer.id),
+                    TroubleTopic::DataLost(peer.id),
                     format_args!(
                         "{} has lost data that it had acknowledged. Remove it, and add a new server",
                         peer.id
@@ -125,7 +125,7 @@ impl Reporter {
             {
                 log.follower_behind(peer.id, peer.lag);
                 self.trouble.print_once(
-                    Topic::FollowerBehind(peer.id),
+                    TroubleTopic::FollowerBehind(peer.id),
                     format_args!(
                         "{} can't catch up. Check its link, its disk and its state machine",
                         peer.id
@@ -144,19 +144,20 @@ impl Reporter {
         let needs_leader =
             status.leader.is_none() && (members.voters.is_empty() || members.is_member(status.id));
         self.trouble.forget_ended(|topic| match topic {
-            Topic::NoLeader => !needs_leader,
-            Topic::Unreachable(peer) => !status.unreachable.contains_key(&peer),
+            TroubleTopic::NoLeader => !needs_leader,
+            TroubleTopic::Unreachable(peer) => !status.unreachable.contains_key(&peer),
             _ => false,
         });
 
         if needs_leader {
             let message = "knows no leader. Check that a majority of the voters run and reach each other";
-            self.trouble.print_if_lasting(Topic::NoLeader, now, message);
+            self.trouble
+                .print_if_lasting(TroubleTopic::NoLeader, now, message);
         }
         for (&peer, reason) in &status.unreachable {
             if members.is_member(peer) {
                 self.trouble.print_if_lasting(
-                    Topic::Unreachable(peer),
+                    TroubleTopic::Unreachable(peer),
                     now,
                     format_args!("can't send to {peer}: {reason}. Start that server, or replace it"),
                 );
@@ -167,7 +168,7 @@ impl Reporter {
     pub(crate) fn snapshot_failed(&mut self, reason: &str, log: TracingObserver) {
         log.snapshot_failed(reason);
         self.trouble.print_once(
-            Topic::SnapshotFailure(self.snapshot),
+            TroubleTopic::SnapshotFailure(self.snapshot),
             format_args!("a snapshot has failed, and the log grows until one succeeds: {reason}"),
         );
     }
@@ -177,11 +178,11 @@ impl Reporter {
         self.metrics.note_shortage(shortage);
 
         match shortage {
-            Some(shortage @ Shortage::Disk) => self.trouble.print_once(Topic::FullDisk, shortage),
+            Some(shortage @ Shortage::Disk) => self.trouble.print_once(TroubleTopic::FullDisk, shortage),
             Some(shortage @ (Shortage::Memory | Shortage::Majority)) => {
-                self.trouble.print_if_lasting(Topic::NoRoom, now, shortage);
+                self.trouble.print_if_lasting(TroubleTopic::NoRoom, now, shortage);
             }
-            None => self.trouble.forget_ended(|topic| topic == Topic::NoRoom),
+            None => self.trouble.forget_ended(|topic| topic == TroubleTopic::NoRoom),
         }
 
         let Some(shortage) = shortage else {
@@ -201,8 +202,8 @@ impl Reporter {
         }
     }
 
-    pub(crate) fn alert(&mut self, alert: Alert, now: LocalTime, log: TracingObserver) {
-        self.trouble.print_once(Topic::Alert(alert), alert);
+    pub(crate) fn alert(&mut self, alert: OperatorAlert, now: LocalTime, log: TracingObserver) {
+        self.trouble.print_once(TroubleTopic::Alert(alert), alert);
         self.alerts
             .retain(|_, logged| now.since(*logged) < TROUBLE_INTERVAL);
         self.alerts.entry(alert).or_insert_with(|| {
@@ -222,7 +223,7 @@ impl Reporter {
         }
         log.link_closed(&error);
         self.trouble.print_once(
-            Topic::RefusedLink,
+            TroubleTopic::RefusedLink,
             format_args!("closed a link from another server: {}", error.error),
         );
         if self.link_errors.len() == MAX_LINK_ERRORS {
@@ -231,7 +232,7 @@ impl Reporter {
         self.link_errors.push_back((now, error));
     }
 
-    pub(crate) fn sync_time(&self) -> &SyncTime {
+    pub(crate) fn sync_time(&self) -> &SyncTimeHistogram {
         &self.sync_time
     }
 }
@@ -246,13 +247,13 @@ pub(crate) fn report_end(node: NodeId, failure: Option<&impl Error>, log: Tracin
 }
 
 /// Durations of the syncs of the log.
-pub(crate) struct SyncTime {
+pub(crate) struct SyncTimeHistogram {
     #[cfg(feature = "metrics")]
     histogram: metrics::Histogram,
 }
 
 #[cfg(feature = "metrics")]
-impl SyncTime {
+impl SyncTimeHistogram {
     pub(crate) fn of(node: NodeId) -> Self {
         let server = node.number().to_string();
         metrics::describe_histogram!("raft_sync_seconds", "Duration of a sync of the log");
@@ -266,7 +267,7 @@ impl SyncTime {
 }
 
 #[cfg(not(feature = "metrics"))]
-impl SyncTime {
+impl SyncTimeHistogram {
     pub(crate) fn of(_: NodeId) -> Self {
         Self {}
     }

@@ -9,7 +9,7 @@ use raft_consensus::types::{ClusterId, Configuration, LocalTime, LogIndex, NodeI
 use raft_consensus::{Progress, ReplicationState, Role, RoleName};
 
 use crate::machine::StateMachine;
-use crate::network::links::{LinkError, Links};
+use crate::network::links::{IncomingLinks, LinkError};
 use crate::node::Node;
 use crate::node::shortage::Shortage;
 
@@ -110,7 +110,7 @@ impl Status {
     pub(crate) fn of<M: StateMachine, S: Store>(
         node: &Node<M, S>,
         open: usize,
-        links: &Links,
+        links: &IncomingLinks,
         now: LocalTime,
     ) -> Self {
         let (id, state) = (node.settings().raft.id, node.state());

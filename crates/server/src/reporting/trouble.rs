@@ -9,15 +9,15 @@ use std::time::Duration;
 
 use raft_consensus::types::{LocalTime, LogIndex, NodeId};
 
-use crate::reporting::report::Alert;
+use crate::reporting::report::OperatorAlert;
 use crate::stderr_log;
 
 /// Trouble that can end by itself is printed after this time.
 const LASTING: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Topic {
-    Alert(Alert),
+pub(super) enum TroubleTopic {
+    Alert(OperatorAlert),
     DataLost(NodeId),
     FollowerBehind(NodeId),
     FullDisk,
@@ -32,9 +32,9 @@ pub(super) enum Topic {
 
 pub(super) struct TroubleLog {
     node: NodeId,
-    printed: BTreeSet<Topic>,
+    printed: BTreeSet<TroubleTopic>,
     /// When each trouble began that has not ended yet.
-    beginnings: BTreeMap<Topic, LocalTime>,
+    beginnings: BTreeMap<TroubleTopic, LocalTime>,
 }
 
 impl TroubleLog {
@@ -46,14 +46,14 @@ impl TroubleLog {
         }
     }
 
-    pub(super) fn print_once(&mut self, topic: Topic, message: impl Display) {
+    pub(super) fn print_once(&mut self, topic: TroubleTopic, message: impl Display) {
         if self.printed.insert(topic) {
             stderr_log::print_unless_traced(format_args!("{}: {message}", self.node));
         }
     }
 
     /// Records that the trouble is there `now`, and prints it once it has lasted.
-    pub(super) fn print_if_lasting(&mut self, topic: Topic, now: LocalTime, message: impl Display) {
+    pub(super) fn print_if_lasting(&mut self, topic: TroubleTopic, now: LocalTime, message: impl Display) {
         let beginning = *self.beginnings.entry(topic).or_insert(now);
         if now.since(beginning) >= LASTING {
             self.print_once(topic, message);
@@ -61,7 +61,7 @@ impl TroubleLog {
     }
 
     /// Forgets when the trouble began for which `has_ended` returns true.
-    pub(super) fn forget_ended(&mut self, has_ended: impl Fn(Topic) -> bool) {
+    pub(super) fn forget_ended(&mut self, has_ended: impl Fn(TroubleTopic) -> bool) {
         self.beginnings.retain(|topic, _| !has_ended(*topic));
     }
 }
@@ -74,16 +74,16 @@ mod tests {
     fn prints_trouble_only_if_it_lasts_without_a_break() {
         let mut log = TroubleLog::new(NodeId::new(1));
         let start = LocalTime::default();
-        let topics = [Topic::NoLeader, Topic::NoRoom];
+        let topics = [TroubleTopic::NoLeader, TroubleTopic::NoRoom];
         for topic in topics {
             log.print_if_lasting(topic, start, "a test of this message");
         }
         assert!(log.printed.is_empty());
 
-        log.forget_ended(|topic| topic == Topic::NoLeader);
+        log.forget_ended(|topic| topic == TroubleTopic::NoLeader);
         for topic in topics {
             log.print_if_lasting(topic, start.after(LASTING), "a test of this message");
         }
-        assert_eq!(log.printed, BTreeSet::from([Topic::NoRoom]));
+        assert_eq!(log.printed, BTreeSet::from([TroubleTopic::NoRoom]));
     }
 }

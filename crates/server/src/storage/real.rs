@@ -25,26 +25,26 @@ use super::name::{self, LOCK};
 #[derive(Debug)]
 pub struct RealDisk {
     directory: PathBuf,
-    handles: BTreeMap<String, Handle>,
-    lock: Arc<Lock>,
+    files: BTreeMap<String, WritableFile>,
+    lock: Arc<DirectoryLock>,
     syncing: Syncing,
 }
 
 /// The locked file of a directory.
 #[derive(Debug)]
-struct Lock {
+struct DirectoryLock {
     file: File,
-    directory: Place,
+    directory: FileIdentity,
 }
 
 /// A path, and the file that it named at first.
 #[derive(Debug)]
-struct Place {
+struct FileIdentity {
     path: PathBuf,
     inode: u64,
 }
 
-impl Place {
+impl FileIdentity {
     /// The file must stay open, so that no other one gets its number.
     fn of(path: &Path) -> io::Result<Self> {
         // A relative path can be empty.
@@ -73,7 +73,7 @@ impl Place {
 
 /// Closing the file is not enough. If another thread is starting a program, the child process has a
 /// copy of each open file for a moment, and that copy would keep the lock.
-impl Drop for Lock {
+impl Drop for DirectoryLock {
     fn drop(&mut self) {
         drop(self.file.unlock());
     }
@@ -81,9 +81,9 @@ impl Drop for Lock {
 
 /// A file open for writing.
 #[derive(Debug)]
-struct Handle {
+struct WritableFile {
     file: Arc<File>,
-    place: Place,
+    identity: FileIdentity,
     /// Number of changes made through this handle.
     changes: u64,
     /// Number of those changes that are synced.
@@ -129,8 +129,8 @@ impl RealDisk {
     /// Like [`open`](Self::open), for copies of a log. The log of a real server is safe only with
     /// [`Syncing::Required`].
     pub fn open_with(directory: &Path, syncing: Syncing) -> Result<Self, DirectoryError> {
-        let created = create_durably(directory, syncing).and_then(|()| Place::of(directory));
-        let place = created.map_err(|source| DirectoryError::Io {
+        let created = create_durably(directory, syncing).and_then(|()| FileIdentity::of(directory));
+        let identity = created.map_err(|source| DirectoryError::Io {
             path: directory.into(),
             source,
         })?;
@@ -142,10 +142,10 @@ impl RealDisk {
         match lock.try_lock() {
             Ok(()) => Ok(Self {
                 directory: directory.into(),
-                handles: BTreeMap::new(),
-                lock: Arc::new(Lock {
+                files: BTreeMap::new(),
+                lock: Arc::new(DirectoryLock {
                     file: lock,
-                    directory: place,
+                    directory: identity,
                 }),
                 syncing,
             }),
@@ -171,33 +171,33 @@ impl RealDisk {
 
     /// Allows deleting or renaming a file.
     fn release(&mut self, name: &str) {
-        if let Some(handle) = self.handles.get_mut(name) {
-            handle.guard = None;
+        if let Some(file) = self.files.get_mut(name) {
+            file.guard = None;
         }
     }
 
     /// Returns the handle of a file, and opens the file for writing if needed.
-    fn handle(&mut self, name: &str) -> io::Result<&mut Handle> {
-        if !self.handles.contains_key(name) {
+    fn handle(&mut self, name: &str) -> io::Result<&mut WritableFile> {
+        if !self.files.contains_key(name) {
             self.lock.directory.check(None)?;
             let file = OpenOptions::new()
                 .read(true)
                 .write(true)
                 .open(self.existing(name)?)?;
-            self.handles
-                .insert(name.to_owned(), Handle::new(file, &self.directory.join(name))?);
+            self.files.insert(
+                name.to_owned(),
+                WritableFile::new(file, &self.directory.join(name))?,
+            );
         }
-        self.handles
-            .get_mut(name)
-            .ok_or_else(|| ErrorKind::NotFound.into())
+        self.files.get_mut(name).ok_or_else(|| ErrorKind::NotFound.into())
     }
 }
 
-impl Handle {
+impl WritableFile {
     fn new(file: File, path: &Path) -> io::Result<Self> {
         Ok(Self {
             file: Arc::new(file),
-            place: Place::of(path)?,
+            identity: FileIdentity::of(path)?,
             changes: 0,
             synced: 0,
             guard: forbid_deletion(path)?,
@@ -253,13 +253,13 @@ impl Disk for RealDisk {
 
     fn open(&self, name: &str) -> io::Result<Option<Arc<dyn ReadAt>>> {
         let file = File::open(self.existing(name)?)?;
-        Ok(Some(Arc::new(OpenFile(file))))
+        Ok(Some(Arc::new(ReadOnlyFile(file))))
     }
 
     fn share(&self) -> Option<Self> {
         Some(Self {
             directory: self.directory.clone(),
-            handles: BTreeMap::new(),
+            files: BTreeMap::new(),
             lock: Arc::clone(&self.lock),
             syncing: self.syncing,
         })
@@ -273,21 +273,23 @@ impl Disk for RealDisk {
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
         let file = options.read(true).write(true).create_new(true).open(path)?;
-        self.handles
-            .insert(name.to_owned(), Handle::new(file, &self.directory.join(name))?);
+        self.files.insert(
+            name.to_owned(),
+            WritableFile::new(file, &self.directory.join(name))?,
+        );
         Ok(())
     }
 
     fn write_at(&mut self, name: &str, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        let handle = self.handle(name)?;
-        handle.changes += 1;
-        write_all_at(&handle.file, offset, bytes)
+        let file = self.handle(name)?;
+        file.changes += 1;
+        write_all_at(&file.file, offset, bytes)
     }
 
     fn set_len(&mut self, name: &str, len: u64) -> io::Result<()> {
-        let handle = self.handle(name)?;
-        handle.changes += 1;
-        handle.file.set_len(len)
+        let file = self.handle(name)?;
+        file.changes += 1;
+        file.file.set_len(len)
     }
 
     fn rename(&mut self, from: &str, to: &str) -> io::Result<()> {
@@ -295,11 +297,11 @@ impl Disk for RealDisk {
         self.release(from);
         self.release(to);
         fs::rename(self.existing(from)?, self.directory.join(to))?;
-        self.handles.remove(to);
-        if let Some(mut handle) = self.handles.remove(from) {
-            handle.place = Place::of(&self.directory.join(to))?;
-            handle.guard = forbid_deletion(&self.directory.join(to))?;
-            self.handles.insert(to.to_owned(), handle);
+        self.files.remove(to);
+        if let Some(mut file) = self.files.remove(from) {
+            file.identity = FileIdentity::of(&self.directory.join(to))?;
+            file.guard = forbid_deletion(&self.directory.join(to))?;
+            self.files.insert(to.to_owned(), file);
         }
         Ok(())
     }
@@ -308,22 +310,22 @@ impl Disk for RealDisk {
         self.lock.directory.check(None)?;
         self.release(name);
         fs::remove_file(self.existing(name)?)?;
-        self.handles.remove(name);
+        self.files.remove(name);
         Ok(())
     }
 
     fn sync_directory(&mut self) -> io::Result<()> {
-        self.handles.retain(|_, handle| handle.synced < handle.changes);
+        self.files.retain(|_, file| file.synced < file.changes);
         self.syncing.folder(&self.directory).map(drop)
     }
 
     fn begin_sync(&mut self, name: &str) -> io::Result<RealSync> {
-        let handle = self.handle(name)?;
-        handle.place.check(Some(&handle.file))?;
+        let file = self.handle(name)?;
+        file.identity.check(Some(&file.file))?;
         Ok(RealSync {
             name: name.to_owned(),
-            file: Arc::clone(&handle.file),
-            through: handle.changes,
+            file: Arc::clone(&file.file),
+            through: file.changes,
             syncing: self.syncing,
         })
     }
@@ -336,9 +338,9 @@ impl Disk for RealDisk {
     fn settle(&mut self, synced: RealSync) {
         // Since the sync began, the file may have been renamed, or another file may have taken its
         // name.
-        let same = |handle: &&mut Handle| Arc::ptr_eq(&handle.file, &synced.file);
-        if let Some(handle) = self.handles.get_mut(&synced.name).filter(same) {
-            handle.synced = handle.synced.max(synced.through);
+        let same = |file: &&mut WritableFile| Arc::ptr_eq(&file.file, &synced.file);
+        if let Some(file) = self.files.get_mut(&synced.name).filter(same) {
+            file.synced = file.synced.max(synced.through);
         }
     }
 }
@@ -373,9 +375,9 @@ fn write_all_at(mut file: &File, offset: u64, bytes: &[u8]) -> io::Result<()> {
 }
 
 /// A file that is open for reading only.
-struct OpenFile(File);
+struct ReadOnlyFile(File);
 
-impl ReadAt for OpenFile {
+impl ReadAt for ReadOnlyFile {
     fn len(&self) -> io::Result<u64> {
         Ok(self.0.metadata()?.len())
     }
@@ -464,7 +466,7 @@ fn forbid_deletion(path: &Path) -> io::Result<Option<File>> {
         .map(Some)
 }
 
-/// Only Windows can forbid deletion. Unix notices it with [`Place::check`].
+/// Only Windows can forbid deletion. Unix notices it with [`FileIdentity::check`].
 #[cfg(not(windows))]
 #[expect(clippy::unnecessary_wraps, reason = "the same signature as on Windows")]
 fn forbid_deletion(_: &Path) -> io::Result<Option<File>> {
@@ -518,7 +520,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let mut disk = RealDisk::open(folder.path()).unwrap();
         disk.create("log").unwrap();
-        disk.handle("log").unwrap().place.inode += 1;
+        disk.handle("log").unwrap().identity.inode += 1;
         disk.begin_sync("log").unwrap();
 
         fs::write(folder.path().join("other"), "").unwrap();

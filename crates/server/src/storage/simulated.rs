@@ -103,18 +103,18 @@ pub enum Unsynced<'a> {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct SimulatedDisk {
     files: BTreeMap<FileNumber, SimulatedFile>,
-    durable_names: Names,
+    durable_names: FilesByName,
     directory: Vec<DirectoryOp>,
     /// The names that a reader sees: the durable ones after all directory changes.
-    names: Names,
+    names: FilesByName,
     last_file: FileNumber,
     last_op: OpNumber,
     capacity: Option<u64>,
     syncs_fail: bool,
-    journal: Journal,
+    journal: DiskJournal,
 }
 
-type Names = BTreeMap<String, FileNumber>;
+type FilesByName = BTreeMap<String, FileNumber>;
 
 /// A change to the directory that is not durable yet.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -534,7 +534,7 @@ impl Disk for SimulatedDisk {
 }
 
 impl DirectoryOp {
-    fn apply(&self, names: &mut Names) {
+    fn apply(&self, names: &mut FilesByName) {
         match self {
             Self::Create { name, file } => {
                 names.insert(name.clone(), *file);
@@ -554,9 +554,9 @@ impl DirectoryOp {
 /// Recorded changes, or `None` if the journal is disabled. Not part of the disk: all journals are
 /// equal.
 #[derive(Clone, Debug, Default)]
-struct Journal(Option<Vec<DiskOp>>);
+struct DiskJournal(Option<Vec<DiskOp>>);
 
-impl Journal {
+impl DiskJournal {
     fn record<I: IntoIterator<Item = DiskOp>>(&mut self, changes: impl FnOnce() -> I) {
         if let Some(journal) = &mut self.0 {
             journal.extend(changes());
@@ -564,15 +564,15 @@ impl Journal {
     }
 }
 
-impl PartialEq for Journal {
+impl PartialEq for DiskJournal {
     fn eq(&self, _: &Self) -> bool {
         true
     }
 }
 
-impl Eq for Journal {}
+impl Eq for DiskJournal {}
 
-impl Hash for Journal {
+impl Hash for DiskJournal {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 

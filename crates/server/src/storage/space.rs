@@ -15,12 +15,12 @@ const SNAPSHOT_MIN: u64 = 512 << 10;
 
 /// The size of a volume and its free part, in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Space {
+pub(crate) struct DiskSpace {
     pub(crate) size: u64,
     pub(crate) free: u64,
 }
 
-impl Space {
+impl DiskSpace {
     /// A volume that can't be measured is never too full.
     pub(crate) const UNKNOWN: Self = Self {
         size: 0,
@@ -54,26 +54,26 @@ impl Space {
 
 /// Measures the volume of a log, on any thread.
 #[derive(Clone)]
-pub(crate) struct Volume(Arc<dyn Fn() -> Space + Send + Sync>);
+pub(crate) struct VolumeProbe(Arc<dyn Fn() -> DiskSpace + Send + Sync>);
 
-impl Volume {
-    pub(crate) fn new(measure: impl Fn() -> Space + Send + Sync + 'static) -> Self {
+impl VolumeProbe {
+    pub(crate) fn new(measure: impl Fn() -> DiskSpace + Send + Sync + 'static) -> Self {
         Self(Arc::new(measure))
     }
 
     pub(crate) fn unknown() -> Self {
-        Self::new(|| Space::UNKNOWN)
+        Self::new(|| DiskSpace::UNKNOWN)
     }
 
     #[cfg(unix)]
     pub(crate) fn of(directory: PathBuf) -> Self {
         Self::new(move || match rustix::fs::statvfs(&directory) {
             // Some file systems of user programs report only zeros.
-            Ok(found) if found.f_blocks > 0 => Space {
+            Ok(found) if found.f_blocks > 0 => DiskSpace {
                 size: found.f_blocks.saturating_mul(found.f_frsize),
                 free: found.f_bavail.saturating_mul(found.f_frsize),
             },
-            Ok(_) | Err(_) => Space::UNKNOWN,
+            Ok(_) | Err(_) => DiskSpace::UNKNOWN,
         })
     }
 
@@ -82,7 +82,7 @@ impl Volume {
         Self::unknown()
     }
 
-    pub(crate) fn space(&self) -> Space {
+    pub(crate) fn space(&self) -> DiskSpace {
         self.0()
     }
 }
@@ -93,7 +93,7 @@ mod tests {
 
     #[test]
     fn the_rest_of_the_reserve_admits_only_a_small_snapshot() {
-        let space = |free: u64| Space {
+        let space = |free: u64| DiskSpace {
             size: 256 << 20,
             free: free << 20,
         };

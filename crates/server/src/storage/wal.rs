@@ -80,18 +80,18 @@
 
 mod checked_file;
 mod error;
-mod fixed;
 mod header;
 mod image;
-mod kept;
+mod integers;
 mod listing;
+mod locations;
 mod mark;
 mod outline;
 mod payload;
-mod places;
 mod record;
 mod removal;
 mod repair;
+mod retention;
 mod scan;
 mod segment;
 mod snapshot_file;
@@ -107,21 +107,23 @@ use raft_consensus::types::{ClusterId, Configuration, Entries, LogIndex, LogPosi
 
 pub(crate) use self::error::LOST;
 pub use self::error::{Damage, Evidence, Inconsistency, OpenError, OutOfPlace, SnapshotDamage, WalError};
-use self::header::Header;
+use self::header::SegmentHeader;
 pub use self::image::WalImage;
 pub use self::listing::{ListedBatch, ListedRecord, Listing, Says};
-use self::mark::Mark;
-use self::outline::Outline;
-pub(crate) use self::places::StoredEntries;
-use self::record::Seed;
-use self::removal::Removal;
+pub(crate) use self::locations::StoredEntries;
+use self::mark::SyncMark;
+use self::outline::WalOutline;
+use self::record::ChecksumSeed;
+use self::removal::BackgroundRemoval;
 use self::repair::{repair, write_header};
-use self::scan::{Scan, Wanted};
+use self::scan::{ScanScope, WalScan};
 pub use self::segment::SegmentNumber;
-use self::snapshot_file::{BackgroundWriter, Front, NamedSnapshot, NewSnapshot, SnapshotNumber};
+use self::snapshot_file::{
+    BackgroundSnapshotWriter, NamedSnapshot, NewSnapshot, SnapshotHeader, SnapshotNumber,
+};
 use self::state::LogState;
 pub use self::sync::WalSync;
-use crate::storage::space::Space;
+use crate::storage::space::DiskSpace;
 
 /// Owner of a log. The log refuses files of another cluster or node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -208,15 +210,15 @@ pub struct Wal<D> {
     disk: D,
     identity: Identity,
     options: WalOptions,
-    tail: Tail,
-    target: Target,
+    tail: SegmentTail,
+    target: TargetSegment,
     state: LogState,
     /// Number of the last snapshot that was begun on another thread.
     begun_snapshot: Option<SnapshotNumber>,
     /// Those of them that a write can still name, with their last entries. Their numbers can be lower than
     /// that of the current one: a server can take its own snapshot while it receives the leader's.
     awaited_snapshots: Vec<(SnapshotNumber, LogIndex)>,
-    removal: Removal,
+    removal: BackgroundRemoval,
     failed: bool,
 }
 
@@ -227,23 +229,23 @@ fn weight_of(snapshot: &NamedSnapshot) -> u64 {
 
 /// Properties of the current segment that every batch needs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Target {
+struct TargetSegment {
     file: String,
-    seed: Seed,
+    seed: ChecksumSeed,
 }
 
-impl Target {
+impl TargetSegment {
     fn of(identity: Identity, segment: SegmentNumber) -> Self {
         Self {
             file: segment.file_name(),
-            seed: Seed::new(identity, segment.number()),
+            seed: ChecksumSeed::new(identity, segment.number()),
         }
     }
 }
 
 /// Write position in the current segment. All offsets and lengths are in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct Tail {
+struct SegmentTail {
     segment: SegmentNumber,
     /// Offset of the first batch.
     start: u64,
@@ -257,7 +259,7 @@ struct Tail {
     snapshot_bytes: u64,
 }
 
-impl Tail {
+impl SegmentTail {
     /// Returns the position in a new segment that holds only its durable header.
     fn new(segment: SegmentNumber, header_bytes: u64) -> Self {
         Self {
@@ -274,7 +276,7 @@ impl Tail {
 impl<D: Disk> Wal<D> {
     /// Opens the log on a disk, or creates it if there is none. All recovered data is durable.
     pub fn open(disk: D, identity: Identity, options: WalOptions) -> Result<(Self, Recovered), OpenError> {
-        Self::open_for(disk, identity, options, Wanted::Everything)
+        Self::open_for(disk, identity, options, ScanScope::Everything)
     }
 
     /// The same, but the entries stay on the disk. [`entries_from`](Self::entries_from) reads them.
@@ -283,44 +285,46 @@ impl<D: Disk> Wal<D> {
         identity: Identity,
         options: WalOptions,
     ) -> Result<(Self, Recovered), OpenError> {
-        Self::open_for(disk, identity, options, Wanted::NoEntries)
+        Self::open_for(disk, identity, options, ScanScope::NoEntries)
     }
 
     fn open_for(
         mut disk: D,
         identity: Identity,
         options: WalOptions,
-        wanted: Wanted,
+        scope: ScanScope,
     ) -> Result<(Self, Recovered), OpenError> {
-        let mut scan = Scan::of(&disk, identity, wanted)?;
+        let mut scan = WalScan::of(&disk, identity, scope)?;
         let tail = repair(&mut disk, &mut scan, identity, options)?;
         let (state, recovered) = scan.into_recovered();
         Ok((Self::at(disk, identity, options, tail, state), recovered))
     }
 
-    fn at(disk: D, identity: Identity, options: WalOptions, tail: Tail, state: LogState) -> Self {
+    fn at(disk: D, identity: Identity, options: WalOptions, tail: SegmentTail, state: LogState) -> Self {
         Self {
             disk,
             identity,
             options,
             tail,
-            target: Target::of(identity, tail.segment),
+            target: TargetSegment::of(identity, tail.segment),
             state,
             begun_snapshot: None,
             awaited_snapshots: Vec::new(),
-            removal: Removal::default(),
+            removal: BackgroundRemoval::default(),
             failed: false,
         }
     }
 
     /// Returns what [`open`](Self::open) would recover. Changes nothing.
     pub fn inspect(disk: &D, identity: Identity) -> Result<Recovered, OpenError> {
-        Ok(Scan::of(disk, identity, Wanted::Everything)?.into_recovered().1)
+        Ok(WalScan::of(disk, identity, ScanScope::Everything)?
+            .into_recovered()
+            .1)
     }
 
     /// True if the server of this log has neither voted nor acknowledged anything.
     pub(crate) fn is_unused(disk: &D, identity: Identity) -> Result<bool, OpenError> {
-        Ok(Scan::of(disk, identity, Wanted::NoEntries)?.state.outline == Outline::default())
+        Ok(WalScan::of(disk, identity, ScanScope::NoEntries)?.state.outline == WalOutline::default())
     }
 
     /// True if the disk holds a segment file, readable or not.
@@ -352,8 +356,8 @@ impl<D: Disk> Wal<D> {
         self.disk
     }
 
-    fn mark(&self) -> Mark {
-        Mark {
+    fn mark(&self) -> SyncMark {
+        SyncMark {
             segment: self.tail.segment,
             synced: self.tail.synced,
         }
@@ -389,10 +393,10 @@ impl<D: Disk> Wal<D> {
         };
         let named = snapshot.as_ref().map(NewSnapshot::named);
         self.apply(write, named)?;
-        let Target { file, seed } = &self.target;
-        let (tail, places) = (self.tail, &mut self.state.places);
+        let TargetSegment { file, seed } = &self.target;
+        let (tail, locations) = (self.tail, &mut self.state.locations);
         let note_run =
-            |bytes, run: &Entries| places.add(tail.segment, bytes, run.first_index(), run.last_index());
+            |bytes, run: &Entries| locations.add(tail.segment, bytes, run.first_index(), run.last_index());
         let mut batch = record::encode_batch(*seed, tail.end, tail.synced, write, named.as_ref(), note_run)?;
         let end = self.tail.end + batch.len() as u64;
         let room = self.padding_after(end);
@@ -426,7 +430,7 @@ impl<D: Disk> Wal<D> {
 
     /// Begins a new segment after a snapshot or a compaction, if the files that it replaces must not wait for
     /// further writes. That is so if the segment is full, or if the volume has no room to fill it.
-    pub(crate) fn free_replaced_files(&mut self, space: Space) -> Result<(), WalError> {
+    pub(crate) fn free_replaced_files(&mut self, space: DiskSpace) -> Result<(), WalError> {
         if !self.is_full() && space.has_room_for(self.options.segment_bytes) {
             return Ok(());
         }
@@ -437,7 +441,7 @@ impl<D: Disk> Wal<D> {
 
     /// True if the next batch must go into a new segment.
     fn is_full(&self) -> bool {
-        let Tail {
+        let SegmentTail {
             start,
             end,
             snapshot_bytes,
@@ -488,7 +492,7 @@ impl<D: Disk> Wal<D> {
 
     /// Closes the segment, starts the next, and removes files that are no longer needed.
     fn roll(&mut self) -> Result<(), WalError> {
-        let header = Header {
+        let header = SegmentHeader {
             identity: self.identity,
             number: self.tail.segment.next(),
             previous_bytes: self.tail.end,
@@ -506,10 +510,10 @@ impl<D: Disk> Wal<D> {
             file: file.clone(),
             source,
         })?;
-        self.tail = Tail::new(header.number, header_bytes);
+        self.tail = SegmentTail::new(header.number, header_bytes);
         let marked = self.mark().write(&mut self.disk);
         marked.map_err(|source| WalError::Disk { file, source })?;
-        self.target = Target::of(self.identity, header.number);
+        self.target = TargetSegment::of(self.identity, header.number);
         self.state.begin_segment(header.number);
         let failed = |(file, source)| WalError::Disk { file, source };
         let awaited: Vec<_> = self.awaited_snapshots.iter().map(|(number, _)| *number).collect();
@@ -518,8 +522,8 @@ impl<D: Disk> Wal<D> {
             .drop_unneeded_files(&self.disk, &awaited)
             .map_err(failed)?;
         match self.disk.share().filter(|_| self.is_tuned()) {
-            Some(disk) => self.removal = Removal::start(disk, old),
-            None => kept::remove(&mut self.disk, old).map_err(failed)?,
+            Some(disk) => self.removal = BackgroundRemoval::start(disk, old),
+            None => retention::remove(&mut self.disk, old).map_err(failed)?,
         }
         Ok(())
     }
@@ -530,7 +534,7 @@ impl<D: Disk> Wal<D> {
     /// covers is written again: a running sync may have failed, and another sync of the same pages
     /// would then succeed without writing them.
     fn close_segment(&mut self, file: &str) -> io::Result<()> {
-        let Tail {
+        let SegmentTail {
             synced,
             end,
             file_bytes,
@@ -582,8 +586,8 @@ impl<D: Disk> Store for Wal<D> {
         let number = self.next_snapshot().map_err(io::Error::other)?;
         self.begun_snapshot = Some(number);
         self.awaited_snapshots.push((number, last.index));
-        let front = Front::new(self.identity, number, last, configuration);
-        Ok(Box::new(BackgroundWriter::create(disk, front)?))
+        let header = SnapshotHeader::new(self.identity, number, last, configuration);
+        Ok(Box::new(BackgroundSnapshotWriter::create(disk, header)?))
     }
 
     fn sync(sync: Self::Sync) -> Result<Self::Synced, WalError> {

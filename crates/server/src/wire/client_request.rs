@@ -9,8 +9,8 @@ use super::code::codes;
 use super::configuration::{read_ids, write_ids};
 use super::entries::{read_guarded, write_guarded};
 use super::error::{EncodeError, WireError};
-use super::reader::Reader;
-use super::writer::Writer;
+use super::reader::FrameReader;
+use super::writer::FrameWriter;
 
 codes! {
     /// Kind of a forwarded request.
@@ -64,7 +64,7 @@ codes! {
     }
 }
 
-pub(super) fn write(writer: &mut Writer, request: &ClientRequest) -> Result<(), EncodeError> {
+pub(super) fn write(writer: &mut FrameWriter, request: &ClientRequest) -> Result<(), EncodeError> {
     match request {
         ClientRequest::Propose(command) => {
             writer.byte(RequestCode::Propose.byte());
@@ -94,7 +94,7 @@ pub(super) fn write(writer: &mut Writer, request: &ClientRequest) -> Result<(), 
     Ok(())
 }
 
-fn write_change(writer: &mut Writer, change: &MembershipChange) -> Result<(), EncodeError> {
+fn write_change(writer: &mut FrameWriter, change: &MembershipChange) -> Result<(), EncodeError> {
     let mut of_node = |code: RequestCode, number| {
         writer.byte(code.byte());
         writer.number(number);
@@ -120,7 +120,7 @@ fn write_change(writer: &mut Writer, change: &MembershipChange) -> Result<(), En
     Ok(())
 }
 
-pub(super) fn read(reader: &mut Reader<'_>) -> Result<ClientRequest, WireError> {
+pub(super) fn read(reader: &mut FrameReader<'_>) -> Result<ClientRequest, WireError> {
     use MembershipChange::{Demote, ForcePromote, ForceReplace, Join, Promote, Remove, Replace};
     Ok(match reader.code()? {
         RequestCode::Propose => ClientRequest::Propose(reader.blob()?),
@@ -149,7 +149,7 @@ pub(super) fn read(reader: &mut Reader<'_>) -> Result<ClientRequest, WireError> 
     })
 }
 
-pub(super) fn write_outcome(writer: &mut Writer, outcome: &ProposalOutcome, senders: Term) {
+pub(super) fn write_outcome(writer: &mut FrameWriter, outcome: &ProposalOutcome, senders: Term) {
     match outcome {
         ProposalOutcome::Appended(position) => {
             writer.byte(OutcomeCode::Appended.byte());
@@ -171,7 +171,7 @@ pub(super) fn write_outcome(writer: &mut Writer, outcome: &ProposalOutcome, send
     }
 }
 
-fn write_refusal(writer: &mut Writer, refusal: &ProposalRefusal) {
+fn write_refusal(writer: &mut FrameWriter, refusal: &ProposalRefusal) {
     match refusal {
         ProposalRefusal::NotLeader { leader } => {
             writer.byte(OutcomeCode::NotLeader.byte());
@@ -195,7 +195,7 @@ fn write_refusal(writer: &mut Writer, refusal: &ProposalRefusal) {
     }
 }
 
-fn write_change_refusal(writer: &mut Writer, refusal: &ChangeRefusal, senders: Term) {
+fn write_change_refusal(writer: &mut FrameWriter, refusal: &ChangeRefusal, senders: Term) {
     match refusal {
         ChangeRefusal::NotLeader { leader } => {
             writer.byte(OutcomeCode::ChangeNotLeader.byte());
@@ -237,7 +237,7 @@ fn write_change_refusal(writer: &mut Writer, refusal: &ChangeRefusal, senders: T
     }
 }
 
-fn write_transfer_refusal(writer: &mut Writer, refusal: &TransferRefusal) {
+fn write_transfer_refusal(writer: &mut FrameWriter, refusal: &TransferRefusal) {
     match refusal {
         TransferRefusal::NotLeader { leader } => {
             writer.byte(OutcomeCode::TransferNotLeader.byte());
@@ -255,7 +255,10 @@ fn write_transfer_refusal(writer: &mut Writer, refusal: &TransferRefusal) {
     }
 }
 
-pub(super) fn read_outcome(reader: &mut Reader<'_>, senders: Term) -> Result<ProposalOutcome, WireError> {
+pub(super) fn read_outcome(
+    reader: &mut FrameReader<'_>,
+    senders: Term,
+) -> Result<ProposalOutcome, WireError> {
     use ProposalOutcome::{ChangeRefused, Refused, TransferRefused};
     Ok(match reader.code()? {
         OutcomeCode::Appended => ProposalOutcome::Appended(reader.position(senders)?),

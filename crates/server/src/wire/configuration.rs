@@ -6,10 +6,10 @@ use raft_consensus::types::{Configuration, JoinToken, NodeId};
 
 use super::code::Presence;
 use super::error::{EncodeError, Fault, WireError};
-use super::reader::Reader;
-use super::writer::Writer;
+use super::reader::FrameReader;
+use super::writer::FrameWriter;
 
-pub(super) fn write(writer: &mut Writer, configuration: &Configuration) -> Result<(), EncodeError> {
+pub(super) fn write(writer: &mut FrameWriter, configuration: &Configuration) -> Result<(), EncodeError> {
     let Configuration {
         voters,
         outgoing,
@@ -35,7 +35,7 @@ pub(super) fn write(writer: &mut Writer, configuration: &Configuration) -> Resul
     Ok(())
 }
 
-pub(super) fn read(reader: &mut Reader<'_>) -> Result<Configuration, WireError> {
+pub(super) fn read(reader: &mut FrameReader<'_>) -> Result<Configuration, WireError> {
     Ok(Configuration {
         voters: read_ids(reader)?,
         outgoing: match reader.code()? {
@@ -49,7 +49,7 @@ pub(super) fn read(reader: &mut Reader<'_>) -> Result<Configuration, WireError> 
 }
 
 /// Writes the number of IDs, and then the IDs in ascending order.
-pub(super) fn write_ids(writer: &mut Writer, ids: &BTreeSet<NodeId>) -> Result<(), EncodeError> {
+pub(super) fn write_ids(writer: &mut FrameWriter, ids: &BTreeSet<NodeId>) -> Result<(), EncodeError> {
     writer.count(ids.len())?;
     for id in ids {
         writer.node(*id);
@@ -57,7 +57,7 @@ pub(super) fn write_ids(writer: &mut Writer, ids: &BTreeSet<NodeId>) -> Result<(
     Ok(())
 }
 
-pub(super) fn read_ids(reader: &mut Reader<'_>) -> Result<BTreeSet<NodeId>, WireError> {
+pub(super) fn read_ids(reader: &mut FrameReader<'_>) -> Result<BTreeSet<NodeId>, WireError> {
     let count = reader.count()?;
     let mut ids = BTreeSet::new();
     for _ in 0..count {
@@ -71,7 +71,7 @@ pub(super) fn read_ids(reader: &mut Reader<'_>) -> Result<BTreeSet<NodeId>, Wire
     Ok(ids)
 }
 
-fn read_joined(reader: &mut Reader<'_>) -> Result<BTreeMap<JoinToken, NodeId>, WireError> {
+fn read_joined(reader: &mut FrameReader<'_>) -> Result<BTreeMap<JoinToken, NodeId>, WireError> {
     let count = reader.count()?;
     let mut joined = BTreeMap::new();
     for _ in 0..count {

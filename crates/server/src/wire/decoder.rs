@@ -6,9 +6,9 @@ use bytes::Bytes;
 use raft_consensus::durable::Inbound;
 use raft_consensus::types::{ClusterId, Envelope, NodeId};
 
-use super::code::{CLUSTER, Code, HELLO};
+use super::code::{CLUSTER, HELLO, WireCode};
 use super::error::{Fault, HelloFault, WireError};
-use super::frame::{self, Extent, Frame};
+use super::frame::{self, FrameExtent, WireFrame};
 use super::hello::{self, Hello, Versions};
 use super::limits::Limits;
 use super::message::{self, Kind};
@@ -26,7 +26,7 @@ pub struct Decoder {
     limits: Limits,
     /// True if the caller checks the cluster of each message.
     follows_cluster: bool,
-    link: Link,
+    link: LinkState,
     /// The cluster that a frame has named for the message at this offset.
     announced: Option<(ClusterId, u64)>,
     /// Offset of the last frame that was looked at.
@@ -41,7 +41,7 @@ pub struct Decoder {
 
 /// State of a link.
 #[derive(Debug)]
-enum Link {
+enum LinkState {
     /// The hello has not arrived yet.
     Opening,
     /// The hello was accepted. Messages come from its sender.
@@ -59,7 +59,7 @@ impl Decoder {
             versions: Versions::SUPPORTED,
             limits,
             follows_cluster: false,
-            link: Link::Opening,
+            link: LinkState::Opening,
             announced: None,
             last_start: 0,
             chunks: VecDeque::new(),
@@ -87,7 +87,7 @@ impl Decoder {
     /// Decoded messages share this memory. Frames that span several chunks are copied once, so
     /// large chunks are faster.
     pub fn feed(&mut self, chunk: Bytes) {
-        let is_over = matches!(self.link, Link::Closed(..));
+        let is_over = matches!(self.link, LinkState::Closed(..));
         if !is_over && !chunk.is_empty() {
             self.chunks.push_back(chunk);
         }
@@ -102,7 +102,7 @@ impl Decoder {
     pub fn next_message(&mut self) -> Result<Option<Inbound<Envelope>>, WireError> {
         let message = self.advance();
         if let Err(error) = &message {
-            self.link = Link::Closed(error.clone(), self.hello().copied());
+            self.link = LinkState::Closed(error.clone(), self.hello().copied());
             self.chunks.clear();
             self.partial = Vec::new();
         }
@@ -112,9 +112,9 @@ impl Decoder {
     /// Returns the accepted hello, even after an error.
     pub fn hello(&self) -> Option<&Hello> {
         match &self.link {
-            Link::Open(hello) => Some(hello),
-            Link::Closed(_, hello) => hello.as_ref(),
-            Link::Opening => None,
+            LinkState::Open(hello) => Some(hello),
+            LinkState::Closed(_, hello) => hello.as_ref(),
+            LinkState::Opening => None,
         }
     }
 
@@ -149,9 +149,9 @@ impl Decoder {
     pub fn end(&self) -> Result<(), WireError> {
         let left = self.partial.len() + self.chunks.iter().map(Bytes::len).sum::<usize>();
         match &self.link {
-            Link::Closed(error, _) => Err(error.clone()),
-            Link::Opening | Link::Open(_) if left == 0 => Ok(()),
-            Link::Opening | Link::Open(_) => Err(WireError {
+            LinkState::Closed(error, _) => Err(error.clone()),
+            LinkState::Opening | LinkState::Open(_) if left == 0 => Ok(()),
+            LinkState::Opening | LinkState::Open(_) => Err(WireError {
                 offset: self.offset + left as u64,
                 fault: Fault::EndsEarly,
             }),
@@ -161,14 +161,14 @@ impl Decoder {
     fn advance(&mut self) -> Result<Option<Inbound<Envelope>>, WireError> {
         loop {
             match &self.link {
-                Link::Closed(error, _) => return Err(error.clone()),
-                Link::Opening => {
+                LinkState::Closed(error, _) => return Err(error.clone()),
+                LinkState::Opening => {
                     let Some(frame) = self.next_frame()? else {
                         return Ok(None);
                     };
-                    self.link = Link::Open(self.accept(&frame)?);
+                    self.link = LinkState::Open(self.accept(&frame)?);
                 }
-                Link::Open(hello) => {
+                LinkState::Open(hello) => {
                     let before = *hello;
                     self.last_start = self.offset;
                     let Some(frame) = self.next_frame()? else {
@@ -186,13 +186,13 @@ impl Decoder {
                     if hello == before || hello != (Hello { cluster, ..before }) {
                         return Err(frame.fault(0, Fault::SecondHello));
                     }
-                    self.link = Link::Open(hello);
+                    self.link = LinkState::Open(hello);
                 }
             }
         }
     }
 
-    fn accept(&self, frame: &Frame) -> Result<Hello, WireError> {
+    fn accept(&self, frame: &WireFrame) -> Result<Hello, WireError> {
         let hello = Hello::decode(frame, self.versions)?;
         let is_open = self.follows_cluster && hello::may_be_one_cluster(hello.cluster, self.cluster);
         let checked = hello.check(if is_open { hello.cluster } else { self.cluster }, self.own);
@@ -201,7 +201,7 @@ impl Decoder {
             .map_err(|fault| frame.fault(0, fault.into()))
     }
 
-    fn read_cluster(&self, frame: &Frame) -> Result<ClusterId, WireError> {
+    fn read_cluster(&self, frame: &WireFrame) -> Result<ClusterId, WireError> {
         frame.check()?;
         let mut body = frame.body(self.limits);
         let cluster = ClusterId::new(body.number()?);
@@ -209,7 +209,7 @@ impl Decoder {
         Ok(cluster)
     }
 
-    fn message(&self, from: NodeId, frame: &Frame) -> Result<Inbound<Envelope>, WireError> {
+    fn message(&self, from: NodeId, frame: &WireFrame) -> Result<Inbound<Envelope>, WireError> {
         frame.check()?;
         let kind = match frame.kind() {
             HELLO => return Err(frame.fault(0, Fault::SecondHello)),
@@ -226,7 +226,7 @@ impl Decoder {
 
     /// Returns the next complete frame. It shares the memory of its chunk, or is a copy if it spans
     /// several chunks.
-    fn next_frame(&mut self) -> Result<Option<Frame>, WireError> {
+    fn next_frame(&mut self) -> Result<Option<WireFrame>, WireError> {
         while let Some(chunk) = self.chunks.front() {
             let is_partial = !self.partial.is_empty();
             let start = if is_partial { &self.partial } else { &chunk[..] };
@@ -244,7 +244,7 @@ impl Decoder {
             };
             let offset = self.offset;
             self.offset += extent.total as u64;
-            return Ok(Some(Frame {
+            return Ok(Some(WireFrame {
                 bytes: whole,
                 kind_at: extent.kind_at,
                 offset,
@@ -253,11 +253,11 @@ impl Decoder {
         Ok(None)
     }
 
-    fn extent(&self, start: &[u8]) -> Result<Option<Extent>, WireError> {
+    fn extent(&self, start: &[u8]) -> Result<Option<FrameExtent>, WireError> {
         let extent = match self.link {
-            Link::Opening if !Hello::may_begin(start) => Err(HelloFault::Missing.into()),
-            Link::Opening => frame::extent(start, hello::LONGEST),
-            Link::Open(_) | Link::Closed(..) => frame::extent(start, self.limits.frame_bytes),
+            LinkState::Opening if !Hello::may_begin(start) => Err(HelloFault::Missing.into()),
+            LinkState::Opening => frame::extent(start, hello::LONGEST),
+            LinkState::Open(_) | LinkState::Closed(..) => frame::extent(start, self.limits.frame_bytes),
         };
         let offset = self.offset;
         extent.map_err(|fault| WireError { offset, fault })

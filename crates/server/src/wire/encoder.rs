@@ -9,8 +9,8 @@ use super::error::EncodeError;
 use super::frame;
 use super::limits::Limits;
 use super::message::{self, Kind};
-use super::recent::Recent;
-use super::writer::Writer;
+use super::recent::RecentFrames;
+use super::writer::FrameWriter;
 
 /// Encodes the messages of one server, for all its links.
 ///
@@ -20,8 +20,8 @@ use super::writer::Writer;
 pub struct Encoder {
     own: NodeId,
     limits: Limits,
-    writer: Writer,
-    recent: Recent,
+    writer: FrameWriter,
+    recent: RecentFrames,
 }
 
 impl Encoder {
@@ -30,8 +30,8 @@ impl Encoder {
         Self {
             own,
             limits,
-            writer: Writer::new(limits),
-            recent: Recent::default(),
+            writer: FrameWriter::new(limits),
+            recent: RecentFrames::default(),
         }
     }
 

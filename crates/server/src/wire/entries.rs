@@ -10,11 +10,11 @@ use raft_consensus::types::{
     ClusterTime, Entries, Entry, LogPosition, Payload, SerialNumber, SessionCommand, SessionId, Term,
 };
 
-use super::code::{Code, codes};
+use super::code::{WireCode, codes};
 use super::configuration;
 use super::error::{EncodeError, Fault, WireError};
-use super::reader::Reader;
-use super::writer::Writer;
+use super::reader::FrameReader;
+use super::writer::FrameWriter;
 
 const FORM_BITS: u32 = 3;
 
@@ -42,7 +42,7 @@ codes! {
 
 impl Form {
     /// Returns the form of a run that begins with `first`.
-    pub(super) fn of(first: &Payload, lengths: Lengths) -> Self {
+    pub(super) fn of(first: &Payload, lengths: CommandLengths) -> Self {
         match first {
             Payload::Noop => Self::Noop,
             Payload::Command(command) if lengths.are_equal && !command.is_empty() => Self::SameLength,
@@ -58,14 +58,14 @@ impl Form {
 
 /// Lengths of the commands in a run.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Lengths {
+pub(super) struct CommandLengths {
     /// True if all lengths are equal.
     are_equal: bool,
     /// Total length in bytes.
     total: usize,
 }
 
-impl Lengths {
+impl CommandLengths {
     pub(super) fn of(run: &[Entry]) -> Self {
         let mut lengths = run
             .iter()
@@ -91,7 +91,7 @@ pub(super) fn belong_together(one: &Entry, next: &Entry) -> bool {
 }
 
 /// Writes the entries. The receiver knows the index of the first one from the previous position.
-pub(super) fn write(writer: &mut Writer, entries: &Entries, senders: Term) -> Result<(), EncodeError> {
+pub(super) fn write(writer: &mut FrameWriter, entries: &Entries, senders: Term) -> Result<(), EncodeError> {
     writer.check_count(entries.len())?;
     for run in entries.as_slice().chunk_by(belong_together) {
         write_run(writer, run, senders)?;
@@ -99,11 +99,11 @@ pub(super) fn write(writer: &mut Writer, entries: &Entries, senders: Term) -> Re
     Ok(())
 }
 
-fn write_run(writer: &mut Writer, run: &[Entry], senders: Term) -> Result<(), EncodeError> {
+fn write_run(writer: &mut FrameWriter, run: &[Entry], senders: Term) -> Result<(), EncodeError> {
     let Some(first) = run.first() else {
         return Ok(());
     };
-    let lengths = Lengths::of(run);
+    let lengths = CommandLengths::of(run);
     let form = Form::of(&first.payload, lengths);
     writer.reserve(lengths.total + OVERHEAD_BYTES * (run.len() + 1));
     writer.number((run.len() as u64) << FORM_BITS | u64::from(form.byte()));
@@ -119,7 +119,7 @@ fn write_run(writer: &mut Writer, run: &[Entry], senders: Term) -> Result<(), En
         .try_for_each(|entry| write_payload(writer, &entry.payload))
 }
 
-fn write_payload(writer: &mut Writer, payload: &Payload) -> Result<(), EncodeError> {
+fn write_payload(writer: &mut FrameWriter, payload: &Payload) -> Result<(), EncodeError> {
     match payload {
         Payload::Noop => {}
         Payload::Command(command) => writer.blob(command),
@@ -134,7 +134,7 @@ fn write_payload(writer: &mut Writer, payload: &Payload) -> Result<(), EncodeErr
 
 /// Reads all entries up to the end of the frame. The first one follows `previous`.
 pub(super) fn read(
-    reader: &mut Reader<'_>,
+    reader: &mut FrameReader<'_>,
     previous: LogPosition,
     senders: Term,
 ) -> Result<Entries, WireError> {
@@ -148,7 +148,7 @@ pub(super) fn read(
     Ok(Entries::new(previous.index.next(), entries))
 }
 
-fn read_run(reader: &mut Reader<'_>, senders: Term, entries: &mut Vec<Entry>) -> Result<(), WireError> {
+fn read_run(reader: &mut FrameReader<'_>, senders: Term, entries: &mut Vec<Entry>) -> Result<(), WireError> {
     let place = reader.place();
     let (form, found) = read_head(reader)?;
     let term = reader.term(senders)?;
@@ -180,7 +180,7 @@ fn read_run(reader: &mut Reader<'_>, senders: Term, entries: &mut Vec<Entry>) ->
 }
 
 /// Reads the form of a run and its number of entries.
-fn read_head(reader: &mut Reader<'_>) -> Result<(Form, u64), WireError> {
+fn read_head(reader: &mut FrameReader<'_>) -> Result<(Form, u64), WireError> {
     let place = reader.place();
     let head = reader.number()?;
     let found = head & ((1 << FORM_BITS) - 1);
@@ -195,7 +195,7 @@ fn read_head(reader: &mut Reader<'_>) -> Result<(Form, u64), WireError> {
 
 /// Reads commands of the same length. They share the memory of the frame.
 fn read_same_length(
-    reader: &mut Reader<'_>,
+    reader: &mut FrameReader<'_>,
     term: Term,
     count: u64,
     entries: &mut Vec<Entry>,
@@ -219,7 +219,7 @@ fn read_same_length(
     Ok(())
 }
 
-fn read_payload(reader: &mut Reader<'_>, form: Form) -> Result<Payload, WireError> {
+fn read_payload(reader: &mut FrameReader<'_>, form: Form) -> Result<Payload, WireError> {
     Ok(match form {
         Form::Noop => Payload::Noop,
         Form::Commands | Form::SameLength => Payload::Command(reader.blob()?),
@@ -233,7 +233,7 @@ fn read_payload(reader: &mut Reader<'_>, form: Form) -> Result<Payload, WireErro
     })
 }
 
-pub(super) fn write_guarded(writer: &mut Writer, guarded: &SessionCommand) {
+pub(super) fn write_guarded(writer: &mut FrameWriter, guarded: &SessionCommand) {
     let SessionCommand {
         session,
         serial,
@@ -246,7 +246,7 @@ pub(super) fn write_guarded(writer: &mut Writer, guarded: &SessionCommand) {
     writer.blob(command);
 }
 
-pub(super) fn read_guarded(reader: &mut Reader<'_>) -> Result<SessionCommand, WireError> {
+pub(super) fn read_guarded(reader: &mut FrameReader<'_>) -> Result<SessionCommand, WireError> {
     Ok(SessionCommand {
         session: SessionId::new(reader.number()?),
         serial: SerialNumber::new(reader.number()?),

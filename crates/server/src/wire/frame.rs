@@ -7,8 +7,8 @@ use bytes::Bytes;
 
 use super::error::{EncodeError, Fault, WireError};
 use super::limits::Limits;
-use super::reader::{self, Reader};
-use super::writer::{Writer, digits};
+use super::reader::{self, FrameReader};
+use super::writer::{FrameWriter, digits};
 
 /// Maximum length of the length field in bytes: a `u32` as a number.
 const LENGTH_BYTES: usize = 5;
@@ -17,10 +17,10 @@ const CHECKSUM_BYTES: usize = 4;
 
 /// Writes a frame and returns its bytes. After an error the writer is empty.
 pub(super) fn write(
-    writer: &mut Writer,
+    writer: &mut FrameWriter,
     kind: u8,
     limit: u32,
-    write_body: impl FnOnce(&mut Writer) -> Result<(), EncodeError>,
+    write_body: impl FnOnce(&mut FrameWriter) -> Result<(), EncodeError>,
 ) -> Result<Bytes, EncodeError> {
     writer.bytes(&[0; LENGTH_BYTES]);
     writer.byte(kind);
@@ -39,7 +39,7 @@ pub(super) fn write(
 
 /// Writes the length in front of the body and the checksum after it. Returns the start of the frame
 /// in the writer, because the length field has a variable size.
-fn close(writer: &mut Writer, limit: u32) -> Result<usize, EncodeError> {
+fn close(writer: &mut FrameWriter, limit: u32) -> Result<usize, EncodeError> {
     let written = writer.written();
     let length = (written.len() - LENGTH_BYTES + CHECKSUM_BYTES) as u64;
     if length > u64::from(limit) {
@@ -55,7 +55,7 @@ fn close(writer: &mut Writer, limit: u32) -> Result<usize, EncodeError> {
 
 /// Length of a frame, according to its first bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Extent {
+pub(super) struct FrameExtent {
     /// Size of the length field in bytes, which is also the offset of the kind.
     pub(super) kind_at: usize,
     /// Length of the whole frame in bytes, including the length field.
@@ -63,7 +63,7 @@ pub(super) struct Extent {
 }
 
 /// Reads the length field at the front. Returns `None` if it is incomplete.
-pub(super) fn extent(bytes: &[u8], limit: u32) -> Result<Option<Extent>, Fault> {
+pub(super) fn extent(bytes: &[u8], limit: u32) -> Result<Option<FrameExtent>, Fault> {
     let Some((length, kind_at)) = reader::number(&bytes[..bytes.len().min(LENGTH_BYTES)])? else {
         return if bytes.len() < LENGTH_BYTES {
             Ok(None)
@@ -79,19 +79,19 @@ pub(super) fn extent(bytes: &[u8], limit: u32) -> Result<Option<Extent>, Fault> 
         return Err(Fault::Undersized { length });
     }
     let total = kind_at + bytes;
-    Ok(Some(Extent { kind_at, total }))
+    Ok(Some(FrameExtent { kind_at, total }))
 }
 
 /// A complete frame.
 #[derive(Debug)]
-pub(super) struct Frame {
+pub(super) struct WireFrame {
     pub(super) bytes: Bytes,
     pub(super) kind_at: usize,
     /// Offset of the frame in the link, in bytes.
     pub(super) offset: u64,
 }
 
-impl Frame {
+impl WireFrame {
     pub(super) fn kind(&self) -> u8 {
         self.bytes[self.kind_at]
     }
@@ -122,8 +122,8 @@ impl Frame {
     }
 
     /// Returns a reader for the body.
-    pub(super) fn body(&self, limits: Limits) -> Reader<'_> {
+    pub(super) fn body(&self, limits: Limits) -> FrameReader<'_> {
         let from = self.kind_at + KIND_BYTES;
-        Reader::new(&self.bytes, from, self.body_end(), self.offset, limits)
+        FrameReader::new(&self.bytes, from, self.body_end(), self.offset, limits)
     }
 }

@@ -3,10 +3,10 @@
 use raft_consensus::types::{Address, Incarnation, Route, RouteNews, RouteVersion};
 
 use super::error::{EncodeError, Fault, WireError};
-use super::reader::Reader;
-use super::writer::Writer;
+use super::reader::FrameReader;
+use super::writer::FrameWriter;
 
-pub(super) fn write(writer: &mut Writer, news: &[RouteNews]) -> Result<(), EncodeError> {
+pub(super) fn write(writer: &mut FrameWriter, news: &[RouteNews]) -> Result<(), EncodeError> {
     writer.count(news.len())?;
     for RouteNews { node, route, age } in news {
         let Route { address, version } = route;
@@ -19,12 +19,12 @@ pub(super) fn write(writer: &mut Writer, news: &[RouteNews]) -> Result<(), Encod
     Ok(())
 }
 
-pub(super) fn read(reader: &mut Reader<'_>) -> Result<Vec<RouteNews>, WireError> {
+pub(super) fn read(reader: &mut FrameReader<'_>) -> Result<Vec<RouteNews>, WireError> {
     let count = reader.count()?;
     (0..count).map(|_| read_news(reader)).collect()
 }
 
-fn read_news(reader: &mut Reader<'_>) -> Result<RouteNews, WireError> {
+fn read_news(reader: &mut FrameReader<'_>) -> Result<RouteNews, WireError> {
     Ok(RouteNews {
         node: reader.node()?,
         route: Route {
@@ -39,7 +39,7 @@ fn read_news(reader: &mut Reader<'_>) -> Result<RouteNews, WireError> {
 }
 
 /// Reads an address. An empty text is the empty address.
-fn read_address(reader: &mut Reader<'_>) -> Result<Address, WireError> {
+fn read_address(reader: &mut FrameReader<'_>) -> Result<Address, WireError> {
     let place = reader.place();
     let bytes = reader.blob()?;
     if bytes.is_empty() {

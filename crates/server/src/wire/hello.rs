@@ -7,9 +7,9 @@ use raft_consensus::types::{ClusterId, Incarnation, NodeId};
 
 use super::code::HELLO;
 use super::error::{HelloFault, WireError};
-use super::frame::{self, Frame};
+use super::frame::{self, WireFrame};
 use super::limits::Limits;
-use super::writer::Writer;
+use super::writer::FrameWriter;
 
 /// Newest version of the protocol that this program supports.
 pub const PROTOCOL_VERSION: u16 = 4;
@@ -95,7 +95,7 @@ pub struct Hello {
 impl Hello {
     /// Returns the frame. It must be the first on the link.
     pub fn encode(&self) -> Bytes {
-        let mut writer = Writer::new(Limits::default());
+        let mut writer = FrameWriter::new(Limits::default());
         let frame = frame::write(&mut writer, HELLO, LONGEST, |writer| {
             writer.bytes(MAGIC);
             for version in [self.version, self.supported.oldest, self.supported.newest] {
@@ -112,7 +112,7 @@ impl Hello {
 
     /// Reads the first frame of a link. The version is checked first, even
     /// before the checksum, because other versions can have another format.
-    pub(super) fn decode(frame: &Frame, versions: Versions) -> Result<Self, WireError> {
+    pub(super) fn decode(frame: &WireFrame, versions: Versions) -> Result<Self, WireError> {
         let refuse = |fault: HelloFault| frame.fault(0, fault.into());
         let mut body = frame.body(Limits::default());
         let has_magic = body.bytes(MAGIC.len() as u64)? == MAGIC.as_slice();

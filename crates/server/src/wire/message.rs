@@ -11,8 +11,8 @@ use raft_consensus::types::{
 
 use super::code::codes;
 use super::error::{EncodeError, Fault, WireError};
-use super::reader::Reader;
-use super::writer::Writer;
+use super::reader::FrameReader;
+use super::writer::FrameWriter;
 use super::{client_request, configuration, entries, gossip};
 
 codes! {
@@ -73,7 +73,7 @@ impl Kind {
 }
 
 /// Writes the body of a frame. The kind of the frame is that of the message.
-pub(super) fn write(writer: &mut Writer, term: Term, message: &Message) -> Result<(), EncodeError> {
+pub(super) fn write(writer: &mut FrameWriter, term: Term, message: &Message) -> Result<(), EncodeError> {
     writer.number(term.number());
     match message {
         Message::RequestPreVote(request) => {
@@ -105,7 +105,7 @@ pub(super) fn write(writer: &mut Writer, term: Term, message: &Message) -> Resul
     Ok(())
 }
 
-fn write_append(writer: &mut Writer, term: Term, request: &AppendEntries) -> Result<(), EncodeError> {
+fn write_append(writer: &mut FrameWriter, term: Term, request: &AppendEntries) -> Result<(), EncodeError> {
     if !request.is_contiguous() {
         return Err(EncodeError::NotContiguous);
     }
@@ -121,7 +121,7 @@ fn write_append(writer: &mut Writer, term: Term, request: &AppendEntries) -> Res
     entries::write(writer, entries, term)
 }
 
-fn write_append_reply(writer: &mut Writer, term: Term, reply: &AppendEntriesResponse) {
+fn write_append_reply(writer: &mut FrameWriter, term: Term, reply: &AppendEntriesResponse) {
     match *reply {
         AppendEntriesResponse::Matched { through, round } => {
             writer.number(through.number());
@@ -140,7 +140,7 @@ fn write_append_reply(writer: &mut Writer, term: Term, reply: &AppendEntriesResp
     }
 }
 
-fn write_piece(writer: &mut Writer, term: Term, piece: &InstallSnapshot) -> Result<(), EncodeError> {
+fn write_piece(writer: &mut FrameWriter, term: Term, piece: &InstallSnapshot) -> Result<(), EncodeError> {
     let InstallSnapshot {
         last,
         configuration,
@@ -159,7 +159,7 @@ fn write_piece(writer: &mut Writer, term: Term, piece: &InstallSnapshot) -> Resu
     Ok(())
 }
 
-fn write_snapshot_reply(writer: &mut Writer, term: Term, reply: &InstallSnapshotResponse) {
+fn write_snapshot_reply(writer: &mut FrameWriter, term: Term, reply: &InstallSnapshotResponse) {
     match *reply {
         InstallSnapshotResponse::Received { last, bytes, round } => {
             writer.position(last, term);
@@ -170,19 +170,19 @@ fn write_snapshot_reply(writer: &mut Writer, term: Term, reply: &InstallSnapshot
     }
 }
 
-fn write_caller(writer: &mut Writer, incarnation: Incarnation, id: ProposalId) {
+fn write_caller(writer: &mut FrameWriter, incarnation: Incarnation, id: ProposalId) {
     writer.number(incarnation.number());
     writer.number(id.number());
 }
 
 /// Reads the whole body of a frame. Returns the term of the sender, and the message.
-pub(super) fn read(kind: Kind, reader: &mut Reader<'_>) -> Result<(Term, Message), WireError> {
+pub(super) fn read(kind: Kind, reader: &mut FrameReader<'_>) -> Result<(Term, Message), WireError> {
     let term = Term::new(reader.number()?);
     let message = match kind {
         Kind::Append => Message::AppendEntries(read_append(reader, term, entries::read)?),
         Kind::Heartbeat => {
             let none =
-                |_: &mut Reader<'_>, previous: LogPosition, _| Ok(Entries::empty(previous.index.next()));
+                |_: &mut FrameReader<'_>, previous: LogPosition, _| Ok(Entries::empty(previous.index.next()));
             Message::AppendEntries(read_append(reader, term, none)?)
         }
         Kind::Matched => Message::AppendEntriesResponse(AppendEntriesResponse::Matched {
@@ -236,9 +236,9 @@ pub(super) fn read(kind: Kind, reader: &mut Reader<'_>) -> Result<(Term, Message
 
 /// Reads an append request. `read_entries` reads its entries.
 fn read_append(
-    reader: &mut Reader<'_>,
+    reader: &mut FrameReader<'_>,
     term: Term,
-    read_entries: impl FnOnce(&mut Reader<'_>, LogPosition, Term) -> Result<Entries, WireError>,
+    read_entries: impl FnOnce(&mut FrameReader<'_>, LogPosition, Term) -> Result<Entries, WireError>,
 ) -> Result<AppendEntries, WireError> {
     let place = reader.place();
     let previous = reader.position(term)?;
@@ -255,7 +255,7 @@ fn read_append(
     }
 }
 
-fn read_piece(reader: &mut Reader<'_>, term: Term) -> Result<InstallSnapshot, WireError> {
+fn read_piece(reader: &mut FrameReader<'_>, term: Term) -> Result<InstallSnapshot, WireError> {
     Ok(InstallSnapshot {
         last: reader.position(term)?,
         configuration: configuration::read(reader)?.into(),
@@ -267,7 +267,7 @@ fn read_piece(reader: &mut Reader<'_>, term: Term) -> Result<InstallSnapshot, Wi
 }
 
 fn read_vote_request(
-    reader: &mut Reader<'_>,
+    reader: &mut FrameReader<'_>,
     term: Term,
     origin: ElectionOrigin,
 ) -> Result<Message, WireError> {
@@ -275,6 +275,6 @@ fn read_vote_request(
     Ok(Message::RequestVote(RequestVote { last, origin }))
 }
 
-fn read_round(reader: &mut Reader<'_>) -> Result<Round, WireError> {
+fn read_round(reader: &mut FrameReader<'_>) -> Result<Round, WireError> {
     reader.number().map(Round::new)
 }

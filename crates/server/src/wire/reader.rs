@@ -5,14 +5,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term};
 
-use super::code::{Code, Presence};
+use super::code::{Presence, WireCode};
 use super::error::{Fault, WireError};
 use super::limits::Limits;
 use super::writer::NUMBER_BYTES;
 
 /// The unread part of a frame.
 #[derive(Debug)]
-pub(super) struct Reader<'a> {
+pub(super) struct FrameReader<'a> {
     frame: &'a Bytes,
     /// The unread bytes, up to the end of the body.
     rest: &'a [u8],
@@ -23,7 +23,7 @@ pub(super) struct Reader<'a> {
     limits: Limits,
 }
 
-impl<'a> Reader<'a> {
+impl<'a> FrameReader<'a> {
     /// Creates a reader for the bytes `from..to` of a frame. `offset` is the offset of the frame in
     /// the link.
     pub(super) fn new(frame: &'a Bytes, from: usize, to: usize, offset: u64, limits: Limits) -> Self {
@@ -129,7 +129,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Reads a one-byte code.
-    pub(super) fn code<T: Code>(&mut self) -> Result<T, WireError> {
+    pub(super) fn code<T: WireCode>(&mut self) -> Result<T, WireError> {
         let (byte, rest) = self
             .rest
             .split_first()

@@ -11,7 +11,7 @@ const MOST: usize = 16;
 
 /// The latest frames with entries, newest last.
 #[derive(Debug, Default)]
-pub(super) struct Recent {
+pub(super) struct RecentFrames {
     frames: VecDeque<RecentFrame>,
 }
 
@@ -41,7 +41,7 @@ impl RecentFrame {
     }
 }
 
-impl Recent {
+impl RecentFrames {
     /// Returns the frame with this content, if it is cached.
     pub(super) fn find(&self, term: Term, request: &AppendEntries) -> Option<Bytes> {
         let recent = self.frames.iter().find(|recent| recent.matches(term, request))?;

@@ -21,12 +21,12 @@ const CHUNK_BYTES: usize = 64 << 10;
 /// Buffer for frames. [`take`](Self::take) returns the written bytes without a copy, and the next
 /// frame uses the rest of the memory.
 #[derive(Debug)]
-pub(super) struct Writer {
+pub(super) struct FrameWriter {
     bytes: BytesMut,
     limits: Limits,
 }
 
-impl Writer {
+impl FrameWriter {
     pub(super) fn new(limits: Limits) -> Self {
         Self {
             bytes: BytesMut::new(),

@@ -11,7 +11,7 @@ use std::time::Duration;
 use raft_server::storage::real::{DirectoryError, RealDisk};
 use tempfile::TempDir;
 
-use super::{DATA, HTTP_PORT, LISTEN_PORT, RunError, ServeError, retry};
+use super::{DATA, HTTP_PORT, LISTEN_PORT, ServeError, ServerRunError, retry};
 
 /// Maximum time until the servers have elected a leader.
 const PATIENCE: Duration = Duration::from_secs(30);
@@ -25,7 +25,7 @@ const KILL: &str = if cfg!(windows) {
 };
 
 /// A server and its process.
-struct Member {
+struct DemoServer {
     id: u64,
     http: String,
     process: Child,
@@ -118,7 +118,7 @@ fn run_in(
             command.arg("--peer").arg(format!("{peer}={address}"));
         }
         let process = command.stdin(Stdio::piped()).stdout(Stdio::null()).spawn()?;
-        members.push(Member {
+        members.push(DemoServer {
             id,
             http,
             process,
@@ -150,7 +150,7 @@ fn addresses(
 }
 
 fn begin(
-    members: &mut [Member],
+    members: &mut [DemoServer],
     directory: &Path,
     is_over: &AtomicBool,
     out: &mut impl Write,
@@ -174,7 +174,7 @@ fn begin(
                 Err(error) => Err(error.to_string()),
             }
         });
-        ready.map_err(|reason| RunError::NotReady {
+        ready.map_err(|reason| ServerRunError::NotReady {
             id: member.id,
             reason,
         })?;
@@ -217,7 +217,7 @@ fn begin(
 
 /// Reports servers that have ended. Returns when the program has to stop or no server is left.
 fn supervise(
-    members: &mut [Member],
+    members: &mut [DemoServer],
     directory: &Path,
     is_over: &AtomicBool,
     out: &mut impl Write,
@@ -235,7 +235,7 @@ fn supervise(
             }
         }
         if members.iter().all(|member| member.has_ended) {
-            return Err(RunError::NoServerLeft.into());
+            return Err(ServerRunError::NoServerLeft.into());
         }
         thread::sleep(Duration::from_millis(100));
     }
@@ -243,7 +243,7 @@ fn supervise(
 }
 
 /// Stops the servers. They exit when their standard input is closed.
-fn stop(members: &mut [Member]) {
+fn stop(members: &mut [DemoServer]) {
     for member in members.iter_mut() {
         drop(member.process.stdin.take());
     }

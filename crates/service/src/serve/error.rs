@@ -7,7 +7,7 @@ use raft_consensus::types::{Address, NodeId};
 use raft_play_files::save::SaveError;
 use raft_server::{BeginError, ServerError};
 
-type Cause = Box<dyn std::error::Error + Send + Sync>;
+type ErrorCause = Box<dyn std::error::Error + Send + Sync>;
 
 /// Why a server can't start, or has stopped.
 #[derive(Debug, thiserror::Error)]
@@ -15,7 +15,7 @@ pub enum ServeError {
     #[error(transparent)]
     Setup(#[from] SetupError),
     #[error(transparent)]
-    Run(#[from] RunError),
+    Run(#[from] ServerRunError),
     /// The options of the server can't be stored.
     #[error(transparent)]
     Save(#[from] SaveError),
@@ -119,7 +119,7 @@ pub enum SetupError {
 
 /// A port, the disk or the cluster has failed, although the command may be right.
 #[derive(Debug, thiserror::Error)]
-pub enum RunError {
+pub enum ServerRunError {
     // The start.
     #[error("can't listen on {address}: {source}{}", port_advice(option, source))]
     Listen {
@@ -133,9 +133,9 @@ pub enum RunError {
     #[error("{}", why_not_started(.0))]
     NotStarted(#[source] Box<ServerError>),
     #[error(transparent)]
-    Metrics(Cause),
+    Metrics(ErrorCause),
     #[error(transparent)]
-    Recovery(Cause),
+    Recovery(ErrorCause),
 
     // The cluster to join.
     #[error("can't join the cluster at {member}: {reason}")]
@@ -161,7 +161,7 @@ pub enum RunError {
     )]
     FilesLost { id: NodeId, directory: PathBuf },
     #[error("{id} has failed: {source}")]
-    Failed { id: NodeId, source: Cause },
+    Failed { id: NodeId, source: ErrorCause },
     #[error("{id} can't leave the cluster: {reason}")]
     StillMember { id: NodeId, reason: String },
 

@@ -13,9 +13,10 @@ use raft_server::StreamLayer;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use super::stored::{Origin, Stored, write};
+use super::stored::{MemberOrigin, StoredOptions, write};
 use super::{
-    Checked, RunError, ServeError, SetupError, checked_address, folder, is_loopback, retry, unusable,
+    Credentials, ServeError, ServerRunError, SetupError, checked_address, folder, is_loopback, retry,
+    unusable,
 };
 use crate::http_client::{agent_with, reason_of, refusal_in, url_of};
 
@@ -131,20 +132,20 @@ fn servers_folder() -> Option<PathBuf> {
 pub fn last_folder(member: &str) -> Option<PathBuf> {
     let address = member.trim_start_matches("http://");
     let is_usable = |folder: &PathBuf| {
-        let stored = Stored::read(folder).ok().flatten();
-        let stored = stored.filter(|stored| stored.has_run && !Stored::is_in_use(folder));
+        let stored = StoredOptions::read(folder).ok().flatten();
+        let stored = stored.filter(|stored| stored.has_run && !StoredOptions::is_in_use(folder));
         stored.is_some_and(|stored| stored.peers.values().any(|peer| peer == address))
     };
     let entries = servers_folder()?.read_dir().ok()?;
     let folders = entries.filter_map(|entry| Some(entry.ok()?.path()));
     folders
         .filter(is_usable)
-        .max_by_key(|folder| Stored::written(folder))
+        .max_by_key(|folder| StoredOptions::written(folder))
 }
 
 impl Cluster {
     /// Asks a member about its cluster.
-    pub fn of(member: &str, secret: Option<&str>, is_over: &AtomicBool) -> Result<Self, RunError> {
+    pub fn of(member: &str, secret: Option<&str>, is_over: &AtomicBool) -> Result<Self, ServerRunError> {
         let url = format!("{}/members", url_of(member));
         let agent = agent_with(ANSWER, secret);
         let asked = retry(2 * ANSWER, is_over, || read(agent.get(&url).call()));
@@ -163,11 +164,11 @@ impl Cluster {
                     ..cluster
                 })
             }
-            Ok(Err(reason)) => Err(RunError::JoinRefused {
+            Ok(Err(reason)) => Err(ServerRunError::JoinRefused {
                 member: member.to_owned(),
                 reason,
             }),
-            Err(reason) => Err(RunError::Unreachable {
+            Err(reason) => Err(ServerRunError::Unreachable {
                 member: member.to_owned(),
                 reason,
             }),
@@ -183,10 +184,10 @@ impl Cluster {
         for number in 1.. {
             let folder = home.join(format!("{}-{number}", self.number));
             // A server that was removed can't come back, so this computer gets a new one.
-            let is_usable = Stored::read(&folder)?.is_none_or(|stored| {
+            let is_usable = StoredOptions::read(&folder)?.is_none_or(|stored| {
                 !stored.has_run || self.members.iter().any(|member| member.id == stored.id.number())
             });
-            if is_usable && !Stored::is_in_use(&folder) {
+            if is_usable && !StoredOptions::is_in_use(&folder) {
                 return Ok(folder);
             }
         }
@@ -200,7 +201,7 @@ impl Cluster {
     }
 
     /// Refuses the folder of a server that has joined another cluster.
-    pub fn check_folder(&self, stored: &Stored, directory: &Path) -> Result<(), SetupError> {
+    pub fn check_folder(&self, stored: &StoredOptions, directory: &Path) -> Result<(), SetupError> {
         if !stored.has_joined() || stored.cluster == self.number {
             return Ok(());
         }
@@ -220,8 +221,8 @@ impl Cluster {
     }
 
     /// Returns the options of a new server that has no id yet.
-    pub fn draft(&self) -> Stored {
-        Stored {
+    pub fn draft(&self) -> StoredOptions {
+        StoredOptions {
             cluster: self.number,
             // A cluster with a token is not open to everybody, but its links can trust the network.
             trust_network: self.trusts_network || self.is_in_network() && !self.encrypted,
@@ -229,17 +230,17 @@ impl Cluster {
             private_reads: self.has_private_reads,
             store_limit: self.store_limit_mib,
             election_timeout_ms: self.election_timeout_ms,
-            ..Stored::new(NodeId::new(0), Origin::Joined)
+            ..StoredOptions::new(NodeId::new(0), MemberOrigin::Joined)
         }
     }
 
     /// Checks if a new server with these options can work. The cluster must not get a member that
     /// never runs, because nothing would remove it.
-    pub fn check(&self, draft: &Stored, checked: &Checked) -> Result<(), ServeError> {
+    pub fn check(&self, draft: &StoredOptions, credentials: &Credentials) -> Result<(), ServeError> {
         if self.has_private_reads && !draft.private_reads {
             return Err(SetupError::ClusterIsPrivate.into());
         }
-        match (&checked.tls, self.encrypted) {
+        match (&credentials.tls, self.encrypted) {
             (None, true) => {
                 return Err(SetupError::ClusterIsEncrypted.into());
             }
@@ -256,7 +257,7 @@ impl Cluster {
         let Some(address) = &self.address else {
             return Ok(());
         };
-        let failed = |source| RunError::NoLink {
+        let failed = |source| ServerRunError::NoLink {
             address: address.clone(),
             source,
         };
@@ -270,7 +271,7 @@ impl Cluster {
         if is_remote && self.is_in_network() && is_loopback(draft.announced())? {
             return Err(SetupError::OnlyLocal(draft.announced().to_owned()).into());
         }
-        if let Some(tls) = &checked.tls {
+        if let Some(tls) = &credentials.tls {
             let address = checked_address(address).map_err(SetupError::from)?;
             tls.connect(socket, &address)
                 .map_err(|source| SetupError::Handshake { address, source })?;
@@ -282,7 +283,7 @@ impl Cluster {
     pub fn check_address(
         &self,
         member: &str,
-        draft: &Stored,
+        draft: &StoredOptions,
         secret: Option<&str>,
     ) -> Result<(), ServeError> {
         let is_member = |id: NodeId| self.members.iter().any(|member| member.id == id.number());
@@ -310,7 +311,7 @@ impl Cluster {
         token: Option<&str>,
         directory: &Path,
         is_over: &AtomicBool,
-    ) -> Result<Stored, ServeError> {
+    ) -> Result<StoredOptions, ServeError> {
         let stored = ask_for_id(member, token, directory, is_over)?;
         let is_voter = |member: &Member| member.id == stored.id.number() && member.role == Role::Voter;
         if !self.members.iter().any(is_voter) {
@@ -323,8 +324,8 @@ impl Cluster {
 }
 
 /// Reads the addresses from the journal of a member, because every release has them there.
-fn addresses_known_to(member: &str, secret: Option<&str>) -> Result<Vec<(NodeId, Address)>, RunError> {
-    let failed = |reason| RunError::JoinRefused {
+fn addresses_known_to(member: &str, secret: Option<&str>) -> Result<Vec<(NodeId, Address)>, ServerRunError> {
+    let failed = |reason| ServerRunError::JoinRefused {
         member: member.to_owned(),
         reason,
     };
@@ -346,7 +347,7 @@ fn ask_for_id(
     token: Option<&str>,
     directory: &Path,
     is_over: &AtomicBool,
-) -> Result<Stored, ServeError> {
+) -> Result<StoredOptions, ServeError> {
     let known = std::fs::read_to_string(directory.join(TICKET)).ok();
     let known: Option<u64> = known.and_then(|text| ron::from_str(&text).ok());
     let ticket = known.unwrap_or_else(|| fastrand::u64(..));
@@ -366,7 +367,7 @@ fn ask_for_id(
         }
         asked
     };
-    let refused = |reason| RunError::JoinRefused {
+    let refused = |reason| ServerRunError::JoinRefused {
         member: member.to_owned(),
         reason,
     };
@@ -379,7 +380,7 @@ fn ask_for_id(
         }
     }
     let joined: Joined = answer.map_err(refused)?;
-    let mut stored = Stored::new(NodeId::new(joined.id), Origin::Joined);
+    let mut stored = StoredOptions::new(NodeId::new(joined.id), MemberOrigin::Joined);
     stored.cluster = joined.cluster;
     stored
         .peers

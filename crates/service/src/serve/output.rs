@@ -15,9 +15,9 @@ const LINES_MAX: usize = 16_384;
 const PATIENCE: Duration = Duration::from_millis(500);
 
 /// An output whose errors are ignored.
-pub struct Optional<W>(pub W);
+pub struct BestEffortOutput<W>(pub W);
 
-impl<W: Write> Write for Optional<W> {
+impl<W: Write> Write for BestEffortOutput<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         drop(self.0.write_all(bytes));
         Ok(bytes.len())
@@ -29,33 +29,33 @@ impl<W: Write> Write for Optional<W> {
     }
 }
 
-enum Item {
+enum LogItem {
     Line(Vec<u8>),
     Flush(oneshot::Sender<()>),
 }
 
 /// The log on standard error. A thread writes it, so that a full pipe stops nothing else.
-pub struct Log(Queue);
+pub struct StderrLog(LogQueue);
 
 #[derive(Clone)]
-struct Queue {
-    items: Sender<Item>,
+struct LogQueue {
+    items: Sender<LogItem>,
     dropped: Arc<AtomicU64>,
 }
 
-impl Log {
+impl StderrLog {
     pub fn start(level: tracing::Level) -> io::Result<Self> {
         let (items, waiting) = bounded(LINES_MAX);
         let dropped = Arc::new(AtomicU64::new(0));
-        let queue = Queue {
+        let queue = LogQueue {
             items,
             dropped: Arc::clone(&dropped),
         };
         let write_all = move || {
             for item in waiting {
                 match item {
-                    Item::Line(line) => drop(io::stderr().write_all(&line)),
-                    Item::Flush(done) => drop(done.send(())),
+                    LogItem::Line(line) => drop(io::stderr().write_all(&line)),
+                    LogItem::Flush(done) => drop(done.send(())),
                 }
                 if let count @ 1.. = dropped.swap(0, Ordering::Relaxed) {
                     drop(writeln!(
@@ -76,17 +76,17 @@ impl Log {
     }
 }
 
-impl Drop for Log {
+impl Drop for StderrLog {
     fn drop(&mut self) {
         let (done, flushed) = oneshot::channel();
-        drop(self.0.items.send_timeout(Item::Flush(done), PATIENCE));
+        drop(self.0.items.send_timeout(LogItem::Flush(done), PATIENCE));
         let _ = flushed.recv_timeout(PATIENCE);
     }
 }
 
-impl Write for Queue {
+impl Write for LogQueue {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        if self.items.try_send(Item::Line(line.to_vec())).is_err() {
+        if self.items.try_send(LogItem::Line(line.to_vec())).is_err() {
             self.dropped.fetch_add(1, Ordering::Relaxed);
         }
         Ok(line.len())

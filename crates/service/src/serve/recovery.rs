@@ -12,25 +12,27 @@ use raft_server::storage::wal::Identity;
 use raft_server::{Begin, Recovery};
 use tokio::sync::watch;
 
-use super::stored::{Origin, Stored};
-use super::{DATA, RunError, ServeError, SetupError, unreadable};
+use super::stored::{MemberOrigin, StoredOptions};
+use super::{DATA, ServeError, ServerRunError, SetupError, unreadable};
 use crate::service::{Store, read_backup};
 
-fn failed(error: impl std::error::Error + Send + Sync + 'static) -> RunError {
-    RunError::Recovery(Box::new(error))
+fn failed(error: impl std::error::Error + Send + Sync + 'static) -> ServerRunError {
+    ServerRunError::Recovery(Box::new(error))
 }
 
 /// The data gets its name only when it is complete.
 const DRAFT: &str = "raft.restoring";
 
 /// Writes the data of the only founder of a new cluster. It replaces what an interrupted call has left.
-pub fn restore(backup: &Path, stored: &Stored, directory: &Path) -> Result<(), ServeError> {
+pub fn restore(backup: &Path, stored: &StoredOptions, directory: &Path) -> Result<(), ServeError> {
     let (data, done) = (directory.join(DRAFT), directory.join(DATA));
     // Such a server has answered no client, and no other server counts on it.
-    let is_unused = |before: Stored| {
-        !before.has_run && matches!(&before.origin, Origin::Founded(founders) if founders.len() == 1)
+    let is_unused = |before: StoredOptions| {
+        !before.has_run && matches!(&before.origin, MemberOrigin::Founded(founders) if founders.len() == 1)
     };
-    if done.exists() && (Stored::is_in_use(directory) || !Stored::read(directory)?.is_some_and(is_unused)) {
+    if done.exists()
+        && (StoredOptions::is_in_use(directory) || !StoredOptions::read(directory)?.is_some_and(is_unused))
+    {
         return Err(SetupError::FolderInUse(directory.to_owned()).into());
     }
     let (store, index) = read_backup(backup).map_err(|error| unreadable(backup, error))?;
@@ -60,14 +62,14 @@ pub fn restore(backup: &Path, stored: &Stored, directory: &Path) -> Result<(), S
 pub fn run(
     directory: &Path,
     accepts_loss: bool,
-    updated: impl FnOnce(Stored) -> io::Result<Stored>,
+    updated: impl FnOnce(StoredOptions) -> io::Result<StoredOptions>,
     out: &mut impl Write,
 ) -> Result<ExitCode, ServeError> {
-    let stored = Stored::read(directory)?.filter(|stored| stored.has_run);
+    let stored = StoredOptions::read(directory)?.filter(|stored| stored.has_run);
     let mut stored = stored.ok_or_else(|| SetupError::NothingToRecover(directory.to_owned()))?;
     let options = stored.server_options()?;
     let recovery = Recovery::open(&options, &directory.join(DATA))
-        .map_err(|error| RunError::NotStarted(Box::new(error)))?;
+        .map_err(|error| ServerRunError::NotStarted(Box::new(error)))?;
     let (id, last) = (stored.id, recovery.last());
     writeln!(
         out,
@@ -89,7 +91,7 @@ pub fn run(
         return Ok(ExitCode::SUCCESS);
     }
     found_beyond(recovery, Store::new(watch::Sender::default()), Store::end_of_tags).map_err(failed)?;
-    stored.origin = Origin::Founded(vec![id]);
+    stored.origin = MemberOrigin::Founded(vec![id]);
     stored.may_be_copy = true;
     let mut stored = updated(stored)?;
     stored.peers.clear();

@@ -13,13 +13,13 @@ use raft_play_system::shell::SHELL;
 use raft_server::{AskError, Begin, BeginError, Server, ServerError, ServerOptions, StreamLayer, TcpLinks};
 use tokio::sync::{mpsc, watch};
 
-use super::stored::{Origin, Stored};
+use super::stored::{MemberOrigin, StoredOptions};
 use super::{
-    Checked, DATA, HTTP_PORT, LEAVE_TIMEOUT, RunError, ServeError, check, folder, is_loopback, join,
-    recovery, retry, unusable,
+    Credentials, DATA, HTTP_PORT, LEAVE_TIMEOUT, ServeError, ServerRunError, check, folder, is_loopback,
+    join, recovery, retry, unusable,
 };
 use crate::http_server;
-use crate::service::{Metrics, Policy, Service, ServiceOptions, Store};
+use crate::service::{Metrics, Service, ServiceOptions, ServicePolicy, Store};
 
 /// Time without a leader after which the user gets advice.
 const SILENCE: Duration = Duration::from_secs(15);
@@ -29,25 +29,25 @@ const PATIENCE: Duration = Duration::from_secs(2);
 
 /// The options that hold for this start only, and so are not stored.
 #[derive(Clone, Copy)]
-pub struct Once<'a> {
+pub struct OneTimeOptions<'a> {
     pub restore: Option<&'a Path>,
     pub temporary: bool,
 }
 
 pub fn run(
-    stored: &Stored,
-    once: Once<'_>,
+    stored: &StoredOptions,
+    one_time: OneTimeOptions<'_>,
     directory: &Path,
     is_over: &AtomicBool,
     out: &mut impl Write,
 ) -> Result<ExitCode, ServeError> {
-    let Checked { token, tls } = check(stored)?;
+    let Credentials { token, tls } = check(stored)?;
     let listen = stored.listen.clone().unwrap_or_default();
     let cannot_listen = |error| unusable("--listen", &listen, error);
     let (http_requests, passed_on) = mpsc::unbounded_channel();
     let http = stored.http.as_deref().unwrap_or_default();
     let listener = http_server::bind(http).map_err(|error| unusable("--http", http, error));
-    let start = Start {
+    let start = StartOptions {
         stored: stored.clone(),
         token,
         passed_on,
@@ -58,35 +58,35 @@ pub fn run(
             let mut links = TcpLinks::bind(&listen).map_err(cannot_listen)?;
             // Observers and new servers know only this port.
             links.pass_on_http(move |connection| drop(http_requests.send(connection)));
-            run_with(links, start, once, directory, is_over, out)
+            run_with(links, start, one_time, directory, is_over, out)
         }
         Some(tls) => {
             let links = TcpLinks::with_layer(&listen, tls).map_err(cannot_listen)?;
-            run_with(links, start, once, directory, is_over, out)
+            run_with(links, start, one_time, directory, is_over, out)
         }
     }
 }
 
 /// Start options of a server.
-struct Start {
-    stored: Stored,
+struct StartOptions {
+    stored: StoredOptions,
     token: Option<String>,
     /// HTTP connections that arrive on the port for links.
     passed_on: mpsc::UnboundedReceiver<TcpStream>,
     /// The port for HTTP. An error of the port for links is told first.
-    listener: Result<TcpListener, RunError>,
+    listener: Result<TcpListener, ServerRunError>,
 }
 
 /// Runs a server whose options were checked.
 fn run_with<L: StreamLayer>(
     links: TcpLinks<L>,
-    Start {
+    StartOptions {
         mut stored,
         token,
         passed_on,
         listener,
-    }: Start,
-    once: Once<'_>,
+    }: StartOptions,
+    one_time: OneTimeOptions<'_>,
     directory: &Path,
     is_over: &AtomicBool,
     out: &mut impl Write,
@@ -98,7 +98,7 @@ fn run_with<L: StreamLayer>(
     }
     let options = stored.server_options()?;
     let own = &options.address;
-    if let Some(backup) = once.restore {
+    if let Some(backup) = one_time.restore {
         recovery::restore(backup, &stored, directory)?;
     }
     // A first start must be repeatable after a crash. Any other changes nothing until it has succeeded.
@@ -106,7 +106,7 @@ fn run_with<L: StreamLayer>(
         stored.write(directory)?;
     }
     let (applied, news) = watch::channel(LogIndex::default());
-    let metrics = Metrics::install().map_err(|error| RunError::Metrics(error.into()))?;
+    let metrics = Metrics::install().map_err(|error| ServerRunError::Metrics(error.into()))?;
     let server = start(&stored, &options, directory, links, applied)?;
     (stored.has_run, stored.may_be_copy) = (true, false);
     stored.write(directory)?;
@@ -123,7 +123,7 @@ fn run_with<L: StreamLayer>(
         is_encrypted: stored.tls.is_some(),
         metrics: Some(metrics),
     };
-    let policy = Policy {
+    let policy = ServicePolicy {
         are_reads_private: stored.private_reads,
         store_mib: stored.store_limit,
         election_timeout_ms: stored.election_timeout_ms,
@@ -144,7 +144,7 @@ fn run_with<L: StreamLayer>(
             &stored,
             own,
             service.address(),
-            (!once.temporary).then_some(directory)
+            (!one_time.temporary).then_some(directory)
         )
     )?;
     out.flush()?;
@@ -167,25 +167,25 @@ fn run_with<L: StreamLayer>(
             out.flush()?;
         }
     }
-    let left = (once.temporary && server.is_running() && has_files()).then(|| leave(&server));
+    let left = (one_time.temporary && server.is_running() && has_files()).then(|| leave(&server));
     service.stop(PATIENCE);
     // A leader transfers its leadership before it stops.
     let ended = server.shutdown();
     if !has_files() {
-        return Err(RunError::FilesLost {
+        return Err(ServerRunError::FilesLost {
             id,
             directory: directory.to_owned(),
         }
         .into());
     }
-    ended.map_err(|error| RunError::Failed {
+    ended.map_err(|error| ServerRunError::Failed {
         id,
         source: error.into(),
     })?;
     match left {
         Some(Ok(())) => folder::delete(directory)?,
         Some(Err(reason)) => {
-            return Err(RunError::StillMember { id, reason }.into());
+            return Err(ServerRunError::StillMember { id, reason }.into());
         }
         None => {}
     }
@@ -204,7 +204,7 @@ fn leave(server: &Server) -> Result<(), String> {
 }
 
 /// Says what the user can do next. A temporary server has no `directory` to start from again.
-fn advice(stored: &Stored, own: &Address, http: SocketAddr, directory: Option<&Path>) -> String {
+fn advice(stored: &StoredOptions, own: &Address, http: SocketAddr, directory: Option<&Path>) -> String {
     let mut text = match directory {
         Some(directory) => format!(
             "Ctrl-C stops it. To start it again:\n  raft-play serve --data-dir {}\n",
@@ -242,16 +242,16 @@ fn advice(stored: &Stored, own: &Address, http: SocketAddr, directory: Option<&P
 }
 
 fn start<L: StreamLayer>(
-    stored: &Stored,
+    stored: &StoredOptions,
     options: &ServerOptions,
     directory: &Path,
     links: TcpLinks<L>,
     applied: watch::Sender<LogIndex>,
-) -> Result<Server, RunError> {
+) -> Result<Server, ServerRunError> {
     let begin = match &stored.origin {
         _ if stored.has_run => Begin::Continue,
-        Origin::Founded(founders) => Begin::Found(Configuration::of_voters(founders.iter().copied())),
-        Origin::Joined => Begin::Join,
+        MemberOrigin::Founded(founders) => Begin::Found(Configuration::of_voters(founders.iter().copied())),
+        MemberOrigin::Joined => Begin::Join,
     };
     let directory = directory.join(DATA);
     let store = Store::new(applied.clone());
@@ -269,5 +269,5 @@ fn start<L: StreamLayer>(
         }
         started => started,
     };
-    started.map_err(|error| RunError::NotStarted(Box::new(error)))
+    started.map_err(|error| ServerRunError::NotStarted(Box::new(error)))
 }

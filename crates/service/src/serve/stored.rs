@@ -16,7 +16,7 @@ use raft_server::ServerOptions;
 use raft_server::storage::real::{DirectoryError, RealDisk};
 use serde::{Deserialize, Serialize};
 
-use super::{DATA, RunError, ServeError, SetupError, checked_address};
+use super::{DATA, ServeError, ServerRunError, SetupError, checked_address};
 use crate::network::{own_address, own_address_for};
 
 /// The name of the file.
@@ -28,9 +28,10 @@ pub const ELECTION_TIMEOUTS_MS: RangeInclusive<u64> = 250..=60_000;
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a field of the file")]
-pub struct Stored {
+#[serde(rename = "Stored")]
+pub struct StoredOptions {
     pub id: NodeId,
-    pub origin: Origin,
+    pub origin: MemberOrigin,
     /// Servers refuse links from other clusters.
     #[serde(default)]
     pub cluster: u64,
@@ -65,14 +66,15 @@ pub struct Stored {
 
 /// How the server became a member of its cluster.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub enum Origin {
+#[serde(rename = "Origin")]
+pub enum MemberOrigin {
     /// It founded the cluster together with these servers.
     Founded(Vec<NodeId>),
     /// It joined a running cluster.
     Joined,
 }
 
-impl Stored {
+impl StoredOptions {
     pub fn founder(id: u64, cluster: u64, peers: &[(u64, String)]) -> Self {
         let peers = peers
             .iter()
@@ -84,7 +86,7 @@ impl Stored {
         Self {
             cluster,
             peers,
-            ..Self::new(NodeId::new(id), Origin::Founded(founders))
+            ..Self::new(NodeId::new(id), MemberOrigin::Founded(founders))
         }
     }
 
@@ -119,7 +121,7 @@ impl Stored {
     }
 
     pub fn has_joined(&self) -> bool {
-        matches!(self.origin, Origin::Joined)
+        matches!(self.origin, MemberOrigin::Joined)
     }
 
     /// Listens on the address of this computer in its network, now and at later starts. It can differ
@@ -136,7 +138,7 @@ impl Stored {
         }
     }
 
-    pub fn new(id: NodeId, origin: Origin) -> Self {
+    pub fn new(id: NodeId, origin: MemberOrigin) -> Self {
         Self {
             id,
             origin,
@@ -159,9 +161,9 @@ impl Stored {
 
     /// Reads the options from a data directory. Returns `None` if no server has used this
     /// directory.
-    pub fn read(directory: &Path) -> Result<Option<Self>, RunError> {
+    pub fn read(directory: &Path) -> Result<Option<Self>, ServerRunError> {
         let path = directory.join(FILE);
-        let unreadable = |reason: String| RunError::StoredOptions {
+        let unreadable = |reason: String| ServerRunError::StoredOptions {
             path: path.clone(),
             reason,
         };
@@ -196,7 +198,7 @@ impl Stored {
 
 pub fn write(directory: &Path, name: &str, value: &impl Serialize) -> Result<(), ServeError> {
     let path: PathBuf = directory.join(name);
-    let failed = |reason| RunError::StoredOptions {
+    let failed = |reason| ServerRunError::StoredOptions {
         path: path.clone(),
         reason,
     };

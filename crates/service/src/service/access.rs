@@ -6,9 +6,9 @@ use axum::http::header::{AUTHORIZATION, HOST, ORIGIN};
 use axum::http::uri::Authority;
 use axum::http::{HeaderMap, Method, StatusCode, request};
 
-use super::failure::Failure;
+use super::failure::RequestError;
 
-pub(super) struct Access {
+pub(super) struct AccessControl {
     pub(super) token: Option<String>,
     pub(super) is_open_to_join: bool,
     pub(super) are_reads_private: bool,
@@ -16,9 +16,9 @@ pub(super) struct Access {
     pub(super) addresses: [String; 2],
 }
 
-impl Access {
+impl AccessControl {
     /// `is_local` is true if the connection comes from this computer.
-    pub(super) fn check(&self, request: &request::Parts, is_local: bool) -> Result<(), Failure> {
+    pub(super) fn check(&self, request: &request::Parts, is_local: bool) -> Result<(), RequestError> {
         let is_read = matches!(request.method, Method::GET | Method::HEAD);
         if is_read && matches!(request.uri.path(), "/health" | "/ready") {
             return Ok(());
@@ -27,7 +27,7 @@ impl Access {
             Some(_) if is_read && !self.are_reads_private => Ok(()),
             Some(token) => check_token(token, &request.headers),
             None => self.check_source(request, is_read, is_local).map_err(|reason| {
-                Failure::new(
+                RequestError::new(
                     StatusCode::FORBIDDEN,
                     format!("{reason}, because it has no --token-file"),
                 )
@@ -87,7 +87,7 @@ impl Access {
 }
 
 /// The name of the scheme ignores case (RFC 9110, section 11.1).
-fn check_token(token: &str, headers: &HeaderMap) -> Result<(), Failure> {
+fn check_token(token: &str, headers: &HeaderMap) -> Result<(), RequestError> {
     let given = headers
         .get(AUTHORIZATION)
         .and_then(|given| given.as_bytes().split_at_checked("Bearer ".len()));
@@ -99,7 +99,7 @@ fn check_token(token: &str, headers: &HeaderMap) -> Result<(), Failure> {
              `Authorization: Bearer SECRET`"
         }
     };
-    Err(Failure::new(StatusCode::UNAUTHORIZED, reason))
+    Err(RequestError::new(StatusCode::UNAUTHORIZED, reason))
 }
 
 /// Compares in a time that does not depend on the first difference.

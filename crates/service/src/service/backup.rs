@@ -19,30 +19,30 @@ use raft_server::machine::StateMachine;
 use raft_server::{AskError, Client};
 use tokio::sync::{OwnedSemaphorePermit, watch};
 
-use super::failure::Failure;
-use super::http::Shared;
+use super::failure::RequestError;
+use super::http::HandlerState;
 use super::keys::ReadLevel;
-use super::store::{Question, Store};
+use super::store::{Store, StoreQuestion};
 
 const NAME: &str = "raft-play backup ";
 const VERSION: u32 = 1;
 
 /// A backup on its way to a client. The store keeps its state until this is dropped.
-struct Download {
+struct BackupDownload {
     server: Client,
     /// The checksum so far, or `None` when it was sent.
     checksum: Option<u32>,
     _turn: OwnedSemaphorePermit,
 }
 
-impl Download {
+impl BackupDownload {
     async fn next(mut self) -> Result<Option<(Bytes, Self)>, AskError> {
         let Some(checksum) = self.checksum.take() else {
             return Ok(None);
         };
         let part = self
             .server
-            .read_local(Question::BackupPart.encode())
+            .read_local(StoreQuestion::BackupPart.encode())
             .await?
             .answer;
         if part.is_empty() {
@@ -53,29 +53,29 @@ impl Download {
     }
 }
 
-impl Drop for Download {
+impl Drop for BackupDownload {
     fn drop(&mut self) {
-        drop(self.server.read_local(Question::EndBackup.encode()));
+        drop(self.server.read_local(StoreQuestion::EndBackup.encode()));
     }
 }
 
-pub(super) async fn backup(State(shared): State<Arc<Shared>>) -> Result<Response, Failure> {
+pub(super) async fn backup(State(state): State<Arc<HandlerState>>) -> Result<Response, RequestError> {
     // Local reads keep their order, also if a client gives up. So only this one asks the leader.
-    shared.server.read("").await?;
-    let busy = |_| Failure::unavailable("this server is sending another backup; try again later");
-    let mut download = Download {
-        server: shared.server.clone(),
+    state.server.read("").await?;
+    let busy = |_| RequestError::unavailable("this server is sending another backup; try again later");
+    let mut download = BackupDownload {
+        server: state.server.clone(),
         checksum: None,
-        _turn: Arc::clone(&shared.backups).try_acquire_owned().map_err(busy)?,
+        _turn: Arc::clone(&state.backups).try_acquire_owned().map_err(busy)?,
     };
-    let (index, ()) = shared.ask(Question::BeginBackup, ReadLevel::Local).await?;
+    let (index, ()) = state.ask(StoreQuestion::BeginBackup, ReadLevel::Local).await?;
     let front = [
         format!("{NAME}{VERSION}\n").as_bytes(),
         &index.number().to_be_bytes(),
     ]
     .concat();
     download.checksum = Some(crc32c::crc32c(&front));
-    let parts = stream::iter([Ok(front.into())]).chain(stream::try_unfold(download, Download::next));
+    let parts = stream::iter([Ok(front.into())]).chain(stream::try_unfold(download, BackupDownload::next));
     Ok((
         [(CONTENT_TYPE, "application/octet-stream")],
         Body::from_stream(parts),

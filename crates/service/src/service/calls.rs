@@ -19,10 +19,10 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Keeps the last requests while an observer reads them. Clones share them.
 #[derive(Clone, Debug)]
-pub(super) struct CallLog(Arc<watch::Sender<Kept>>);
+pub(super) struct CallLog(Arc<watch::Sender<KeptCalls>>);
 
 #[derive(Debug, Default)]
-struct Kept {
+struct KeptCalls {
     last_read: Option<Instant>,
     calls: VecDeque<ClientCall>,
     /// Number of the next request.
@@ -39,7 +39,7 @@ pub(super) struct OpenCall {
 
 impl CallLog {
     pub(super) fn new() -> Self {
-        Self(Arc::new(watch::Sender::new(Kept::default())))
+        Self(Arc::new(watch::Sender::new(KeptCalls::default())))
     }
 
     /// Notes the beginning of a request. Returns `None` while nothing is kept.

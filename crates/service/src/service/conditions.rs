@@ -5,24 +5,24 @@ use axum::http::{HeaderMap, HeaderValue};
 use headers::{ETag, Header, HeaderMapExt, IfMatch, IfNoneMatch};
 use raft_consensus::types::LogIndex;
 
-use super::failure::Failure;
+use super::failure::RequestError;
 use super::store::Condition;
-use super::tags::Tags;
+use super::tags::EtagMapping;
 
 fn typed(tag: &str) -> ETag {
     tag.parse().expect("digits in quotes are a tag")
 }
 
 /// The conditions of a request.
-pub(super) struct Conditions {
+pub(super) struct Preconditions {
     required: Option<IfMatch>,
     excluded: Option<IfNoneMatch>,
     /// The number in `If-Match`, if that is all it has.
     number: Option<u64>,
 }
 
-impl Conditions {
-    pub(super) fn of(headers: &HeaderMap) -> Result<Self, Failure> {
+impl Preconditions {
+    pub(super) fn of(headers: &HeaderMap) -> Result<Self, RequestError> {
         let (required, excluded) = (read::<IfMatch>(headers)?, read::<IfNoneMatch>(headers)?);
         let number = headers
             .get(IF_MATCH)
@@ -36,41 +36,41 @@ impl Conditions {
     }
 
     /// Returns the equivalent condition of the store, or `None` if that needs a read first.
-    pub(super) fn direct(&self, tags: Tags) -> Option<Condition> {
+    pub(super) fn direct(&self, etags: EtagMapping) -> Option<Condition> {
         match (&self.required, &self.excluded) {
             (None, None) => Some(Condition::None),
             (None, Some(excluded)) if *excluded == IfNoneMatch::any() => Some(Condition::Missing),
             (Some(required), None) if required.is_any() => Some(Condition::Exists),
-            (Some(_), None) => Some(Condition::Written(tags.index(self.number?))),
+            (Some(_), None) => Some(Condition::Written(etags.index(self.number?))),
             (_, Some(_)) => None,
         }
     }
 
     /// A program can also name the index itself. A cache never does that.
-    pub(super) fn passes_if_match(&self, tags: Tags, written: LogIndex) -> bool {
-        let names = [tags, Tags::default()].map(|tags| typed(&tags.tag(written)));
+    pub(super) fn passes_if_match(&self, etags: EtagMapping, written: LogIndex) -> bool {
+        let names = [etags, EtagMapping::default()].map(|etags| typed(&etags.tag(written)));
         self.required
             .as_ref()
             .is_none_or(|required| names.iter().any(|name| required.precondition_passes(name)))
     }
 
-    pub(super) fn passes_if_none_match(&self, tags: Tags, written: LogIndex) -> bool {
+    pub(super) fn passes_if_none_match(&self, etags: EtagMapping, written: LogIndex) -> bool {
         self.excluded
             .as_ref()
-            .is_none_or(|excluded| excluded.precondition_passes(&typed(&tags.tag(written))))
+            .is_none_or(|excluded| excluded.precondition_passes(&typed(&etags.tag(written))))
     }
 
     /// True if a key may be changed. `written` is `None` if it has no value.
-    fn allow(&self, tags: Tags, written: Option<LogIndex>) -> bool {
+    fn allow(&self, etags: EtagMapping, written: Option<LogIndex>) -> bool {
         written.map_or(self.required.is_none(), |written| {
-            self.passes_if_match(tags, written) && self.passes_if_none_match(tags, written)
+            self.passes_if_match(etags, written) && self.passes_if_none_match(etags, written)
         })
     }
 
     /// Returns the same as a condition of the store. `written` must be from a linearizable read after the
     /// request has arrived. Each later value gets a new tag, which the client can't have named.
-    pub(super) fn assuming(&self, tags: Tags, written: Option<LogIndex>) -> Condition {
-        if !self.allow(tags, written) {
+    pub(super) fn assuming(&self, etags: EtagMapping, written: Option<LogIndex>) -> Condition {
+        if !self.allow(etags, written) {
             // No value has this index.
             return Condition::Written(LogIndex::GENESIS);
         }
@@ -99,12 +99,12 @@ fn is_list_of_tags(value: &[u8]) -> bool {
 }
 
 /// Refuses malformed tags, which `headers` would ignore. Shells often remove the quotes.
-fn read<H: Header>(headers: &HeaderMap) -> Result<Option<H>, Failure> {
+fn read<H: Header>(headers: &HeaderMap) -> Result<Option<H>, RequestError> {
     let name = H::name();
     let values = headers.get_all(name);
     let is_any = values.iter().map(HeaderValue::as_bytes).eq([b"*"]);
     if !is_any && !values.iter().all(|value| is_list_of_tags(value.as_bytes())) {
-        return Err(Failure::bad_request(format!(
+        return Err(RequestError::bad_request(format!(
             "`{name}` must be `*` or an ETag such as `\"17\"`"
         )));
     }

@@ -12,7 +12,7 @@ use raft_consensus::types::LogIndex;
 use raft_server::Client;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
-use super::failure::Failure;
+use super::failure::RequestError;
 use super::store::Value;
 
 /// A connection has room for this number of bytes, so a shorter answer is not counted.
@@ -22,22 +22,22 @@ const KEPT_BYTES_MAX: usize = 96 << 20;
 /// The most bytes in other long answers, such as lists.
 const OTHER_BYTES_MAX: usize = 32 << 20;
 
-pub(super) struct Downloads {
+pub(super) struct ValueDownloads {
     server: Client,
-    kept: watch::Sender<Kept>,
+    kept: watch::Sender<KeptValues>,
     /// One permit for each byte.
     others: Arc<Semaphore>,
 }
 
 /// The values that clients are reading, by the entries that wrote them. The oldest give way.
 #[derive(Default)]
-struct Kept {
+struct KeptValues {
     values: BTreeMap<LogIndex, Bytes>,
     bytes: usize,
     readers: BTreeMap<LogIndex, usize>,
 }
 
-impl Kept {
+impl KeptValues {
     fn add_reader(&mut self, value: Value) {
         *self.readers.entry(value.written).or_default() += 1;
         self.remove(value.written);
@@ -66,16 +66,16 @@ impl Kept {
 }
 
 /// A long value on its way to a client.
-struct Download {
+struct ValueDownload {
     server: Client,
-    kept: watch::Sender<Kept>,
+    kept: watch::Sender<KeptValues>,
     key: Bytes,
     written: LogIndex,
     /// The number of bytes that are not sent yet.
     left: usize,
 }
 
-impl Download {
+impl ValueDownload {
     async fn next(mut self) -> io::Result<Option<(Bytes, Self)>> {
         if self.left == 0 {
             return Ok(None);
@@ -107,25 +107,25 @@ impl Download {
     }
 }
 
-impl Drop for Download {
+impl Drop for ValueDownload {
     fn drop(&mut self) {
         self.kept.send_modify(|kept| kept.remove_reader(self.written));
     }
 }
 
 /// An answer that counts until it is sent.
-struct Counted {
+struct CountedResponse {
     bytes: Bytes,
     _memory: OwnedSemaphorePermit,
 }
 
-impl AsRef<[u8]> for Counted {
+impl AsRef<[u8]> for CountedResponse {
     fn as_ref(&self) -> &[u8] {
         &self.bytes
     }
 }
 
-impl Downloads {
+impl ValueDownloads {
     pub(super) fn new(server: Client) -> Self {
         Self {
             server,
@@ -139,7 +139,7 @@ impl Downloads {
             return value.bytes.into();
         }
 
-        let download = Download {
+        let download = ValueDownload {
             server: self.server.clone(),
             kept: self.kept.clone(),
             key,
@@ -147,24 +147,25 @@ impl Downloads {
             left: value.bytes.len(),
         };
         self.kept.send_modify(|kept| kept.add_reader(value));
-        Body::from_stream(stream::try_unfold(download, Download::next))
+        Body::from_stream(stream::try_unfold(download, ValueDownload::next))
     }
 
     /// Counts an answer that is no value. Only reads have long answers, so a refusal has no effect.
-    pub(super) async fn count(&self, response: Response) -> Result<Response, Failure> {
+    pub(super) async fn count(&self, response: Response) -> Result<Response, RequestError> {
         let length = response.body().size_hint().exact().unwrap_or(0);
         if length <= PART_BYTES as u64 {
             return Ok(response);
         }
 
-        let busy = || Failure::unavailable("too many long answers wait for their readers; try again later");
+        let busy =
+            || RequestError::unavailable("too many long answers wait for their readers; try again later");
         let permits = u32::try_from(length).map_err(|_| busy())?;
         let memory = Arc::clone(&self.others)
             .try_acquire_many_owned(permits)
             .map_err(|_| busy())?;
 
         let (head, body) = response.into_parts();
-        let counted = Counted {
+        let counted = CountedResponse {
             bytes: axum::body::to_bytes(body, OTHER_BYTES_MAX)
                 .await
                 .map_err(|_| busy())?,

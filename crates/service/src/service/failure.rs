@@ -13,14 +13,14 @@ use serde_json::json;
 
 /// A request that was not carried out, or of which nobody knows.
 #[derive(Clone, Debug)]
-pub(super) struct Failure {
+pub(super) struct RequestError {
     status: StatusCode,
     reason: String,
     /// True if the request can have an effect all the same.
     pub(super) has_unknown_effect: bool,
 }
 
-impl Failure {
+impl RequestError {
     pub(super) fn new(status: StatusCode, reason: impl Into<String>) -> Self {
         Self {
             status,
@@ -45,7 +45,7 @@ impl Failure {
     }
 }
 
-impl From<AskError> for Failure {
+impl From<AskError> for RequestError {
     fn from(error: AskError) -> Self {
         let status = match &error {
             error if error.is_temporary() => StatusCode::SERVICE_UNAVAILABLE,
@@ -67,13 +67,13 @@ impl From<AskError> for Failure {
     }
 }
 
-impl From<QueryRejection> for Failure {
+impl From<QueryRejection> for RequestError {
     fn from(error: QueryRejection) -> Self {
         Self::bad_request(error.body_text())
     }
 }
 
-impl IntoResponse for Failure {
+impl IntoResponse for RequestError {
     fn into_response(self) -> Response {
         // A client can safely repeat a request that had no effect.
         let effect = if self.has_unknown_effect {

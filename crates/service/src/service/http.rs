@@ -24,15 +24,15 @@ use serde_json::{Value as JsonValue, json};
 use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::sync::{Semaphore, watch};
 
-use super::access::Access;
+use super::access::AccessControl;
 use super::calls::CallLog;
-use super::downloads::Downloads;
-use super::failure::Failure;
+use super::downloads::ValueDownloads;
+use super::failure::RequestError;
 use super::keys::ReadLevel;
 use super::members::{add_member, demote, members, promote, remove_member, step_down, transfer};
 use super::metrics::Metrics;
-use super::tags::{self, KnownTags};
-use super::waiters::{self, Waiters};
+use super::tags::{self, EtagMappingCache};
+use super::waiters::{self, KeyWaiters};
 use super::{backup, journal, keys, refusals};
 use crate::http_server;
 
@@ -47,7 +47,7 @@ const READY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Further options of the command line.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Policy {
+pub(crate) struct ServicePolicy {
     pub(crate) are_reads_private: bool,
     pub(crate) store_mib: Option<u64>,
     pub(crate) election_timeout_ms: Option<u64>,
@@ -85,24 +85,24 @@ pub struct Service {
 }
 
 /// What the handlers of requests use.
-pub(super) struct Shared {
+pub(super) struct HandlerState {
     pub(super) server: Client,
     pub(super) calls: CallLog,
-    pub(super) access: Access,
+    pub(super) access: AccessControl,
     pub(super) is_encrypted: bool,
     /// Where other servers reach this one.
     pub(super) address: Address,
-    pub(super) waiters: Waiters,
-    pub(super) known_tags: KnownTags,
+    pub(super) waiters: KeyWaiters,
+    pub(super) cache: EtagMappingCache,
     /// One permit for each byte.
     pub(super) uploads: Semaphore,
-    pub(super) downloads: Downloads,
+    pub(super) downloads: ValueDownloads,
     pub(super) backups: Arc<Semaphore>,
     /// An upper estimate of the size of the store. A write that would pass the limit measures it again.
     pub(super) store_bytes: AtomicU64,
     pub(super) store_mib_max: u64,
     /// New servers adopt it.
-    pub(super) policy: Policy,
+    pub(super) policy: ServicePolicy,
     metrics: Option<Metrics>,
 }
 
@@ -123,7 +123,14 @@ impl Service {
         options: ServiceOptions,
     ) -> io::Result<Self> {
         let listener = http_server::bind(&options.address)?;
-        Self::start_on(listener, server, applied, passed_on, options, Policy::default())
+        Self::start_on(
+            listener,
+            server,
+            applied,
+            passed_on,
+            options,
+            ServicePolicy::default(),
+        )
     }
 
     /// Like [`start`](Self::start), on a port from [`http_server::bind`].
@@ -133,9 +140,9 @@ impl Service {
         applied: watch::Receiver<LogIndex>,
         passed_on: UnboundedReceiver<std::net::TcpStream>,
         options: ServiceOptions,
-        policy: Policy,
+        policy: ServicePolicy,
     ) -> io::Result<Self> {
-        let known_tags = KnownTags::of(&server);
+        let cache = EtagMappingCache::of(&server);
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)
             .enable_all()
@@ -143,11 +150,11 @@ impl Service {
         let listener = runtime.block_on(async { tokio::net::TcpListener::from_std(listener) })?;
         let address = listener.local_addr()?;
         let (stop, stopping) = watch::channel(false);
-        let shared = Shared {
-            downloads: Downloads::new(server.clone()),
+        let state = HandlerState {
+            downloads: ValueDownloads::new(server.clone()),
             server,
             calls: CallLog::new(),
-            access: Access {
+            access: AccessControl {
                 token: options.token,
                 is_open_to_join: options.is_open_to_join,
                 are_reads_private: policy.are_reads_private,
@@ -155,8 +162,8 @@ impl Service {
             },
             is_encrypted: options.is_encrypted,
             address: options.server_address,
-            waiters: Waiters::new(http_server::connections_max() / 2, stop.clone()),
-            known_tags,
+            waiters: KeyWaiters::new(http_server::connections_max() / 2, stop.clone()),
+            cache,
             uploads: Semaphore::new(UPLOAD_BYTES_MAX),
             backups: Arc::new(Semaphore::new(1)),
             store_bytes: AtomicU64::new(0),
@@ -167,11 +174,11 @@ impl Service {
         if let Some(metrics) = options.metrics {
             runtime.spawn(metrics.keep());
         }
-        let shared = Arc::new(shared);
-        runtime.spawn(waiters::follow_store(Arc::clone(&shared), applied));
-        runtime.spawn(tags::draw_early(Arc::clone(&shared)));
-        let router = router(Arc::clone(&shared));
-        let answer = move |request, is_local| answer(Arc::clone(&shared), router.clone(), request, is_local);
+        let state = Arc::new(state);
+        runtime.spawn(waiters::follow_store(Arc::clone(&state), applied));
+        runtime.spawn(tags::draw_early(Arc::clone(&state)));
+        let router = router(Arc::clone(&state));
+        let answer = move |request, is_local| answer(Arc::clone(&state), router.clone(), request, is_local);
         runtime.spawn(http_server::serve(listener, passed_on, stopping, answer));
         Ok(Self {
             address,
@@ -196,12 +203,12 @@ impl Service {
 }
 
 async fn answer(
-    shared: Arc<Shared>,
+    state: Arc<HandlerState>,
     router: Router,
     request: Request<Incoming>,
     is_local: bool,
 ) -> Result<Response, Infallible> {
-    let mut response = route(&shared, router, request, is_local).await?;
+    let mut response = route(&state, router, request, is_local).await?;
     // A new cluster at this address uses the same tags again, and a cache can't know (RFC 9110, 8.8.1).
     let no_cache = HeaderValue::from_static("no-cache, no-store");
     response.headers_mut().insert(CACHE_CONTROL, no_cache);
@@ -209,13 +216,13 @@ async fn answer(
 }
 
 async fn route(
-    shared: &Shared,
+    state: &HandlerState,
     router: Router,
     request: Request<Incoming>,
     is_local: bool,
 ) -> Result<Response, Infallible> {
     let (head, body) = request.into_parts();
-    let allowed = shared.access.check(&head, is_local);
+    let allowed = state.access.check(&head, is_local);
     if let Err(failure) = allowed.and_then(|()| refusals::check_write(&head, &body)) {
         return Ok(failure.into_response());
     }
@@ -225,13 +232,13 @@ async fn route(
             let response = TowerToHyperService::new(router)
                 .call(Request::from_parts(head, body))
                 .await?;
-            Ok(Box::pin(shared.downloads.count(response)).await.into_response())
+            Ok(Box::pin(state.downloads.count(response)).await.into_response())
         }
-        Some(key) => Ok(keys::handle(shared, key, &head, body).await.into_response()),
+        Some(key) => Ok(keys::handle(state, key, &head, body).await.into_response()),
     }
 }
 
-fn router(shared: Arc<Shared>) -> Router {
+fn router(state: Arc<HandlerState>) -> Router {
     Router::new()
         .route("/", get(help))
         .route("/kv", get(keys::list))
@@ -251,7 +258,7 @@ fn router(shared: Arc<Shared>) -> Router {
         .route("/leader/{id}", post(transfer))
         .route("/step-down", post(step_down))
         .route("/snapshot", post(snapshot))
-        .with_state(shared)
+        .with_state(state)
 }
 
 const HELP: &str = "\
@@ -285,36 +292,36 @@ struct SessionOptions {
 }
 
 async fn open_session(
-    State(shared): State<Arc<Shared>>,
+    State(state): State<Arc<HandlerState>>,
     Query(options): Query<SessionOptions>,
-) -> Result<Json<JsonValue>, Failure> {
-    if shared.server.health().sessions >= SESSIONS_MAX {
-        return Err(Failure::unavailable(format!(
+) -> Result<Json<JsonValue>, RequestError> {
+    if state.server.health().sessions >= SESSIONS_MAX {
+        return Err(RequestError::unavailable(format!(
             "the limit of {SESSIONS_MAX} sessions is reached; close some"
         )));
     }
     let timeout = options.timeout.unwrap_or(600).clamp(1, 86_400);
-    let tags = shared.tags_for_write().await?;
-    let session = shared.server.open_session(Duration::from_secs(timeout)).await?;
+    let etags = state.tags_for_write().await?;
+    let session = state.server.open_session(Duration::from_secs(timeout)).await?;
     Ok(Json(
-        json!({"session": tags.number_of_session(session), "timeout": timeout}),
+        json!({"session": etags.number_of_session(session), "timeout": timeout}),
     ))
 }
 
 async fn close_session(
-    State(shared): State<Arc<Shared>>,
+    State(state): State<Arc<HandlerState>>,
     Path(session): Path<u64>,
-) -> Result<StatusCode, Failure> {
-    let tags = shared.tags(ReadLevel::Linearizable).await?;
-    shared.server.close_session(tags.session(session)).await?;
+) -> Result<StatusCode, RequestError> {
+    let etags = state.tags(ReadLevel::Linearizable).await?;
+    state.server.close_session(etags.session(session)).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
-async fn status(State(shared): State<Arc<Shared>>) -> Result<Json<JsonValue>, Failure> {
-    let status = shared.server.status()?;
+async fn status(State(state): State<Arc<HandlerState>>) -> Result<Json<JsonValue>, RequestError> {
+    let status = state.server.status()?;
     let ids = |ids: &std::collections::BTreeSet<NodeId>| ids.iter().map(|id| id.number()).collect::<Vec<_>>();
     let configuration = &status.configuration;
-    let health = shared.server.health();
+    let health = state.server.health();
     let peers = status.peers.iter().map(|peer| {
         json!({
             "id": peer.id.number(),
@@ -373,26 +380,26 @@ fn role(role: RoleName) -> &'static str {
 }
 
 /// In the text format of Prometheus.
-async fn metrics(State(shared): State<Arc<Shared>>) -> Result<Response, Failure> {
+async fn metrics(State(state): State<Arc<HandlerState>>) -> Result<Response, RequestError> {
     let elsewhere = || {
-        Failure::new(
+        RequestError::new(
             StatusCode::NOT_FOUND,
             "this program reports its metrics elsewhere",
         )
     };
-    let text = shared.metrics.as_ref().ok_or_else(elsewhere)?.render();
+    let text = state.metrics.as_ref().ok_or_else(elsewhere)?.render();
     Ok(([(CONTENT_TYPE, "text/plain; version=0.0.4")], text).into_response())
 }
 
-async fn health(State(shared): State<Arc<Shared>>) -> Result<&'static str, Failure> {
-    shared.server.status()?;
+async fn health(State(state): State<Arc<HandlerState>>) -> Result<&'static str, RequestError> {
+    state.server.status()?;
     Ok("ok\n")
 }
 
 /// Ready means that the server is a member, has caught up with a leader, and that its disk keeps up. A
 /// read proves the second. It does not need the disk of this server.
-async fn ready(State(shared): State<Arc<Shared>>) -> Result<String, Failure> {
-    match (check_ready(&shared).await, shared.server.health().shortage) {
+async fn ready(State(state): State<Arc<HandlerState>>) -> Result<String, RequestError> {
+    match (check_ready(&state).await, state.server.health().shortage) {
         (Ok(()), None) => Ok("ready\n".to_owned()),
         // A load balancer must still send it the reads, and the deletions that end the trouble.
         (Ok(()), Some(shortage)) => Ok(format!("ready, but {shortage}\n")),
@@ -401,31 +408,33 @@ async fn ready(State(shared): State<Arc<Shared>>) -> Result<String, Failure> {
     }
 }
 
-async fn check_ready(shared: &Shared) -> Result<(), Failure> {
-    let status = shared.server.status()?;
+async fn check_ready(state: &HandlerState) -> Result<(), RequestError> {
+    let status = state.server.status()?;
     if !status.configuration.is_member(status.id) {
-        return Err(Failure::unavailable("the server is not a member of the cluster"));
+        return Err(RequestError::unavailable(
+            "the server is not a member of the cluster",
+        ));
     }
     if status.leader.is_none() {
-        return Err(Failure::unavailable("the server knows no leader"));
+        return Err(RequestError::unavailable("the server knows no leader"));
     }
-    let Ok(Ok(_)) = tokio::time::timeout(READY_TIMEOUT, shared.server.read("")).await else {
-        return Err(Failure::unavailable(
+    let Ok(Ok(_)) = tokio::time::timeout(READY_TIMEOUT, state.server.read("")).await else {
+        return Err(RequestError::unavailable(
             "the server is behind its leader, or can't reach it",
         ));
     };
-    let last = shared.server.status()?.last;
-    let watch = shared.server.watch();
+    let last = state.server.status()?.last;
+    let watch = state.server.watch();
     let stored = watch.until(|status| status.durable >= last.min(status.last));
     let Ok(Some(_)) = tokio::time::timeout(READY_TIMEOUT, stored).await else {
-        return Err(Failure::unavailable(
+        return Err(RequestError::unavailable(
             "the disk of the server does not finish its writes",
         ));
     };
     Ok(())
 }
 
-async fn snapshot(State(shared): State<Arc<Shared>>) -> StatusCode {
-    shared.server.take_snapshot();
+async fn snapshot(State(state): State<Arc<HandlerState>>) -> StatusCode {
+    state.server.take_snapshot();
     StatusCode::ACCEPTED
 }

@@ -10,8 +10,8 @@ use raft_play_files::recording::Report;
 use serde::Deserialize;
 
 use super::calls;
-use super::failure::Failure;
-use super::http::Shared;
+use super::failure::RequestError;
+use super::http::HandlerState;
 use super::store::Change;
 use super::tags::BASE_KEY;
 
@@ -26,10 +26,10 @@ pub(super) struct After {
 
 /// The report is text in RON, like a recording.
 pub(super) async fn journal(
-    State(shared): State<Arc<Shared>>,
+    State(handler_state): State<Arc<HandlerState>>,
     Query(last): Query<After>,
-) -> Result<String, Failure> {
-    let mut journal = shared.server.journal(last.after).await?;
+) -> Result<String, RequestError> {
+    let mut journal = handler_state.server.journal(last.after).await?;
     if let Some(state) = &mut journal.state {
         state.log.iter_mut().for_each(put_into_words);
     }
@@ -50,7 +50,7 @@ pub(super) async fn journal(
             }
         }
     }
-    let (calls, next_call) = shared.calls.read(last.calls);
+    let (calls, next_call) = handler_state.calls.read(last.calls);
     let report = Report {
         journal,
         calls,
@@ -58,7 +58,7 @@ pub(super) async fn journal(
     };
     ron::to_string(&report).map_err(|error| {
         let status = axum::http::StatusCode::INTERNAL_SERVER_ERROR;
-        Failure::new(status, format!("internal error: {error}"))
+        RequestError::new(status, format!("internal error: {error}"))
     })
 }
 

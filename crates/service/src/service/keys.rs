@@ -23,12 +23,12 @@ use serde_json::json;
 use tokio::sync::SemaphorePermit;
 
 use super::calls;
-use super::conditions::Conditions;
-use super::failure::Failure;
-use super::http::Shared;
-use super::store::{Change, Listed, Outcome, Question, Value, size_of_pair};
-use super::tags::Tags;
-use super::waiters::{self, Waited};
+use super::conditions::Preconditions;
+use super::failure::RequestError;
+use super::http::HandlerState;
+use super::store::{Change, ListedKey, Outcome, StoreQuestion, Value, size_of_pair};
+use super::tags::EtagMapping;
+use super::waiters::{self, KeyWaitResult};
 
 /// The longest value that a client may write.
 const VALUE_MAX: usize = 16 << 20;
@@ -66,8 +66,8 @@ pub(super) enum ReadLevel {
     Local,
 }
 
-impl Shared {
-    pub(super) async fn query(&self, query: Bytes, level: ReadLevel) -> Result<ReadDone, Failure> {
+impl HandlerState {
+    pub(super) async fn query(&self, query: Bytes, level: ReadLevel) -> Result<ReadDone, RequestError> {
         let ticket = match level {
             ReadLevel::Linearizable => self.server.read_by(ReadWay::Index, query),
             ReadLevel::Lease => self.server.read_by(ReadWay::Lease, query),
@@ -80,19 +80,19 @@ impl Shared {
         &self,
         key: &Bytes,
         level: ReadLevel,
-    ) -> Result<(LogIndex, Option<Value>), Failure> {
+    ) -> Result<(LogIndex, Option<Value>), RequestError> {
         let done = self.query(key.clone(), level).await?;
         Ok((done.applied, Value::decode(done.answer)))
     }
 
     pub(super) async fn ask<T: DeserializeOwned>(
         &self,
-        question: Question,
+        question: StoreQuestion,
         level: ReadLevel,
-    ) -> Result<(LogIndex, T), Failure> {
+    ) -> Result<(LogIndex, T), RequestError> {
         let done = self.query(question.encode(), level).await?;
         let unknown = |_| {
-            Failure::new(
+            RequestError::new(
                 StatusCode::NOT_IMPLEMENTED,
                 "the server has another state machine",
             )
@@ -106,36 +106,36 @@ impl Shared {
 
 /// Answers a request for one key. `key` is its part of the path.
 pub(super) async fn handle(
-    shared: &Shared,
+    state: &HandlerState,
     key: &str,
     head: &request::Parts,
     body: Incoming,
-) -> Result<Response, Failure> {
+) -> Result<Response, RequestError> {
     let key = percent_encoding::percent_decode_str(key).decode_utf8();
     let key = checked(
-        key.map_err(|_| Failure::bad_request("a key must be UTF-8"))?
+        key.map_err(|_| RequestError::bad_request("a key must be UTF-8"))?
             .into_owned()
             .into(),
     )?;
     match head.method {
         // The future of each request would otherwise be as large as that of a wait.
         Method::GET | Method::HEAD => {
-            let response = Box::pin(read(shared, key, head)).await?;
-            Ok(([(CLUSTER, shared.server.health().cluster.number())], response).into_response())
+            let response = Box::pin(read(state, key, head)).await?;
+            Ok(([(CLUSTER, state.server.health().cluster.number())], response).into_response())
         }
         Method::PUT => {
             let late = |_| {
-                Failure::new(
+                RequestError::new(
                     StatusCode::REQUEST_TIMEOUT,
                     format!("a value must arrive within {UPLOAD_TIME_MAX:?}"),
                 )
             };
-            let (value, _memory) = tokio::time::timeout(UPLOAD_TIME_MAX, receive(shared, body))
+            let (value, _memory) = tokio::time::timeout(UPLOAD_TIME_MAX, receive(state, body))
                 .await
                 .map_err(late)??;
-            change(shared, key, &head.headers, Some(value)).await
+            change(state, key, &head.headers, Some(value)).await
         }
-        Method::DELETE => change(shared, key, &head.headers, None).await,
+        Method::DELETE => change(state, key, &head.headers, None).await,
         _ => Ok((StatusCode::METHOD_NOT_ALLOWED, [(ALLOW, "GET,HEAD,PUT,DELETE")]).into_response()),
     }
 }
@@ -153,9 +153,9 @@ pub(super) struct ListOptions {
 }
 
 pub(super) async fn list(
-    State(shared): State<Arc<Shared>>,
+    State(state): State<Arc<HandlerState>>,
     options: Result<Query<ListOptions>, QueryRejection>,
-) -> Result<Response, Failure> {
+) -> Result<Response, RequestError> {
     let Query(ListOptions {
         prefix,
         start,
@@ -163,13 +163,13 @@ pub(super) async fn list(
         limit,
     }) = options?;
     let limit @ 1..=PAGE_MAX = limit.unwrap_or(PAGE_MAX) else {
-        return Err(Failure::bad_request(format!(
+        return Err(RequestError::bad_request(format!(
             "`limit` must be between 1 and {PAGE_MAX}"
         )));
     };
-    let (applied, mut keys): (_, Vec<Listed>) = shared
+    let (applied, mut keys): (_, Vec<ListedKey>) = state
         .ask(
-            Question::List {
+            StoreQuestion::List {
                 prefix,
                 start,
                 count: limit + 1,
@@ -186,22 +186,22 @@ pub(super) async fn list(
         .into_response())
 }
 
-async fn read(shared: &Shared, key: Bytes, head: &request::Parts) -> Result<Response, Failure> {
+async fn read(state: &HandlerState, key: Bytes, head: &request::Parts) -> Result<Response, RequestError> {
     let Query(options) = Query::<ReadOptions>::try_from_uri(&head.uri)?;
-    let conditions = Conditions::of(&head.headers)?;
+    let conditions = Preconditions::of(&head.headers)?;
     let wait = Duration::from_secs(options.wait.unwrap_or(60)).min(WAIT_MAX);
     let after = match options.after {
-        Some(after) => shared.index_to_wait_after(after, options.read).await?,
+        Some(after) => state.index_to_wait_after(after, options.read).await?,
         None => None,
     };
     let Some(after) = after else {
-        let (applied, value) = read_now(shared, key.clone(), options.read).await?;
-        return answer(shared, key, applied, value, &conditions).await;
+        let (applied, value) = read_now(state, key.clone(), options.read).await?;
+        return answer(state, key, applied, value, &conditions).await;
     };
 
-    match waiters::next_change(shared, &key, (after, options.read), wait, head.extensions.get()).await? {
-        Waited::Changed(applied, value) => answer(shared, key, applied, value, &conditions).await,
-        Waited::Unchanged(applied) => {
+    match waiters::next_change(state, &key, (after, options.read), wait, head.extensions.get()).await? {
+        KeyWaitResult::Changed(applied, value) => answer(state, key, applied, value, &conditions).await,
+        KeyWaitResult::Unchanged(applied) => {
             Ok((StatusCode::NOT_MODIFIED, [(APPLIED, applied.to_string())]).into_response())
         }
     }
@@ -209,15 +209,15 @@ async fn read(shared: &Shared, key: Bytes, head: &request::Parts) -> Result<Resp
 
 /// Reads a key without waiting for a change.
 async fn read_now(
-    shared: &Shared,
+    state: &HandlerState,
     key: Bytes,
     level: ReadLevel,
-) -> Result<(LogIndex, Option<Value>), Failure> {
-    let open = shared.calls.begin(&key, || match level {
+) -> Result<(LogIndex, Option<Value>), RequestError> {
+    let open = state.calls.begin(&key, || match level {
         ReadLevel::Linearizable | ReadLevel::Lease => CallAction::Read,
         ReadLevel::Local => CallAction::ReadLocal,
     });
-    let read = shared.read(&key, level).await;
+    let read = state.read(&key, level).await;
     if let Some(open) = open {
         open.end(match &read {
             Ok((_, value)) => CallEnd::Value(value.as_ref().map(|value| calls::text(&value.bytes))),
@@ -234,58 +234,61 @@ const APPLIED: &str = "raft-applied";
 const CLUSTER: &str = "raft-cluster";
 
 async fn answer(
-    shared: &Shared,
+    state: &HandlerState,
     key: Bytes,
     applied: LogIndex,
     value: Option<Value>,
-    conditions: &Conditions,
-) -> Result<Response, Failure> {
+    conditions: &Preconditions,
+) -> Result<Response, RequestError> {
     let applied = (APPLIED, applied.to_string());
     let Some(value) = value else {
-        let failure = Failure::new(StatusCode::NOT_FOUND, "the key has no value");
+        let failure = RequestError::new(StatusCode::NOT_FOUND, "the key has no value");
         return Ok(([applied], failure).into_response());
     };
 
     // This server has applied the value, and so also a base that was drawn before it.
-    let tags = shared.tags(ReadLevel::Local).await?;
-    let tag = (ETAG, tags.tag(value.written));
-    if !conditions.passes_if_match(tags, value.written) {
+    let etags = state.tags(ReadLevel::Local).await?;
+    let tag = (ETAG, etags.tag(value.written));
+    if !conditions.passes_if_match(etags, value.written) {
         return Ok(([applied], [tag], unmet(Some(value.written))).into_response());
     }
-    if !conditions.passes_if_none_match(tags, value.written) {
+    if !conditions.passes_if_none_match(etags, value.written) {
         return Ok((StatusCode::NOT_MODIFIED, [applied], [tag]).into_response());
     }
 
     let content = (CONTENT_TYPE, "application/octet-stream");
     let length = (CONTENT_LENGTH, value.bytes.len());
-    let body = shared.downloads.body_of(key, value);
+    let body = state.downloads.body_of(key, value);
     Ok(([applied], [tag], [content], [length], body).into_response())
 }
 
-fn checked(key: Bytes) -> Result<Bytes, Failure> {
+fn checked(key: Bytes) -> Result<Bytes, RequestError> {
     match key.len() {
         ..=KEY_MAX => Ok(key),
-        length => Err(Failure::bad_request(format!(
+        length => Err(RequestError::bad_request(format!(
             "a key has at most {KEY_MAX} bytes, and this one has {length}"
         ))),
     }
 }
 
-fn unmet(written: Option<LogIndex>) -> Failure {
+fn unmet(written: Option<LogIndex>) -> RequestError {
     let reason = match written {
         Some(index) => format!("the value was written at index {index}"),
         None => "the key has no value".to_owned(),
     };
-    Failure::new(StatusCode::PRECONDITION_FAILED, reason)
+    RequestError::new(StatusCode::PRECONDITION_FAILED, reason)
 }
 
 /// Returns a value, and its share of the memory for uploads.
-async fn receive(shared: &Shared, mut body: Incoming) -> Result<(Bytes, SemaphorePermit<'_>), Failure> {
+async fn receive(
+    state: &HandlerState,
+    mut body: Incoming,
+) -> Result<(Bytes, SemaphorePermit<'_>), RequestError> {
     let reserve = |bytes: usize| {
-        let permit = shared
+        let permit = state
             .uploads
             .try_acquire_many(u32::try_from(bytes).unwrap_or(u32::MAX));
-        permit.map_err(|_| Failure::unavailable("too many large values arrive at once; try again later"))
+        permit.map_err(|_| RequestError::unavailable("too many large values arrive at once; try again later"))
     };
     let (mut value, mut memory) = (Vec::new(), reserve(0)?);
     // Many clients see an answer only after they have sent everything. So a value that is a little too
@@ -295,13 +298,13 @@ async fn receive(shared: &Shared, mut body: Incoming) -> Result<(Bytes, Semaphor
             return Ok((value.into(), memory));
         };
         let part = frame
-            .map_err(|error| Failure::bad_request(error.to_string()))?
+            .map_err(|error| RequestError::bad_request(error.to_string()))?
             .into_data()
             .unwrap_or_default();
         memory.merge(reserve(part.len())?);
         value.extend_from_slice(&part);
     }
-    Err(Failure::new(
+    Err(RequestError::new(
         StatusCode::PAYLOAD_TOO_LARGE,
         format!("a value has at most {VALUE_MAX} bytes"),
     ))
@@ -309,19 +312,19 @@ async fn receive(shared: &Shared, mut body: Incoming) -> Result<(Bytes, Semaphor
 
 /// False for a value that makes a full store grow, and for any value while the rest of the disk is kept for
 /// deletions. The state machine must not decide this, because servers can have different limits.
-async fn has_room(shared: &Shared, key: &Bytes, value: &Bytes) -> Result<bool, Failure> {
-    if is_disk_short(shared) {
+async fn has_room(state: &HandlerState, key: &Bytes, value: &Bytes) -> Result<bool, RequestError> {
+    if is_disk_short(state) {
         return Ok(false);
     }
 
-    let (size, most) = (size_of_pair(key, value), shared.store_mib_max);
+    let (size, most) = (size_of_pair(key, value), state.store_mib_max);
     let fits = |total: u64| total.div_ceil(1 << 20) <= most;
-    if fits(shared.store_bytes.fetch_add(size, Ordering::Relaxed) + size) {
+    if fits(state.store_bytes.fetch_add(size, Ordering::Relaxed) + size) {
         return Ok(true);
     }
-    let (_, total): (_, u64) = shared.ask(Question::Size, ReadLevel::Linearizable).await?;
-    shared.store_bytes.store(total + size, Ordering::Relaxed);
-    let before = shared
+    let (_, total): (_, u64) = state.ask(StoreQuestion::Size, ReadLevel::Linearizable).await?;
+    state.store_bytes.store(total + size, Ordering::Relaxed);
+    let before = state
         .read(key, ReadLevel::Local)
         .await?
         .1
@@ -329,23 +332,23 @@ async fn has_room(shared: &Shared, key: &Bytes, value: &Bytes) -> Result<bool, F
     Ok(size <= before || fits(total + size - before))
 }
 
-fn is_disk_short(shared: &Shared) -> bool {
-    shared.server.health().shortage == Some(Shortage::Disk)
+fn is_disk_short(state: &HandlerState) -> bool {
+    state.server.health().shortage == Some(Shortage::Disk)
 }
 
-fn full(shared: &Shared) -> Failure {
-    if is_disk_short(shared) {
+fn full(state: &HandlerState) -> RequestError {
+    if is_disk_short(state) {
         let reason = format!(
             "at {}, {}; if that lasts, enlarge it or delete keys",
-            shared.server.id(),
+            state.server.id(),
             Shortage::Disk
         );
-        return Failure::new(StatusCode::INSUFFICIENT_STORAGE, reason);
+        return RequestError::new(StatusCode::INSUFFICIENT_STORAGE, reason);
     }
 
-    let most = shared.store_mib_max;
+    let most = state.store_mib_max;
     let reason = format!("the store is limited to {most} MiB; delete keys, or raise --store-limit");
-    Failure::new(StatusCode::INSUFFICIENT_STORAGE, reason)
+    RequestError::new(StatusCode::INSUFFICIENT_STORAGE, reason)
 }
 
 /// Stands for a write of a session that has no room. The session knows if the write came before, and
@@ -355,38 +358,38 @@ const NO_ROOM: &[u8] = b"no room";
 
 /// Changes a key. `value` is `None` to delete it.
 async fn change(
-    shared: &Shared,
+    state: &HandlerState,
     key: Bytes,
     headers: &HeaderMap,
     value: Option<Bytes>,
-) -> Result<Response, Failure> {
+) -> Result<Response, RequestError> {
     let is_write = value.is_some();
-    let conditions = Conditions::of(headers)?;
+    let conditions = Preconditions::of(headers)?;
     let session = in_session(headers)?;
     let has_room = match &value {
-        Some(value) => has_room(shared, &key, value).await?,
+        Some(value) => has_room(state, &key, value).await?,
         None => true,
     };
     if !has_room && session.is_none() {
-        return Err(full(shared));
+        return Err(full(state));
     }
-    let tags = if is_write && has_room {
-        shared.tags_for_write().await?
+    let etags = if is_write && has_room {
+        state.tags_for_write().await?
     } else {
-        shared.tags(ReadLevel::Linearizable).await?
+        state.tags(ReadLevel::Linearizable).await?
     };
-    let condition = if let Some(condition) = conditions.direct(tags) {
+    let condition = if let Some(condition) = conditions.direct(etags) {
         condition
     } else {
-        let (_, value) = shared.read(&key, ReadLevel::Linearizable).await?;
-        conditions.assuming(tags, value.map(|value| value.written))
+        let (_, value) = state.read(&key, ReadLevel::Linearizable).await?;
+        conditions.assuming(etags, value.map(|value| value.written))
     };
     let change = Change {
         key,
         condition,
         value,
     };
-    let open = shared.calls.begin(&change.key, || match &change.value {
+    let open = state.calls.begin(&change.key, || match &change.value {
         Some(value) => CallAction::Write(calls::text(value)),
         None => CallAction::Delete,
     });
@@ -394,7 +397,7 @@ async fn change(
     let command = if has_room { change.encode() } else { NO_ROOM.into() };
     // The command has a copy of the value, and can wait for seconds.
     drop(change);
-    let done = propose(shared, command, session, tags).await;
+    let done = propose(state, command, session, etags).await;
     if let Some(open) = open {
         open.end(match &done {
             Ok(done) if matches!(Outcome::decode(&done.answer), Outcome::Changed { .. }) => CallEnd::Done,
@@ -405,10 +408,10 @@ async fn change(
     let done = done?;
 
     // If the store was empty, a server of 0.1.6 can have drawn a base just before this write.
-    let tags = shared.tags(ReadLevel::Linearizable).await.unwrap_or(tags);
+    let etags = state.tags(ReadLevel::Linearizable).await.unwrap_or(etags);
     let written = Outcome::index_in(&done.answer)
         .filter(|_| is_write)
-        .map(|index| (ETAG, tags.tag(index)));
+        .map(|index| (ETAG, etags.tag(index)));
     match Outcome::decode(&done.answer) {
         Outcome::Changed { existed } if is_write || existed => {
             let status = if existed {
@@ -418,26 +421,26 @@ async fn change(
             };
             Ok((status, axum::response::AppendHeaders(written)).into_response())
         }
-        Outcome::Changed { .. } => Err(Failure::new(StatusCode::NOT_FOUND, "the key has no value")),
+        Outcome::Changed { .. } => Err(RequestError::new(StatusCode::NOT_FOUND, "the key has no value")),
         Outcome::Refused(written) => Err(unmet(written)),
-        Outcome::Malformed if session.is_some() => Err(full(shared)),
+        Outcome::Malformed if session.is_some() => Err(full(state)),
         Outcome::Malformed => {
             let reason = "the servers of this cluster have different versions";
-            Err(Failure::new(StatusCode::INTERNAL_SERVER_ERROR, reason))
+            Err(RequestError::new(StatusCode::INTERNAL_SERVER_ERROR, reason))
         }
     }
 }
 
 async fn propose(
-    shared: &Shared,
+    state: &HandlerState,
     command: Bytes,
-    session: Option<InSession>,
-    tags: Tags,
-) -> Result<Done, Failure> {
+    session: Option<SessionNumbers>,
+    etags: EtagMapping,
+) -> Result<Done, RequestError> {
     let ticket = match session {
-        None => shared.server.propose_command(command),
-        Some((session, serial, acknowledged)) => shared.server.propose_in(SessionCommand {
-            session: tags.session(session),
+        None => state.server.propose_command(command),
+        Some((session, serial, acknowledged)) => state.server.propose_in(SessionCommand {
+            session: etags.session(session),
             serial,
             acknowledged,
             command,
@@ -445,9 +448,9 @@ async fn propose(
     };
     ticket.await.map_err(|error| {
         let may_be_caused = matches!(error, AskError::Overloaded { .. } | AskError::Unknown);
-        match shared.server.health().shortage.filter(|_| may_be_caused) {
+        match state.server.health().shortage.filter(|_| may_be_caused) {
             Some(shortage) => {
-                Failure::from(error).with_cause(format_args!("at {}, {shortage}", shared.server.id()))
+                RequestError::from(error).with_cause(format_args!("at {}, {shortage}", state.server.id()))
             }
             None => error.into(),
         }
@@ -460,15 +463,15 @@ pub(super) const ACKNOWLEDGED: &str = "raft-acknowledged";
 
 /// The number of the session, the serial number, and the serial number up to which the client has all
 /// answers.
-type InSession = (u64, SerialNumber, SerialNumber);
+type SessionNumbers = (u64, SerialNumber, SerialNumber);
 
-fn in_session(headers: &HeaderMap) -> Result<Option<InSession>, Failure> {
+fn in_session(headers: &HeaderMap) -> Result<Option<SessionNumbers>, RequestError> {
     let number = |name: &str| {
         let Some(value) = headers.get(name) else {
             return Ok(None);
         };
         if headers.get_all(name).iter().any(|other| other != value) {
-            return Err(Failure::bad_request(format!(
+            return Err(RequestError::bad_request(format!(
                 "the header `{name}` has two different values"
             )));
         }
@@ -476,7 +479,7 @@ fn in_session(headers: &HeaderMap) -> Result<Option<InSession>, Failure> {
             .to_str()
             .ok()
             .and_then(|value| value.trim().parse::<u64>().ok());
-        let wrong = || Failure::bad_request(format!("the header `{name}` must be a number"));
+        let wrong = || RequestError::bad_request(format!("the header `{name}` must be a number"));
         number.ok_or_else(wrong).map(Some)
     };
     match (number(SESSION)?, number(SERIAL)?) {
@@ -489,7 +492,7 @@ fn in_session(headers: &HeaderMap) -> Result<Option<InSession>, Failure> {
                 SerialNumber::new(acknowledged),
             )))
         }
-        _ => Err(Failure::bad_request(format!(
+        _ => Err(RequestError::bad_request(format!(
             "a request in a session has the headers `{SESSION}` and `{SERIAL}`; serial numbers begin with 1"
         ))),
     }

@@ -11,28 +11,28 @@ use raft_server::{AskError, Changed};
 use serde::Deserialize;
 use serde_json::{Value as JsonValue, json};
 
-use super::failure::Failure;
-use super::http::Shared;
+use super::failure::RequestError;
+use super::http::HandlerState;
 
 /// The most voters and learners together.
 const MEMBERS_MAX: usize = 128;
 
-pub(super) async fn members(State(shared): State<Arc<Shared>>) -> Result<Json<JsonValue>, Failure> {
-    let status = shared.server.status()?;
+pub(super) async fn members(State(state): State<Arc<HandlerState>>) -> Result<Json<JsonValue>, RequestError> {
+    let status = state.server.status()?;
     let members = status.configuration.members().into_iter().map(|id| {
         let is_voter = status.configuration.is_voter(id);
         json!({"id": id.number(), "role": if is_voter { "voter" } else { "learner" }})
     });
     Ok(Json(json!({
-        "cluster": shared.server.health().cluster.number(),
+        "cluster": state.server.health().cluster.number(),
         "members": members.collect::<Vec<_>>(),
         "leader": status.leader.map(NodeId::number),
         "id": status.id.number(),
-        "address": shared.address.text(),
-        "encrypted": shared.is_encrypted,
-        "store_limit_mib": shared.policy.store_mib,
-        "election_timeout_ms": shared.policy.election_timeout_ms,
-        "trusts_network": shared.access.is_open_to_join,
+        "address": state.address.text(),
+        "encrypted": state.is_encrypted,
+        "store_limit_mib": state.policy.store_mib,
+        "election_timeout_ms": state.policy.election_timeout_ms,
+        "trusts_network": state.access.is_open_to_join,
     })))
 }
 
@@ -44,52 +44,52 @@ pub(super) struct JoinOptions {
 /// Answers with the id of the new server, and with a server that it can ask for everything else.
 /// The caller chooses a random token. If it repeats the request, it gets the same id.
 pub(super) async fn add_member(
-    State(shared): State<Arc<Shared>>,
+    State(state): State<Arc<HandlerState>>,
     options: Result<Query<JoinOptions>, axum::extract::rejection::QueryRejection>,
-) -> Result<Json<JsonValue>, Failure> {
+) -> Result<Json<JsonValue>, RequestError> {
     let Query(options) = options.map_err(|_| {
-        Failure::bad_request("the new server's request must contain `?token=` and a random number")
+        RequestError::bad_request("the new server's request must contain `?token=` and a random number")
     })?;
     let (token, configuration) = (
         JoinToken::new(options.token),
-        shared.server.status()?.configuration,
+        state.server.status()?.configuration,
     );
     if configuration.members().len() >= MEMBERS_MAX && !configuration.joined.contains_key(&token) {
-        return Err(Failure::new(
+        return Err(RequestError::new(
             StatusCode::CONFLICT,
             format!("a cluster has at most {MEMBERS_MAX} members; remove one first"),
         ));
     }
     loop {
-        let changed = shared.server.add_learner(token).await?;
+        let changed = state.server.add_learner(token).await?;
         if let Changed::JoinedBefore(id) = changed {
-            let peer = json!({"id": shared.server.id().number(), "address": shared.address.text()});
+            let peer = json!({"id": state.server.id().number(), "address": state.address.text()});
             return Ok(Json(json!({
                 "id": id.number(),
-                "cluster": shared.server.health().cluster.number(),
+                "cluster": state.server.health().cluster.number(),
                 "peer": peer,
-                "trusts_network": shared.access.is_open_to_join,
+                "trusts_network": state.access.is_open_to_join,
             })));
         }
     }
 }
 
 pub(super) async fn remove_member(
-    State(shared): State<Arc<Shared>>,
+    State(state): State<Arc<HandlerState>>,
     Path(id): Path<u64>,
     Query(options): Query<ChangeOptions>,
-) -> Result<StatusCode, Failure> {
-    take_vote(&shared, NodeId::new(id), MembershipChange::Remove, options.force).await
+) -> Result<StatusCode, RequestError> {
+    take_vote(&state, NodeId::new(id), MembershipChange::Remove, options.force).await
 }
 
 /// Removes or demotes a server.
 async fn take_vote(
-    shared: &Shared,
+    state: &HandlerState,
     id: NodeId,
     change: fn(NodeId) -> MembershipChange,
     is_forced: bool,
-) -> Result<StatusCode, Failure> {
-    let changed = shared.server.reconfigure(change(id)).await;
+) -> Result<StatusCode, RequestError> {
+    let changed = state.server.reconfigure(change(id)).await;
     let (server, trouble) = match changed {
         Err(AskError::ChangeRefused(ChangeRefusal::NotAnswering { server, .. })) => {
             (server, "does not answer")
@@ -104,16 +104,16 @@ async fn take_vote(
             "{server} {trouble}, so the cluster would have no running majority without {id}. \
              Start or remove {server} first, or add ?force=true"
         );
-        return Err(Failure::new(StatusCode::CONFLICT, reason));
+        return Err(RequestError::new(StatusCode::CONFLICT, reason));
     }
     // After a read, this server knows the current members.
-    shared.server.read("").await?;
-    let before = shared.server.status()?.configuration;
+    state.server.read("").await?;
+    let before = state.server.status()?.configuration;
     let (mut voters, mut learners) = (before.voters.clone(), before.learners.clone());
     if voters.remove(&id) && change(id) == MembershipChange::Demote(id) {
         learners.insert(id);
     }
-    shared
+    state
         .server
         .reconfigure(MembershipChange::ForceReplace { voters, learners })
         .await?;
@@ -127,39 +127,39 @@ pub(super) struct ChangeOptions {
 }
 
 pub(super) async fn promote(
-    State(shared): State<Arc<Shared>>,
+    State(state): State<Arc<HandlerState>>,
     Path(id): Path<u64>,
     Query(options): Query<ChangeOptions>,
-) -> Result<StatusCode, Failure> {
+) -> Result<StatusCode, RequestError> {
     let id = NodeId::new(id);
     let ticket = if options.force {
-        shared.server.force_promote(id)
+        state.server.force_promote(id)
     } else {
-        shared.server.promote(id)
+        state.server.promote(id)
     };
     ticket.await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
 pub(super) async fn demote(
-    State(shared): State<Arc<Shared>>,
+    State(state): State<Arc<HandlerState>>,
     Path(id): Path<u64>,
     Query(options): Query<ChangeOptions>,
-) -> Result<StatusCode, Failure> {
-    take_vote(&shared, NodeId::new(id), MembershipChange::Demote, options.force).await
+) -> Result<StatusCode, RequestError> {
+    take_vote(&state, NodeId::new(id), MembershipChange::Demote, options.force).await
 }
 
 pub(super) async fn transfer(
-    State(shared): State<Arc<Shared>>,
+    State(state): State<Arc<HandlerState>>,
     Path(id): Path<u64>,
-) -> Result<StatusCode, Failure> {
-    shared.server.transfer_leadership(NodeId::new(id)).await?;
+) -> Result<StatusCode, RequestError> {
+    state.server.transfer_leadership(NodeId::new(id)).await?;
     Ok(StatusCode::ACCEPTED)
 }
 
 /// Succeeds also if the server is not the leader.
-pub(super) async fn step_down(State(shared): State<Arc<Shared>>) -> Result<StatusCode, Failure> {
-    match shared.server.step_down().await {
+pub(super) async fn step_down(State(state): State<Arc<HandlerState>>) -> Result<StatusCode, RequestError> {
+    match state.server.step_down().await {
         Err(AskError::TransferRefused(TransferRefusal::NotLeader { .. })) => Ok(StatusCode::NO_CONTENT),
         started => {
             started?;

@@ -8,11 +8,11 @@ use axum::http::header::{
 use axum::http::{HeaderName, Method, StatusCode, request};
 use hyper::body::{Body, Incoming};
 
-use super::failure::Failure;
+use super::failure::RequestError;
 use super::keys::{ACKNOWLEDGED, SERIAL, SESSION};
 
 /// Refuses a request that changes something, and has such a part.
-pub(super) fn check_write(head: &request::Parts, body: &Incoming) -> Result<(), Failure> {
+pub(super) fn check_write(head: &request::Parts, body: &Incoming) -> Result<(), RequestError> {
     if head.method.is_safe() {
         return Ok(());
     }
@@ -20,17 +20,17 @@ pub(super) fn check_write(head: &request::Parts, body: &Incoming) -> Result<(), 
 
     for (name, value) in &head.headers {
         if let Some(advice) = advice_against(name, is_for_key) {
-            return Err(Failure::bad_request(format!(
+            return Err(RequestError::bad_request(format!(
                 "the header `{name}` is not supported here; {advice}"
             )));
         }
         if name == CONTENT_ENCODING && !value.as_bytes().eq_ignore_ascii_case(b"identity") {
             let reason =
                 "the service does not decode values; leave out `content-encoding` to store these bytes";
-            return Err(Failure::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, reason));
+            return Err(RequestError::new(StatusCode::UNSUPPORTED_MEDIA_TYPE, reason));
         }
         if name == TRANSFER_ENCODING && !value.as_bytes().eq_ignore_ascii_case(b"chunked") {
-            return Err(Failure::bad_request(
+            return Err(RequestError::bad_request(
                 "the only supported `transfer-encoding` is `chunked`",
             ));
         }
@@ -39,7 +39,7 @@ pub(super) fn check_write(head: &request::Parts, body: &Incoming) -> Result<(), 
     // Some clients send `{}` with each POST.
     let takes_no_body = head.method == Method::DELETE || (head.method == Method::POST && !is_for_key);
     if takes_no_body && body.size_hint().lower() > "{}".len() as u64 {
-        return Err(Failure::bad_request(
+        return Err(RequestError::bad_request(
             "only a PUT has a body; `GET /` lists the parameters of this request",
         ));
     }
@@ -63,7 +63,7 @@ fn advice_against(name: &HeaderName, is_for_key: bool) -> Option<&'static str> {
     }
 }
 
-fn check_parameters(head: &request::Parts) -> Result<(), Failure> {
+fn check_parameters(head: &request::Parts) -> Result<(), RequestError> {
     let Some(query) = head.uri.query() else {
         return Ok(());
     };
@@ -77,7 +77,7 @@ fn check_parameters(head: &request::Parts) -> Result<(), Failure> {
 
     let mut names = query.split('&').filter_map(|pair| pair.split('=').next());
     match names.find(|name| !name.is_empty() && !known.contains(name)) {
-        Some(name) => Err(Failure::bad_request(format!(
+        Some(name) => Err(RequestError::bad_request(format!(
             "`{name}` is no parameter of this request; {advice}"
         ))),
         None => Ok(()),

@@ -12,10 +12,10 @@ use raft_consensus::types::LogIndex;
 use raft_server::machine::{MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
 use tokio::sync::watch;
 
-pub(super) use self::question::{Listed, Question};
-use self::recent::Recent;
-pub(super) use self::recent::{BUCKETS, Deletion, News, bucket_of};
-use super::tags::{BASE_KEY, Tags};
+pub(super) use self::question::{ListedKey, StoreQuestion};
+use self::recent::RecentChanges;
+pub(super) use self::recent::{BUCKETS, ChangeCounters, LastDeletion, bucket_of};
+use super::tags::{BASE_KEY, EtagMapping};
 
 /// A value, and the log entry that wrote it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -159,7 +159,7 @@ impl Value {
 
 /// Each [`Value`] is encoded, so that all its readers share one copy. Clones share the map until it
 /// changes, so a snapshot or a backup begins at once.
-type Values = OrdMap<Bytes, Bytes>;
+type EncodedValues = OrdMap<Bytes, Bytes>;
 
 /// Length of the index before the bytes of a value.
 const INDEX_BYTES: usize = 8;
@@ -177,12 +177,12 @@ pub(super) fn size_of_pair(key: &[u8], value: &[u8]) -> u64 {
 /// A query is a key. A command is a [`Change`].
 #[derive(Debug)]
 pub struct Store {
-    values: Values,
+    values: EncodedValues,
     size: u64,
-    recent: Recent,
+    recent: RecentChanges,
     /// The rest of the backup that a client is reading. Queries advance it.
-    backup: watch::Sender<Records>,
-    snapshot: Option<(LogIndex, Values)>,
+    backup: watch::Sender<SnapshotRecords>,
+    snapshot: Option<(LogIndex, EncodedValues)>,
     applied: watch::Sender<LogIndex>,
 }
 
@@ -191,9 +191,9 @@ impl Store {
     /// for changes.
     pub fn new(applied: watch::Sender<LogIndex>) -> Self {
         Self {
-            values: Values::new(),
+            values: EncodedValues::new(),
             size: 0,
-            recent: Recent::default(),
+            recent: RecentChanges::default(),
             backup: watch::Sender::default(),
             snapshot: None,
             applied,
@@ -201,13 +201,13 @@ impl Store {
     }
 
     /// Returns `None` if the cluster has drawn no base.
-    fn tags(&self) -> Option<Tags> {
-        Tags::of(&Value::decode(self.values.get(BASE_KEY)?.clone())?)
+    fn etags(&self) -> Option<EtagMapping> {
+        EtagMapping::of(&Value::decode(self.values.get(BASE_KEY)?.clone())?)
     }
 
     /// Returns the index beyond which a new cluster with these values must begin, so that its tags rise.
     pub(crate) fn end_of_tags(&self) -> LogIndex {
-        self.tags().unwrap_or_default().end()
+        self.etags().unwrap_or_default().end()
     }
 
     fn change(&mut self, index: LogIndex, change: Change) -> Outcome {
@@ -251,7 +251,7 @@ impl StateMachine for Store {
     }
 
     fn query(&self, key: &[u8]) -> Bytes {
-        match Question::decode(key) {
+        match StoreQuestion::decode(key) {
             Some(question) => question.answer(self),
             None => self.values.get(key).cloned().unwrap_or_default(),
         }
@@ -259,7 +259,7 @@ impl StateMachine for Store {
 
     fn snapshot(&self) -> Option<MachineSnapshot> {
         let (last_applied, values) = self.snapshot.clone()?;
-        let reader = Box::new(Records::of(values));
+        let reader = Box::new(SnapshotRecords::of(values));
         Some(MachineSnapshot { last_applied, reader })
     }
 
@@ -295,15 +295,15 @@ impl StateMachine for Store {
 /// Writes the values of a snapshot one after the other. A record consists of the length of the key,
 /// the length of the rest, the key, and the value.
 #[derive(Debug, Default)]
-struct Records {
-    values: Values,
+struct SnapshotRecords {
+    values: EncodedValues,
     /// The last key in `encoded`.
     last: Option<Bytes>,
     encoded: Cursor<Vec<u8>>,
 }
 
-impl Records {
-    fn of(values: Values) -> Self {
+impl SnapshotRecords {
+    fn of(values: EncodedValues) -> Self {
         Self {
             values,
             ..Self::default()
@@ -330,7 +330,7 @@ impl Records {
     }
 }
 
-impl Read for Records {
+impl Read for SnapshotRecords {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         if !self.encoded.has_remaining() {
             self.refill()?;
@@ -342,8 +342,8 @@ impl Read for Records {
 /// The longest key and value that a snapshot may contain: more than fits into a log entry.
 const LONGEST: u32 = 64 << 20;
 
-fn read(reader: &mut dyn Read) -> Result<Values, RestoreError> {
-    let mut values = Values::new();
+fn read(reader: &mut dyn Read) -> Result<EncodedValues, RestoreError> {
+    let mut values = EncodedValues::new();
     loop {
         let mut lengths = [0; 8];
         match reader.read_exact(&mut lengths[..1]) {

@@ -19,10 +19,10 @@ use raft_consensus::types::{LogIndex, SessionId};
 use raft_server::Client;
 use serde::{Deserialize, Serialize};
 
-use super::failure::Failure;
-use super::http::Shared;
+use super::failure::RequestError;
+use super::http::HandlerState;
 use super::keys::ReadLevel;
-use super::store::{Change, Condition, Question, Value};
+use super::store::{Change, Condition, StoreQuestion, Value};
 
 /// No key from HTTP is this one, because it is not UTF-8.
 pub(super) const BASE_KEY: &[u8] = b"\xffraft-play base of tags";
@@ -37,19 +37,21 @@ const ONLY_SESSIONS: &[u8] = b"sessions ";
 
 /// Translates between indices and the numbers that clients see. By default they are the same.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub(super) struct Tags {
-    of_values: Offset,
-    of_sessions: Offset,
+#[serde(rename = "Tags")]
+pub(super) struct EtagMapping {
+    of_values: EtagOffset,
+    of_sessions: EtagOffset,
 }
 
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-struct Offset {
+#[serde(rename = "Offset")]
+struct EtagOffset {
     base: u64,
     /// The entry that wrote the base. Earlier entries keep their numbers.
     since: u64,
 }
 
-impl Offset {
+impl EtagOffset {
     fn number(self, index: u64) -> u64 {
         let has_base = (self.since..INDEX_END).contains(&index);
         index + if has_base { self.base } else { 0 }
@@ -62,18 +64,18 @@ impl Offset {
     }
 }
 
-impl Tags {
+impl EtagMapping {
     /// Reads the value of [`BASE_KEY`].
     pub(super) fn of(value: &Value) -> Option<Self> {
         let offset = |bytes: &[u8]| {
             let base = u64::from_be_bytes(bytes.try_into().ok()?);
             let since = value.written.number();
-            BASES.contains(&base).then_some(Offset { base, since })
+            BASES.contains(&base).then_some(EtagOffset { base, since })
         };
 
         Some(match value.bytes.strip_prefix(ONLY_SESSIONS) {
             Some(base) => Self {
-                of_values: Offset::default(),
+                of_values: EtagOffset::default(),
                 of_sessions: offset(base)?,
             },
             None => Self {
@@ -114,15 +116,15 @@ impl Tags {
 
 /// A server's cache of its cluster's tags. It saves a query for each request.
 #[derive(Debug, Default)]
-pub(super) struct KnownTags {
-    with_base: OnceLock<Tags>,
+pub(super) struct EtagMappingCache {
+    with_base: OnceLock<EtagMapping>,
     /// True if the store had values, but no base.
     is_without_base: AtomicBool,
     /// True if the server founds its cluster, or is alone in it. Any other one may be in an upgrade.
     may_draw: bool,
 }
 
-impl KnownTags {
+impl EtagMappingCache {
     /// `server` must have just started.
     pub(super) fn of(server: &Client) -> Self {
         let may_draw = server.status().is_ok_and(|status| {
@@ -139,37 +141,40 @@ impl KnownTags {
         self.may_draw && self.get().is_none()
     }
 
-    fn get(&self) -> Option<Tags> {
-        let without_base = self.is_without_base.load(Ordering::Relaxed).then(Tags::default);
+    fn get(&self) -> Option<EtagMapping> {
+        let without_base = self
+            .is_without_base
+            .load(Ordering::Relaxed)
+            .then(EtagMapping::default);
         self.with_base.get().copied().or(without_base)
     }
 }
 
 /// Lets the first leader draw the base at once, so that the first write of a client need not wait for it.
-pub(super) async fn draw_early(shared: Arc<Shared>) {
-    while let Ok(status) = shared.server.status()
-        && shared.known_tags.must_draw()
+pub(super) async fn draw_early(state: Arc<HandlerState>) {
+    while let Ok(status) = state.server.status()
+        && state.cache.must_draw()
     {
         if status.role == RoleName::Leader {
-            drop(shared.tags_for_write().await);
+            drop(state.tags_for_write().await);
         }
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
 
-impl Shared {
+impl HandlerState {
     /// Returns the tags of all values that a read of this level can see.
-    pub(super) async fn tags(&self, level: ReadLevel) -> Result<Tags, Failure> {
-        if self.known_tags.get().is_none() {
+    pub(super) async fn tags(&self, level: ReadLevel) -> Result<EtagMapping, RequestError> {
+        if self.cache.get().is_none() {
             self.look_for_base(level).await?;
         }
-        Ok(self.known_tags.get().unwrap_or_default())
+        Ok(self.cache.get().unwrap_or_default())
     }
 
     /// Like [`tags`](Self::tags), and also for a value that is written next.
-    pub(super) async fn tags_for_write(&self) -> Result<Tags, Failure> {
+    pub(super) async fn tags_for_write(&self) -> Result<EtagMapping, RequestError> {
         self.tags(ReadLevel::Linearizable).await?;
-        if self.known_tags.must_draw() {
+        if self.cache.must_draw() {
             let base = fastrand::u64(BASES).to_be_bytes();
             let draw = Change {
                 key: Bytes::from_static(BASE_KEY),
@@ -178,7 +183,7 @@ impl Shared {
             };
             // Even if the outcome of this is unknown, the client's own write has had no effect.
             let drawn = self.server.propose_command(draw.encode()).await;
-            drawn.map_err(|error| Failure::unavailable(error.to_string()))?;
+            drawn.map_err(|error| RequestError::unavailable(error.to_string()))?;
         }
         self.tags(ReadLevel::Linearizable).await
     }
@@ -189,7 +194,7 @@ impl Shared {
         &self,
         after: u64,
         level: ReadLevel,
-    ) -> Result<Option<LogIndex>, Failure> {
+    ) -> Result<Option<LogIndex>, RequestError> {
         if !(BASES.start..BASES.end + INDEX_END).contains(&after) {
             return Ok(Some(LogIndex::new(after)));
         }
@@ -201,13 +206,13 @@ impl Shared {
     }
 
     /// A cluster without a base can still get one, if all its keys are deleted.
-    pub(super) async fn look_for_base(&self, level: ReadLevel) -> Result<(), Failure> {
-        let known = &self.known_tags;
+    pub(super) async fn look_for_base(&self, level: ReadLevel) -> Result<(), RequestError> {
+        let known = &self.cache;
         if known.with_base.get().is_none() {
             // A state machine that does not know the question has no base.
-            let done = self.query(Question::Tags.encode(), level).await?;
+            let done = self.query(StoreQuestion::Tags.encode(), level).await?;
             match serde_json::from_slice(&done.answer).unwrap_or((None, true)) {
-                (Some(tags), _) => drop(known.with_base.set(tags)),
+                (Some(etags), _) => drop(known.with_base.set(etags)),
                 (None, true) => known.is_without_base.store(true, Ordering::Relaxed),
                 (None, false) => {}
             }

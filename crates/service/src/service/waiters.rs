@@ -10,11 +10,11 @@ use raft_consensus::types::LogIndex;
 use tokio::sync::{Notify, Semaphore, watch};
 use tokio::time::{sleep, timeout};
 
-use super::failure::Failure;
-use super::http::Shared;
+use super::failure::RequestError;
+use super::http::HandlerState;
 use super::keys::ReadLevel;
-use super::store::{BUCKETS, Deletion, News, Question, Value, bucket_of};
-use crate::http_server::Socket;
+use super::store::{BUCKETS, ChangeCounters, LastDeletion, StoreQuestion, Value, bucket_of};
+use crate::http_server::ClientSocket;
 
 /// The changes of this time share one look at the store.
 const INTERVAL: Duration = Duration::from_millis(10);
@@ -22,14 +22,14 @@ const INTERVAL: Duration = Duration::from_millis(10);
 /// A restored cluster skips at least twice this number of indices. The old one can have used some of them.
 const RESTORE_GAP: u64 = 1 << 31;
 
-pub(super) struct Waiters {
+pub(super) struct KeyWaiters {
     places: Semaphore,
     buckets: Vec<Notify>,
     /// Becomes true when the service must stop.
     stop: watch::Sender<bool>,
 }
 
-impl Waiters {
+impl KeyWaiters {
     pub(super) fn new(most: usize, stop: watch::Sender<bool>) -> Self {
         Self {
             places: Semaphore::new(most),
@@ -44,34 +44,34 @@ impl Waiters {
 }
 
 /// Wakes waiters and notes the size of the store, until the server stops.
-pub(super) async fn follow_store(shared: Arc<Shared>, mut applied: watch::Receiver<LogIndex>) {
+pub(super) async fn follow_store(state: Arc<HandlerState>, mut applied: watch::Receiver<LogIndex>) {
     let mut seen = 0;
-    while shared.server.ended().is_none() {
-        let news = shared.ask(Question::News { seen }, ReadLevel::Local).await;
-        let Ok((_, (size, News { count, buckets }))) = news else {
+    while state.server.ended().is_none() {
+        let news = state.ask(StoreQuestion::News { seen }, ReadLevel::Local).await;
+        let Ok((_, (size, ChangeCounters { count, buckets }))) = news else {
             sleep(INTERVAL).await;
             continue;
         };
         seen = count;
         // If this fails, the next request asks again.
-        drop(shared.look_for_base(ReadLevel::Local).await);
+        drop(state.look_for_base(ReadLevel::Local).await);
         // This size can be older than a write that was answered, so it must not lower the estimate.
-        shared.store_bytes.fetch_max(size, Ordering::Relaxed);
+        state.store_bytes.fetch_max(size, Ordering::Relaxed);
         match buckets {
             Some(buckets) => buckets
                 .into_iter()
-                .for_each(|bucket| shared.waiters.buckets[bucket].notify_waiters()),
-            None => shared.waiters.wake_all(),
+                .for_each(|bucket| state.waiters.buckets[bucket].notify_waiters()),
+            None => state.waiters.wake_all(),
         }
         sleep(INTERVAL).await;
         // If the store is gone, the next question fails.
         drop(applied.changed().await);
     }
-    shared.waiters.wake_all();
+    state.waiters.wake_all();
 }
 
 /// The result of a wait.
-pub(super) enum Waited {
+pub(super) enum KeyWaitResult {
     /// The state at this index has another value.
     Changed(LogIndex, Option<Value>),
     /// The key has not changed, and the client's next wait begins after this index.
@@ -83,21 +83,21 @@ pub(super) enum Waited {
 /// Any later state proves a change. But only a read of this `level` proves that there was none: the
 /// server may be cut off, or removed. The wait ends early if the client closes its `socket`.
 pub(super) async fn next_change(
-    shared: &Shared,
+    state: &HandlerState,
     key: &Bytes,
     (after, level): (LogIndex, ReadLevel),
     wait: Duration,
-    socket: Option<&Socket>,
-) -> Result<Waited, Failure> {
-    let _place = shared
+    socket: Option<&ClientSocket>,
+) -> Result<KeyWaitResult, RequestError> {
+    let _place = state
         .waiters
         .places
         .try_acquire()
-        .map_err(|_| Failure::unavailable("too many requests wait; try again later"))?;
-    let status = shared.server.status()?;
+        .map_err(|_| RequestError::unavailable("too many requests wait; try again later"))?;
+    let status = state.server.status()?;
     if !status.configuration.is_member(status.id) {
         // A removed server must not keep the client waiting.
-        shared.read(key, level).await?;
+        state.read(key, level).await?;
     }
 
     let end = async {
@@ -106,24 +106,24 @@ pub(super) async fn next_change(
             None => sleep(wait).await,
         }
     };
-    let mut stop = shared.waiters.stop.subscribe();
+    let mut stop = state.waiters.stop.subscribe();
     tokio::select! {
         biased;
-        waited = watch_key(shared, key, (after, level), end) => waited,
+        waited = watch_key(state, key, (after, level), end) => waited,
         _ = stop.wait_for(|is_stopping| *is_stopping) => {
-            Err(Failure::unavailable("the server is stopping; ask another one"))
+            Err(RequestError::unavailable("the server is stopping; ask another one"))
         }
-        failure = loss_of_contact(shared, level) => Err(failure),
+        failure = loss_of_contact(state, level) => Err(failure),
     }
 }
 
 /// Waits until two reads in a row have failed. A single one can fail in any election.
-async fn loss_of_contact(shared: &Shared, level: ReadLevel) -> Failure {
-    let election_timeout = Duration::from_millis(shared.policy.election_timeout_ms.unwrap_or(1000));
+async fn loss_of_contact(state: &HandlerState, level: ReadLevel) -> RequestError {
+    let election_timeout = Duration::from_millis(state.policy.election_timeout_ms.unwrap_or(1000));
     let mut has_failed = false;
     loop {
         sleep(election_timeout).await;
-        match shared.query(Bytes::new(), level).await {
+        match state.query(Bytes::new(), level).await {
             Err(failure) if has_failed => return failure,
             read => has_failed = read.is_err(),
         }
@@ -131,22 +131,22 @@ async fn loss_of_contact(shared: &Shared, level: ReadLevel) -> Failure {
 }
 
 async fn watch_key(
-    shared: &Shared,
+    state: &HandlerState,
     key: &Bytes,
     (after, level): (LogIndex, ReadLevel),
     end: impl Future<Output = ()>,
-) -> Result<Waited, Failure> {
+) -> Result<KeyWaitResult, RequestError> {
     let mut end = pin!(end);
     let mut existed = false;
     let mut is_over = false;
     let mut is_unreached = false;
     loop {
-        let changed = shared.waiters.buckets[bucket_of(key)].notified();
-        let (applied, value) = shared
+        let changed = state.waiters.buckets[bucket_of(key)].notified();
+        let (applied, value) = state
             .read(key, if is_over { level } else { ReadLevel::Local })
             .await?;
         if applied < after && !is_unreached {
-            is_unreached = is_beyond_cluster(shared, after, level).await;
+            is_unreached = is_beyond_cluster(state, after, level).await;
         }
         let is_missing = value.is_none();
 
@@ -157,16 +157,16 @@ async fn watch_key(
             // The client has seen a later state than this one.
             _ if applied < after => {}
             Some(value) if is_seen(value.written) => existed = true,
-            None if !existed && !may_be_deleted(shared, key, after).await? => {}
-            value => return Ok(Waited::Changed(applied, value)),
+            None if !existed && !may_be_deleted(state, key, after).await? => {}
+            value => return Ok(KeyWaitResult::Changed(applied, value)),
         }
         if is_over {
             // The client may have waited for a future index, or may have its index from an earlier cluster.
             // In the second case it needs today's value, which a wait after index 0 gets at once.
             return Ok(match (is_unreached, is_missing) {
-                (true, true) => Waited::Changed(applied, None),
-                (true, false) => Waited::Unchanged(LogIndex::GENESIS),
-                (false, _) => Waited::Unchanged(applied.max(after)),
+                (true, true) => KeyWaitResult::Changed(applied, None),
+                (true, false) => KeyWaitResult::Unchanged(LogIndex::GENESIS),
+                (false, _) => KeyWaitResult::Unchanged(applied.max(after)),
             });
         }
         is_over = tokio::select! {
@@ -178,25 +178,25 @@ async fn watch_key(
 }
 
 /// True if the leader confirms that no server of this cluster can have told a client this index.
-async fn is_beyond_cluster(shared: &Shared, index: LogIndex, level: ReadLevel) -> bool {
+async fn is_beyond_cluster(state: &HandlerState, index: LogIndex, level: ReadLevel) -> bool {
     if matches!(level, ReadLevel::Local) {
         return false;
     }
-    let read = shared.query(Bytes::new(), level).await;
+    let read = state.query(Bytes::new(), level).await;
     read.is_ok_and(|read| read.applied < index)
 }
 
 /// If the server does not know, the client must look again. After index 0, it has seen no value.
-async fn may_be_deleted(shared: &Shared, key: &Bytes, after: LogIndex) -> Result<bool, Failure> {
+async fn may_be_deleted(state: &HandlerState, key: &Bytes, after: LogIndex) -> Result<bool, RequestError> {
     Ok(
-        match shared
-            .ask(Question::Deletion(key.to_vec()), ReadLevel::Local)
+        match state
+            .ask(StoreQuestion::Deletion(key.to_vec()), ReadLevel::Local)
             .await?
             .1
         {
-            Deletion::At(index) => index > after,
-            Deletion::NotAfter { forgotten, restored } => {
-                let unknown = forgotten.max(restored.min(shared.server.status()?.snapshot));
+            LastDeletion::At(index) => index > after,
+            LastDeletion::NotAfter { forgotten, restored } => {
+                let unknown = forgotten.max(restored.min(state.server.status()?.snapshot));
                 LogIndex::GENESIS < after && after < unknown
             }
         },

@@ -9,37 +9,37 @@ use raft_consensus::types::{Entry, LogIndex, LogIndexMap, LogPosition, Payload, 
 use super::outline::Outline;
 
 /// Hash of a log up to an entry. `None` if the entry was never seen, because a log began after it.
-type Digest = Option<u64>;
+type LogDigest = Option<u64>;
 
 /// All entries that were ever in a log, by index and term.
 ///
 /// The hash of an entry includes all entries before it. So checking Log Matching needs only one
 /// comparison per entry. Clones share most of the memory.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Archive {
-    by_term: BTreeMap<Term, LogIndexMap<Digest>>,
+pub(super) struct EntryArchive {
+    by_term: BTreeMap<Term, LogIndexMap<LogDigest>>,
 }
 
 /// Result of comparing an entry with the known one at its index and term.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Fit {
+pub(super) enum EntryComparison {
     /// The entries are equal, or none was known.
     Same,
     /// The entries or their predecessors differ.
     Different,
 }
 
-impl Archive {
+impl EntryArchive {
     /// Adds the entry after `previous`, or compares it with the known one.
-    pub(super) fn add(&mut self, previous: LogPosition, entry: &Entry) -> Fit {
+    pub(super) fn add(&mut self, previous: LogPosition, entry: &Entry) -> EntryComparison {
         let index = previous.index.next();
         let own = self.digest(previous, (entry.term, &entry.payload));
         let of_term = self.by_term.entry(entry.term).or_default();
         if let Some(known) = of_term.get(index) {
-            return known.map_or(Fit::Same, |known| fit(known, own));
+            return known.map_or(EntryComparison::Same, |known| fit(known, own));
         }
         of_term.insert_if_absent(index, || Some(own));
-        Fit::Same
+        EntryComparison::Same
     }
 
     /// Records the entry after which a log begins. If it was never seen, every later comparison
@@ -53,11 +53,11 @@ impl Archive {
 
     /// Compares the entry after `previous` with the known one. An unknown entry counts as
     /// different.
-    pub(super) fn compare(&self, previous: LogPosition, entry: (Term, &Payload)) -> Fit {
+    pub(super) fn compare(&self, previous: LogPosition, entry: (Term, &Payload)) -> EntryComparison {
         match self.find(LogPosition::new(previous.index.next(), entry.0)) {
             Some(Some(known)) => fit(known, self.digest(previous, entry)),
-            Some(None) => Fit::Same,
-            None => Fit::Different,
+            Some(None) => EntryComparison::Same,
+            None => EntryComparison::Different,
         }
     }
 
@@ -69,24 +69,28 @@ impl Archive {
         hasher.finish()
     }
 
-    fn find(&self, position: LogPosition) -> Option<Digest> {
+    fn find(&self, position: LogPosition) -> Option<LogDigest> {
         self.by_term.get(&position.term)?.get(position.index).copied()
     }
 }
 
-fn fit(known: u64, own: u64) -> Fit {
-    if known == own { Fit::Same } else { Fit::Different }
+fn fit(known: u64, own: u64) -> EntryComparison {
+    if known == own {
+        EntryComparison::Same
+    } else {
+        EntryComparison::Different
+    }
 }
 
 /// The committed entries, as the first server committed them.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Committed {
+pub(super) struct CommittedEntries {
     log: Outline,
     /// Term in which entries were committed, with the first index of that range.
     committed_in: Vec<(LogIndex, Term)>,
 }
 
-impl Committed {
+impl CommittedEntries {
     pub(super) fn log(&self) -> &Outline {
         &self.log
     }

@@ -13,11 +13,11 @@ use raft_consensus::types::{
 };
 
 use super::Checker;
-use super::archive::Fit;
-use super::beginning::Beginning;
+use super::archive::EntryComparison;
+use super::beginning::ObservationStart;
 use super::fact::{Ballot, Base, Found};
 use super::outline::Outline;
-use super::server::Server;
+use super::server::ObservedServer;
 use super::violation::{Property, Violation};
 
 /// Starts and restarts.
@@ -39,7 +39,7 @@ impl Checker {
         self.record_log(node, base.position, log);
         let snapshot = base.snapshot.map(|snapshot| snapshot.last.index);
         let snapshot = snapshot.unwrap_or_default();
-        let mut server = Server::started(ballot, outline, highest_sent_term, snapshot);
+        let mut server = ObservedServer::started(ballot, outline, highest_sent_term, snapshot);
         server.acknowledged = acknowledged;
         self.servers.insert(node, server);
         self.note_vote(node, ballot);
@@ -52,7 +52,7 @@ impl Checker {
 
     #[cold]
     pub(super) fn on_found(&mut self, found: &Found<'_>) {
-        let server = Server::found(found, &self.covered_log(found.base.position));
+        let server = ObservedServer::found(found, &self.covered_log(found.base.position));
         self.check_terms_of_log(found.node, found.ballot, &server.log);
         self.note_base(found.node, found.base);
         self.record_log(found.node, found.base.position, found.log);
@@ -64,7 +64,7 @@ impl Checker {
         self.commit_through(found.node, found.commit, CommitSource::Loaded);
     }
 
-    fn check_recovered_ballot(&mut self, node: NodeId, before: &Server, recovered: Ballot) {
+    fn check_recovered_ballot(&mut self, node: NodeId, before: &ObservedServer, recovered: Ballot) {
         if recovered.term < before.highest_sent_term {
             let detail = format!(
                 "{node} restarted in term {}, but it had sent messages in term {}",
@@ -101,7 +101,7 @@ impl Checker {
         }
     }
 
-    fn check_recovered_log(&mut self, node: NodeId, before: &Server, recovered: &Outline) {
+    fn check_recovered_log(&mut self, node: NodeId, before: &ObservedServer, recovered: &Outline) {
         let Some(safe) = before.safe_from_restart() else {
             return;
         };
@@ -156,7 +156,7 @@ impl Checker {
             self.report(violation.and(first).in_term(term));
         }
         self.server(node).lead(term);
-        if let Beginning::AtSave(loaded) = &mut self.beginning {
+        if let ObservationStart::AtSave(loaded) = &mut self.beginning {
             loaded.note_leader(term, self.servers[&node].log.last_index());
         }
 
@@ -225,7 +225,7 @@ impl Checker {
         if through <= self.committed.last_index() {
             return;
         }
-        let Server { log, ballot, .. } = &self.servers[&node];
+        let ObservedServer { log, ballot, .. } = &self.servers[&node];
         let term = ballot.term;
         if source == CommitSource::Observed {
             let left = self.left_in_this_step(node, log);
@@ -238,7 +238,7 @@ impl Checker {
         self.committed.extend(&self.servers[&node].log, through, term);
         // Usually no server leads a later term while a leader commits.
         let leads_later =
-            |(id, server): (&NodeId, &Server)| Some((*id, server.leads.filter(|led| *led > term)?));
+            |(id, server): (&NodeId, &ObservedServer)| Some((*id, server.leads.filter(|led| *led > term)?));
         let leaders: Vec<_> = self.servers.iter().filter_map(leads_later).collect();
         for (leader, led) in leaders {
             self.check_completeness(leader, led);
@@ -379,7 +379,7 @@ impl Checker {
             return;
         }
         let is_same_term = committed.term_at(index) == Some(term);
-        if !is_same_term || self.archive.compare(previous, (term, payload)) == Fit::Different {
+        if !is_same_term || self.archive.compare(previous, (term, payload)) == EntryComparison::Different {
             let detail = format!("{node} applied a different entry at {index} than the committed one");
             let violation = Violation::new(Property::StateMachineSafety, node, detail);
             self.report(violation.at(index).in_term(term));

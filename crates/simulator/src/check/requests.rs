@@ -15,7 +15,7 @@ use super::violation::{Property, Violation};
 /// counted together.
 #[derive(Clone, Debug, Default)]
 pub(super) struct RequestLedger {
-    commands: BTreeMap<Bytes, Requests>,
+    commands: BTreeMap<Bytes, RequestCounts>,
     /// Commands of the requests that were not refused.
     open: BTreeMap<ProposalId, Bytes>,
     /// Last index that was counted. Every server applies each entry, but it counts only once.
@@ -24,7 +24,7 @@ pub(super) struct RequestLedger {
 
 /// Number of requests with the same command.
 #[derive(Clone, Copy, Debug, Default)]
-struct Requests {
+struct RequestCounts {
     sent: u64,
     refused: u64,
     /// Number of executions.
@@ -33,7 +33,7 @@ struct Requests {
     last: LogIndex,
 }
 
-impl Requests {
+impl RequestCounts {
     fn is_possible(self) -> bool {
         self.applied + self.refused <= self.sent
     }
@@ -54,10 +54,10 @@ impl Checker {
         let Some(command) = self.requests.open.remove(&request) else {
             return;
         };
-        let requests = self.requests.commands.entry(command.clone()).or_default();
-        requests.refused += 1;
-        let requests = *requests;
-        self.check_requests(node, &command, requests);
+        let counts = self.requests.commands.entry(command.clone()).or_default();
+        counts.refused += 1;
+        let counts = *counts;
+        self.check_requests(node, &command, counts);
     }
 
     /// Counts an execution. A command of a session can be in the log several times, but is executed
@@ -68,25 +68,25 @@ impl Checker {
         }
         self.requests.counted = index;
         if self.has_seen_request(index)
-            && let Some(requests) = self.requests.commands.get_mut(command)
+            && let Some(counts) = self.requests.commands.get_mut(command)
         {
-            (requests.applied, requests.last) = (requests.applied + 1, index);
-            let requests = *requests;
-            self.check_requests(node, command, requests);
+            (counts.applied, counts.last) = (counts.applied + 1, index);
+            let counts = *counts;
+            self.check_requests(node, command, counts);
         }
     }
 
     /// Checks the numbers of a command.
-    fn check_requests(&mut self, node: NodeId, command: &Bytes, requests: Requests) {
-        if requests.is_possible() {
+    fn check_requests(&mut self, node: NodeId, command: &Bytes, counts: RequestCounts) {
+        if counts.is_possible() {
             return;
         }
-        let Requests {
+        let RequestCounts {
             sent,
             refused,
             applied,
             last,
-        } = requests;
+        } = counts;
         let detail = format!(
             "`{}` was applied {applied} times, the last time at {last}; clients sent it {sent} times, and {refused} of these requests were refused",
             command.escape_ascii()

@@ -10,13 +10,13 @@ use super::outline::Outline;
 
 /// A server, as known from outside.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Server {
+pub(super) struct ObservedServer {
     /// Term and vote.
     pub(super) ballot: Ballot,
     /// Log in memory.
     pub(super) log: Outline,
     /// The durable part of its state.
-    pub(super) disk: Disk,
+    pub(super) disk: DurableState,
     /// Term of its leadership, if it is the leader.
     pub(super) leads: Option<Term>,
     /// Commit index.
@@ -39,7 +39,7 @@ pub(super) struct Server {
 
 /// The durable state of a server.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Disk {
+pub(super) struct DurableState {
     /// Term and vote. `None` if a save does not contain them.
     pub(super) ballot: Option<Ballot>,
     /// Log on disk.
@@ -50,7 +50,7 @@ pub(super) struct Disk {
 #[derive(Clone, Debug)]
 struct PendingWrite {
     sequence: WriteSequence,
-    removals: Removals,
+    removals: WriteRemovals,
     append: SmallVec<[Term; 2]>,
     /// True if it installs a snapshot, and is from a save. That lacks the entries of the writes before it.
     hides_earlier_writes: bool,
@@ -58,7 +58,7 @@ struct PendingWrite {
 
 /// The part of a write that removes or replaces data.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Removals {
+pub(super) struct WriteRemovals {
     /// New term and vote.
     pub(super) ballot: Option<Ballot>,
     /// Last entry removed from the beginning of the log, and the log that the snapshot covers.
@@ -67,7 +67,7 @@ pub(super) struct Removals {
     pub(super) truncate: Option<LogIndex>,
 }
 
-impl Removals {
+impl WriteRemovals {
     /// Applies the write to a log. Entries that a snapshot covers stay known.
     fn apply(&self, log: &mut Outline) {
         if let Some(compacted) = &self.compact
@@ -97,7 +97,7 @@ impl Removals {
     }
 }
 
-impl Server {
+impl ObservedServer {
     /// Creates a server that has started from this disk. `highest_sent_term` comes from its earlier
     /// messages. `snapshot` is the last entry that its snapshot covers.
     pub(super) fn started(ballot: Ballot, log: Outline, highest_sent_term: Term, snapshot: LogIndex) -> Self {
@@ -107,7 +107,7 @@ impl Server {
             applied: snapshot,
             snapshot,
             highest_sent_term,
-            disk: Disk {
+            disk: DurableState {
                 ballot: Some(ballot),
                 log: log.clone(),
             },
@@ -131,10 +131,10 @@ impl Server {
             reached = reached.max(last);
             PendingWrite {
                 sequence,
-                removals: Removals {
+                removals: WriteRemovals {
                     ballot: (found.ballot_write == Some(sequence)).then_some(found.ballot),
                     compact: installs.then(|| Box::new((base, before.clone()))),
-                    ..Removals::default()
+                    ..WriteRemovals::default()
                 },
                 append: log.terms(first, last).collect(),
                 hides_earlier_writes: installs,
@@ -143,7 +143,7 @@ impl Server {
         let under_way = under_way.collect();
         Self {
             ballot: found.ballot,
-            disk: Disk {
+            disk: DurableState {
                 ballot: on_disk,
                 log: log.through(found.on_disk),
             },
@@ -161,7 +161,7 @@ impl Server {
     }
 
     /// Adds a pending write, without its new entries. The memory changes at once.
-    pub(super) fn write(&mut self, sequence: WriteSequence, removals: Removals) {
+    pub(super) fn write(&mut self, sequence: WriteSequence, removals: WriteRemovals) {
         if let Some(ballot) = removals.ballot {
             self.ballot = ballot;
         }

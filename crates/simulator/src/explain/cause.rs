@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use raft_consensus::types::{LogPosition, NodeId, Term, VirtualTime};
 
-use super::faults::reach::Way;
+use super::faults::reach::LostDirection;
 use crate::check::Property;
 
 /// The violations that a client can notice, each with its harm. The others are steps on the way to them.
@@ -45,20 +45,20 @@ pub fn harm_of(property: Property) -> Option<&'static str> {
 
 /// The identity of a line of the Story: the position of its event in the trace.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct LineId(pub u64);
+pub struct StoryLineId(pub u64);
 
 /// The cause of a line of the Story.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Cause {
+pub struct LineCause {
     /// The earlier lines that led to it. The main cause is first.
-    pub after: Vec<LineId>,
+    pub after: Vec<StoryLineId>,
     /// The facts that those lines don't tell.
-    pub reason: Option<Box<Reason>>,
+    pub reason: Option<Box<EventReason>>,
 }
 
-impl Cause {
+impl LineCause {
     /// Creates a cause from the lines that are known.
-    pub(crate) fn after(lines: impl IntoIterator<Item = Option<LineId>>) -> Self {
+    pub(crate) fn after(lines: impl IntoIterator<Item = Option<StoryLineId>>) -> Self {
         let mut after = Vec::new();
         for line in lines.into_iter().flatten() {
             if !after.contains(&line) {
@@ -68,15 +68,15 @@ impl Cause {
         Self { after, reason: None }
     }
 
-    pub(crate) fn because(self, reason: Reason) -> Self {
+    pub(crate) fn because(self, reason: EventReason) -> Self {
         let reason = Some(Box::new(reason));
         Self { reason, ..self }
     }
 
     /// Returns why an election timer has expired, if that is the event.
-    pub fn timeout(&self) -> Option<&Timeout> {
+    pub fn timeout(&self) -> Option<&TimeoutReasons> {
         match self.reason.as_deref() {
-            Some(Reason::Timeout(timeout)) => Some(timeout),
+            Some(EventReason::Timeout(timeout)) => Some(timeout),
             _ => None,
         }
     }
@@ -84,33 +84,33 @@ impl Cause {
 
 /// The facts that decided an event.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Reason {
+pub enum EventReason {
     /// An election timer has expired.
-    Timeout(Timeout),
+    Timeout(TimeoutReasons),
     /// A server refuses a request, with these words.
     Refusal(String),
     /// A leader steps down for a term that only this removed server has asked for.
     Outsider(NodeId),
     /// A guarantee is violated.
-    Violation(Violation),
+    Violation(ExplainedViolation),
 }
 
 /// The reasons for which an election timer has expired. Each is `None` if it is unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Timeout {
+pub struct TimeoutReasons {
     /// The length of the timer.
     pub waited: Option<Duration>,
     /// Why no leader has restarted the timer. `None` also if the server's term has no leader.
-    pub silence: Option<Silence>,
+    pub silence: Option<LeaderSilence>,
     /// Why the election before this one had no winner.
-    pub failure: Option<Failure>,
+    pub failure: Option<ElectionFailure>,
     /// The line of the fault that has decided that failure.
-    pub obstacle: Option<LineId>,
+    pub obstacle: Option<StoryLineId>,
 }
 
 /// Why a server has not heard from a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Silence {
+pub enum LeaderSilence {
     /// The cluster has never had one.
     NoLeaderYet,
     /// A command has ended the timer early.
@@ -143,16 +143,16 @@ pub enum Silence {
 
 /// Why a candidate has not won.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Failure {
+pub struct ElectionFailure {
     /// The server.
     pub candidate: NodeId,
     /// Its obstacle.
-    pub kind: FailureKind,
+    pub kind: ElectionFailureKind,
 }
 
 /// The obstacle of a candidate. A kind is to blame only if the earlier kinds have left a majority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum FailureKind {
+pub enum ElectionFailureKind {
     /// It is down or frozen.
     Stopped,
     /// It can exchange messages with no majority.
@@ -162,7 +162,7 @@ pub enum FailureKind {
         /// All its voters.
         voters: usize,
         /// The direction that fails.
-        way: Way,
+        direction: LostDirection,
     },
     /// The same was true when it asked, but no longer is.
     WasCutOff,
@@ -192,7 +192,7 @@ pub enum FailureKind {
 
 /// A violated guarantee.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Violation {
+pub struct ExplainedViolation {
     /// The time at which the checks have noticed it.
     pub at: VirtualTime,
     /// The property, if it is one of ours.
@@ -204,14 +204,14 @@ pub struct Violation {
     /// The name of the rule that was off.
     pub rule: Option<&'static str>,
     /// The step in which that mattered.
-    pub misstep: Option<Misstep>,
+    pub unsafe_step: Option<UnsafeStep>,
     /// The line of that step, or else the latest one that quotes the rule.
-    pub line: Option<LineId>,
+    pub line: Option<StoryLineId>,
     /// True if a rule is off, and no client can notice this yet.
     pub is_side_effect: bool,
 }
 
-impl Violation {
+impl ExplainedViolation {
     /// Returns what a client can notice of it.
     pub fn harm(&self) -> Option<&'static str> {
         harm_of(self.property?)
@@ -220,7 +220,7 @@ impl Violation {
 
 /// A step that a rule would have prevented.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Misstep {
+pub enum UnsafeStep {
     /// A server has voted twice in a term.
     TwoVotes {
         /// The server.

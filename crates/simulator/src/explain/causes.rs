@@ -13,59 +13,59 @@ use raft_consensus::types::{
 use raft_consensus::{ChangeCause, Event, RoleName, Rule};
 use raft_server::node::ClientAnswer;
 
-use self::elections::Unrest;
-use self::violations::Missteps;
-use super::meaning::{Ask, Fact};
-use super::memory::Memory;
-use super::memory::traffic::Setback;
-use super::words::rerouting::refusal;
-use crate::explain::cause::{Cause, LineId, Reason};
-use crate::explain::faults::{FaultKind, Faults};
+use self::elections::ElectionTriggers;
+use self::violations::UnsafeSteps;
+use super::line_facts::{RequestContent, StoryEvent};
+use super::memory::NarratorMemory;
+use super::memory::traffic::DeliveryIncident;
+use super::words::forwarding::refusal;
+use crate::explain::cause::{EventReason, LineCause, StoryLineId};
+use crate::explain::faults::{FaultHistory, FaultKind};
 use crate::explain::story::StoryLine;
-use crate::playground::names::{Name, Names};
-use crate::playground::{Command, Record, Snapshot, Stop, TraceEvent};
+use crate::playground::names::{ServerName, ServerNames};
+use crate::playground::{ClusterView, Command, Record, Stop, TraceEvent};
 
 /// Maximum number of remembered requests of one kind.
 const REQUESTS_KEPT: usize = 16;
 
 /// The line of a record.
 #[derive(Clone, Copy)]
-pub(super) struct Line<'a> {
+pub(super) struct RecordLine<'a> {
     pub(super) words: &'a StoryLine,
-    pub(super) fact: &'a Fact,
+    pub(super) event: &'a StoryEvent,
     /// The rule that it quotes.
     pub(super) rule: Option<Rule>,
 }
 
 /// Everything that the search for a cause may read.
 #[derive(Clone, Copy)]
-struct Context<'a> {
-    memory: &'a Memory,
-    faults: &'a Faults,
-    commands: &'a Commands,
+struct CauseContext<'a> {
+    memory: &'a NarratorMemory,
+    faults: &'a FaultHistory,
+    commands: &'a DelayedCommandLines,
     at: VirtualTime,
     /// The position of the record. A cause names it only if it has a line.
-    line: LineId,
+    line: StoryLineId,
 }
 
-impl<'a> Context<'a> {
-    fn of(record: &Record, memory: &'a Memory, commands: &'a Commands) -> Self {
+impl<'a> CauseContext<'a> {
+    fn of(record: &Record, memory: &'a NarratorMemory, commands: &'a DelayedCommandLines) -> Self {
         Self {
             memory,
             faults: &memory.faults,
             commands,
             at: record.at,
-            line: LineId(record.ordinal),
+            line: StoryLineId(record.ordinal),
         }
     }
 
     /// Returns the line of a candidate's latest attempt.
-    fn campaign(self, candidate: NodeId) -> Option<LineId> {
+    fn campaign(self, candidate: NodeId) -> Option<StoryLineId> {
         self.memory.elections.latest(candidate)?.start
     }
 
     /// Returns the fault that keeps a follower from answering, or has hit a message since its last answer.
-    fn obstacle(self, leader: NodeId, follower: NodeId) -> Option<LineId> {
+    fn obstacle(self, leader: NodeId, follower: NodeId) -> Option<StoryLineId> {
         let mut blocking = self
             .faults
             .blocking(leader, follower)
@@ -85,14 +85,14 @@ impl<'a> Context<'a> {
     }
 
     /// Returns the fault that has lost entries which a follower still lacks, and the end of that fault.
-    fn gap(self, follower: NodeId) -> [Option<LineId>; 2] {
+    fn gap(self, follower: NodeId) -> [Option<StoryLineId>; 2] {
         let last = self.memory.node(follower).last_position();
         let gaps = self.memory.traffic.gaps.iter().filter(|((_, to), gap)| {
             *to == follower && gap.first > LogIndex::GENESIS && LogPosition::new(gap.last, gap.term) > last
         });
         let origin = gaps
-            .max_by_key(|(_, gap)| gap.setback.at)
-            .and_then(|(_, gap)| gap.setback.origin);
+            .max_by_key(|(_, gap)| gap.incident.at)
+            .and_then(|(_, gap)| gap.incident.origin);
 
         let mut ended = origin.into_iter().flat_map(|line| self.faults.ended_after(line));
         [
@@ -106,24 +106,24 @@ impl<'a> Context<'a> {
 
 /// The lines of the latest commands that act later.
 #[derive(Clone, Debug, Default)]
-struct Commands {
-    last: Option<(VirtualTime, LineId, Command)>,
-    transfer: Option<LineId>,
+struct DelayedCommandLines {
+    last: Option<(VirtualTime, StoryLineId, Command)>,
+    transfer: Option<StoryLineId>,
 
-    snapshots: Option<LineId>,
-    check_quorum: Option<LineId>,
-    changes: BTreeMap<ProposalId, LineId>,
+    snapshots: Option<StoryLineId>,
+    check_quorum: Option<StoryLineId>,
+    changes: BTreeMap<ProposalId, StoryLineId>,
 }
 
-impl Commands {
+impl DelayedCommandLines {
     /// Returns the line of the last command, if it was given at this time and fits.
-    fn just_given(&self, now: VirtualTime, fits: impl Fn(&Command) -> bool) -> Option<LineId> {
+    fn just_given(&self, now: VirtualTime, fits: impl Fn(&Command) -> bool) -> Option<StoryLineId> {
         let (at, line, command) = self.last.as_ref()?;
         (*at == now && fits(command)).then_some(*line)
     }
 
     fn note(&mut self, record: &Record, command: &Command) {
-        let line = Some(LineId(record.ordinal));
+        let line = Some(StoryLineId(record.ordinal));
         match command {
             Command::Via { command, .. } => return self.note(record, command),
             Command::Transfer(_) => self.transfer = line,
@@ -132,26 +132,26 @@ impl Commands {
             Command::CheckQuorum(_) | Command::Lease(_) => self.check_quorum = line,
             _ => {}
         }
-        self.last = Some((record.at, LineId(record.ordinal), command.clone()));
+        self.last = Some((record.at, StoryLineId(record.ordinal), command.clone()));
     }
 }
 
 /// The earlier events that can still become causes. Its size does not grow with the time of the run.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Causes {
-    commands: Commands,
-    unrest: Unrest,
-    missteps: Missteps,
+pub(super) struct CauseTracker {
+    commands: DelayedCommandLines,
+    triggers: ElectionTriggers,
+    unsafe_steps: UnsafeSteps,
     /// The line of the latest entry that has changed the members.
-    members: Option<LineId>,
+    members: Option<StoryLineId>,
     /// The latest forwarded requests for which a server has stopped to wait, each with the leader.
     given_up: BTreeMap<ProposalId, NodeId>,
 }
 
-impl Causes {
-    pub(super) fn of(snapshot: &Snapshot) -> Self {
+impl CauseTracker {
+    pub(super) fn of(cluster: &ClusterView) -> Self {
         Self {
-            unrest: Unrest::of(snapshot),
+            triggers: ElectionTriggers::of(cluster),
             ..Self::default()
         }
     }
@@ -165,43 +165,43 @@ impl Causes {
     pub(super) fn note(
         &mut self,
         record: &Record,
-        line: Option<Line<'_>>,
-        memory: &Memory,
-        names: &Names,
-    ) -> Cause {
+        line: Option<RecordLine<'_>>,
+        memory: &NarratorMemory,
+        names: &ServerNames,
+    ) -> LineCause {
         if let TraceEvent::Commanded(command) = &record.what {
             self.commands.note(record, command);
         }
         if let Some(line) = line {
-            self.missteps.note_line(line, memory);
-            self.note_change(record, line.fact);
+            self.unsafe_steps.note_line(line, memory);
+            self.note_change(record, line.event);
         }
 
-        let cx = Context::of(record, memory, &self.commands);
-        if let Some((envelope, setback)) = Setback::of(record, cx.faults) {
-            self.unrest.note_setback(envelope, setback);
+        let cx = CauseContext::of(record, memory, &self.commands);
+        if let Some((envelope, incident)) = DeliveryIncident::of(record, cx.faults) {
+            self.triggers.note_setback(envelope, incident);
             if matches!(record.what, TraceEvent::Lost { .. }) {
-                return Cause::after([setback.origin]);
+                return LineCause::after([incident.origin]);
             }
         }
 
         let by_command = || self.commands.just_given(record.at, |_| true);
         match (&record.what, line) {
-            (TraceEvent::Delivered { envelope, .. }, _) => self.unrest.note_delivery(cx, envelope),
+            (TraceEvent::Delivered { envelope, .. }, _) => self.triggers.note_delivery(cx, envelope),
 
             (TraceEvent::Started { node, .. }, _) => {
-                self.unrest.note_start(cx, *node);
-                return Cause::after([by_command()]);
+                self.triggers.note_start(cx, *node);
+                return LineCause::after([by_command()]);
             }
             (TraceEvent::Stopped { node, how }, _) => {
-                self.unrest.note_stop(cx, *node);
+                self.triggers.note_stop(cx, *node);
                 let disk = cx.faults.find(&FaultKind::BrokenDisk(*node));
                 let disk = disk.filter(|_| matches!(how, Stop::Failed { .. }));
-                return Cause::after([disk.and_then(|fault| fault.origin), by_command()]);
+                return LineCause::after([disk.and_then(|fault| fault.origin), by_command()]);
             }
             (TraceEvent::Node { node, event }, _) => {
-                self.missteps.note_event(cx, *node, event);
-                let of_election = self.unrest.note_event(cx, *node, event);
+                self.unsafe_steps.note_event(cx, *node, event);
+                let of_election = self.triggers.note_event(cx, *node, event);
                 return of_election.unwrap_or_else(|| self.of_event(record, memory, *node, event));
             }
             (
@@ -220,27 +220,27 @@ impl Causes {
                         names.of(*node),
                         names.of(leader)
                     );
-                    let setback = memory.traffic.forwards.get(proposal).copied().flatten();
-                    return Cause::after([setback.and_then(|own| own.origin)])
-                        .because(Reason::Refusal(words));
+                    let incident = memory.traffic.forwards.get(proposal).copied().flatten();
+                    return LineCause::after([incident.and_then(|own| own.origin)])
+                        .because(EventReason::Refusal(words));
                 }
                 return self.of_answer(cx, names.of(*node), answer);
             }
             (TraceEvent::Violated { property, .. }, Some(line)) => {
-                return self.missteps.of_violation(cx, property, line.words);
+                return self.unsafe_steps.of_violation(cx, property, line.words);
             }
             _ => {}
         }
-        Cause::default()
+        LineCause::default()
     }
 
-    fn note_change(&mut self, record: &Record, fact: &Fact) {
-        if let Fact::Request {
+    fn note_change(&mut self, record: &Record, event: &StoryEvent) {
+        if let StoryEvent::Request {
             id,
-            ask: Ask::Members(_),
-        } = fact
+            content: RequestContent::Members(_),
+        } = event
         {
-            self.commands.changes.insert(*id, LineId(record.ordinal));
+            self.commands.changes.insert(*id, StoryLineId(record.ordinal));
             if self.commands.changes.len() > REQUESTS_KEPT {
                 self.commands.changes.pop_first();
             }
@@ -248,8 +248,14 @@ impl Causes {
     }
 
     /// Returns the cause of an event that is no part of an election.
-    fn of_event(&mut self, record: &Record, memory: &Memory, own: NodeId, event: &Event) -> Cause {
-        let cx = Context::of(record, memory, &self.commands);
+    fn of_event(
+        &mut self,
+        record: &Record,
+        memory: &NarratorMemory,
+        own: NodeId,
+        event: &Event,
+    ) -> LineCause {
+        let cx = CauseContext::of(record, memory, &self.commands);
         match event {
             Event::ConfigurationAppended {
                 before, after, cause, ..
@@ -258,38 +264,38 @@ impl Causes {
                     ChangeCause::Proposal(id) => self.commands.changes.get(id).copied(),
                     ChangeCause::LeaveJoint | ChangeCause::CaughtUp(_) => self.members,
                 };
-                self.members = Some(LineId(record.ordinal));
+                self.members = Some(StoryLineId(record.ordinal));
 
                 // A fault keeps a removed server from learning of its removal.
                 let removed = &before.members() - &after.members();
-                self.unrest.note_removal(&removed, LineId(record.ordinal));
+                self.triggers.note_removal(&removed, StoryLineId(record.ordinal));
                 let obstacles = removed.iter().map(|id| cx.obstacle(own, *id));
-                Cause::after([request].into_iter().chain(obstacles))
+                LineCause::after([request].into_iter().chain(obstacles))
             }
             Event::AnswerLost { id, leader } => {
                 self.given_up.insert(*id, *leader);
                 if self.given_up.len() > REQUESTS_KEPT {
                     self.given_up.pop_first();
                 }
-                Cause::default()
+                LineCause::default()
             }
-            Event::RemovedItself { .. } => Cause::after([self.members]),
+            Event::RemovedItself { .. } => LineCause::after([self.members]),
             Event::TransferAborted { target } => {
-                Cause::after([cx.obstacle(own, *target), self.commands.transfer])
+                LineCause::after([cx.obstacle(own, *target), self.commands.transfer])
             }
-            Event::SnapshotTaken { .. } => Cause::after([self.commands.snapshots]),
+            Event::SnapshotTaken { .. } => LineCause::after([self.commands.snapshots]),
             Event::SnapshotNeeded { follower, .. } => {
-                Cause::after(cx.gap(*follower).into_iter().chain([self.commands.snapshots]))
+                LineCause::after(cx.gap(*follower).into_iter().chain([self.commands.snapshots]))
             }
             Event::CheckFailed { .. } | Event::Truncated { .. } | Event::PieceReceived { .. } => {
-                Cause::after(cx.gap(own))
+                LineCause::after(cx.gap(own))
             }
-            _ => Cause::default(),
+            _ => LineCause::default(),
         }
     }
 
-    fn of_answer(&self, cx: Context<'_>, name: Name<'_>, answer: &ClientAnswer) -> Cause {
-        let Name { id: own, names } = name;
+    fn of_answer(&self, cx: CauseContext<'_>, name: ServerName<'_>, answer: &ClientAnswer) -> LineCause {
+        let ServerName { id: own, names } = name;
         let node = cx.memory.node(own);
 
         let (words, line) = match *answer {
@@ -304,7 +310,7 @@ impl Causes {
                     ),
                     None => (
                         format!("{name} knows of no leader"),
-                        self.unrest.why_no_leader(cx, own),
+                        self.triggers.why_no_leader(cx, own),
                     ),
                 }
             }
@@ -317,7 +323,7 @@ impl Causes {
             ),
             ClientAnswer::Refused(ProposalRefusal::NotAMember) => (
                 format!("{name} is no longer a member"),
-                self.unrest.removal_of(own),
+                self.triggers.removal_of(own),
             ),
             ClientAnswer::Refused(reason) => (refusal(names, reason), None),
             ClientAnswer::TransferRefused(reason) => (names.apply(&reason.to_string()), None),
@@ -325,7 +331,7 @@ impl Causes {
                 let line = match reason {
                     ChangeRefusal::UnderWay { .. } => self.members,
                     ChangeRefusal::Transferring { .. } => self.commands.transfer,
-                    ChangeRefusal::NotLeader { leader: None } => self.unrest.why_no_leader(cx, own),
+                    ChangeRefusal::NotLeader { leader: None } => self.triggers.why_no_leader(cx, own),
                     ChangeRefusal::NothingCommitted { term } => {
                         cx.memory.elections.win_of(term).and_then(|win| win.line)
                     }
@@ -336,8 +342,8 @@ impl Causes {
                 };
                 (names.apply(&reason.to_string()), line)
             }
-            _ => return Cause::default(),
+            _ => return LineCause::default(),
         };
-        Cause::after([line]).because(Reason::Refusal(words))
+        LineCause::after([line]).because(EventReason::Refusal(words))
     }
 }

@@ -8,14 +8,14 @@ use std::ops::RangeInclusive;
 use raft_consensus::types::{Envelope, LogIndex, LogPosition, Message, MessageKind, NodeId, Term};
 use raft_consensus::{Event, IgnoreReason, IgnoredInput, Rule, VoteRefusal};
 
-use super::memory::Memory;
+use super::memory::NarratorMemory;
 use crate::playground::TraceEvent;
 
 /// A decision of the server of a line.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Decision {
+pub enum ServerDecision {
     /// A follower has made the consistency check (§5.3).
-    Check(Check, Checked),
+    Check(ConsistencyCheck, ConsistencyResult),
     /// A server has refused a request of an earlier term (§5.1).
     StaleTerm {
         /// The sender of the request.
@@ -65,7 +65,7 @@ pub enum Decision {
 
 /// The two entries that the consistency check compares.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Check {
+pub struct ConsistencyCheck {
     /// The sender of the request.
     pub leader: NodeId,
     /// The request's `prevLogIndex` and `prevLogTerm`.
@@ -76,7 +76,7 @@ pub struct Check {
 
 /// The result of a consistency check.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Checked {
+pub enum ConsistencyResult {
     /// The follower refuses the request.
     Refused,
     /// It deletes these entries. The first one has this term.
@@ -90,7 +90,7 @@ pub enum Checked {
 }
 
 /// Returns the decision in a record. Like the texts, it reads the memory before that has noted the record.
-pub(super) fn of(memory: &Memory, what: &TraceEvent) -> Option<Decision> {
+pub(super) fn of(memory: &NarratorMemory, what: &TraceEvent) -> Option<ServerDecision> {
     let (id, event) = match what {
         TraceEvent::Node { node, event } => (node, event),
         TraceEvent::Delivered { envelope, .. } => return of_late_request(memory, envelope),
@@ -101,7 +101,7 @@ pub(super) fn of(memory: &Memory, what: &TraceEvent) -> Option<Decision> {
     let count = |entry: LogPosition, is_committed| {
         let mut holders = node.holders_of(*id, entry.index);
         holders.extend((!memory.keeps(Rule::LeaderCountsFlushedOnly)).then_some(*id));
-        Decision::Count {
+        ServerDecision::Count {
             entry,
             term: node.term,
             holders,
@@ -115,28 +115,32 @@ pub(super) fn of(memory: &Memory, what: &TraceEvent) -> Option<Decision> {
             previous,
             own,
             ..
-        } => Decision::Check(
-            Check {
+        } => ServerDecision::Check(
+            ConsistencyCheck {
                 leader,
                 previous,
                 own,
             },
-            Checked::Refused,
+            ConsistencyResult::Refused,
         ),
         Event::Truncated {
             from, through, own, ..
-        } => Decision::Check(node.passed_check()?, Checked::Deleted(from..=through, own)),
+        } => ServerDecision::Check(
+            node.passed_check()?,
+            ConsistencyResult::Deleted(from..=through, own),
+        ),
         Event::Stored { first, last, .. } => {
-            Decision::Check(node.passed_check()?, Checked::Appended(first..=last))
+            ServerDecision::Check(node.passed_check()?, ConsistencyResult::Appended(first..=last))
         }
-        Event::Flushed { through, .. } => {
-            Decision::Check(node.untold_check?, Checked::Saved(node.durable.next()..=through))
-        }
+        Event::Flushed { through, .. } => ServerDecision::Check(
+            node.untold_check?,
+            ConsistencyResult::Saved(node.durable.next()..=through),
+        ),
         Event::Backed {
             follower,
             rejected,
             next,
-        } => Decision::Retry {
+        } => ServerDecision::Retry {
             follower,
             next,
             hint: node.hint().filter(|_| next < rejected),
@@ -150,7 +154,7 @@ pub(super) fn of(memory: &Memory, what: &TraceEvent) -> Option<Decision> {
         | Event::VoteRefused {
             candidate,
             reason: VoteRefusal::LogBehind { theirs, own },
-        } => Decision::Vote {
+        } => ServerDecision::Vote {
             candidate,
             theirs,
             own,
@@ -159,7 +163,7 @@ pub(super) fn of(memory: &Memory, what: &TraceEvent) -> Option<Decision> {
         Event::VoteRefused {
             candidate,
             reason: VoteRefusal::AlreadyVoted { vote },
-        } => Decision::VoteGiven { candidate, vote },
+        } => ServerDecision::VoteGiven { candidate, vote },
 
         Event::VoteRefused {
             candidate: sender,
@@ -169,7 +173,7 @@ pub(super) fn of(memory: &Memory, what: &TraceEvent) -> Option<Decision> {
             from: Some(sender),
             what: IgnoredInput::Message(MessageKind::Append | MessageKind::Heartbeat),
             reason: IgnoreReason::StaleTerm { theirs, .. },
-        } => Decision::StaleTerm { sender, theirs },
+        } => ServerDecision::StaleTerm { sender, theirs },
 
         // The log of another implementation does not say which servers have an entry.
         Event::CommittedByCounting { through, copies, .. } if copies > 0 && !memory.are_disks_unknown => {
@@ -183,7 +187,7 @@ pub(super) fn of(memory: &Memory, what: &TraceEvent) -> Option<Decision> {
 
 /// Returns the decision about a request that ends before the follower's log. It changes nothing, so the
 /// algorithm has no event for it.
-pub(super) fn of_late_request(memory: &Memory, envelope: &Envelope) -> Option<Decision> {
+pub(super) fn of_late_request(memory: &NarratorMemory, envelope: &Envelope) -> Option<ServerDecision> {
     let Message::AppendEntries(request) = &envelope.message else {
         return None;
     };
@@ -192,11 +196,15 @@ pub(super) fn of_late_request(memory: &Memory, envelope: &Envelope) -> Option<De
 
     let is_late =
         envelope.term == node.term && own(last.index) == Some(last.term) && last.index < node.last_index();
-    let check = Check {
+    let check = ConsistencyCheck {
         leader: envelope.from,
         previous: request.previous,
         own: Some(request.previous.term),
     };
-    (is_late && memory.keeps(Rule::TruncateOnlyOnConflict) && !memory.are_disks_unknown)
-        .then(|| Decision::Check(check, Checked::Kept(last.index.next()..=node.last_index())))
+    (is_late && memory.keeps(Rule::TruncateOnlyOnConflict) && !memory.are_disks_unknown).then(|| {
+        ServerDecision::Check(
+            check,
+            ConsistencyResult::Kept(last.index.next()..=node.last_index()),
+        )
+    })
 }

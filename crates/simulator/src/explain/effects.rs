@@ -6,14 +6,14 @@ use raft_consensus::types::{Entries, Entry, LogIndex, Message, NodeId, Term, Vir
 use raft_consensus::{Event, RoleName};
 use raft_server::node::ClientAnswer;
 
-use super::election::{Election, Reply};
-use super::memory::Memory;
-use super::memory::traffic::{Mishap, Setback};
-use crate::playground::{MessageId, Record, Snapshot, Stop, TraceEvent};
+use super::election::{ElectionAttempt, VoterDecision};
+use super::memory::NarratorMemory;
+use super::memory::traffic::{DeliveryIncident, DeliveryProblem};
+use crate::playground::{ClusterView, MessageId, Record, Stop, TraceEvent};
 
 /// A change at one server.
 #[derive(Clone, Debug)]
-pub enum Effect {
+pub enum ServerEffect {
     /// As the leader, it appends the write of a client at this index.
     Written(LogIndex),
     /// It appends these entries of this leader.
@@ -31,29 +31,29 @@ pub enum Effect {
     Installed(NodeId),
     /// Its log is on disk up to this index. The same sync can have saved its vote for this candidate.
     Saved(LogIndex, Option<NodeId>),
-    /// A message to it has arrived, or has had this mishap.
-    Message(MessageId, Option<Mishap>),
+    /// A message to it has arrived, or has had this delivery problem.
+    Message(MessageId, Option<DeliveryProblem>),
     /// It stops, possibly while it saves its vote for this candidate.
     Stopped(Stop, Option<NodeId>),
     /// It confirms this entry to its client, after these followers have. `None` if it no longer leads.
     Confirmed(LogIndex, Entry, Option<Vec<NodeId>>),
     /// Its election has begun, has a new ballot, or is won.
-    Election(Election),
+    Election(ElectionAttempt),
     /// It stops to lead, because it has heard from this server of this term.
     SteppedDown(NodeId, Term),
 }
 
 /// Finds the effects of the records of a run.
 #[derive(Clone, Debug, Default)]
-pub struct Effects {
-    memory: Memory,
+pub struct EffectFinder {
+    memory: NarratorMemory,
 }
 
-impl Effects {
+impl EffectFinder {
     /// Begins with a running cluster.
-    pub fn of(snapshot: &Snapshot) -> Self {
+    pub fn of(cluster: &ClusterView) -> Self {
         Self {
-            memory: Memory::of(snapshot),
+            memory: NarratorMemory::of(cluster),
         }
     }
 
@@ -70,7 +70,7 @@ impl Effects {
     }
 
     /// Returns the effect of a record, with its server. Must be called for every record in order.
-    pub fn note(&mut self, record: &Record) -> Option<(NodeId, Effect)> {
+    pub fn note(&mut self, record: &Record) -> Option<(NodeId, ServerEffect)> {
         let (effect, attempt) = (self.effect_of(record), self.attempt_of(&record.what));
         self.memory.note(record);
 
@@ -82,7 +82,7 @@ impl Effects {
             .elections
             .latest(candidate)
             .filter(|own| own.term == term)?;
-        Some((candidate, Effect::Election(election.clone())))
+        Some((candidate, ServerEffect::Election(election.clone())))
     }
 
     /// Returns the candidate and the term of the election that an event changes.
@@ -91,7 +91,7 @@ impl Effects {
             TraceEvent::Node { node, event } => match event {
                 Event::ElectionStarted { term, .. } => return Some((*node, *term)),
                 Event::BecameLeader { tally, .. } => return Some((*node, tally.term)),
-                _ => Reply::of(event).and(self.memory.node(*node).received.as_ref())?,
+                _ => VoterDecision::of(event).and(self.memory.node(*node).received.as_ref())?,
             },
             TraceEvent::Lost { envelope, .. } => envelope,
             _ => return None,
@@ -99,21 +99,24 @@ impl Effects {
         matches!(request.message, Message::RequestVote(_)).then_some((request.from, request.term))
     }
 
-    fn effect_of(&self, record: &Record) -> Option<(NodeId, Effect)> {
+    fn effect_of(&self, record: &Record) -> Option<(NodeId, ServerEffect)> {
         let memory = &self.memory;
         Some(match record.what {
             TraceEvent::Node { node, ref event } => (node, self.of_event(node, event, record.at)?),
             TraceEvent::Delivered {
                 message,
                 ref envelope,
-            } => (envelope.to, Effect::Message(message, None)),
+            } => (envelope.to, ServerEffect::Message(message, None)),
             TraceEvent::Lost { message, .. } => {
-                let (envelope, setback) = Setback::of(record, &memory.faults)?;
-                (envelope.to, Effect::Message(message, Some(setback.mishap)))
+                let (envelope, incident) = DeliveryIncident::of(record, &memory.faults)?;
+                (
+                    envelope.to,
+                    ServerEffect::Message(message, Some(incident.problem)),
+                )
             }
             TraceEvent::Stopped { node, ref how } => (
                 node,
-                Effect::Stopped(how.clone(), self.unsaved_vote(node, record.at)),
+                ServerEffect::Stopped(how.clone(), self.unsaved_vote(node, record.at)),
             ),
             TraceEvent::Answered {
                 node,
@@ -127,7 +130,7 @@ impl Effects {
                     .filter(|id| *id != node);
                 (
                     node,
-                    Effect::Confirmed(
+                    ServerEffect::Confirmed(
                         index,
                         memory.entry(node, index)?.clone(),
                         (memory.node(node).role() == RoleName::Leader).then(|| followers.collect()),
@@ -138,21 +141,23 @@ impl Effects {
         })
     }
 
-    fn of_event(&self, own: NodeId, event: &Event, now: VirtualTime) -> Option<Effect> {
+    fn of_event(&self, own: NodeId, event: &Event, now: VirtualTime) -> Option<ServerEffect> {
         let node = self.memory.node(own);
         let carried = || Some(&node.request()?.1.entries);
         Some(match *event {
             Event::Proposed {
                 index,
                 proposal: Some(_),
-            } => Effect::Written(index),
-            Event::Stored { leader, first, .. } => Effect::Stored(leader, carried()?.starting_at(first)),
+            } => ServerEffect::Written(index),
+            Event::Stored { leader, first, .. } => {
+                ServerEffect::Stored(leader, carried()?.starting_at(first))
+            }
             Event::Truncated {
                 leader,
                 from,
                 through,
                 ..
-            } => Effect::Deleted {
+            } => ServerEffect::Deleted {
                 leader,
                 entries: self
                     .memory
@@ -161,16 +166,16 @@ impl Effects {
                     .collect(),
                 replacement: carried()?.entry(from).map(|entry| (from, entry.clone())),
             },
-            Event::SnapshotInstalled { leader, .. } => Effect::Installed(leader),
+            Event::SnapshotInstalled { leader, .. } => ServerEffect::Installed(leader),
             Event::Flushed { through, .. } if node.vote_saved_at == Some(now) => {
-                Effect::Saved(through, node.vote)
+                ServerEffect::Saved(through, node.vote)
             }
-            Event::Flushed { through, .. } => Effect::Saved(through, None),
+            Event::Flushed { through, .. } => ServerEffect::Saved(through, None),
             Event::AdoptedTerm {
                 role: RoleName::Leader,
                 from,
                 ..
-            } => Effect::SteppedDown(from, node.received.as_ref()?.term),
+            } => ServerEffect::SteppedDown(from, node.received.as_ref()?.term),
             _ => return None,
         })
     }

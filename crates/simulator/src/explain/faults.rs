@@ -9,9 +9,9 @@ use std::time::Duration;
 use raft_consensus::Rule;
 use raft_consensus::types::NodeId;
 
-use crate::explain::cause::LineId;
+use crate::explain::cause::StoryLineId;
 use crate::playground::{
-    Command, Condition, DiskFault, DiskSettings, LinkSettings, Loss, Settings, Snapshot, Span,
+    ClusterView, Command, Condition, DiskFault, DiskSettings, LinkSettings, Loss, Settings, Span,
 };
 
 /// Maximum number of remembered faults that are over.
@@ -33,15 +33,15 @@ pub fn is_delayed(span: Span, usual: Span) -> bool {
 
 /// A difference from a healthy cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Fault {
+pub struct InjectedFault {
     /// Its effect.
     pub kind: FaultKind,
     /// The line that began it. `None` if it is older than the Story.
-    pub origin: Option<LineId>,
+    pub origin: Option<StoryLineId>,
 }
 
 /// A link by its sender and its receiver. `None` means all links.
-type Links = Option<(NodeId, NodeId)>;
+type LinkEnds = Option<(NodeId, NodeId)>;
 
 /// The effect of a fault.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -59,11 +59,11 @@ pub enum FaultKind {
 
     /// These links lose this share of their messages, in parts per million. With 0, they are an exception
     /// from an earlier fault.
-    Loss(Links, u32),
+    Loss(LinkEnds, u32),
     /// The messages on these links take this time. The usual time is an exception, too.
-    Latency(Links, Span),
+    Latency(LinkEnds, Span),
     /// Some messages on these links are much slower than the others. With `false`, they are an exception.
-    Stragglers(Links, bool),
+    Stragglers(LinkEnds, bool),
     /// A sync takes this time, on one disk or on all.
     DiskLatency(Option<NodeId>, Span),
     /// The server's disk fails or fills.
@@ -80,7 +80,7 @@ pub enum FaultKind {
     RuleOff(Rule),
 }
 
-fn covers(links: Links, from: NodeId, to: NodeId) -> bool {
+fn covers(links: LinkEnds, from: NodeId, to: NodeId) -> bool {
     links.is_none_or(|link| link == (from, to))
 }
 
@@ -139,34 +139,34 @@ impl FaultKind {
 
 /// The faults that are on, and the latest ones that are over.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Faults {
+pub struct FaultHistory {
     /// Oldest first.
-    on: Vec<Fault>,
+    on: Vec<InjectedFault>,
     /// Each with the line that ended it, in that order.
-    ended: VecDeque<(Fault, LineId)>,
+    ended: VecDeque<(InjectedFault, StoryLineId)>,
 }
 
-impl Faults {
+impl FaultHistory {
     /// Returns the faults of a running cluster.
-    pub(crate) fn of(snapshot: &Snapshot) -> Self {
+    pub(crate) fn of(cluster: &ClusterView) -> Self {
         let mut faults = Self::default();
-        faults.assume(&snapshot.settings);
-        for (&(from, to), settings) in &snapshot.links {
+        faults.assume(&cluster.settings);
+        for (&(from, to), settings) in &cluster.links {
             faults.set_links(Some((from, to)), settings, None);
         }
 
-        let groups = snapshot.partition.iter();
+        let groups = cluster.partition.iter();
         let groups: Vec<_> = groups.map(|group| group.iter().copied().collect()).collect();
         if !groups.is_empty() {
             faults.begin(FaultKind::Partition(groups), None);
         }
-        for &(from, to) in &snapshot.cut {
+        for &(from, to) in &cluster.cut {
             if !faults.is_cut(from, to) {
                 faults.begin(FaultKind::Cut(from, to), None);
             }
         }
 
-        for node in &snapshot.nodes {
+        for node in &cluster.nodes {
             match node.condition {
                 Condition::Up => {}
                 Condition::Frozen => faults.begin(FaultKind::Frozen(node.id), None),
@@ -200,43 +200,43 @@ impl Faults {
     }
 
     /// Returns the faults that are on, oldest first.
-    pub fn on(&self) -> impl DoubleEndedIterator<Item = &Fault> {
+    pub fn on(&self) -> impl DoubleEndedIterator<Item = &InjectedFault> {
         self.on.iter()
     }
 
     /// Returns the faults that have ended after a line, each with the line of its end. The latest is first.
-    pub fn ended_after(&self, line: LineId) -> impl Iterator<Item = (&Fault, LineId)> {
+    pub fn ended_after(&self, line: StoryLineId) -> impl Iterator<Item = (&InjectedFault, StoryLineId)> {
         let ended = self.ended.iter().rev().map(|(fault, end)| (fault, *end));
         ended.take_while(move |(_, end)| *end > line)
     }
 
     /// Returns this fault, if it is on.
-    pub fn find(&self, kind: &FaultKind) -> Option<&Fault> {
+    pub fn find(&self, kind: &FaultKind) -> Option<&InjectedFault> {
         self.on.iter().find(|fault| fault.kind == *kind)
     }
 
     /// Returns the line that began this fault, if it is on.
-    pub fn origin_of(&self, kind: &FaultKind) -> Option<LineId> {
+    pub fn origin_of(&self, kind: &FaultKind) -> Option<StoryLineId> {
         self.find(kind)?.origin
     }
 
     /// Returns this fault, if it was on at some time after a line.
-    pub(crate) fn since(&self, line: LineId, kind: &FaultKind) -> Option<&Fault> {
+    pub(crate) fn since(&self, line: StoryLineId, kind: &FaultKind) -> Option<&InjectedFault> {
         let mut ended = self.ended_after(line).map(|(fault, _)| fault);
         self.find(kind)
             .or_else(|| ended.find(|fault| fault.kind == *kind))
     }
 
     /// Returns the setting of a kind that is in force for a link. A later one replaces an earlier one.
-    fn setting(&self, from: NodeId, to: NodeId, is_kind: fn(&FaultKind) -> bool) -> Option<&Fault> {
+    fn setting(&self, from: NodeId, to: NodeId, is_kind: fn(&FaultKind) -> bool) -> Option<&InjectedFault> {
         self.on
             .iter()
             .rfind(|fault| is_kind(&fault.kind) && fault.kind.sets(from, to))
     }
 
     /// Returns the faults that stop all messages of one server to another, oldest first.
-    pub fn blocking(&self, from: NodeId, to: NodeId) -> impl Iterator<Item = &Fault> {
-        let is_in_force = move |fault: &&Fault| {
+    pub fn blocking(&self, from: NodeId, to: NodeId) -> impl Iterator<Item = &InjectedFault> {
+        let is_in_force = move |fault: &&InjectedFault| {
             !matches!(fault.kind, FaultKind::Loss(..))
                 || self.behind_loss(from, to, Loss::Chance) == Some(fault)
         };
@@ -252,8 +252,8 @@ impl Faults {
     }
 
     /// Returns the fault that loses a message in this way.
-    pub(crate) fn behind_loss(&self, from: NodeId, to: NodeId, loss: Loss) -> Option<&Fault> {
-        let cuts = |fault: &&Fault| {
+    pub(crate) fn behind_loss(&self, from: NodeId, to: NodeId, loss: Loss) -> Option<&InjectedFault> {
+        let cuts = |fault: &&InjectedFault| {
             matches!(fault.kind, FaultKind::Cut(..) | FaultKind::Partition(_)) && fault.kind.blocks(from, to)
         };
         match loss {
@@ -266,7 +266,12 @@ impl Faults {
     }
 
     /// Returns the latest fault between two servers that has ended after a line, and the line of its end.
-    pub fn repair(&self, one: NodeId, other: NodeId, after: LineId) -> Option<(&Fault, LineId)> {
+    pub fn repair(
+        &self,
+        one: NodeId,
+        other: NodeId,
+        after: StoryLineId,
+    ) -> Option<(&InjectedFault, StoryLineId)> {
         self.ended_after(after)
             .find(|(fault, _)| fault.kind.blocks(one, other) || fault.kind.blocks(other, one))
     }
@@ -274,7 +279,7 @@ impl Faults {
     /// Returns the time that a server's disk takes for a sync.
     pub(crate) fn sync_time(&self, id: NodeId) -> Span {
         match self.setting(id, id, |kind| matches!(kind, FaultKind::DiskLatency(..))) {
-            Some(&Fault {
+            Some(&InjectedFault {
                 kind: FaultKind::DiskLatency(_, span),
                 ..
             }) => span,
@@ -284,13 +289,13 @@ impl Faults {
 
     /// Returns the line of the latest fitting fault. Links and disks keep their order, so a fault that is
     /// over can still hold up later work.
-    fn latest_origin(&self, fits: impl Fn(&FaultKind) -> bool) -> Option<LineId> {
+    fn latest_origin(&self, fits: impl Fn(&FaultKind) -> bool) -> Option<StoryLineId> {
         let ended = self.ended.iter().map(|(fault, _)| fault);
         ended.chain(&self.on).rfind(|fault| fits(&fault.kind))?.origin
     }
 
     /// Returns the line of the fault behind a message that is known to be slow.
-    pub(crate) fn origin_of_delay(&self, from: NodeId, to: NodeId) -> Option<LineId> {
+    pub(crate) fn origin_of_delay(&self, from: NodeId, to: NodeId) -> Option<StoryLineId> {
         let is_slow =
             |kind: &FaultKind| matches!(kind, FaultKind::Latency(_, span) if span.max() > SLOW_MESSAGE);
         match self.setting(from, to, |kind| matches!(kind, FaultKind::Latency(..))) {
@@ -302,37 +307,37 @@ impl Faults {
     }
 
     /// Returns the line of the fault behind a sync that is known to be slow.
-    pub(crate) fn origin_of_slow_disk(&self, id: NodeId) -> Option<LineId> {
+    pub(crate) fn origin_of_slow_disk(&self, id: NodeId) -> Option<StoryLineId> {
         self.latest_origin(|kind| {
             kind.sets(id, id) && matches!(kind, FaultKind::DiskLatency(_, span) if span.max() > SLOW_SYNC)
         })
     }
 
     /// Returns the line of the fault behind a timer that is known to be short.
-    pub(crate) fn origin_of_short_timer(&self, id: NodeId) -> Option<LineId> {
+    pub(crate) fn origin_of_short_timer(&self, id: NodeId) -> Option<StoryLineId> {
         self.origin_of(&FaultKind::ShortTimeouts).or_else(|| {
             self.latest_origin(|kind| [FaultKind::ShortTimeouts, FaultKind::FastClock(id)].contains(kind))
         })
     }
 
     /// Begins a fault, unless it is on.
-    pub(crate) fn begin(&mut self, kind: FaultKind, origin: Option<LineId>) {
+    pub(crate) fn begin(&mut self, kind: FaultKind, origin: Option<StoryLineId>) {
         if let Some(line) = origin {
             self.end(line, |own| *own != kind && own.is_replaced_by(&kind));
         }
         if self.find(&kind).is_none() {
-            self.on.push(Fault { kind, origin });
+            self.on.push(InjectedFault { kind, origin });
         }
     }
 
-    pub(crate) fn end(&mut self, line: LineId, is_over: impl Fn(&FaultKind) -> bool) {
+    pub(crate) fn end(&mut self, line: StoryLineId, is_over: impl Fn(&FaultKind) -> bool) {
         for fault in self.on.extract_if(.., |fault| is_over(&fault.kind)) {
             self.ended.push_back((fault, line));
         }
         self.ended.drain(..self.ended.len().saturating_sub(ENDED_KEPT));
     }
 
-    fn set(&mut self, kind: FaultKind, is_on: bool, line: LineId) {
+    fn set(&mut self, kind: FaultKind, is_on: bool, line: StoryLineId) {
         if is_on {
             self.begin(kind, Some(line));
         } else {
@@ -341,7 +346,7 @@ impl Faults {
     }
 
     /// A command sets all properties of its links. Those that it does not change keep their origins.
-    fn set_links(&mut self, links: Links, settings: &LinkSettings, origin: Option<LineId>) {
+    fn set_links(&mut self, links: LinkEnds, settings: &LinkSettings, origin: Option<StoryLineId>) {
         // The network never loses a duplicate, so such a link is not dead.
         let most = LinkSettings::ALL_PPM - u32::from(settings.duplication_ppm > 0);
         self.begin(FaultKind::Loss(links, settings.loss_ppm.min(most)), origin);
@@ -350,14 +355,14 @@ impl Faults {
         self.begin(FaultKind::Stragglers(links, has_stragglers), origin);
     }
 
-    fn set_cut(&mut self, links: &[(NodeId, NodeId)], is_cut: bool, line: LineId) {
+    fn set_cut(&mut self, links: &[(NodeId, NodeId)], is_cut: bool, line: StoryLineId) {
         for &(from, to) in links {
             self.set(FaultKind::Cut(from, to), is_cut, line);
         }
     }
 
     /// Applies the command of a line to a cluster with these servers.
-    pub(crate) fn apply(&mut self, command: &Command, line: LineId, servers: &[NodeId]) {
+    pub(crate) fn apply(&mut self, command: &Command, line: StoryLineId, servers: &[NodeId]) {
         use FaultKind::{Cut, Partition};
 
         let usual = Settings::default();
@@ -425,7 +430,7 @@ impl Faults {
         }
     }
 
-    pub(crate) fn stop(&mut self, id: NodeId, line: LineId) {
+    pub(crate) fn stop(&mut self, id: NodeId, line: StoryLineId) {
         self.set(FaultKind::Frozen(id), false, line);
         self.set(FaultKind::Down(id), true, line);
     }

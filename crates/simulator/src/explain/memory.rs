@@ -16,13 +16,13 @@ use raft_consensus::types::{
 use raft_consensus::{Event, IgnoredInput, RoleName, Rule, RuleSet};
 use raft_server::node::RouteEvent;
 
-pub(super) use self::node::{NodeMemory, Standing};
-use self::traffic::{Setback, Traffic};
-use super::cause::LineId;
-use super::election::Elections;
-use super::faults::{FaultKind, Faults};
-use super::meaning::{self, Lifeline};
-use crate::playground::{Command, Loss, NodeView, Record, Settings, Snapshot, Stop, TraceEvent};
+pub(super) use self::node::{NodeMemory, RoleDetails};
+use self::traffic::{DeliveryIncident, TrafficMemory};
+use super::cause::StoryLineId;
+use super::election::ElectionTracker;
+use super::faults::{FaultHistory, FaultKind};
+use super::line_facts::{self, LifelineState};
+use crate::playground::{ClusterView, Command, Loss, NodeView, Record, Settings, Stop, TraceEvent};
 
 /// Maximum number of remembered proposals.
 const PROPOSALS_KEPT: usize = 1024;
@@ -32,14 +32,14 @@ const CHANGES_KEPT: usize = 256;
 
 /// Everything that the narrator remembers.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Memory {
+pub(crate) struct NarratorMemory {
     nodes: BTreeMap<NodeId, NodeMemory>,
     /// The state of servers that have not occurred in any record.
     unseen: NodeMemory,
     /// Lines share them until one changes.
-    pub(super) faults: Arc<Faults>,
-    pub(super) traffic: Arc<Traffic>,
-    pub(super) elections: Elections,
+    pub(super) faults: Arc<FaultHistory>,
+    pub(super) traffic: Arc<TrafficMemory>,
+    pub(super) elections: ElectionTracker,
     /// The links for which the story already says that they deliver nothing.
     told: BTreeSet<(NodeId, NodeId)>,
     pub(super) are_disks_unknown: bool,
@@ -58,18 +58,18 @@ pub(crate) struct Memory {
     replaced: BTreeMap<LogPosition, Arc<Configuration>>,
 }
 
-impl Memory {
+impl NarratorMemory {
     /// Creates a memory with the state of a running cluster.
-    pub(super) fn of(snapshot: &Snapshot) -> Self {
+    pub(super) fn of(cluster: &ClusterView) -> Self {
         let node = |view: &NodeView| (view.id, NodeMemory::of(view));
         Self {
-            nodes: snapshot.nodes.iter().map(node).collect(),
-            faults: Arc::new(Faults::of(snapshot)),
-            elections: Elections::of(snapshot),
-            gossip: snapshot.settings.gossip,
-            auto_promote: snapshot.settings.auto_promote,
-            rules: snapshot.settings.rules,
-            replaced: snapshot.nodes.iter().flat_map(changes_in).collect(),
+            nodes: cluster.nodes.iter().map(node).collect(),
+            faults: Arc::new(FaultHistory::of(cluster)),
+            elections: ElectionTracker::of(cluster),
+            gossip: cluster.settings.gossip,
+            auto_promote: cluster.settings.auto_promote,
+            rules: cluster.settings.rules,
+            replaced: cluster.nodes.iter().flat_map(changes_in).collect(),
             ..Self::default()
         }
     }
@@ -114,16 +114,18 @@ impl Memory {
             .take_while(move |(index, _)| *index <= last)
     }
 
-    pub(super) fn lifelines(&self) -> impl Iterator<Item = Lifeline> {
-        self.nodes.iter().map(|(&id, node)| Lifeline {
+    pub(super) fn lifelines(&self) -> impl Iterator<Item = LifelineState> {
+        self.nodes.iter().map(|(&id, node)| LifelineState {
             id,
             term: node.term,
             is_frozen: node.is_frozen && !node.is_down,
-            standing: match node.standing {
-                _ if node.is_down => meaning::Standing::Down,
-                Standing::Follower => meaning::Standing::Follower,
-                Standing::PreCandidate | Standing::Candidate { .. } => meaning::Standing::Candidate,
-                Standing::Leader { .. } => meaning::Standing::Leader,
+            role: match node.role {
+                _ if node.is_down => line_facts::LifelineRole::Down,
+                RoleDetails::Follower => line_facts::LifelineRole::Follower,
+                RoleDetails::PreCandidate | RoleDetails::Candidate { .. } => {
+                    line_facts::LifelineRole::Candidate
+                }
+                RoleDetails::Leader { .. } => line_facts::LifelineRole::Leader,
             },
         })
     }
@@ -174,7 +176,7 @@ impl Memory {
 
     /// Returns the leader with the highest term.
     pub(super) fn leader(&self) -> Option<NodeId> {
-        let leads = |node: &NodeMemory| !node.is_down && matches!(node.standing, Standing::Leader { .. });
+        let leads = |node: &NodeMemory| !node.is_down && matches!(node.role, RoleDetails::Leader { .. });
         let leaders = self.nodes.iter().filter(|(_, node)| leads(node));
         leaders.max_by_key(|(_, node)| node.term).map(|(&id, _)| id)
     }
@@ -295,7 +297,7 @@ impl Memory {
     }
 
     fn note_faults(&mut self, record: &Record) {
-        let line = LineId(record.ordinal);
+        let line = StoryLineId(record.ordinal);
         let ended = match &record.what {
             TraceEvent::Commanded(command) => {
                 let servers: Vec<NodeId> = self.nodes.keys().copied().collect();
@@ -338,8 +340,8 @@ impl Memory {
         let mut elections = std::mem::take(&mut self.elections);
         elections.note(record, self);
 
-        if let Some((envelope, setback)) = Setback::of(record, &self.faults) {
-            elections.note_setback(envelope, setback, self);
+        if let Some((envelope, incident)) = DeliveryIncident::of(record, &self.faults) {
+            elections.note_setback(envelope, incident, self);
             let Envelope { from, to, .. } = *envelope;
             let (leader, follower) = if is_of_leader(envelope) {
                 (from, to)
@@ -347,7 +349,7 @@ impl Memory {
                 (to, from)
             };
             let matched = self.node(leader).matched(follower);
-            Arc::make_mut(&mut self.traffic).note(envelope, setback, matched);
+            Arc::make_mut(&mut self.traffic).note(envelope, incident, matched);
         }
         self.elections = elections;
 
@@ -479,7 +481,7 @@ impl Memory {
         self.proposals.retain(|(to, _)| *to != Some(id));
         let node = self.node_mut(id);
         node.is_down = true;
-        node.standing = Standing::Follower;
+        node.role = RoleDetails::Follower;
         if let Stop::PowerCut {
             lost: Some((first, _)),
         } = how
@@ -489,8 +491,8 @@ impl Memory {
     }
 
     fn note_sent(&mut self, envelope: &Envelope) {
-        if let (Message::RequestVote(_), Standing::Candidate { asking }) =
-            (&envelope.message, &mut self.node_mut(envelope.from).standing)
+        if let (Message::RequestVote(_), RoleDetails::Candidate { asking }) =
+            (&envelope.message, &mut self.node_mut(envelope.from).role)
         {
             *asking = None;
         }

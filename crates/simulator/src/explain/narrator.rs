@@ -8,9 +8,9 @@
 //!
 //! The story depends only on the trace. Some records refer to earlier ones, for example to a log
 //! index or a timer. The narrator remembers the earlier records, or takes the values from the
-//! [`Snapshot`] that it starts with. It leaves out what it doesn't know.
+//! [`ClusterView`] that it starts with. It leaves out what it doesn't know.
 //!
-//! A function that puts a server into words takes a `Name`, and never a bare ID. So a user's own names
+//! A function that puts a server into words takes a `ServerName`, and never a bare ID. So a user's own names
 //! for the servers need no second pass over the finished text, which could not tell them from values.
 
 use std::sync::Arc;
@@ -21,36 +21,38 @@ use raft_consensus::types::{
 };
 use raft_server::machine::{Inspect, readable};
 
-use super::cause::{Cause, LineId};
-use super::causes::{Causes, Line};
-use super::facts::Facts;
-use super::faults::{FaultKind, Faults};
-use super::meaning::{Fact, Lifeline, Meaning};
-use super::memory::Memory;
-use super::outlook::Account;
+use super::cause::{LineCause, StoryLineId};
+use super::causes::{CauseTracker, RecordLine};
+use super::faults::{FaultHistory, FaultKind};
+use super::line_facts::{LifelineState, LineFacts, StoryEvent};
+use super::memory::NarratorMemory;
+use super::outlook::TraceFacts;
 #[cfg(doc)]
 use super::story::Weight;
-use super::story::chronicle::Told;
+use super::story::history::NarratedLine;
 use super::story::{Mark, StoryLine};
+use super::story_events::StoryEventFinder;
 use super::words::content::{change_of_members, content_of};
-use super::words::telling::Telling;
-use super::words::{self, act, client, election, event, fault, gossip, hand, replication, snapshots, tutor};
-use super::{decision, facts};
+use super::words::line_draft::LineDraft;
+use super::words::{
+    self, client, commands, election, event, fault, gossip, manual_delivery, replication, snapshots, tutor,
+};
+use super::{decision, story_events};
 use crate::check::Property;
-use crate::playground::names::frozen::configuration_with_names;
-use crate::playground::names::{Name, Names};
-use crate::playground::played::Played;
-use crate::playground::{Command, Record, Settings, Snapshot, Stop, Switch, Timer, TraceEvent};
+use crate::playground::machine_vtable::MachineVtable;
+use crate::playground::names::released_texts::configuration_with_names;
+use crate::playground::names::{ServerName, ServerNames};
+use crate::playground::{ClusterView, Command, Record, Settings, Stop, Switch, Timer, TraceEvent};
 
 /// How servers, entries and answers are put into words.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Describe<'a> {
-    pub(super) names: &'a Names,
-    pub(super) played: &'static Played,
+pub(crate) struct Wording<'a> {
+    pub(super) names: &'a ServerNames,
+    pub(super) machine_vtable: &'static MachineVtable,
     /// Describes a command in a few characters.
     pub(super) command: fn(&[u8]) -> String,
     /// It knows what each change of the members has replaced.
-    memory: &'a Memory,
+    memory: &'a NarratorMemory,
     /// True if an entry without a command is named by its index and term. The released output of `run`
     /// calls it a no-op.
     pub(super) names_terms: bool,
@@ -58,15 +60,15 @@ pub(crate) struct Describe<'a> {
     pub(super) has_words: bool,
 }
 
-impl<'a> Describe<'a> {
+impl<'a> Wording<'a> {
     /// Describes the command that a typed line means, as a part of a sentence.
     pub(super) fn typed(self, line: &str) -> String {
-        self.entry(&Payload::Command(self.played.command(line)))
+        self.entry(&Payload::Command(self.machine_vtable.command(line)))
     }
 
     /// Describes the content of an entry, as a part of a sentence.
     pub(super) fn entry(self, payload: &Payload) -> String {
-        let command = |command: &[u8]| self.played.abbreviated((self.command)(command));
+        let command = |command: &[u8]| self.machine_vtable.abbreviated((self.command)(command));
         if self.has_words {
             self.label(&content_of(payload, self.names, command))
         } else {
@@ -99,7 +101,7 @@ impl<'a> Describe<'a> {
 
     /// Makes a command or an answer short enough for a part of a sentence.
     pub(super) fn label(self, text: &str) -> String {
-        if self.played.is_own() {
+        if self.machine_vtable.is_own() {
             words::wide_label(text)
         } else {
             words::label(text)
@@ -107,7 +109,7 @@ impl<'a> Describe<'a> {
     }
 
     /// Returns the sender and the receiver of a message.
-    pub(super) fn ends(self, envelope: &Envelope) -> (Name<'a>, Name<'a>) {
+    pub(super) fn ends(self, envelope: &Envelope) -> (ServerName<'a>, ServerName<'a>) {
         (self.names.of(envelope.from), self.names.of(envelope.to))
     }
 }
@@ -116,16 +118,16 @@ impl<'a> Describe<'a> {
 #[derive(Clone, Debug)]
 pub struct Narrator {
     describe: fn(&[u8]) -> String,
-    played: &'static Played,
+    machine_vtable: &'static MachineVtable,
     /// The meanings of all lines share them.
-    names: Arc<Names>,
-    memory: Memory,
+    names: Arc<ServerNames>,
+    memory: NarratorMemory,
     /// See [`keep_notation`].
     keeps_notation: bool,
     /// Only the Story needs them, so [`tell`](Self::tell) does not keep them up to date.
-    causes: Causes,
+    causes: CauseTracker,
     /// Those of the last line. Lines share them until a server changes.
-    lifelines: Arc<[Lifeline]>,
+    lifelines: Arc<[LifelineState]>,
 }
 
 impl Narrator {
@@ -136,11 +138,11 @@ impl Narrator {
     pub fn new(describe: fn(&[u8]) -> String) -> Self {
         Self {
             describe,
-            played: Played::key_value(),
+            machine_vtable: MachineVtable::key_value(),
             names: Arc::default(),
-            memory: Memory::default(),
+            memory: NarratorMemory::default(),
             keeps_notation: false,
-            causes: Causes::default(),
+            causes: CauseTracker::default(),
             lifelines: Arc::default(),
         }
     }
@@ -150,23 +152,26 @@ impl Narrator {
     ///
     /// Its lines are the same as if it had seen all earlier records, with one exception: it can
     /// repeat that a link delivers nothing.
-    pub fn from_here<M: Inspect>(snapshot: &Snapshot) -> Self {
+    pub fn from_here<M: Inspect>(cluster: &ClusterView) -> Self {
         Self {
-            memory: Memory::of(snapshot),
-            causes: Causes::of(snapshot),
+            memory: NarratorMemory::of(cluster),
+            causes: CauseTracker::of(cluster),
             ..Self::new(M::describe)
         }
     }
 
-    pub(crate) fn playing(self, played: &'static Played) -> Self {
-        Self { played, ..self }
+    pub(crate) fn playing(self, vtable: &'static MachineVtable) -> Self {
+        Self {
+            machine_vtable: vtable,
+            ..self
+        }
     }
 
-    pub(crate) fn names(&self) -> &Names {
+    pub(crate) fn names(&self) -> &ServerNames {
         &self.names
     }
 
-    /// Takes over the settings of a run that has had no command yet, and the faults that no snapshot shows.
+    /// Takes over the settings of a run that has had no command yet, and the faults that no `ClusterView` shows.
     pub(crate) fn knowing_settings(
         mut self,
         settings: &Settings,
@@ -193,22 +198,22 @@ impl Narrator {
     /// important. Must be called for every record in order, because later lines depend on earlier
     /// records.
     pub fn tell(&mut self, record: &Record) -> Option<StoryLine> {
-        let telling = self.line(record, self.released_words());
+        let draft = self.line(record, self.released_words());
         self.memory.note(record);
-        telling.map(|telling| telling.of(record))
+        draft.map(|draft| draft.of(record))
     }
 
     /// Describes a command that was given to real servers, and does not expect its effect: they can
     /// refuse the command, and other clients give commands, too.
     pub fn tell_command(&self, record: &Record) -> Option<StoryLine> {
         self.line(record, self.released_words())
-            .map(|telling| telling.of(record))
+            .map(|draft| draft.of(record))
     }
 
-    fn released_words(&self) -> Describe<'_> {
-        Describe {
+    fn released_words(&self) -> Wording<'_> {
+        Wording {
             names: &self.names,
-            played: self.played,
+            machine_vtable: self.machine_vtable,
             command: self.describe,
             memory: &self.memory,
             names_terms: false,
@@ -216,22 +221,22 @@ impl Narrator {
         }
     }
 
-    fn story_words(&self) -> Describe<'_> {
-        Describe {
+    fn story_words(&self) -> Wording<'_> {
+        Wording {
             names_terms: true,
             has_words: !self.keeps_notation,
             ..self.released_words()
         }
     }
 
-    fn facts(&self) -> Facts<'_> {
-        Facts {
+    fn finder(&self) -> StoryEventFinder<'_> {
+        StoryEventFinder {
             memory: &self.memory,
-            describe: self.story_words(),
+            wording: self.story_words(),
         }
     }
 
-    fn lifelines(&mut self) -> Arc<[Lifeline]> {
+    fn lifelines(&mut self) -> Arc<[LifelineState]> {
         if !self.memory.lifelines().eq(self.lifelines.iter().copied()) {
             self.lifelines = self.memory.lifelines().collect();
         }
@@ -239,7 +244,7 @@ impl Narrator {
     }
 
     /// Returns the line of a record in the Story, or `None` if it is routine.
-    fn story_line(&self, record: &Record) -> Option<Telling> {
+    fn story_line(&self, record: &Record) -> Option<LineDraft> {
         let line = self.line(record, self.story_words())?;
         if let TraceEvent::Delivered { envelope, .. } = &record.what
             && decision::of_late_request(&self.memory, envelope).is_some()
@@ -260,12 +265,12 @@ impl Narrator {
         }
     }
 
-    fn line(&self, record: &Record, describe: Describe<'_>) -> Option<Telling> {
+    fn line(&self, record: &Record, wording: Wording<'_>) -> Option<LineDraft> {
         let (memory, at) = (&self.memory, record.at);
-        let name = |id: &NodeId| describe.names.of(*id);
+        let name = |id: &NodeId| wording.names.of(*id);
         match &record.what {
-            TraceEvent::Commanded(command) => act::commanded(memory, describe, command),
-            TraceEvent::ClientAsked(command) => act::client_asked(describe, command),
+            TraceEvent::Commanded(command) => commands::commanded(memory, wording, command),
+            TraceEvent::ClientAsked(command) => commands::client_asked(wording, command),
             TraceEvent::Started {
                 node,
                 term,
@@ -273,8 +278,8 @@ impl Narrator {
                 snapshot,
                 torn_bytes,
             } => Some(fault::started(name(node), *term, *last, *snapshot, *torn_bytes)),
-            TraceEvent::Stopped { node, how } => fault::stopped(memory, describe, name(node), how),
-            TraceEvent::Node { node, event } => event::line(memory, describe, name(node), event),
+            TraceEvent::Stopped { node, how } => fault::stopped(memory, wording, name(node), how),
+            TraceEvent::Node { node, event } => event::line(memory, wording, name(node), event),
             TraceEvent::Routes { node, event } => Some(gossip::event(name(node), event)),
             TraceEvent::JoinSentOn { seed, leader } => Some(gossip::join_sent_on(name(seed), name(leader))),
             TraceEvent::TimerFired { node, timer, .. } => match timer {
@@ -282,11 +287,13 @@ impl Narrator {
                 Timer::Election => None,
                 Timer::Heartbeat => Some(replication::heartbeat_due(name(node))),
             },
-            TraceEvent::Sent { envelope, .. } => election::asks(memory, describe.names, envelope),
-            TraceEvent::Delivered { envelope, .. } => replication::delivered(memory, describe, envelope),
-            TraceEvent::Handled { envelope, how, .. } => Some(hand::handled(describe, at, envelope, *how)),
+            TraceEvent::Sent { envelope, .. } => election::asks(memory, wording.names, envelope),
+            TraceEvent::Delivered { envelope, .. } => replication::delivered(memory, wording, envelope),
+            TraceEvent::Handled { envelope, how, .. } => {
+                Some(manual_delivery::handled(wording, at, envelope, *how))
+            }
             TraceEvent::Lost { envelope, reason, .. } => {
-                Some(fault::message_lost(memory, describe, envelope, *reason))
+                Some(fault::message_lost(memory, wording, envelope, *reason))
             }
             TraceEvent::SnapshotBegun { node, index, .. } => Some(snapshots::begun(name(node), *index)),
             TraceEvent::SnapshotFailed { node, reason } => Some(snapshots::failed(name(node), reason)),
@@ -299,29 +306,29 @@ impl Narrator {
                 execution,
             } => Some(client::applied(
                 memory,
-                describe,
+                wording,
                 name(node),
                 *position,
                 payload,
                 execution,
             )),
             TraceEvent::Answered { node, answer, .. } => {
-                client::answered(memory, describe, name(node), answer)
+                client::answered(memory, wording, name(node), answer)
             }
-            TraceEvent::Violated { property, detail } => Some(fault::violated(describe, property, detail)),
+            TraceEvent::Violated { property, detail } => Some(fault::violated(wording, property, detail)),
             TraceEvent::Compared { node, difference } => Some(tutor::compared(name(node), difference)),
             TraceEvent::Printed { node, text } => Some(fault::printed(name(node), text)),
         }
     }
 }
 
-/// Returns what a narrator knows about the present beyond a [`Snapshot`]. `None` for a foreign log.
-pub fn account_of(narrator: &Narrator) -> Option<Account> {
-    (!narrator.memory.are_disks_unknown).then(|| Account::of(&narrator.memory))
+/// Returns what a narrator knows about the present beyond a [`ClusterView`]. `None` for a foreign log.
+pub fn trace_facts_of(narrator: &Narrator) -> Option<TraceFacts> {
+    (!narrator.memory.are_disks_unknown).then(|| TraceFacts::of(&narrator.memory))
 }
 
 /// Makes a narrator use these names for the servers.
-pub fn with_names(narrator: Narrator, names: Names) -> Narrator {
+pub fn with_names(narrator: Narrator, names: ServerNames) -> Narrator {
     let names = Arc::new(names);
     Narrator { names, ..narrator }
 }
@@ -338,8 +345,8 @@ pub fn tell_with_meanings(
     narrator: &mut Narrator,
     records: &[Record],
     requests: &[(u64, ProposalId)],
-) -> Vec<Told> {
-    let mut told: Vec<Told> = Vec::new();
+) -> Vec<NarratedLine> {
+    let mut told: Vec<NarratedLine> = Vec::new();
     for record in records {
         let mut line = narrator.story_line(record);
         let mut told_answer = None;
@@ -350,43 +357,45 @@ pub fn tell_with_meanings(
         } = &record.what
         {
             line = line.or_else(|| Some(client::decision_sent(narrator.names.of(*node), answer)));
-            let told = facts::answer(&narrator.memory, narrator.story_words(), *node, answer);
+            let told = story_events::answer(&narrator.memory, narrator.story_words(), *node, answer);
             told_answer = Some((*proposal, told));
         }
 
-        let rule = line.as_ref().and_then(Telling::quoted_rule);
+        let rule = line.as_ref().and_then(LineDraft::quoted_rule);
         let line = line.map(|line| {
             let request = requests.binary_search_by_key(&record.ordinal, |(ordinal, _)| *ordinal);
             let request = request.ok().map(|place| requests[place].1);
             (
                 for_story(line.of(record), record, &narrator.names),
-                narrator.facts().of(&record.what, request),
+                narrator.finder().of(&record.what, request),
                 decision::of(&narrator.memory, &record.what),
             )
         });
-        let own = line.as_ref().map(|(words, fact, _)| Line { words, fact, rule });
+        let own = line
+            .as_ref()
+            .map(|(words, event, _)| RecordLine { words, event, rule });
         let cause = narrator
             .causes
             .note(record, own, &narrator.memory, &narrator.names);
         narrator.memory.note(record);
 
-        if let Some((mut line, fact, decision)) = line {
-            tell_side_effects(&mut line, &fact, &narrator.memory.faults, &narrator.names);
-            let meaning = Meaning {
-                fact,
+        if let Some((mut line, event, decision)) = line {
+            tell_side_effects(&mut line, &event, &narrator.memory.faults, &narrator.names);
+            let facts = LineFacts {
+                event,
                 decision,
                 cause,
                 answer: told_answer,
                 ..plain_meaning(narrator)
             };
-            told.push((line, meaning));
+            told.push((line, facts));
         }
 
         // A server with an empty disk starts without a line.
         if let TraceEvent::Started { .. } = record.what
-            && let Some((_, meaning)) = told.last_mut().filter(|(line, _)| line.at == record.at)
+            && let Some((_, facts)) = told.last_mut().filter(|(line, _)| line.at == record.at)
         {
-            meaning.lifelines = narrator.lifelines();
+            facts.lifelines = narrator.lifelines();
         }
     }
 
@@ -398,7 +407,7 @@ pub fn tell_with_meanings(
 }
 
 /// Corrects the words that the released output of `run`, and the hash of a trace, must keep.
-fn for_story(mut line: StoryLine, record: &Record, names: &Names) -> StoryLine {
+fn for_story(mut line: StoryLine, record: &Record, names: &ServerNames) -> StoryLine {
     let (old, new) = match &record.what {
         // The groups of a partition are separated as the user types them.
         _ if line.mark == Some(Mark::Cut) => ("▒", "|"),
@@ -438,8 +447,8 @@ fn for_story(mut line: StoryLine, record: &Record, names: &Names) -> StoryLine {
 }
 
 /// Adds what a command does besides, and keeps the line of a repair from promising too much.
-fn tell_side_effects(line: &mut StoryLine, fact: &Fact, faults: &Faults, names: &Names) {
-    let Fact::Action(command) = fact else {
+fn tell_side_effects(line: &mut StoryLine, event: &StoryEvent, faults: &FaultHistory, names: &ServerNames) {
+    let StoryEvent::Action(command) = event else {
         return;
     };
     if let Some(left) = faults.left_by(command) {
@@ -447,7 +456,7 @@ fn tell_side_effects(line: &mut StoryLine, fact: &Fact, faults: &Faults, names: 
         line.long = format!("{}, but {left}", line.long);
     }
 
-    let id = LineId(line.ordinal);
+    let id = StoryLineId(line.ordinal);
     let disks = faults.replaced_disks(id);
     let effect = match command {
         Command::Disk { node: None, .. } if !disks.is_empty() => {
@@ -468,11 +477,12 @@ pub fn without_log_file(error: &str) -> &str {
 }
 
 /// Marks the commands among these lines as those of a script. "You" are only the user's own actions.
-pub fn credit_to_script(told: &mut [Told]) {
-    let is_command =
-        |(_, meaning): &&mut Told| matches!(meaning.fact, Fact::Action(_) | Fact::Request { .. });
-    for (line, meaning) in told.iter_mut().filter(is_command) {
-        meaning.is_scripted = true;
+pub fn credit_to_script(told: &mut [NarratedLine]) {
+    let is_command = |(_, facts): &&mut NarratedLine| {
+        matches!(facts.event, StoryEvent::Action(_) | StoryEvent::Request { .. })
+    };
+    for (line, facts) in told.iter_mut().filter(is_command) {
+        facts.is_scripted = true;
         for text in [&mut line.short, &mut line.long] {
             if let Some(command) = text.strip_prefix("you ") {
                 *text = format!("script: {command}");
@@ -482,21 +492,21 @@ pub fn credit_to_script(told: &mut [Told]) {
 }
 
 /// Like [`Narrator::tell_command`], with the meaning of the line.
-pub fn tell_command_with_meaning(narrator: &mut Narrator, record: &Record) -> Option<Told> {
-    let meaning = Meaning {
-        fact: narrator.facts().of(&record.what, None),
+pub fn tell_command_with_meaning(narrator: &mut Narrator, record: &Record) -> Option<NarratedLine> {
+    let facts = LineFacts {
+        event: narrator.finder().of(&record.what, None),
         ..plain_meaning(narrator)
     };
-    Some((narrator.tell_command(record)?, meaning))
+    Some((narrator.tell_command(record)?, facts))
 }
 
 /// Returns the meaning of a line that is no part of anything larger.
-pub fn plain_meaning(narrator: &mut Narrator) -> Meaning {
-    Meaning {
+pub fn plain_meaning(narrator: &mut Narrator) -> LineFacts {
+    LineFacts {
         lifelines: narrator.lifelines(),
-        fact: Fact::default(),
+        event: StoryEvent::default(),
         decision: None,
-        cause: Cause::default(),
+        cause: LineCause::default(),
         faults: Arc::clone(&narrator.memory.faults),
         answer: None,
         names: Arc::clone(&narrator.names),

@@ -2,8 +2,8 @@
 //!
 //! Nothing here runs the algorithm. The tests do, and compare each answer with a copy of the world.
 
-pub(crate) mod candidacy;
 pub(crate) mod commit;
+pub(crate) mod forecast;
 pub(crate) mod situation;
 pub(crate) mod wait;
 
@@ -16,24 +16,24 @@ use std::time::Duration;
 use raft_consensus::Rule;
 use raft_consensus::types::{Configuration, NodeId, Term, VirtualTime};
 
-use super::faults::reach::{Reach, is_majority};
-use super::faults::{FaultKind, Faults};
-use super::memory::Memory;
-use super::memory::traffic::{Mishap, Traffic};
-use crate::playground::{MessageView, NodeView, Snapshot};
+use super::faults::reach::{ReachableVoters, is_majority};
+use super::faults::{FaultHistory, FaultKind};
+use super::memory::NarratorMemory;
+use super::memory::traffic::{DeliveryProblem, TrafficMemory};
+use crate::playground::{ClusterView, MessageView, NodeView};
 
-/// The facts about a moment that only the record shows, and a [`Snapshot`] does not.
+/// The facts about a moment that only the record shows, and a [`ClusterView`] does not.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Account {
-    faults: Arc<Faults>,
-    traffic: Arc<Traffic>,
+pub struct TraceFacts {
+    faults: Arc<FaultHistory>,
+    traffic: Arc<TrafficMemory>,
     /// The time at which each server last heard a leader, or as the leader a majority.
     contacts: BTreeMap<NodeId, VirtualTime>,
     restarts: BTreeMap<NodeId, VirtualTime>,
 }
 
-impl Account {
-    pub(super) fn of(memory: &Memory) -> Self {
+impl TraceFacts {
+    pub(super) fn of(memory: &NarratorMemory) -> Self {
         let ids = || memory.lifelines().map(|own| own.id);
         Self {
             faults: Arc::clone(&memory.faults),
@@ -47,9 +47,9 @@ impl Account {
         }
     }
 
-    fn without_record(snapshot: &Snapshot) -> Self {
-        let mut faults = Faults::of(snapshot);
-        for node in snapshot.nodes.iter().filter(|node| node.unreachable.is_some()) {
+    fn without_record(cluster: &ClusterView) -> Self {
+        let mut faults = FaultHistory::of(cluster);
+        for node in cluster.nodes.iter().filter(|node| node.unreachable.is_some()) {
             faults.begin(FaultKind::Down(node.id), None);
         }
         Self {
@@ -61,7 +61,7 @@ impl Account {
 
 /// The reason why a server takes nothing from another one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Absence {
+pub enum UnreachableReason {
     /// It does not run.
     Down,
     /// Its link is cut.
@@ -70,9 +70,9 @@ pub enum Absence {
     LaterTerm(Term),
 }
 
-impl From<Mishap> for Absence {
-    fn from(mishap: Mishap) -> Self {
-        if mishap == Mishap::Down {
+impl From<DeliveryProblem> for UnreachableReason {
+    fn from(problem: DeliveryProblem) -> Self {
+        if problem == DeliveryProblem::Down {
             Self::Down
         } else {
             Self::Cut
@@ -82,58 +82,58 @@ impl From<Mishap> for Absence {
 
 /// A moment of a cluster, to which questions can be put.
 #[derive(Debug)]
-pub struct Outlook<'a> {
+pub struct ClusterOutlook<'a> {
     /// The cluster.
-    pub snapshot: &'a Snapshot,
-    recorded: Option<&'a Account>,
-    assumed: OnceCell<Account>,
+    pub cluster: &'a ClusterView,
+    recorded: Option<&'a TraceFacts>,
+    assumed: OnceCell<TraceFacts>,
 }
 
-impl<'a> Outlook<'a> {
-    /// Combines a snapshot with the account of the same moment. Real clusters have none.
-    pub const fn new(snapshot: &'a Snapshot, account: Option<&'a Account>) -> Self {
+impl<'a> ClusterOutlook<'a> {
+    /// Combines a view of the cluster with the trace facts of the same moment. Real clusters have none.
+    pub const fn new(cluster: &'a ClusterView, trace_facts: Option<&'a TraceFacts>) -> Self {
         Self {
-            snapshot,
-            recorded: account,
+            cluster,
+            recorded: trace_facts,
             assumed: OnceCell::new(),
         }
     }
 
-    /// Looks at a snapshot alone. It shows neither lost messages nor the speeds of single disks.
-    pub const fn of(snapshot: &'a Snapshot) -> Self {
-        Self::new(snapshot, None)
+    /// Looks at a `ClusterView` alone. It shows neither lost messages nor the speeds of single disks.
+    pub const fn of(cluster: &'a ClusterView) -> Self {
+        Self::new(cluster, None)
     }
 
-    fn account(&self) -> &Account {
+    fn trace_facts(&self) -> &TraceFacts {
         self.recorded.unwrap_or_else(|| {
             self.assumed
-                .get_or_init(|| Account::without_record(self.snapshot))
+                .get_or_init(|| TraceFacts::without_record(self.cluster))
         })
     }
 
     /// Returns the faults that are on.
-    pub fn faults(&self) -> &Faults {
-        &self.account().faults
+    pub fn faults(&self) -> &FaultHistory {
+        &self.trace_facts().faults
     }
 
     fn keeps(&self, rule: Rule) -> bool {
-        self.snapshot.settings.rules.keeps(rule)
+        self.cluster.settings.rules.keeps(rule)
     }
 
     /// False for real servers and foreign logs, whose messages and disks are not all known.
     fn sees_all(&self) -> bool {
-        !self.snapshot.is_observed && !self.snapshot.nodes.iter().any(|node| node.unknown.log)
+        !self.cluster.is_observed && !self.cluster.nodes.iter().any(|node| node.unknown.log)
     }
 
     /// Returns the configuration by which a server counts. If none is known, all servers vote.
     pub fn members(&self, node: &'a NodeView) -> Cow<'a, Configuration> {
         let all = || {
             Cow::Owned(Configuration::of_voters(
-                self.snapshot.nodes.iter().map(|node| node.id),
+                self.cluster.nodes.iter().map(|node| node.id),
             ))
         };
         let mut members = self
-            .snapshot
+            .cluster
             .configuration_of(node)
             .map_or_else(all, Cow::Borrowed);
         if !self.keeps(Rule::JointNeedsBothMajorities) {
@@ -147,13 +147,13 @@ impl<'a> Outlook<'a> {
     }
 
     /// Returns the voters with which a server can exchange messages.
-    pub fn reach(&self, node: &'a NodeView) -> Reach {
+    pub fn reach(&self, node: &'a NodeView) -> ReachableVoters {
         self.faults().reach(node.id, &self.members(node))
     }
 
     /// Returns all servers with which a server can exchange messages, voters or not.
     pub fn group(&self, id: NodeId) -> Vec<&'a NodeView> {
-        self.snapshot
+        self.cluster
             .nodes
             .iter()
             .filter(|other| self.faults().connects(id, other.id))
@@ -161,14 +161,14 @@ impl<'a> Outlook<'a> {
     }
 
     /// Returns why a server takes no message that another one has sent, or `None` if it can.
-    pub fn absence(&self, server: NodeId, sender: NodeId) -> Option<Absence> {
-        let (node, theirs) = (self.snapshot.node(server)?, self.snapshot.node(sender)?.term);
+    pub fn absence(&self, server: NodeId, sender: NodeId) -> Option<UnreachableReason> {
+        let (node, theirs) = (self.cluster.node(server)?, self.cluster.node(sender)?.term);
         if !node.is_up() {
-            Some(Absence::Down)
+            Some(UnreachableReason::Down)
         } else if self.faults().is_cut(sender, server) {
-            Some(Absence::Cut)
+            Some(UnreachableReason::Cut)
         } else {
-            (node.term > theirs).then_some(Absence::LaterTerm(node.term))
+            (node.term > theirs).then_some(UnreachableReason::LaterTerm(node.term))
         }
     }
 
@@ -185,17 +185,17 @@ impl<'a> Outlook<'a> {
     pub fn confirming(&self, leader: &'a NodeView) -> BTreeSet<NodeId> {
         let follows = |node: &NodeView| node.term <= leader.term && !self.ignores_term(node, leader.term);
         let mut voters = self.reach(leader).reached;
-        voters.retain(|id| self.snapshot.node(*id).is_some_and(follows));
+        voters.retain(|id| self.cluster.node(*id).is_some_and(follows));
         voters
     }
 
     fn messages(&self, from: NodeId, to: NodeId) -> impl Iterator<Item = &'a MessageView> + use<'a> {
-        let all = self.snapshot.messages.iter();
+        let all = self.cluster.messages.iter();
         all.filter(move |own| (own.envelope.from, own.envelope.to) == (from, to))
     }
 
     fn until(&self, time: VirtualTime) -> Duration {
-        time.since(self.snapshot.now)
+        time.since(self.cluster.now)
     }
 
     /// Returns the time until a disk has finished all that it has begun.

@@ -10,9 +10,9 @@
 //! members close all rows above them. A closed row never changes, so `run` prints it and drops it. On the
 //! screen, a row keeps its states, so a frame in the past only looks them up.
 
-pub(crate) mod chronicle;
-pub(crate) mod outcome;
+pub(crate) mod history;
 pub(crate) mod row;
+pub(crate) mod row_content;
 pub(crate) mod rows;
 pub(crate) mod sentence;
 

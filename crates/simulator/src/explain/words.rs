@@ -1,24 +1,24 @@
 //! The narrator's sentences, and the formatting that they share.
 
-pub(super) mod act;
 mod causes;
 pub(super) mod client;
+pub(super) mod commands;
 pub(crate) mod content;
 pub(super) mod election;
 pub(super) mod event;
 pub(super) mod fault;
+pub(super) mod forwarding;
 pub(super) mod gossip;
-pub(super) mod hand;
-mod made;
+pub(super) mod line_draft;
+pub(super) mod manual_delivery;
 mod membership;
 pub(crate) mod naming;
 mod protection;
-mod reading;
+mod reads;
 pub(super) mod replication;
-pub(super) mod rerouting;
 mod session;
 pub(super) mod snapshots;
-pub(super) mod telling;
+mod state_change;
 pub(super) mod tutor;
 
 use std::collections::BTreeSet;
@@ -27,7 +27,7 @@ use std::time::Duration;
 use raft_consensus::types::{Configuration, LogIndex, NodeId};
 use raft_server::machine::readable;
 
-use crate::playground::names::Names;
+use crate::playground::names::ServerNames;
 
 /// Maximum width of the short form, in columns.
 pub(super) const SHORT_WIDTH: usize = 37;
@@ -92,11 +92,11 @@ pub(super) fn last_label(text: &str) -> String {
 
 /// Lists servers: `S1 S2 S5`. Longer lists contain ranges: `S1–S4 S6`.
 pub fn node_names<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
-    list_of(Names::usual(), nodes)
+    list_of(ServerNames::usual(), nodes)
 }
 
 /// Like [`node_names`], with the names of the servers. An own name is never a part of a range.
-pub fn list_of<'a>(names: &Names, nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
+pub fn list_of<'a>(names: &ServerNames, nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
     let nodes: Vec<NodeId> = nodes.into_iter().copied().collect();
     match nodes.len() {
         0..=NODES_NAMED => joined(nodes.iter().map(|id| names.of(*id).to_string())),
@@ -105,7 +105,7 @@ pub fn list_of<'a>(names: &Names, nodes: impl IntoIterator<Item = &'a NodeId>) -
 }
 
 /// Lists servers, or returns their number if the list is too long: `13 nodes`.
-pub(super) fn nodes<'a>(names: &Names, nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
+pub(super) fn nodes<'a>(names: &ServerNames, nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
     let nodes: Vec<&NodeId> = nodes.into_iter().collect();
     if nodes.is_empty() {
         return "none".to_owned();
@@ -124,7 +124,7 @@ fn joined(names: impl Iterator<Item = String>) -> String {
 }
 
 /// Groups consecutive servers with usual names into ranges, each with its first and last ID.
-fn runs(names: &Names, nodes: &[NodeId]) -> Vec<(NodeId, NodeId)> {
+fn runs(names: &ServerNames, nodes: &[NodeId]) -> Vec<(NodeId, NodeId)> {
     let is_usual = |id| names.own_name(id).is_none();
     let mut runs: Vec<(NodeId, NodeId)> = Vec::new();
     for &node in nodes {
@@ -136,7 +136,7 @@ fn runs(names: &Names, nodes: &[NodeId]) -> Vec<(NodeId, NodeId)> {
     runs
 }
 
-fn run_name(names: &Names, (first, last): (NodeId, NodeId)) -> String {
+fn run_name(names: &ServerNames, (first, last): (NodeId, NodeId)) -> String {
     if first == last {
         names.of(first).to_string()
     } else if first.next() == last {
@@ -208,7 +208,7 @@ mod tests {
     fn lists_of_nodes_stay_short() {
         let list = |numbers: &[u64]| {
             let ids: Vec<NodeId> = numbers.iter().copied().map(NodeId::new).collect();
-            nodes(Names::usual(), &ids)
+            nodes(ServerNames::usual(), &ids)
         };
         assert_eq!(list(&[]), "none");
         assert_eq!(list(&[1, 2, 3, 5]), "S1 S2 S3 S5");

@@ -6,7 +6,7 @@
 
 mod actions;
 mod messages;
-mod named;
+mod named_messages;
 mod old_leader;
 mod reactions;
 
@@ -18,13 +18,13 @@ use raft_consensus::{Event, VoteRefusal};
 use raft_server::node::ClientAnswer;
 
 use self::messages::HeldMessage;
-pub(super) use self::named::NamedMessages;
-use self::named::Renumbering;
-use self::old_leader::{Collection, OldLeaderAttempt};
+use self::named_messages::MessageRenumbering;
+pub(super) use self::named_messages::NamedMessages;
+use self::old_leader::{MessageCollection, OldLeaderAttempt};
 use super::Workload;
 use super::coverage::Coverage;
 use super::plan::Moment;
-use super::profile::{ActionKind, FaultProfile};
+use super::profile::{FaultProfile, FuzzActionKind};
 use super::random::Random;
 use crate::playground::{
     Command, Condition, Handling, MessageId, Record, Stop, TimedCommand, TraceEvent, World,
@@ -37,7 +37,7 @@ const REMEMBERED: usize = 16;
 const PANIC_PREFIX: &str = "a bug";
 
 /// Generator of a run, with its state.
-pub(super) struct Generator<'a, M> {
+pub(super) struct RunGenerator<'a, M> {
     pub(super) world: &'a mut World<M>,
     pub(super) random: Random,
     pub(super) profile: &'a FaultProfile,
@@ -57,7 +57,7 @@ pub(super) struct Generator<'a, M> {
     pub(super) last_split_vote: VirtualTime,
     /// Last entry that each node applied.
     applied: BTreeMap<NodeId, LogPosition>,
-    planned_steps: BTreeMap<(VirtualTime, u64), Step>,
+    planned_steps: BTreeMap<(VirtualTime, u64), PlannedStep>,
     planned: u64,
     /// Memory for the latest records, reused for every event.
     records: Vec<Record>,
@@ -73,7 +73,7 @@ pub(super) struct Generator<'a, M> {
     /// Number of the last copy of a message.
     copied: Option<MessageId>,
     /// Messages to hold as soon as they are sent.
-    collecting: Option<Collection>,
+    collecting: Option<MessageCollection>,
     /// Holds the next response of the first server to a request that the second forwarded.
     answer_to_hold: Option<(NodeId, NodeId)>,
     /// The current partition.
@@ -83,12 +83,12 @@ pub(super) struct Generator<'a, M> {
     /// The messages that commands refer to.
     pub(super) named: NamedMessages,
     /// Maps message numbers in the commands of another run to this run.
-    renumbering: Option<Renumbering>,
+    renumbering: Option<MessageRenumbering>,
 }
 
 /// A planned step.
 #[derive(Clone, Debug)]
-enum Step {
+enum PlannedStep {
     /// Select a random action at that time.
     Choose,
     /// Give this command.
@@ -97,7 +97,7 @@ enum Step {
     Deliver(NodeId),
 }
 
-impl<'a, M: Workload> Generator<'a, M> {
+impl<'a, M: Workload> RunGenerator<'a, M> {
     /// Creates a generator for a new world.
     pub(super) fn new(
         world: &'a mut World<M>,
@@ -145,7 +145,7 @@ impl<'a, M: Workload> Generator<'a, M> {
         for command in self.profile.beginning.clone() {
             self.give(command);
         }
-        self.plan(VirtualTime::default(), Step::Choose);
+        self.plan(VirtualTime::default(), PlannedStep::Choose);
         while !self.is_over() {
             let Some((&(at, number), _)) = self.planned_steps.first_key_value() else {
                 break;
@@ -170,7 +170,7 @@ impl<'a, M: Workload> Generator<'a, M> {
     /// Repeats the commands of another run at their moments without adding any, then runs to `end`.
     pub(super) fn replay(&mut self, commands: &[TimedCommand], named: &NamedMessages, end: Moment) {
         self.ignores_events = true;
-        self.renumbering = Some(Renumbering::of(named.clone()));
+        self.renumbering = Some(MessageRenumbering::of(named.clone()));
         self.look();
         for timed in commands {
             self.go_to(timed.at, timed.after);
@@ -209,7 +209,7 @@ impl<'a, M: Workload> Generator<'a, M> {
     fn run_to(&mut self, time: VirtualTime) -> bool {
         while self.world.next_event_at().is_some_and(|at| at < time) {
             self.step();
-            let is_first = |planned_steps: &BTreeMap<(VirtualTime, u64), Step>| {
+            let is_first = |planned_steps: &BTreeMap<(VirtualTime, u64), PlannedStep>| {
                 planned_steps
                     .first_key_value()
                     .is_some_and(|((at, _), _)| *at < time)
@@ -341,7 +341,7 @@ impl<'a, M: Workload> Generator<'a, M> {
         is_done
     }
 
-    fn plan(&mut self, at: VirtualTime, step: Step) {
+    fn plan(&mut self, at: VirtualTime, step: PlannedStep) {
         self.planned += 1;
         self.planned_steps
             .insert((at.max(self.world.now()), self.planned), step);
@@ -350,7 +350,7 @@ impl<'a, M: Workload> Generator<'a, M> {
     /// Plans a command after a random number of milliseconds from a range.
     fn later(&mut self, millis: (u64, u64), command: Command) {
         let at = self.random.within(self.world.now(), millis);
-        self.plan(at, Step::Do(command));
+        self.plan(at, PlannedStep::Do(command));
     }
 
     /// Plans the command that ends a fault, after a random time.
@@ -359,21 +359,21 @@ impl<'a, M: Workload> Generator<'a, M> {
         self.later((1, longest), command);
     }
 
-    fn take(&mut self, step: Step) {
+    fn take(&mut self, step: PlannedStep) {
         match step {
-            Step::Do(command) => drop(self.give(command)),
-            Step::Deliver(to) => self.deliver_held(to),
-            Step::Choose => {
+            PlannedStep::Do(command) => drop(self.give(command)),
+            PlannedStep::Deliver(to) => self.deliver_held(to),
+            PlannedStep::Choose => {
                 let action = self.choose();
                 self.perform(action);
                 let pause = (0, 2 * self.profile.pause);
                 let at = self.random.within(self.world.now(), pause);
-                self.plan(at, Step::Choose);
+                self.plan(at, PlannedStep::Choose);
             }
         }
     }
 
-    fn choose(&mut self) -> ActionKind {
+    fn choose(&mut self) -> FuzzActionKind {
         let whole = self.profile.actions.iter().map(|(_, weight)| weight).sum();
         let mut place = self.random.below(whole);
         for &(action, weight) in &self.profile.actions {
@@ -382,7 +382,7 @@ impl<'a, M: Workload> Generator<'a, M> {
             }
             place -= weight;
         }
-        ActionKind::Propose
+        FuzzActionKind::Propose
     }
 
     /// Returns all nodes.

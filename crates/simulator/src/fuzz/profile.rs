@@ -18,7 +18,7 @@ use crate::playground::{Command, DiskSettings, LinkSettings, Span, Switch};
 
 /// A kind of action of the fuzzer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum ActionKind {
+pub(super) enum FuzzActionKind {
     /// Propose commands.
     Propose,
     /// Open, use or close a session, or repeat a command in it.
@@ -67,7 +67,7 @@ pub(super) enum ActionKind {
 
 /// Probability of a reaction to each kind of event: one in this number. `None` means never.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Reactions {
+pub(super) struct ReactionOdds {
     /// A server was elected.
     pub(super) leader: Option<u64>,
     /// A leader committed entries.
@@ -102,9 +102,9 @@ pub(super) struct FaultProfile {
     /// Average time between two actions, in milliseconds.
     pub(super) pause: u64,
     /// Kinds of actions with their weights.
-    pub(super) actions: Vec<(ActionKind, u64)>,
+    pub(super) actions: Vec<(FuzzActionKind, u64)>,
     /// Probabilities of reactions.
-    pub(super) reactions: Reactions,
+    pub(super) reactions: ReactionOdds,
     /// Minimum election timeout at the beginning, in milliseconds.
     pub(super) election_ms: u64,
     /// Kinds of reads.
@@ -138,14 +138,14 @@ impl FaultProfile {
         Self {
             pause: random.one_of(&[100, 300]),
             actions: vec![
-                (ActionKind::Propose, 2),
-                (ActionKind::Read, 1),
-                (ActionKind::Transfer, 1),
-                (ActionKind::Rival, 6),
+                (FuzzActionKind::Propose, 2),
+                (FuzzActionKind::Read, 1),
+                (FuzzActionKind::Transfer, 1),
+                (FuzzActionKind::Rival, 6),
             ],
-            reactions: Reactions {
+            reactions: ReactionOdds {
                 message: self.reactions.message,
-                ..Reactions::default()
+                ..ReactionOdds::default()
             },
             longest: 500,
             ..self
@@ -179,7 +179,7 @@ impl FaultProfile {
             (link, disk),
             timers,
             leases,
-            has(ActionKind::Routes),
+            has(FuzzActionKind::Routes),
             rules,
         );
         Self {
@@ -206,7 +206,7 @@ impl FaultProfile {
     }
 
     /// True if the profile contains this kind of action.
-    pub(super) fn has(&self, action: ActionKind) -> bool {
+    pub(super) fn has(&self, action: FuzzActionKind) -> bool {
         self.actions.iter().any(|&(on, _)| on == action)
     }
 }
@@ -220,35 +220,35 @@ const FAST_DISK: DiskSettings = DiskSettings {
     latency: Span::of_millis(0, 1),
 };
 
-const OFTEN: &[ActionKind] = &[
-    ActionKind::Session,
-    ActionKind::Read,
-    ActionKind::Crash,
-    ActionKind::PowerCut,
-    ActionKind::Freeze,
-    ActionKind::Partition,
-    ActionKind::OneWay,
-    ActionKind::Bridge,
-    ActionKind::Hold,
-    ActionKind::SlowDisk,
-    ActionKind::BadDisk,
-    ActionKind::Change,
-    ActionKind::Transfer,
-    ActionKind::Snapshot,
-    ActionKind::Timers,
-    ActionKind::Rival,
+const OFTEN: &[FuzzActionKind] = &[
+    FuzzActionKind::Session,
+    FuzzActionKind::Read,
+    FuzzActionKind::Crash,
+    FuzzActionKind::PowerCut,
+    FuzzActionKind::Freeze,
+    FuzzActionKind::Partition,
+    FuzzActionKind::OneWay,
+    FuzzActionKind::Bridge,
+    FuzzActionKind::Hold,
+    FuzzActionKind::SlowDisk,
+    FuzzActionKind::BadDisk,
+    FuzzActionKind::Change,
+    FuzzActionKind::Transfer,
+    FuzzActionKind::Snapshot,
+    FuzzActionKind::Timers,
+    FuzzActionKind::Rival,
 ];
 
-const SELDOM: &[ActionKind] = &[
-    ActionKind::Blackout,
-    ActionKind::Network,
-    ActionKind::Drift,
-    ActionKind::Switches,
-    ActionKind::Routes,
+const SELDOM: &[FuzzActionKind] = &[
+    FuzzActionKind::Blackout,
+    FuzzActionKind::Network,
+    FuzzActionKind::Drift,
+    FuzzActionKind::Switches,
+    FuzzActionKind::Routes,
 ];
 
-fn actions(random: &mut Random) -> Vec<(ActionKind, u64)> {
-    let mut actions = vec![(ActionKind::Propose, random.one_of(&[4, 8, 16]))];
+fn actions(random: &mut Random) -> Vec<(FuzzActionKind, u64)> {
+    let mut actions = vec![(FuzzActionKind::Propose, random.one_of(&[4, 8, 16]))];
     for &action in OFTEN {
         if random.one_in(2) {
             actions.push((action, random.one_of(&[1, 2, 4])));
@@ -262,9 +262,9 @@ fn actions(random: &mut Random) -> Vec<(ActionKind, u64)> {
     actions
 }
 
-fn reactions(random: &mut Random) -> Reactions {
+fn reactions(random: &mut Random) -> ReactionOdds {
     let mut chance = |chances: &[u64]| random.one_in(2).then(|| random.one_of(chances));
-    Reactions {
+    ReactionOdds {
         leader: chance(&[1, 2, 4]),
         commit: chance(&[10, 40, 100]),
         configuration: chance(&[1, 2, 4]),

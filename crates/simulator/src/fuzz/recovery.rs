@@ -20,9 +20,9 @@ use raft_consensus::__private::is_plain_figure_2;
 use raft_consensus::types::{Configuration, NodeId, Term, VirtualTime};
 
 use super::Workload;
-use super::generator::Generator;
-use super::profile::{ActionKind, RECOVERY_DISK, RECOVERY_LINK, RECOVERY_TIMEOUT};
-use crate::playground::{Command, Condition, DiskFault, NodeView, RoleView, Snapshot, Switch};
+use super::generator::RunGenerator;
+use super::profile::{FuzzActionKind, RECOVERY_DISK, RECOVERY_LINK, RECOVERY_TIMEOUT};
+use crate::playground::{ClusterView, Command, Condition, DiskFault, NodeView, RoleView, Switch};
 
 /// Interval between two checks of the cluster's state.
 const LOOK: Duration = Duration::from_millis(25);
@@ -93,25 +93,25 @@ impl fmt::Display for Demand {
 
 /// A requirement that was not met.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Unmet {
+pub(super) struct UnmetRequirement {
     pub(super) demand: Demand,
     pub(super) detail: String,
 }
 
-impl Unmet {
+impl UnmetRequirement {
     fn of(demand: Demand, detail: impl Into<String>) -> Self {
         let detail = detail.into();
         Self { demand, detail }
     }
 }
 
-impl<M: Workload> Generator<'_, M> {
+impl<M: Workload> RunGenerator<'_, M> {
     /// Heals a core of nodes, and checks that it makes progress.
     ///
     /// # Errors
     ///
     /// The first requirement that is not met.
-    pub(super) fn recover(&mut self) -> Result<(), Unmet> {
+    pub(super) fn recover(&mut self) -> Result<(), UnmetRequirement> {
         self.ignores_events = true;
         let mut core = self.heal_core();
         let leader = self.await_leader(&mut core)?;
@@ -151,7 +151,7 @@ impl<M: Workload> Generator<'_, M> {
             self.give(command);
         }
         for id in self.all_nodes() {
-            if self.profile.has(ActionKind::Drift) {
+            if self.profile.has(FuzzActionKind::Drift) {
                 self.give(Command::Drift { node: id, ppm: 0 });
             }
             if self.faulty_disks.contains(&id) {
@@ -173,9 +173,9 @@ impl<M: Workload> Generator<'_, M> {
     /// Restarts all stopped nodes, and those with a write, snapshot or timer that would take too
     /// long.
     fn restart_stuck(&mut self, core: &BTreeSet<NodeId>) {
-        let snapshot = self.world.snapshot();
-        let soon = snapshot.now.after(RECOVERY_TIMEOUT);
-        for node in snapshot.nodes.iter().filter(|node| core.contains(&node.id)) {
+        let cluster = self.world.snapshot();
+        let soon = cluster.now.after(RECOVERY_TIMEOUT);
+        for node in cluster.nodes.iter().filter(|node| core.contains(&node.id)) {
             let is_late = |due: &VirtualTime| *due > soon;
             let is_stuck = node.writes.iter().any(|(_, due)| is_late(due))
                 || node.timer.is_some_and(|timer| is_late(&timer.deadline))
@@ -192,23 +192,23 @@ impl<M: Workload> Generator<'_, M> {
     }
 
     /// Waits until the core has one leader and one committed configuration.
-    fn await_leader(&mut self, core: &mut BTreeSet<NodeId>) -> Result<NodeId, Unmet> {
+    fn await_leader(&mut self, core: &mut BTreeSet<NodeId>) -> Result<NodeId, UnmetRequirement> {
         let start = self.world.now();
         loop {
             self.run_for(LOOK);
             if self.is_over() {
-                return Err(Unmet::of(Demand::Leader, "the run ended"));
+                return Err(UnmetRequirement::of(Demand::Leader, "the run ended"));
             }
-            let snapshot = self.world.snapshot();
-            let Some(leader) = leader_among(&snapshot, core) else {
+            let cluster = self.world.snapshot();
+            let Some(leader) = leader_among(&cluster, core) else {
                 if self.world.now() > self.settling_from(start).after(ELECTION)
-                    && !snapshot.leaders().iter().any(|node| core.contains(&node.id))
+                    && !cluster.leaders().iter().any(|node| core.contains(&node.id))
                 {
                     let core = names(core);
                     let detail = format!("there is no leader, although {core} are up and reach each other");
-                    return Err(Unmet::of(Demand::Leader, detail));
+                    return Err(UnmetRequirement::of(Demand::Leader, detail));
                 }
-                self.check_settling(start, &snapshot)?;
+                self.check_settling(start, &cluster)?;
                 continue;
             };
             let members = leader.log.configuration().members();
@@ -217,10 +217,10 @@ impl<M: Workload> Generator<'_, M> {
                 core.retain(|id| members.contains(id));
                 let core = core.clone();
                 self.isolate_core(&core);
-            } else if is_settled(&snapshot, leader, core, self.world.has_programs()) {
+            } else if is_settled(&cluster, leader, core, self.world.has_programs()) {
                 return Ok(leader.id);
             }
-            self.check_settling(start, &snapshot)?;
+            self.check_settling(start, &cluster)?;
         }
     }
 
@@ -231,35 +231,31 @@ impl<M: Workload> Generator<'_, M> {
     }
 
     /// Returns the additional time that programs have to repair their logs.
-    fn repair_time(&self, snapshot: &Snapshot) -> Duration {
+    fn repair_time(&self, cluster: &ClusterView) -> Duration {
         if !self.world.has_programs() {
             return Duration::ZERO;
         }
-        let entries = snapshot.nodes.iter().map(|node| node.log.len());
+        let entries = cluster.nodes.iter().map(|node| node.log.len());
         let longest = entries.max().unwrap_or_default();
         PROGRAM_ENTRY.saturating_mul(u32::try_from(longest).unwrap_or(u32::MAX))
     }
 
-    fn check_settling(&self, start: VirtualTime, snapshot: &Snapshot) -> Result<(), Unmet> {
-        let limit = CHANGES + self.repair_time(snapshot);
+    fn check_settling(&self, start: VirtualTime, cluster: &ClusterView) -> Result<(), UnmetRequirement> {
+        let limit = CHANGES + self.repair_time(cluster);
         if self.world.now() <= self.settling_from(start).after(limit) {
             return Ok(());
         }
-        let leaders: Vec<String> = snapshot
-            .leaders()
-            .iter()
-            .map(|node| node.id.to_string())
-            .collect();
+        let leaders: Vec<String> = cluster.leaders().iter().map(|node| node.id.to_string()).collect();
         let detail = format!(
             "the servers still do not follow one leader. Leaders: {}",
             leaders.join(" ")
         );
-        Err(Unmet::of(Demand::Settled, detail))
+        Err(UnmetRequirement::of(Demand::Settled, detail))
     }
 
-    fn await_commits(&mut self) -> Result<(), Unmet> {
-        let snapshot = self.world.snapshot();
-        let more = self.repair_time(&snapshot).as_millis() / RETRY.as_millis();
+    fn await_commits(&mut self) -> Result<(), UnmetRequirement> {
+        let cluster = self.world.snapshot();
+        let more = self.repair_time(&cluster).as_millis() / RETRY.as_millis();
         let most = TRIES.saturating_add(u32::try_from(more).unwrap_or(u32::MAX));
         for _ in 0..PROPOSALS {
             let done = self.done;
@@ -268,7 +264,7 @@ impl<M: Workload> Generator<'_, M> {
             while self.done == done {
                 if tries == most || self.is_over() {
                     let detail = format!("`{command}` was proposed {tries} times, but is not committed");
-                    return Err(Unmet::of(Demand::Committed, detail));
+                    return Err(UnmetRequirement::of(Demand::Committed, detail));
                 }
                 tries += 1;
                 let (to, command) = (None, command.clone());
@@ -282,17 +278,17 @@ impl<M: Workload> Generator<'_, M> {
         Ok(())
     }
 
-    fn await_convergence(&mut self, core: &BTreeSet<NodeId>, leader: NodeId) -> Result<(), Unmet> {
-        let snapshot = self.world.snapshot();
+    fn await_convergence(&mut self, core: &BTreeSet<NodeId>, leader: NodeId) -> Result<(), UnmetRequirement> {
+        let cluster = self.world.snapshot();
         let (term, limit) = (
-            term_of(&snapshot, leader),
-            CONVERGENCE + self.repair_time(&snapshot),
+            term_of(&cluster, leader),
+            CONVERGENCE + self.repair_time(&cluster),
         );
         self.run_for(STABLE);
         let start = self.world.now();
         loop {
-            let snapshot = self.world.snapshot();
-            let nodes: Vec<&NodeView> = snapshot
+            let cluster = self.world.snapshot();
+            let nodes: Vec<&NodeView> = cluster
                 .nodes
                 .iter()
                 .filter(|node| core.contains(&node.id))
@@ -302,19 +298,19 @@ impl<M: Workload> Generator<'_, M> {
                     "{} is in term {}, although {leader} led another term",
                     node.id, node.term
                 );
-                return Err(Unmet::of(Demand::TermStands, detail));
+                return Err(UnmetRequirement::of(Demand::TermStands, detail));
             }
             match nodes.windows(2).find_map(|pair| difference(pair[0], pair[1])) {
                 None => return self.check_acknowledged(&nodes),
                 Some(detail) if self.world.now() > start.after(limit) || self.is_over() => {
-                    return Err(Unmet::of(Demand::Converged, detail));
+                    return Err(UnmetRequirement::of(Demand::Converged, detail));
                 }
                 Some(_) => self.run_for(LOOK),
             }
         }
     }
 
-    fn check_acknowledged(&self, nodes: &[&NodeView]) -> Result<(), Unmet> {
+    fn check_acknowledged(&self, nodes: &[&NodeView]) -> Result<(), UnmetRequirement> {
         let missing = self.acknowledged.iter().find_map(|(&index, &term)| {
             let lacks = |node: &&&NodeView| {
                 node.applied < index || node.log.term_at(index).is_some_and(|found| found != term)
@@ -326,7 +322,7 @@ impl<M: Workload> Generator<'_, M> {
             ))
         });
         match missing {
-            Some(detail) => Err(Unmet::of(Demand::Acknowledged, detail)),
+            Some(detail) => Err(UnmetRequirement::of(Demand::Acknowledged, detail)),
             None => Ok(()),
         }
     }
@@ -335,14 +331,14 @@ impl<M: Workload> Generator<'_, M> {
 /// Selects the nodes of the core at random, until it contains a majority of every configuration
 /// that its nodes use. The first one has the most up-to-date log, so the core contains all
 /// committed entries.
-fn core_of(snapshot: &Snapshot, random: &mut super::random::Random) -> BTreeSet<NodeId> {
-    let most = snapshot.nodes.iter().max_by_key(|node| {
+fn core_of(cluster: &ClusterView, random: &mut super::random::Random) -> BTreeSet<NodeId> {
+    let most = cluster.nodes.iter().max_by_key(|node| {
         let last = node.log.last_position();
         (last.term, last.index)
     });
     let mut core: BTreeSet<NodeId> = most.map(|node| node.id).into_iter().collect();
     loop {
-        let configurations: Vec<Configuration> = snapshot
+        let configurations: Vec<Configuration> = cluster
             .nodes
             .iter()
             .filter(|node| core.contains(&node.id))
@@ -364,9 +360,9 @@ fn core_of(snapshot: &Snapshot, random: &mut super::random::Random) -> BTreeSet<
 }
 
 /// Returns the leader if all members of its configuration in the core follow it.
-fn leader_among<'a>(snapshot: &'a Snapshot, core: &BTreeSet<NodeId>) -> Option<&'a NodeView> {
+fn leader_among<'a>(cluster: &'a ClusterView, core: &BTreeSet<NodeId>) -> Option<&'a NodeView> {
     let leads = |node: &&NodeView| core.contains(&node.id) && matches!(node.role, RoleView::Leader { .. });
-    let leader = snapshot.nodes.iter().filter(leads).max_by_key(|node| node.term)?;
+    let leader = cluster.nodes.iter().filter(leads).max_by_key(|node| node.term)?;
     let members = leader.log.configuration().members();
     let follows = |node: &NodeView| {
         node.id == leader.id
@@ -375,7 +371,7 @@ fn leader_among<'a>(snapshot: &'a Snapshot, core: &BTreeSet<NodeId>) -> Option<&
                     leader: Some(leader.id),
                 }
     };
-    let mut others = snapshot
+    let mut others = cluster
         .nodes
         .iter()
         .filter(|node| core.contains(&node.id) && members.contains(&node.id));
@@ -385,11 +381,11 @@ fn leader_among<'a>(snapshot: &'a Snapshot, core: &BTreeSet<NodeId>) -> Option<&
 /// True if no change is pending: the leader is a voter, and the whole core has committed the same
 /// configuration. A program needs no entry of its own term before the next proposal, and neither does plain
 /// Figure 2.
-fn is_settled(snapshot: &Snapshot, leader: &NodeView, core: &BTreeSet<NodeId>, has_programs: bool) -> bool {
+fn is_settled(cluster: &ClusterView, leader: &NodeView, core: &BTreeSet<NodeId>, has_programs: bool) -> bool {
     let configuration = leader.log.configuration();
     let knows = |node: &NodeView| is_committed(node) && node.log.configuration() == configuration;
-    let mut members = snapshot.nodes.iter().filter(|node| core.contains(&node.id));
-    let lacks_no_op = has_programs || is_plain_figure_2(snapshot.settings.rules);
+    let mut members = cluster.nodes.iter().filter(|node| core.contains(&node.id));
+    let lacks_no_op = has_programs || is_plain_figure_2(cluster.settings.rules);
     configuration.voters.contains(&leader.id)
         && (lacks_no_op || leader.log.term_at(leader.commit) == Some(leader.term))
         && members.all(knows)
@@ -402,8 +398,8 @@ fn is_committed(node: &NodeView) -> bool {
     node.commit >= last && !node.log.configuration().is_joint()
 }
 
-fn term_of(snapshot: &Snapshot, id: NodeId) -> Option<Term> {
-    snapshot.node(id).map(|node| node.term)
+fn term_of(cluster: &ClusterView, id: NodeId) -> Option<Term> {
+    cluster.node(id).map(|node| node.term)
 }
 
 /// Returns the first difference between two nodes that must be equal.

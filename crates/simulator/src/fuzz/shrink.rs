@@ -17,12 +17,12 @@ use std::time::Duration;
 use raft_consensus::types::{NodeId, VirtualTime};
 
 use super::Workload;
-use super::generator::{Generator, NamedMessages};
+use super::generator::{NamedMessages, RunGenerator};
 use super::plan::{Moment, Plan};
 use super::profile::FaultProfile;
 use super::random::Random;
 use super::run::{Broken, Failure, Options, RECOVERY, Run, judge, profile_of};
-use super::watchdog::Watchdog;
+use super::watchdog::MachineWatchdog;
 use crate::playground::{Command, LinkSettings, TimedCommand, World, WrongStep};
 
 /// Number of commands that people can understand. With at most this number, the seed is not
@@ -55,9 +55,9 @@ pub struct Small {
 #[inline(never)]
 pub fn shrink<M: Workload>(run: &Run, options: &Options, go_on: &dyn Fn() -> bool) -> Option<Small> {
     let failure = run.failure.as_ref()?;
-    let _watchdog = Watchdog::start::<M>(run.plan.seed);
+    let _watchdog = MachineWatchdog::start::<M>(run.plan.seed);
     let profile = profile_of(run.plan.seed, options);
-    let shrinker = Shrinker {
+    let shrinker = RunShrinker {
         options,
         profile,
         broken: failure.broken,
@@ -90,7 +90,7 @@ pub fn shrink<M: Workload>(run: &Run, options: &Options, go_on: &dyn Fn() -> boo
     }
 }
 
-struct Shrinker<'a> {
+struct RunShrinker<'a> {
     options: &'a Options,
     profile: FaultProfile,
     broken: Broken,
@@ -104,7 +104,7 @@ impl Small {
     }
 }
 
-impl Shrinker<'_> {
+impl RunShrinker<'_> {
     /// Runs a plan, and returns it if it fails in the same way.
     fn try_out<M: Workload>(
         &self,
@@ -119,7 +119,7 @@ impl Shrinker<'_> {
         let mut done = Vec::new();
         let calm = calm_from.map(|_| Random::new(plan.seed, RECOVERY));
         let random = Random::new(plan.seed, 0);
-        let mut generator = Generator::new(&mut world, random, &profile, &mut done);
+        let mut generator = RunGenerator::new(&mut world, random, &profile, &mut done);
         generator.replay(&plan.commands, named, end);
         let faults = generator.given_so_far();
         let named = generator.named.clone();

@@ -2,8 +2,8 @@
 
 use raft_consensus::types::{NodeId, VirtualTime};
 
+use super::cluster_view::{ClusterView, Condition, MessageId, NodeView, Whereabouts};
 use super::command::Command;
-use super::snapshot::{Condition, MessageId, NodeView, Snapshot, Whereabouts};
 
 /// An event that can happen next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -33,7 +33,7 @@ impl Choice {
     }
 }
 
-impl Snapshot {
+impl ClusterView {
     /// Returns all events that can happen next, ordered by the time at which they are scheduled.
     /// Frozen nodes and held messages have none.
     pub fn choices(&self) -> Vec<(VirtualTime, Choice)> {

@@ -6,9 +6,9 @@ use raft_consensus::types::{NodeId, SerialNumber, SessionId, VirtualTime};
 use raft_consensus::{ReadWay, Rule};
 use serde::{Deserialize, Serialize};
 
+use super::cluster_view::MessageId;
 use super::load::Load;
 use super::settings::{DiskFault, DiskSettings, LinkSettings};
-use super::snapshot::MessageId;
 use crate::playground::Switch;
 
 /// A command to the world. Keys, the command line of the screen, scripts and tests all use it. Any

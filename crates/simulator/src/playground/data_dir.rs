@@ -10,7 +10,7 @@ use raft_consensus::types::NodeId;
 use raft_server::storage::Syncing;
 use serde::{Deserialize, Serialize};
 
-use super::played::Played;
+use super::machine_vtable::MachineVtable;
 
 /// Name of the file that describes the cluster.
 const NOTE: &str = "cluster.ron";
@@ -29,16 +29,16 @@ pub(super) struct DataDir {
     pub path: PathBuf,
     pub syncing: Syncing,
     /// The state machine that the description of the cluster names.
-    pub played: &'static Played,
+    pub machine_vtable: &'static MachineVtable,
 }
 
 impl DataDir {
     /// Returns a folder from which a later run can continue.
-    pub(super) fn lasting(played: &'static Played, path: PathBuf) -> Self {
+    pub(super) fn lasting(vtable: &'static MachineVtable, path: PathBuf) -> Self {
         Self {
             path,
             syncing: Syncing::IfPossible,
-            played,
+            machine_vtable: vtable,
         }
     }
 
@@ -55,7 +55,8 @@ impl DataDir {
 /// Description of the cluster in a data directory.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Note {
+#[serde(rename = "Note")]
+struct ClusterFile {
     version: u32,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     machine: Option<String>,
@@ -70,7 +71,7 @@ struct Note {
 
 /// The cluster that a data directory contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Stored {
+pub(super) struct StoredCluster {
     /// Number of nodes at the cluster's foundation.
     pub founders: u64,
     /// True if the nodes can be without files.
@@ -145,12 +146,12 @@ pub enum DataDirError {
 
 /// Returns the number of nodes in a data directory, or `None` if the folder is empty or missing.
 pub fn stored_nodes(folder: &Path) -> Result<Option<u64>, DataDirError> {
-    stored_nodes_of(Played::key_value(), folder)
+    stored_nodes_of(MachineVtable::key_value(), folder)
 }
 
-/// Like [`stored_nodes`], for a folder of the state machine `played`.
-pub fn stored_nodes_of(played: &Played, folder: &Path) -> Result<Option<u64>, DataDirError> {
-    Ok(stored_note(played, folder)?.map(|note| note.nodes))
+/// Like [`stored_nodes`], for a folder of the state machine `vtable`.
+pub fn stored_nodes_of(vtable: &MachineVtable, folder: &Path) -> Result<Option<u64>, DataDirError> {
+    Ok(stored_note(vtable, folder)?.map(|cluster_file| cluster_file.nodes))
 }
 
 /// True if the cluster in a data directory last ran with plain Figure 2.
@@ -173,14 +174,14 @@ pub(super) fn note_rules(data_dir: &DataDir, rules: RuleSet) -> Result<(), DataD
         .map_err(|source| DataDirError::Io { path, source })
 }
 
-fn stored_note(played: &Played, folder: &Path) -> Result<Option<Note>, DataDirError> {
+fn stored_note(vtable: &MachineVtable, folder: &Path) -> Result<Option<ClusterFile>, DataDirError> {
     let failed = |source| DataDirError::Io {
         path: folder.to_owned(),
         source,
     };
     let path = folder.join(NOTE);
     match fs::read_to_string(&path) {
-        Ok(text) => return read_note(played, &path, &text).map(Some),
+        Ok(text) => return read_note(vtable, &path, &text).map(Some),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(source) => return Err(DataDirError::Io { path, source }),
     }
@@ -194,7 +195,7 @@ fn stored_note(played: &Played, folder: &Path) -> Result<Option<Note>, DataDirEr
     }
 }
 
-fn read_note(played: &Played, path: &Path, text: &str) -> Result<Note, DataDirError> {
+fn read_note(vtable: &MachineVtable, path: &Path, text: &str) -> Result<ClusterFile, DataDirError> {
     #[derive(Deserialize)]
     struct Head {
         version: u32,
@@ -213,33 +214,34 @@ fn read_note(played: &Played, path: &Path, text: &str) -> Result<Note, DataDirEr
         path: path.to_owned(),
         problem,
     };
-    let note = ron::from_str::<Note>(text);
-    let note = note.map_err(|error| wrong(format!("{}: {}", error.span.start, error.code)))?;
-    played
-        .check_name(note.machine.as_deref())
+    let cluster_file = ron::from_str::<ClusterFile>(text);
+    let cluster_file =
+        cluster_file.map_err(|error| wrong(format!("{}: {}", error.span.start, error.code)))?;
+    vtable
+        .check_name(cluster_file.machine.as_deref())
         .map_err(|error| wrong(format!(" {error}")))?;
-    Ok(note)
+    Ok(cluster_file)
 }
 
 /// Prepares a data directory for a cluster: for a new one, or for the one that it contains. A new
 /// cluster must be [marked](mark) as complete when all its nodes have started.
-pub(super) fn power_on(data_dir: &DataDir, nodes: u64) -> Result<Stored, DataDirError> {
+pub(super) fn power_on(data_dir: &DataDir, nodes: u64) -> Result<StoredCluster, DataDirError> {
     let folder = &data_dir.path;
-    match stored_note(data_dir.played, folder)? {
+    match stored_note(data_dir.machine_vtable, folder)? {
         None => {
-            let stored = Stored {
+            let stored = StoredCluster {
                 founders: nodes,
                 is_founding: true,
             };
             write_note(data_dir, nodes, stored).map(|()| stored)
         }
-        Some(note) if note.nodes == nodes => Ok(Stored {
-            founders: note.founders.unwrap_or(nodes).clamp(1, nodes),
-            is_founding: note.is_founding,
+        Some(cluster_file) if cluster_file.nodes == nodes => Ok(StoredCluster {
+            founders: cluster_file.founders.unwrap_or(nodes).clamp(1, nodes),
+            is_founding: cluster_file.is_founding,
         }),
-        Some(note) => Err(DataDirError::OtherSize {
+        Some(cluster_file) => Err(DataDirError::OtherSize {
             path: folder.to_owned(),
-            found: note.nodes,
+            found: cluster_file.nodes,
             asked: nodes,
         }),
     }
@@ -248,7 +250,7 @@ pub(super) fn power_on(data_dir: &DataDir, nodes: u64) -> Result<Stored, DataDir
 /// Checks that a folder is empty or missing, so that a save can be loaded into it.
 pub(super) fn check_vacant(data_dir: &DataDir) -> Result<(), DataDirError> {
     let folder = &data_dir.path;
-    match stored_note(data_dir.played, folder)? {
+    match stored_note(data_dir.machine_vtable, folder)? {
         None => Ok(()),
         Some(_) => Err(DataDirError::Occupied {
             path: folder.to_owned(),
@@ -279,16 +281,16 @@ pub(super) fn mark(data_dir: &DataDir, nodes: u64, founders: u64) -> Result<(), 
     write_note(
         data_dir,
         nodes,
-        Stored {
+        StoredCluster {
             founders,
             is_founding,
         },
     )
 }
 
-fn write_note(data_dir: &DataDir, nodes: u64, stored: Stored) -> Result<(), DataDirError> {
+fn write_note(data_dir: &DataDir, nodes: u64, stored: StoredCluster) -> Result<(), DataDirError> {
     let folder = &data_dir.path;
-    let Stored {
+    let StoredCluster {
         founders,
         is_founding,
     } = stored;
@@ -297,13 +299,13 @@ fn write_note(data_dir: &DataDir, nodes: u64, stored: Stored) -> Result<(), Data
         source,
     };
     fs::create_dir_all(folder).map_err(failed)?;
-    let text = ron::to_string(&Note {
-        version: if data_dir.played.is_own() {
+    let text = ron::to_string(&ClusterFile {
+        version: if data_dir.machine_vtable.is_own() {
             VERSION
         } else {
             PLAIN_VERSION
         },
-        machine: data_dir.played.name.map(str::to_owned),
+        machine: data_dir.machine_vtable.name.map(str::to_owned),
         nodes,
         founders: (founders != nodes).then_some(founders),
         is_founding,
@@ -331,7 +333,7 @@ mod tests {
 
     #[test]
     fn only_a_world_with_a_named_machine_writes_the_name() {
-        let counter = Played::named("counter");
+        let counter = MachineVtable::named("counter");
         let parent = tempfile::tempdir().unwrap();
         let folder = |name: &str| parent.path().join(name);
         let note = |name: &str| fs::read_to_string(folder(name).join(NOTE)).unwrap();
@@ -365,7 +367,7 @@ mod tests {
     fn a_folder_remembers_its_cluster() {
         let parent = tempfile::tempdir().unwrap();
         let folder = parent.path().join("data");
-        let data_dir = DataDir::lasting(Played::key_value(), folder.clone());
+        let data_dir = DataDir::lasting(MachineVtable::key_value(), folder.clone());
         assert_eq!(stored_nodes(&folder).unwrap(), None);
         power_on(&data_dir, 5).unwrap();
         assert_eq!(stored_nodes(&folder).unwrap(), Some(5));
@@ -391,7 +393,10 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         fs::write(folder.path().join("thesis.tex"), "").unwrap();
         assert!(matches!(
-            power_on(&DataDir::lasting(Played::key_value(), folder.path().into()), 3),
+            power_on(
+                &DataDir::lasting(MachineVtable::key_value(), folder.path().into()),
+                3
+            ),
             Err(DataDirError::Foreign { .. })
         ));
         assert!(!folder.path().join(NOTE).exists());

@@ -7,7 +7,9 @@ mod hosted;
 mod inline;
 mod threads;
 
-pub(super) use self::hosted::{HostInput, Hosted, NodeDump, Request, Response, Stepped, StoppedNode};
+pub(super) use self::hosted::{
+    HostInput, HostRequest, HostResponse, HostedNode, NodeDump, StepEffects, StoppedNode,
+};
 
 use std::collections::BTreeMap;
 
@@ -28,26 +30,26 @@ pub enum HostKind {
 }
 
 /// Runs the nodes of a world.
-pub(super) trait Host<M> {
+pub(super) trait NodeHost<M> {
     /// Adds a node.
-    fn start(&mut self, id: NodeId, hosted: Hosted<M>);
+    fn start(&mut self, id: NodeId, hosted: HostedNode<M>);
 
     /// Makes a node execute a request, and returns its response.
-    fn call(&mut self, id: NodeId, request: Request) -> Response;
+    fn call(&mut self, id: NodeId, request: HostRequest) -> HostResponse;
 
     /// Removes a node and returns it unchanged.
-    fn remove(&mut self, id: NodeId) -> Hosted<M>;
+    fn remove(&mut self, id: NodeId) -> HostedNode<M>;
 }
 
 /// All servers of a world: our nodes on their host, and the programs of the user beside them.
-pub(super) struct Hosts<M> {
-    nodes: Box<dyn Host<M>>,
+pub(super) struct ServerHosts<M> {
+    nodes: Box<dyn NodeHost<M>>,
     /// Programs run in processes of their own, so the world calls them itself. They stay here while
     /// their server is stopped.
     pub(super) programs: BTreeMap<NodeId, ProgramServer<M>>,
 }
 
-impl<M: Inspect + Default> Hosts<M> {
+impl<M: Inspect + Default> ServerHosts<M> {
     pub(super) fn new(kind: HostKind) -> Self {
         Self {
             nodes: kind.build(),
@@ -67,12 +69,12 @@ impl<M: Inspect + Default> Hosts<M> {
     }
 
     /// Adds a node.
-    pub(super) fn start(&mut self, id: NodeId, hosted: Hosted<M>) {
+    pub(super) fn start(&mut self, id: NodeId, hosted: HostedNode<M>) {
         self.nodes.start(id, hosted);
     }
 
     /// Makes a server execute a request, and returns its response.
-    pub(super) fn call(&mut self, id: NodeId, request: Request) -> Response {
+    pub(super) fn call(&mut self, id: NodeId, request: HostRequest) -> HostResponse {
         match self.programs.get(&id) {
             Some(program) => program.serve(&request),
             None => self.nodes.call(id, request),
@@ -80,7 +82,7 @@ impl<M: Inspect + Default> Hosts<M> {
     }
 
     /// Removes a node and returns it unchanged.
-    pub(super) fn remove(&mut self, id: NodeId) -> Hosted<M> {
+    pub(super) fn remove(&mut self, id: NodeId) -> HostedNode<M> {
         self.nodes.remove(id)
     }
 
@@ -97,10 +99,10 @@ impl<M: Inspect + Default> Hosts<M> {
 }
 
 impl HostKind {
-    pub(super) fn build<M: Inspect + Default>(self) -> Box<dyn Host<M>> {
+    pub(super) fn build<M: Inspect + Default>(self) -> Box<dyn NodeHost<M>> {
         match self {
-            Self::Inline => Box::new(inline::Inline::default()),
-            Self::Threads => Box::new(threads::Threads::default()),
+            Self::Inline => Box::new(inline::InlineHost::default()),
+            Self::Threads => Box::new(threads::ThreadHost::default()),
         }
     }
 }

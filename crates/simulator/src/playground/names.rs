@@ -1,6 +1,6 @@
 //! A lecturer's own names for the servers, such as `S0`, `P1` or `(a)`.
 
-pub(crate) mod frozen;
+pub(crate) mod released_texts;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -16,24 +16,24 @@ const NAME_MAX: usize = 20;
 /// The name of each server, in the order of their IDs. It is empty if all have their usual names.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "Vec<String>")]
-pub struct Names(Vec<String>);
+pub struct ServerNames(Vec<String>);
 
 /// The name of one server. It honours the width of a format, as in `{name:<8}`.
 #[derive(Clone, Copy, Debug)]
-pub struct Name<'a> {
+pub struct ServerName<'a> {
     pub(crate) id: NodeId,
     /// The names of all servers of its cluster.
-    pub(crate) names: &'a Names,
+    pub(crate) names: &'a ServerNames,
 }
 
-impl<'a> Name<'a> {
+impl<'a> ServerName<'a> {
     fn listed(self) -> Option<&'a str> {
         let place = usize::try_from(self.id.number()).ok()?.checked_sub(1)?;
         self.names.0.get(place).map(String::as_str)
     }
 }
 
-impl fmt::Display for Name<'_> {
+impl fmt::Display for ServerName<'_> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.listed() {
             Some(own) => formatter.pad(own),
@@ -42,7 +42,7 @@ impl fmt::Display for Name<'_> {
     }
 }
 
-impl FromIterator<Option<String>> for Names {
+impl FromIterator<Option<String>> for ServerNames {
     /// `None` means the usual name.
     fn from_iter<I: IntoIterator<Item = Option<String>>>(names: I) -> Self {
         let or_usual = |(name, id): (Option<String>, NodeId)| name.unwrap_or_else(|| id.to_string());
@@ -55,7 +55,7 @@ impl FromIterator<Option<String>> for Names {
     }
 }
 
-impl TryFrom<Vec<String>> for Names {
+impl TryFrom<Vec<String>> for ServerNames {
     type Error = &'static str;
 
     fn try_from(names: Vec<String>) -> Result<Self, &'static str> {
@@ -68,16 +68,16 @@ impl TryFrom<Vec<String>> for Names {
     }
 }
 
-impl Names {
+impl ServerNames {
     /// Returns the usual names: `S1`, `S2` and so on.
     pub fn usual() -> &'static Self {
-        static USUAL: Names = Names(Vec::new());
+        static USUAL: ServerNames = ServerNames(Vec::new());
         &USUAL
     }
 
     /// Returns the name of a server. One that has joined later has a usual name.
-    pub fn of(&self, id: NodeId) -> Name<'_> {
-        Name { id, names: self }
+    pub fn of(&self, id: NodeId) -> ServerName<'_> {
+        ServerName { id, names: self }
     }
 
     /// Returns the ID whose usual name a server gets that has joined later. After `S2`, `S3` and `S4`, the fourth

@@ -10,11 +10,11 @@ use raft_consensus::durable::Outbound;
 use raft_consensus::types::{ClusterId, Envelope, MessageKind, NodeId, VirtualTime};
 
 use self::in_flight::InFlightMessages;
-use super::draw::{Draws, Purpose};
+use super::cluster_view::MessageId;
 use super::program::OriginalMessage;
+use super::random::{RandomPurpose, RandomSource};
 use super::record::Loss;
 use super::settings::{LinkSettings, Span};
-use super::snapshot::MessageId;
 
 /// ID of every simulated cluster. Clusters of two worlds never exchange messages.
 pub const CLUSTER: ClusterId = ClusterId::new(1);
@@ -29,7 +29,7 @@ pub(super) type LinkId = (NodeId, NodeId);
 
 /// All links, and the messages in flight.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Network {
+pub(super) struct SimulatedNetwork {
     pub(super) links: BTreeMap<LinkId, Link>,
     pub(super) partition: Vec<BTreeSet<NodeId>>,
     pub(super) in_flight: InFlightMessages,
@@ -50,7 +50,7 @@ pub struct Link {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct InFlight {
+pub struct MessageInFlight {
     /// Content, sender and receiver.
     pub envelope: Envelope,
     pub sent: VirtualTime,
@@ -67,7 +67,7 @@ pub struct InFlight {
     pub(super) original: Option<Arc<OriginalMessage>>,
 }
 
-impl InFlight {
+impl MessageInFlight {
     /// Returns the link that the message uses.
     pub(super) fn link(&self) -> LinkId {
         (self.envelope.from, self.envelope.to)
@@ -76,12 +76,12 @@ impl InFlight {
 
 /// Number and outcome of a sent message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Posted {
+pub(super) struct PostedMessage {
     pub(super) id: MessageId,
     pub(super) fate: Result<VirtualTime, Loss>,
 }
 
-impl Network {
+impl SimulatedNetwork {
     /// Returns the links that have their own settings.
     pub(super) fn own_settings(&self) -> BTreeMap<LinkId, LinkSettings> {
         let own = self.links.iter();
@@ -101,11 +101,11 @@ impl Network {
         &mut self,
         now: VirtualTime,
         outbound: &Outbound<Envelope>,
-        draws: Draws,
+        random: RandomSource,
         default: LinkSettings,
         reach: Result<(), Loss>,
-    ) -> (Posted, Option<Posted>) {
-        self.send(now, outbound.get(), draws, default, reach)
+    ) -> (PostedMessage, Option<PostedMessage>) {
+        self.send(now, outbound.get(), random, default, reach)
     }
 
     /// Sends a message without proof that it may leave. Only the world knows when a program's
@@ -114,10 +114,10 @@ impl Network {
         &mut self,
         now: VirtualTime,
         envelope: &Envelope,
-        draws: Draws,
+        random: RandomSource,
         default: LinkSettings,
         reach: Result<(), Loss>,
-    ) -> (Posted, Option<Posted>) {
+    ) -> (PostedMessage, Option<PostedMessage>) {
         let id = (envelope.from, envelope.to);
         let crosses_partition = self.crosses_partition(id);
         let link = self.links.entry(id).or_default();
@@ -127,19 +127,19 @@ impl Network {
         let ordinal = link.sent.entry(kind).or_default();
         *ordinal += 1;
         let key = [id.0.number(), id.1.number(), kind as u64, *ordinal];
-        let mut due = now.after(draws.duration(Purpose::Latency, &key, settings.latency));
-        let is_late = draws.happens(Purpose::Straggling, &key, settings.straggling_ppm);
-        let is_held_up = is_late || draws.happens(Purpose::Reordering, &key, settings.reordering_ppm);
+        let mut due = now.after(random.duration(RandomPurpose::Latency, &key, settings.latency));
+        let is_late = random.happens(RandomPurpose::Straggling, &key, settings.straggling_ppm);
+        let is_held_up = is_late || random.happens(RandomPurpose::Reordering, &key, settings.reordering_ppm);
         if is_late {
-            due = due.after(straggle(draws, &key, settings.latency));
+            due = due.after(straggle(random, &key, settings.latency));
         } else if is_held_up {
             // Adds a delay of twice a random latency, so that later messages overtake this one.
-            due = due.after(draws.duration(Purpose::HoldUp, &key, settings.latency) * 2);
+            due = due.after(random.duration(RandomPurpose::HoldUp, &key, settings.latency) * 2);
         } else {
             due = due.max(link.last_due);
         }
-        let is_lost = draws.happens(Purpose::Loss, &key, settings.loss_ppm);
-        let is_doubled = draws.happens(Purpose::Duplication, &key, settings.duplication_ppm);
+        let is_lost = random.happens(RandomPurpose::Loss, &key, settings.loss_ppm);
+        let is_doubled = random.happens(RandomPurpose::Duplication, &key, settings.duplication_ppm);
         let fate = match (reach, is_blocked, is_lost) {
             (Err(loss), ..) => Err(loss),
             (Ok(()), true, _) => Err(Loss::Cut),
@@ -151,7 +151,7 @@ impl Network {
         }
         let posted = self.add_in_flight(now, envelope, fate);
         let copy = (is_doubled && !is_blocked && reach.is_ok()).then(|| {
-            let takes = draws.duration(Purpose::CopyLatency, &key, settings.latency) * 2;
+            let takes = random.duration(RandomPurpose::CopyLatency, &key, settings.latency) * 2;
             self.add_in_flight(now, envelope, Ok(now.after(takes)))
         });
         (posted, copy)
@@ -162,13 +162,13 @@ impl Network {
         now: VirtualTime,
         envelope: &Envelope,
         fate: Result<VirtualTime, Loss>,
-    ) -> Posted {
+    ) -> PostedMessage {
         let id = MessageId(self.next_message);
         self.next_message += 1;
         if let Ok(due) = fate {
             self.in_flight.push(
                 id,
-                InFlight {
+                MessageInFlight {
                     envelope: envelope.clone(),
                     sent: now,
                     due,
@@ -179,15 +179,15 @@ impl Network {
                 },
             );
         }
-        Posted { id, fate }
+        PostedMessage { id, fate }
     }
 
     /// Duplicates a message in flight and returns the number of the copy. The copy is not scheduled
     /// yet.
-    pub(super) fn copy(&mut self, message: &InFlight) -> MessageId {
+    pub(super) fn copy(&mut self, message: &MessageInFlight) -> MessageId {
         let id = MessageId(self.next_message);
         self.next_message += 1;
-        let copy = InFlight {
+        let copy = MessageInFlight {
             order: None,
             ..message.clone()
         };
@@ -207,7 +207,7 @@ impl Network {
         let id = MessageId(self.next_message);
         self.next_message += 1;
         if let Some(due) = due {
-            let message = InFlight {
+            let message = MessageInFlight {
                 envelope: envelope.clone(),
                 sent,
                 due,
@@ -222,7 +222,7 @@ impl Network {
     }
 
     /// Removes a message in flight.
-    pub(super) fn take(&mut self, id: MessageId) -> Option<InFlight> {
+    pub(super) fn take(&mut self, id: MessageId) -> Option<MessageInFlight> {
         self.in_flight.remove(id)
     }
 
@@ -269,16 +269,19 @@ impl Network {
 
     /// Drops the messages on links that are now blocked, so that later messages don't wait for
     /// them. Held messages are on no link.
-    pub(super) fn drop_blocked(&mut self) -> Vec<(MessageId, InFlight)> {
+    pub(super) fn drop_blocked(&mut self) -> Vec<(MessageId, MessageInFlight)> {
         self.drop_where(|network, message| message.held.is_none() && network.is_blocked(message.link()))
     }
 
     /// Drops the messages to a node, including held ones.
-    pub(super) fn drop_to(&mut self, node: NodeId) -> Vec<(MessageId, InFlight)> {
+    pub(super) fn drop_to(&mut self, node: NodeId) -> Vec<(MessageId, MessageInFlight)> {
         self.drop_where(|_, message| message.envelope.to == node)
     }
 
-    fn drop_where(&mut self, is_dropped: impl Fn(&Self, &InFlight) -> bool) -> Vec<(MessageId, InFlight)> {
+    fn drop_where(
+        &mut self,
+        is_dropped: impl Fn(&Self, &MessageInFlight) -> bool,
+    ) -> Vec<(MessageId, MessageInFlight)> {
         let blocked: Vec<MessageId> = self
             .in_flight
             .iter()
@@ -286,7 +289,7 @@ impl Network {
             .map(|(id, _)| id)
             .collect();
         for &id in &blocked {
-            let link = self.in_flight.get(id).map(InFlight::link);
+            let link = self.in_flight.get(id).map(MessageInFlight::link);
             if let Some(link) = link.and_then(|link| self.links.get_mut(&link)) {
                 link.last_due = VirtualTime::default();
             }
@@ -300,11 +303,12 @@ impl Network {
 
 /// Returns the delay of a straggling message: a power of two times the maximum latency, and up to
 /// twice that.
-fn straggle(draws: Draws, key: &[u64], latency: Span) -> Duration {
-    let power = u32::try_from(draws.word(Purpose::Straggle, key) % STRAGGLING_POWERS).unwrap_or_default();
+fn straggle(random: RandomSource, key: &[u64], latency: Span) -> Duration {
+    let power =
+        u32::try_from(random.word(RandomPurpose::Straggle, key) % STRAGGLING_POWERS).unwrap_or_default();
     let least = latency.max().saturating_mul(1 << power).min(LONGEST_STRAGGLE / 2);
     let span = Span::new(least, least * 2).unwrap_or(latency);
-    draws.duration(Purpose::HoldUp, key, span)
+    random.duration(RandomPurpose::HoldUp, key, span)
 }
 
 #[cfg(test)]
@@ -324,14 +328,14 @@ mod tests {
         }
     }
 
-    fn fates(settings: LinkSettings) -> Vec<(Posted, Option<Posted>)> {
-        let mut network = Network::default();
+    fn fates(settings: LinkSettings) -> Vec<(PostedMessage, Option<PostedMessage>)> {
+        let mut network = SimulatedNetwork::default();
         (0..1000)
             .map(|nanos| {
                 network.send(
                     VirtualTime::from_nanos(nanos),
                     &envelope(1, 2),
-                    Draws::new(5),
+                    RandomSource::new(5),
                     settings,
                     Ok(()),
                 )
@@ -339,7 +343,7 @@ mod tests {
             .collect()
     }
 
-    fn dues(fates: &[(Posted, Option<Posted>)]) -> Vec<VirtualTime> {
+    fn dues(fates: &[(PostedMessage, Option<PostedMessage>)]) -> Vec<VirtualTime> {
         fates.iter().filter_map(|(posted, _)| posted.fate.ok()).collect()
     }
 
@@ -355,7 +359,7 @@ mod tests {
 
     #[test]
     fn later_messages_overtake_a_delayed_one() {
-        let mut network = Network::default();
+        let mut network = SimulatedNetwork::default();
         let mut due = |millis, reordering_ppm| {
             let settings = LinkSettings {
                 latency: Span::of_millis(millis, millis),
@@ -363,7 +367,7 @@ mod tests {
                 ..LinkSettings::default()
             };
             let now = VirtualTime::default();
-            let (posted, _) = network.send(now, &envelope(1, 2), Draws::new(5), settings, Ok(()));
+            let (posted, _) = network.send(now, &envelope(1, 2), RandomSource::new(5), settings, Ok(()));
             posted.fate.unwrap().since(now).as_millis()
         };
         assert_eq!(due(20, 0), 20);
@@ -378,7 +382,7 @@ mod tests {
             loss_ppm: 300_000,
             ..LinkSettings::default()
         });
-        let arrived = |(posted, _): &&(Posted, _)| posted.fate.is_ok();
+        let arrived = |(posted, _): &&(PostedMessage, _)| posted.fate.is_ok();
         assert!((600..800).contains(&lossy.iter().filter(arrived).count()));
         for (with, without) in lossy.iter().zip(&whole).filter(|(with, _)| arrived(with)) {
             assert!(
@@ -403,14 +407,14 @@ mod tests {
 
     #[test]
     fn no_message_waits_for_one_that_a_cut_lost() {
-        let mut network = Network::default();
-        let due = |network: &mut Network, latency| {
+        let mut network = SimulatedNetwork::default();
+        let due = |network: &mut SimulatedNetwork, latency| {
             let settings = LinkSettings {
                 latency: Span::of_millis(latency, latency),
                 ..LinkSettings::default()
             };
             let now = VirtualTime::default();
-            let (posted, _) = network.send(now, &envelope(1, 2), Draws::new(5), settings, Ok(()));
+            let (posted, _) = network.send(now, &envelope(1, 2), RandomSource::new(5), settings, Ok(()));
             posted.fate.unwrap().since(now).as_millis()
         };
         assert_eq!(due(&mut network, 60_000), 60_000);
@@ -425,12 +429,12 @@ mod tests {
     #[test]
     fn partitions_and_cuts_block_links_until_healed() {
         let link = |from, to| (NodeId::new(from), NodeId::new(to));
-        let mut network = Network {
+        let mut network = SimulatedNetwork {
             partition: vec![
                 BTreeSet::from([NodeId::new(1)]),
                 BTreeSet::from([2, 3].map(NodeId::new)),
             ],
-            ..Network::default()
+            ..SimulatedNetwork::default()
         };
         network.set_cut(link(2, 3), true);
         assert!(network.is_blocked(link(1, 2)) && network.is_blocked(link(2, 3)));

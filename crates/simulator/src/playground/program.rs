@@ -16,7 +16,7 @@ mod view;
 
 pub(super) use self::recorded::ReplayedStep;
 pub(super) use self::server::{ProgramInput, ProgramServer, ProgramStep};
-pub(super) use self::state::{Outgoing, ProgramState};
+pub(super) use self::state::{OutgoingMessage, ProgramState};
 pub(super) use self::translation::OriginalMessage;
 pub use self::tutor::{Difference, StepRule, WrongStep};
 

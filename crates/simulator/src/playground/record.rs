@@ -10,9 +10,9 @@ use raft_server::machine::Execution;
 use raft_server::node::{ClientAnswer, RouteEvent};
 use serde::{Deserialize, Serialize};
 
+use super::cluster_view::MessageId;
 use super::command::Command;
 use super::program::Difference;
-use super::snapshot::MessageId;
 
 /// Version of the trace. It must increase with every change that lets the same seed and commands
 /// produce different records, or another order. Recordings of other versions are rejected.

@@ -89,7 +89,7 @@ pub struct RecordedPrint {
     /// The line.
     pub text: String,
     /// `Some` if the line describes a mistake of its server.
-    pub(super) fault: Option<Fault>,
+    pub(super) mistake: Option<LoggedMistake>,
     /// `Some` if the line describes a change of the network. Each running server has those that it reaches.
     pub(super) reached: Option<BTreeMap<NodeId, BTreeSet<NodeId>>>,
 }
@@ -104,18 +104,18 @@ pub fn with_network(print: RecordedPrint, reached: BTreeMap<NodeId, BTreeSet<Nod
 
 /// A mistake that the writer of a log has found, because it sees more than the log contains.
 #[derive(Clone, Copy, Debug)]
-pub enum Fault {
+pub enum LoggedMistake {
     /// A rule of Figure 2 is broken.
     WrongStep(StepRule),
     /// A guarantee is violated.
     Violation(Property),
 }
 
-impl Fault {
+impl LoggedMistake {
     /// Makes a line the description of this mistake.
     pub fn of(self, print: RecordedPrint) -> RecordedPrint {
         RecordedPrint {
-            fault: Some(self),
+            mistake: Some(self),
             ..print
         }
     }
@@ -132,7 +132,7 @@ impl RecordedPrint {
             after,
             node,
             text,
-            fault: None,
+            mistake: None,
             reached: None,
         }
     }

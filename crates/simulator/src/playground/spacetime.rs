@@ -10,15 +10,15 @@ use std::collections::BTreeMap;
 use raft_consensus::types::{Envelope, LogIndex, NodeId, VirtualTime};
 use raft_server::machine::Inspect;
 
-use self::label::{Label, label_of};
-use super::names::Names;
-use super::played::Played;
+use self::label::{ArrowLabel, label_of};
+use super::cluster_view::{ClusterView, MessageId};
+use super::machine_vtable::MachineVtable;
+use super::names::ServerNames;
 use super::record::{Record, TraceEvent};
-use super::snapshot::{MessageId, Snapshot};
-use crate::explain::meaning::{Lifeline, Standing};
+use crate::explain::line_facts::{LifelineRole, LifelineState};
 use crate::explain::narrator::{Narrator, plain_meaning, tell_with_meanings, with_names};
-use crate::explain::story::chronicle::Told;
-use crate::explain::story::rows::Rows;
+use crate::explain::story::history::NarratedLine;
+use crate::explain::story::rows::StoryRows;
 
 /// Collects the records of a time range, and draws them as a diagram.
 #[derive(Clone, Debug)]
@@ -28,10 +28,10 @@ pub struct Spacetime {
     /// Tells the records of [`Self::note`].
     narrator: Narrator,
     /// The parts of each node's line.
-    lanes: BTreeMap<NodeId, Vec<Span>>,
-    messages: BTreeMap<MessageId, Flight>,
-    arrows: Vec<Arrow>,
-    rows: Rows,
+    lanes: BTreeMap<NodeId, Vec<LifelineSpan>>,
+    messages: BTreeMap<MessageId, SentMessage>,
+    arrows: Vec<MessageArrow>,
+    rows: StoryRows,
     /// Highest index that each follower has acknowledged. An acknowledgement that does not exceed
     /// it answers a heartbeat.
     matched: BTreeMap<NodeId, LogIndex>,
@@ -41,37 +41,37 @@ pub struct Spacetime {
 
 /// A part of a node's line with one style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Span {
+struct LifelineSpan {
     from: VirtualTime,
     to: VirtualTime,
-    standing: Standing,
+    role: LifelineRole,
     is_frozen: bool,
 }
 
 /// A message that was sent.
 #[derive(Clone, Debug)]
-struct Flight {
+struct SentMessage {
     sent: VirtualTime,
     due: Option<VirtualTime>,
     envelope: Envelope,
-    label: Label,
+    label: ArrowLabel,
     is_over: bool,
 }
 
 /// A message in the diagram.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Arrow {
+struct MessageArrow {
     from: NodeId,
     to: NodeId,
     /// Time of sending, if it is known.
     sent: Option<VirtualTime>,
-    end: End,
-    label: Label,
+    end: ArrowEnd,
+    label: ArrowLabel,
 }
 
 /// Outcome of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum End {
+enum ArrowEnd {
     Arrived(VirtualTime),
     Lost(VirtualTime),
     /// The message is still in flight, and arrives at this time.
@@ -79,15 +79,15 @@ enum End {
 }
 
 impl Spacetime {
-    /// Creates an empty diagram for a time range. `snapshot` is the state of the world before the
+    /// Creates an empty diagram for a time range. `cluster` is the state of the world before the
     /// first record.
-    pub fn new<M: Inspect>(snapshot: &Snapshot, from: VirtualTime, to: VirtualTime) -> Self {
-        Self::told_by(Narrator::from_here::<M>(snapshot), snapshot, from, to)
+    pub fn new<M: Inspect>(cluster: &ClusterView, from: VirtualTime, to: VirtualTime) -> Self {
+        Self::told_by(Narrator::from_here::<M>(cluster), cluster, from, to)
     }
 
-    fn told_by(narrator: Narrator, snapshot: &Snapshot, from: VirtualTime, to: VirtualTime) -> Self {
-        let messages = snapshot.messages.iter().map(|message| {
-            let flight = Flight {
+    fn told_by(narrator: Narrator, cluster: &ClusterView, from: VirtualTime, to: VirtualTime) -> Self {
+        let messages = cluster.messages.iter().map(|message| {
+            let flight = SentMessage {
                 sent: message.sent,
                 due: Some(message.due),
                 envelope: message.envelope.clone(),
@@ -103,13 +103,13 @@ impl Spacetime {
             lanes: BTreeMap::new(),
             messages: messages.collect(),
             arrows: Vec::new(),
-            rows: Rows::without_past(),
+            rows: StoryRows::without_past(),
             matched: BTreeMap::new(),
             full_at: None,
         };
 
         let start = plain_meaning(&mut diagram.narrator);
-        diagram.extend_lanes(snapshot.now, &start.lifelines);
+        diagram.extend_lanes(cluster.now, &start.lifelines);
         diagram
     }
 
@@ -126,24 +126,21 @@ impl Spacetime {
         note_in_diagram(self, records, &told);
     }
 
-    fn extend_lanes(&mut self, at: VirtualTime, lifelines: &[Lifeline]) {
-        for &Lifeline {
-            id,
-            standing,
-            is_frozen,
-            ..
+    fn extend_lanes(&mut self, at: VirtualTime, lifelines: &[LifelineState]) {
+        for &LifelineState {
+            id, role, is_frozen, ..
         } in lifelines
         {
             let spans = self.lanes.entry(id).or_default();
             match spans.last_mut() {
-                Some(last) if (last.standing, last.is_frozen) == (standing, is_frozen) => continue,
+                Some(last) if (last.role, last.is_frozen) == (role, is_frozen) => continue,
                 Some(last) => last.to = at,
                 None => {}
             }
-            spans.push(Span {
+            spans.push(LifelineSpan {
                 from: at,
                 to: self.to,
-                standing,
+                role,
                 is_frozen,
             });
         }
@@ -162,7 +159,7 @@ impl Spacetime {
             if let Some(through) = label.matched {
                 self.matched.insert(envelope.from, through);
             }
-            let flight = Flight {
+            let flight = SentMessage {
                 sent: at,
                 due: *due,
                 envelope: envelope.clone(),
@@ -171,12 +168,12 @@ impl Spacetime {
             };
             self.messages.insert(*message, flight);
         } else if let TraceEvent::Delivered { message, envelope } = &record.what {
-            self.end(*message, envelope, End::Arrived(at));
+            self.end(*message, envelope, ArrowEnd::Arrived(at));
         } else if let TraceEvent::Lost {
             message, envelope, ..
         } = &record.what
         {
-            self.end(*message, envelope, End::Lost(at));
+            self.end(*message, envelope, ArrowEnd::Lost(at));
         }
         // A finished message is only kept because it could be duplicated.
         if self.messages.len() > FLIGHTS_MOST {
@@ -184,7 +181,7 @@ impl Spacetime {
         }
     }
 
-    fn end(&mut self, message: MessageId, envelope: &Envelope, end: End) {
+    fn end(&mut self, message: MessageId, envelope: &Envelope, end: ArrowEnd) {
         let flight = self.messages.get_mut(&message);
         let label = flight
             .as_ref()
@@ -194,7 +191,7 @@ impl Spacetime {
             flight.is_over = true;
         }
         if end.at() >= self.from {
-            self.arrows.push(Arrow {
+            self.arrows.push(MessageArrow {
                 from: envelope.from,
                 to: envelope.to,
                 sent,
@@ -219,17 +216,17 @@ impl Spacetime {
             .values()
             .filter(|flight| !flight.is_over && flight.sent <= to);
         let under_way = under_way.filter_map(|flight| {
-            Some(Arrow {
+            Some(MessageArrow {
                 from: flight.envelope.from,
                 to: flight.envelope.to,
                 sent: Some(flight.sent),
-                end: End::UnderWay(flight.due?),
+                end: ArrowEnd::UnderWay(flight.due?),
                 label: flight.label.clone(),
             })
         });
-        let under_way: Vec<Arrow> = under_way.collect();
+        let under_way: Vec<MessageArrow> = under_way.collect();
         self.arrows.extend(under_way);
-        draw::Sheet::of(&self, title).draw()
+        draw::DiagramCanvas::of(&self, title).draw()
     }
 }
 
@@ -238,21 +235,21 @@ const ARROWS_MOST: usize = 50_000;
 /// Maximum number of messages that are kept. Beyond it, finished ones are removed.
 const FLIGHTS_MOST: usize = 10_000;
 
-/// Like [`Spacetime::new`], for the state machine `played`, and with the names of the servers.
+/// Like [`Spacetime::new`], for the state machine `vtable`, and with the names of the servers.
 pub fn diagram_of<M: Inspect>(
-    snapshot: &Snapshot,
+    cluster: &ClusterView,
     from: VirtualTime,
     to: VirtualTime,
-    played: &'static Played,
-    names: Names,
+    vtable: &'static MachineVtable,
+    names: ServerNames,
 ) -> Spacetime {
-    let narrator = Narrator::from_here::<M>(snapshot).playing(played);
-    Spacetime::told_by(with_names(narrator, names), snapshot, from, to)
+    let narrator = Narrator::from_here::<M>(cluster).playing(vtable);
+    Spacetime::told_by(with_names(narrator, names), cluster, from, to)
 }
 
 /// Adds the next records to a diagram, with their lines in the Story. Unlike [`Spacetime::note`], the caller
 /// knows the IDs of requests, and who has given a command.
-pub fn note_in_diagram(diagram: &mut Spacetime, records: &[Record], told: &[Told]) {
+pub fn note_in_diagram(diagram: &mut Spacetime, records: &[Record], told: &[NarratedLine]) {
     for record in records {
         if record.at > diagram.to {
             break;
@@ -265,9 +262,9 @@ pub fn note_in_diagram(diagram: &mut Spacetime, records: &[Record], told: &[Told
     }
 
     let end = diagram.to;
-    for (line, meaning) in told.iter().take_while(|(line, _)| line.at <= end) {
-        diagram.extend_lanes(line.at, &meaning.lifelines);
-        diagram.rows.add(line, meaning);
+    for (line, facts) in told.iter().take_while(|(line, _)| line.at <= end) {
+        diagram.extend_lanes(line.at, &facts.lifelines);
+        diagram.rows.add(line, facts);
         // An outcome that is still open at the left edge gets a row of its own.
         if line.at < diagram.from {
             diagram.rows.close();
@@ -276,7 +273,7 @@ pub fn note_in_diagram(diagram: &mut Spacetime, records: &[Record], told: &[Told
     }
 }
 
-impl End {
+impl ArrowEnd {
     fn at(self) -> VirtualTime {
         match self {
             Self::Arrived(at) | Self::Lost(at) | Self::UnderWay(at) => at,

@@ -11,7 +11,7 @@ use super::record::{Record, TraceEvent};
 
 /// Records that were not collected yet, and the hash of the whole trace.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Trace {
+pub(super) struct TraceBuffer {
     uncollected: Vec<Record>,
     /// The ID of each request among them, by the ordinal of its record. It is no part of the hash.
     requests: Vec<(u64, ProposalId)>,
@@ -21,7 +21,7 @@ pub(super) struct Trace {
     hash: TraceHasher,
 }
 
-impl Trace {
+impl TraceBuffer {
     /// Continues the trace of a save.
     pub(super) fn resume(next_ordinal: u64, hash: u128) -> Self {
         Self {

@@ -4,11 +4,12 @@
 //! first event, passes it to one node, waits for the node's effects, and schedules their
 //! consequences. So the same seed and the same commands produce the same trace, on any host.
 
-mod act;
 mod audit;
 mod calls;
 mod checkpoint;
+mod checks;
 mod clients;
+mod commands;
 mod effects;
 mod event_queue;
 mod examiner;
@@ -23,7 +24,6 @@ mod routes;
 mod start;
 mod timers;
 mod view;
-mod watch;
 
 pub use self::calls::{Asked, Call, Calls, RequestOutcome};
 pub use self::checkpoint::Checkpoint;
@@ -47,24 +47,24 @@ use raft_consensus::types::{
 use raft_server::machine::Inspect;
 use raft_server::node::NodeSettings;
 
+use self::checks::SafetyChecks;
 use self::event_queue::EventQueue;
-pub use self::examiner::{Contents, Examined, Finding, Side};
+pub use self::examiner::{ExaminationCounts, FindingSide, MachineFinding, StateContents};
 use self::load::WorkloadState;
-use self::recorded::Replay;
-pub use self::reference_machine::Change;
+use self::recorded::RecordingReplay;
 use self::reference_machine::ReferenceMachine;
-use self::watch::Watch;
+pub use self::reference_machine::StateChange;
 use super::clock::Clock;
-use super::draw::Draws;
-use super::host::{HostKind, Hosts, Request, Response, Stepped, StoppedNode};
-use super::network::Network;
-use super::played::Played;
+use super::cluster_view::{Condition, MessageId, NodeView};
+use super::host::{HostKind, HostRequest, HostResponse, ServerHosts, StepEffects, StoppedNode};
+use super::machine_vtable::MachineVtable;
+use super::network::SimulatedNetwork;
 use super::program::WrongStep;
+use super::random::RandomSource;
 use super::record::{Record, Timer, TraceEvent};
 use super::settings::{DiskSettings, Settings};
-use super::snapshot::{Condition, MessageId, NodeView};
 use super::timeline::Rewind;
-use super::trace::Trace;
+use super::trace::TraceBuffer;
 use crate::check::Violation;
 use crate::explain::faults::FaultKind;
 
@@ -72,7 +72,7 @@ use crate::explain::faults::FaultKind;
 pub struct World<M> {
     now: VirtualTime,
     carried_out: u32,
-    draws: Draws,
+    random: RandomSource,
     settings: Settings,
     configuration: Configuration,
     queue: EventQueue,
@@ -84,29 +84,29 @@ pub struct World<M> {
     workload: WorkloadState,
     /// Tokens of new servers that asked to join, with the node that they asked.
     joining: BTreeMap<JoinToken, NodeId>,
-    nodes: NodeMap<Server>,
-    network: Network,
-    host: Hosts<M>,
+    nodes: NodeMap<ServerState>,
+    network: SimulatedNetwork,
+    host: ServerHosts<M>,
     /// Kind of the current host.
     runs_on: HostKind,
-    watch: Watch,
+    checks: SafetyChecks,
     reference_machine: ReferenceMachine<M>,
     /// History of client requests, if it is recorded.
     calls: Option<Calls>,
     /// Only the fuzzer has one.
-    audit: Option<audit::Audit>,
-    trace: Trace,
+    audit: Option<audit::RequestAudit>,
+    trace: TraceBuffer,
     delivered: u64,
     is_halted: bool,
     /// Memory of the last step, reused for the next one.
-    reused_step: Option<Box<Stepped>>,
+    reused_step: Option<Box<StepEffects>>,
     mirror_errors: Vec<String>,
     /// Folder with the files that mirror the nodes' disks.
     data_dir: Option<super::data_dir::DataDir>,
     /// The state machine, for data folders and narrators.
-    played: &'static Played,
+    machine_vtable: &'static MachineVtable,
     /// The log of another implementation, if the world plays one.
-    replay: Option<Replay>,
+    replay: Option<RecordingReplay>,
 }
 
 /// Returns the ID of each request among the records that are not drained yet, by its ordinal.
@@ -121,8 +121,8 @@ pub fn own_disks<M>(world: &World<M>) -> BTreeMap<NodeId, DiskSettings> {
 }
 
 /// Returns the state machine that a world was created with.
-pub fn played_in<M>(world: &World<M>) -> &'static Played {
-    world.played
+pub fn played_in<M>(world: &World<M>) -> &'static MachineVtable {
+    world.machine_vtable
 }
 
 /// Gives a narrator the state machine of a world, and keeps it from telling what the world does not know: a
@@ -135,34 +135,37 @@ pub fn narrator_for<M>(world: &World<M>, narrator: super::Narrator) -> super::Na
     let cuts = cut.map(|(&(from, to), _)| FaultKind::Cut(from, to));
 
     narrator
-        .playing(world.played)
+        .playing(world.machine_vtable)
         .knowing_settings(&world.settings, disks.chain(cuts))
         .knowing_disks(world.replay.is_none())
 }
 
 /// Returns the earlier violations, and those that last stopped time. One event can cause several.
 pub fn earlier_and_latest_violations<M>(world: &World<M>) -> (&[Violation], &[Violation]) {
-    world.watch.earlier_and_latest()
+    world.checks.earlier_and_latest()
 }
 
 /// Returns the mistake of the state machine that has stopped time.
-pub fn finding_in<M: Inspect + Default>(world: &mut World<M>) -> Option<Arc<Finding>> {
+pub fn finding_in<M: Inspect + Default>(world: &mut World<M>) -> Option<Arc<MachineFinding>> {
     let violation = world.violation()?.clone();
 
     // If a rule of Raft is off, that is the likelier cause.
     let has_all_rules = world.settings.rules.broken().next().is_none();
     let find_again = || has_all_rules.then(|| world.reference_machine.find_again(&violation))?;
-    world.watch.finding_of(&violation, find_again)
+    world.checks.finding_of(&violation, find_again)
 }
 
 /// Returns what the last entry of a node has changed in its state.
-pub fn last_change_in<M: Inspect + Default>(world: &mut World<M>, node: &NodeView) -> Option<Arc<Change>> {
+pub fn last_change_in<M: Inspect + Default>(
+    world: &mut World<M>,
+    node: &NodeView,
+) -> Option<Arc<StateChange>> {
     world.reference_machine.last_change(node.id, node.applied)
 }
 
 /// Position in the event queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-struct Slot {
+struct QueueSlot {
     at: VirtualTime,
     order: u64,
 }
@@ -192,7 +195,7 @@ enum BacklogEvent {
 }
 
 /// The world's state of a node.
-struct Server {
+struct ServerState {
     settings: NodeSettings,
     condition: Condition,
     clock: Clock,
@@ -203,10 +206,10 @@ struct Server {
     timer: Option<RunningTimer>,
     /// A second timer. Only programs let both kinds run at the same time.
     other_timer: Option<RunningTimer>,
-    syncs: BTreeMap<WriteSequence, Slot>,
+    syncs: BTreeMap<WriteSequence, QueueSlot>,
     /// Last entry of the snapshot that the node is taking, and the position of its completion. The
     /// position is `None` if the snapshot is complete but the node is frozen.
-    taking: Option<(LogIndex, Option<Slot>)>,
+    taking: Option<(LogIndex, Option<QueueSlot>)>,
     /// Number of election timers that expired in this term. It is part of the key of the next
     /// random timeout.
     attempt: u64,
@@ -215,11 +218,11 @@ struct Server {
     /// Current address.
     address: Address,
     /// The next round of gossip, if gossip is on.
-    gossip: Option<Slot>,
+    gossip: Option<QueueSlot>,
     /// Number of rounds of gossip: the ordinal in the keys of random values.
     gossips: u64,
     /// Deadline of the first waiting client request, or `None` if none waits.
-    waits_due: Option<Slot>,
+    waits_due: Option<QueueSlot>,
     /// Number of syncs: the ordinal in the keys of random values.
     syncs_begun: u64,
     last_sync_due: VirtualTime,
@@ -233,7 +236,7 @@ struct Server {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct RunningTimer {
     timer: Timer,
-    slot: Slot,
+    slot: QueueSlot,
     duration: Duration,
 }
 
@@ -245,7 +248,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Returns the seed of all random values.
     pub fn seed(&self) -> u64 {
-        self.draws.seed()
+        self.random.seed()
     }
 
     /// Returns the time of the next event. `None` if no event is scheduled, or in
@@ -315,7 +318,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Returns all violations so far. If time is stopped, the last one stopped it.
     pub fn violations(&self) -> &[Violation] {
-        self.watch.violations()
+        self.checks.violations()
     }
 
     /// Returns the violation that stopped time, if time is stopped.
@@ -325,17 +328,17 @@ impl<M: Inspect + Default> World<M> {
 
     /// Returns the first steps of programs that break a rule of Figure 2.
     pub fn wrong_steps(&self) -> &[WrongStep] {
-        self.watch.wrong_steps()
+        self.checks.wrong_steps()
     }
 
     /// Returns the number of checks of a user's state machine.
-    pub(crate) fn examined(&self) -> Examined {
+    pub(crate) fn examined(&self) -> ExaminationCounts {
         self.reference_machine.examined
     }
 
     /// Turns all checks off, for benchmarks. The events and their hash stay the same.
     pub fn watch_nothing(&mut self) {
-        self.watch.turn_off();
+        self.checks.turn_off();
         self.reference_machine.turn_off();
     }
 
@@ -391,7 +394,7 @@ impl<M: Inspect + Default> World<M> {
 
         let running: Vec<NodeId> = self.running().collect();
         for id in running {
-            if let Response::Done(Some(mirror_error)) = self.host.call(id, Request::SyncMirror) {
+            if let HostResponse::Done(Some(mirror_error)) = self.host.call(id, HostRequest::SyncMirror) {
                 self.mirror_errors.push(mirror_error);
             }
         }
@@ -401,7 +404,7 @@ impl<M: Inspect + Default> World<M> {
                 .as_mut()
                 .and_then(|stopped| stopped.mirror.as_mut());
             self.mirror_errors
-                .extend(mirror.and_then(super::mirror::Mirror::sync));
+                .extend(mirror.and_then(super::mirror::FileMirror::sync));
         }
     }
 
@@ -435,7 +438,7 @@ impl<M: Inspect + Default> World<M> {
             .map(|(id, _)| *id)
     }
 
-    fn server(&mut self, id: NodeId) -> &mut Server {
+    fn server(&mut self, id: NodeId) -> &mut ServerState {
         self.nodes
             .get_mut(&id)
             .expect("callers check that the node exists")
@@ -445,8 +448,8 @@ impl<M: Inspect + Default> World<M> {
         self.trace.record(self.now, what);
     }
 
-    fn schedule(&mut self, at: VirtualTime, event: ScheduledEvent) -> Slot {
-        let slot = Slot {
+    fn schedule(&mut self, at: VirtualTime, event: ScheduledEvent) -> QueueSlot {
+        let slot = QueueSlot {
             at,
             order: self.next_order,
         };
@@ -466,7 +469,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     fn halt_on_violation(&mut self) {
-        for violation in self.watch.take_new_violations() {
+        for violation in self.checks.take_new_violations() {
             self.is_halted = true;
             let (property, detail) = (violation.property.name().to_owned(), violation.to_string());
             self.trace

@@ -2,7 +2,7 @@
 
 use raft_consensus::types::{Message, NodeId, RequestVoteResponse, Term};
 use raft_consensus::{Event, Rule, Verdict};
-use raft_simulator::__private::explain::{Bar, Chance, Doubt, Prospect};
+use raft_simulator::__private::explain::{CampaignObstacle, DecidingFactor, Feasibility, VoteProspect};
 use raft_simulator::playground::{Command, NodeView, Record, RoleView, Timer, TraceEvent};
 
 use super::Court;
@@ -40,43 +40,45 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
         .iter()
         .filter(|node| !matches!(node.role, RoleView::Leader { .. }))
     {
-        let claim = frame.outlook.candidacy(node);
+        let claim = frame.outlook.forecast_election(node);
         let play = |draw| attempt(frame, node, claim.term, draw);
         let wins = |records: &[Record]| {
             events_of(records, node.id)
                 .any(|own| matches!(own, Event::BecameLeader { tally, .. } if tally.term == claim.term))
         };
-        if let Some(bar) = claim.bar {
-            let is_true = match bar {
-                Bar::Waits => events_of(&play(0), node.id).any(|own| matches!(own, Event::Stayed { .. })),
-                Bar::Unsaved => {
-                    let records = play(0);
-                    !wins(&records) && holds(frame, (node, claim.term), node.id, Prospect::Late, &records)
+        if let Some(obstacle) = claim.obstacle {
+            let is_true = match obstacle {
+                CampaignObstacle::Waits => {
+                    events_of(&play(0), node.id).any(|own| matches!(own, Event::Stayed { .. }))
                 }
-                Bar::NotRunning => !node.is_up(),
-                Bar::NoVoter => !wins(&play(0)) && !node.log.configuration().is_voter(node.id),
+                CampaignObstacle::Unsaved => {
+                    let records = play(0);
+                    !wins(&records) && holds(frame, (node, claim.term), node.id, VoteProspect::Late, &records)
+                }
+                CampaignObstacle::NotRunning => !node.is_up(),
+                CampaignObstacle::NoVoter => !wins(&play(0)) && !node.log.configuration().is_voter(node.id),
             };
-            court.judge("bar", bar, node.id, is_true);
+            court.judge("bar", obstacle, node.id, is_true);
             continue;
         }
 
         let first = play(0);
         let mut links = frame.seen.links.values().chain([&frame.seen.settings.link]);
         let is_true = match claim.chance {
-            Chance::Yes => wins(&first) || (1..DRAWS).any(|draw| wins(&play(draw))),
-            Chance::No => !wins(&first),
-            Chance::Depends(Doubt::Loss) => links.any(|link| link.loss_ppm > 0),
-            Chance::Depends(Doubt::Disk) => frame
+            Feasibility::Yes => wins(&first) || (1..DRAWS).any(|draw| wins(&play(draw))),
+            Feasibility::No => !wins(&first),
+            Feasibility::Depends(DecidingFactor::Loss) => links.any(|link| link.loss_ppm > 0),
+            Feasibility::Depends(DecidingFactor::Disk) => frame
                 .seen
                 .nodes
                 .iter()
                 .any(|own| own.disk.syncs_fail || own.disk.room.is_some()),
             // It promises nothing, so only its share is limited.
-            Chance::Depends(Doubt::Timing) => true,
+            Feasibility::Depends(DecidingFactor::Timing) => true,
         };
         court.judge("chance", claim.chance, (node.id, &claim.prospects), is_true);
         court.count("answers");
-        if matches!(claim.chance, Chance::Yes | Chance::No) {
+        if matches!(claim.chance, Feasibility::Yes | Feasibility::No) {
             court.count("clear answers");
         }
 
@@ -91,7 +93,7 @@ fn holds(
     frame: &Frame<'_>,
     (candidate, term): (&NodeView, Term),
     id: NodeId,
-    prospect: Prospect,
+    prospect: VoteProspect,
     attempt: &[Record],
 ) -> bool {
     let (voter, settings) = (frame.node(id), &frame.seen.settings);
@@ -108,22 +110,22 @@ fn holds(
         && settings.rules.keeps(Rule::UpToDateCheck);
 
     match prospect {
-        Prospect::Counted => {
+        VoteProspect::Counted => {
             matches!(&candidate.role, RoleView::Candidate { granted, .. } if granted.contains(&id))
         }
-        Prospect::Saving => voter.term >= term && !voter.writes.is_empty(),
-        Prospect::Travelling => frame.seen.messages.iter().map(|own| &own.envelope).any(|own| {
+        VoteProspect::Saving => voter.term >= term && !voter.writes.is_empty(),
+        VoteProspect::Travelling => frame.seen.messages.iter().map(|own| &own.envelope).any(|own| {
             (own.from, own.to, own.term) == (id, candidate.id, term)
                 && own.message == Message::RequestVoteResponse(RequestVoteResponse::Granted)
         }),
-        Prospect::Willing => voter.term <= term && !is_newer && frame.delivers(id, candidate.id),
+        VoteProspect::Willing => voter.term <= term && !is_newer && frame.delivers(id, candidate.id),
         // It refuses the pre-vote, but can vote if others grant theirs.
-        Prospect::Loyal => settings.protections.pre_vote || (settings.protections.check_quorum && !comes),
-        Prospect::Late | Prospect::Missed => !comes,
-        Prospect::NewerLog => is_newer,
-        Prospect::Taken => voter.term >= term,
-        Prospect::IgnoresTerm => voter.term < term && !settings.rules.keeps(Rule::StepDownOnHigherTerm),
-        Prospect::Unheard => frame.delivers(candidate.id, id) && !frame.delivers(id, candidate.id),
-        Prospect::Unreached => !frame.delivers(candidate.id, id),
+        VoteProspect::Loyal => settings.protections.pre_vote || (settings.protections.check_quorum && !comes),
+        VoteProspect::Late | VoteProspect::Missed => !comes,
+        VoteProspect::NewerLog => is_newer,
+        VoteProspect::Taken => voter.term >= term,
+        VoteProspect::IgnoresTerm => voter.term < term && !settings.rules.keeps(Rule::StepDownOnHigherTerm),
+        VoteProspect::Unheard => frame.delivers(candidate.id, id) && !frame.delivers(id, candidate.id),
+        VoteProspect::Unreached => !frame.delivers(candidate.id, id),
     }
 }

@@ -8,13 +8,13 @@ use raft_consensus::__private::with_plain_figure_2;
 use raft_consensus::types::{Configuration, NodeId, VirtualTime};
 use raft_consensus::{Event, ReadWay, Rule};
 use raft_server::machine::{Inspect as _, KeyValue};
-use raft_simulator::__private::explain::{LineId, Outlook, account_of, tell_with_meanings};
-use raft_simulator::__private::story::{Chronicle, Request, Status};
-use raft_simulator::__private::{Names, narrator_for, request_ids};
+use raft_simulator::__private::explain::{ClusterOutlook, StoryLineId, tell_with_meanings, trace_facts_of};
+use raft_simulator::__private::story::{RequestStatus, StoryHistory, TrackedRequest};
+use raft_simulator::__private::{ServerNames, narrator_for, request_ids};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
-    Command, DiskFault, DiskSettings, HostKind, LinkSettings, Loss, Narrator, NodeView, Record, Settings,
-    Snapshot, Span, Switch, TraceEvent, World, WorldImage, WorldOptions,
+    ClusterView, Command, DiskFault, DiskSettings, HostKind, LinkSettings, Loss, Narrator, NodeView, Record,
+    Settings, Span, Switch, TraceEvent, World, WorldImage, WorldOptions,
 };
 
 const RULES: [Rule; 7] = [
@@ -34,7 +34,7 @@ pub const fn ms(count: u64) -> Duration {
 pub struct Run {
     pub world: World<KeyValue>,
     pub narrator: Narrator,
-    pub story: Chronicle,
+    pub story: StoryHistory,
     pub trace: Vec<Record>,
     /// The links that work, each time with the position in the trace from which that holds.
     links: Vec<(usize, BTreeSet<(NodeId, NodeId)>)>,
@@ -65,7 +65,7 @@ impl Run {
         let mut run = Self {
             world,
             narrator,
-            story: Chronicle::default(),
+            story: StoryHistory::default(),
             trace: Vec::new(),
             links: Vec::new(),
             random,
@@ -178,7 +178,7 @@ impl Run {
     }
 
     /// Returns the latest state of each request.
-    pub fn requests(&self) -> Vec<&Request> {
+    pub fn requests(&self) -> Vec<&TrackedRequest> {
         let mut requests: Vec<_> = self.story.requests(self.story.lines().len()).collect();
         requests.sort_by_key(|request| request.id);
         requests.dedup_by_key(|request| request.id);
@@ -187,18 +187,18 @@ impl Run {
 
     /// Returns the reasons of the waiting requests and of the latest timeouts, with the blamed lines.
     pub fn reasons(&mut self) -> Vec<String> {
-        let (snapshot, account) = (self.world.snapshot(), account_of(&self.narrator));
-        let outlook = Outlook::new(&snapshot, account.as_ref());
+        let (cluster, trace_facts) = (self.world.snapshot(), trace_facts_of(&self.narrator));
+        let outlook = ClusterOutlook::new(&cluster, trace_facts.as_ref());
         let waiting = self
             .requests()
             .into_iter()
-            .filter(|own| own.status() == Status::Waits);
+            .filter(|own| own.status() == RequestStatus::Waits);
         let waits = waiting.filter_map(|own| outlook.wait(own));
-        let waits = waits.map(|own| format!("{} {:?}", own.kind.words(Names::usual()), own.causes));
+        let waits = waits.map(|own| format!("{} {:?}", own.kind.words(ServerNames::usual()), own.causes));
 
         let timeouts = self
             .story
-            .meanings()
+            .line_facts()
             .iter()
             .rev()
             .filter_map(|own| own.cause.timeout());
@@ -213,7 +213,7 @@ impl Run {
     }
 
     /// Returns the command of a line. A message that was held or dropped has the line after its command.
-    pub fn command(&self, LineId(line): LineId) -> Option<&Command> {
+    pub fn command(&self, StoryLineId(line): StoryLineId) -> Option<&Command> {
         let line = self.place_of(line);
         self.trace[line - 1..=line]
             .iter()
@@ -232,7 +232,7 @@ impl Run {
 }
 
 #[expect(clippy::too_many_lines, reason = "one arm for each command")]
-fn random_command(random: &mut Random, seen: &Snapshot) -> Command {
+fn random_command(random: &mut Random, seen: &ClusterView) -> Command {
     let ids: Vec<NodeId> = seen.nodes.iter().map(|node| node.id).collect();
     let (any, other) = (random.one_of(&ids), random.one_of(&ids));
     let one = random.one_of(&[any, seen.leaders().first().map_or(any, |leader| leader.id)]);
@@ -344,18 +344,18 @@ fn random_command(random: &mut Random, seen: &Snapshot) -> Command {
 /// One moment: the claims about it, and the truth.
 pub struct Frame<'a> {
     pub run: &'a Run,
-    pub outlook: &'a Outlook<'a>,
-    pub seen: &'a Snapshot,
+    pub outlook: &'a ClusterOutlook<'a>,
+    pub seen: &'a ClusterView,
     image: WorldImage,
     future: OnceCell<Vec<Record>>,
 }
 
 impl<'a> Frame<'a> {
-    pub fn new(run: &'a Run, outlook: &'a Outlook<'a>, image: WorldImage) -> Self {
+    pub fn new(run: &'a Run, outlook: &'a ClusterOutlook<'a>, image: WorldImage) -> Self {
         Self {
             run,
             outlook,
-            seen: outlook.snapshot,
+            seen: outlook.cluster,
             image,
             future: OnceCell::new(),
         }
@@ -459,7 +459,7 @@ pub fn is_quorum(members: &Configuration, counts: impl Fn(NodeId) -> bool) -> bo
         .all(|voters| 2 * voters.iter().filter(|id| counts(**id)).count() > voters.len())
 }
 
-fn is_link_dead(seen: &Snapshot, from: NodeId, to: NodeId) -> bool {
+fn is_link_dead(seen: &ClusterView, from: NodeId, to: NodeId) -> bool {
     let link = seen.link(from, to);
     let loses_all = (link.loss_ppm, link.duplication_ppm) == (1_000_000, 0);
     let has_address = seen.node(from).unwrap().routes.address_of(to).is_some();

@@ -4,14 +4,16 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
 use raft_consensus::{Event, ReadWay};
-use raft_simulator::__private::explain::{Chance, Leaderless, Reach, Situation, Way};
+use raft_simulator::__private::explain::{
+    ClusterSituation, Feasibility, LostDirection, NoLeaderReason, ReachableVoters,
+};
 use raft_simulator::playground::{Command, Condition, NodeView, Record, TraceEvent};
 
 use super::Court;
 use super::run::{Frame, events_of, is_quorum};
 use super::writes::commits;
 
-pub fn is_true_reach(frame: &Frame<'_>, leader: &NodeView, reach: &Reach) -> bool {
+pub fn is_true_reach(frame: &Frame<'_>, leader: &NodeView, reach: &ReachableVoters) -> bool {
     let members = leader.log.configuration();
     let those = |fits: &dyn Fn(NodeId) -> bool| -> BTreeSet<NodeId> {
         members.all_voters().into_iter().filter(|id| fits(*id)).collect()
@@ -22,10 +24,10 @@ pub fn is_true_reach(frame: &Frame<'_>, leader: &NodeView, reach: &Reach) -> boo
     );
 
     let both = &reached & &heard;
-    let named = match reach.way {
-        Way::Out => &reached,
-        Way::In => &heard,
-        Way::Mixed => &both,
+    let named = match reach.direction {
+        LostDirection::Out => &reached,
+        LostDirection::In => &heard,
+        LostDirection::Mixed => &both,
     };
     *named == reach.reached && reach.is_enough == is_quorum(members, |id| both.contains(&id))
 }
@@ -81,26 +83,26 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
     let situation = outlook.situation(&run.story, run.story.lines().len());
 
     let is_true = match &situation {
-        Situation::NoLeader(reason) => {
+        ClusterSituation::NoLeader(reason) => {
             if let Some(reason) = reason {
                 court.judge("no leader", reason, (), is_leaderless(frame, *reason));
             }
             leaders.is_empty()
         }
-        Situation::Outdated(leader, term) => {
+        ClusterSituation::Outdated(leader, term) => {
             *term > leader.term
                 && seen.nodes.iter().any(|node| node.term == *term)
                 && (!seen.broken.is_empty() || !takes_write(frame, leader))
         }
-        Situation::Frozen(leader) => {
+        ClusterSituation::Frozen(leader) => {
             leader.condition == Condition::Frozen
                 && is_quorum(leader.log.configuration(), |id| {
                     seen.node(id).is_none_or(|own| own.term <= leader.term)
                 })
         }
-        Situation::Disturbed(_, id) => leaders.len() == 1 && is_outsider(frame, *id),
-        Situation::Led(all) => {
-            let holds = |(leader, reach): &(&NodeView, Reach)| {
+        ClusterSituation::Disturbed(_, id) => leaders.len() == 1 && is_outsider(frame, *id),
+        ClusterSituation::Led(all) => {
+            let holds = |(leader, reach): &(&NodeView, ReachableVoters)| {
                 is_true_reach(frame, leader, reach) && (reach.is_enough || !takes_write(frame, leader))
             };
             all.len() == leaders.len() && all.iter().all(holds)
@@ -125,12 +127,12 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
     }
 }
 
-fn is_leaderless(frame: &Frame<'_>, reason: Leaderless) -> bool {
+fn is_leaderless(frame: &Frame<'_>, reason: NoLeaderReason) -> bool {
     let mut chances = frame
         .seen
         .nodes
         .iter()
-        .map(|node| frame.outlook.candidacy(node).chance);
+        .map(|node| frame.outlook.forecast_election(node).chance);
     let is_win = |record: &Record| {
         matches!(
             record.what,
@@ -141,18 +143,20 @@ fn is_leaderless(frame: &Frame<'_>, reason: Leaderless) -> bool {
         )
     };
     match reason {
-        Leaderless::NoneRuns => !frame.seen.nodes.iter().any(NodeView::is_up),
-        Leaderless::NoMajority => !frame.future().iter().any(is_win) && chances.all(|own| own == Chance::No),
-        Leaderless::Outsider(id) => is_outsider(frame, id),
+        NoLeaderReason::NoneRuns => !frame.seen.nodes.iter().any(NodeView::is_up),
+        NoLeaderReason::NoMajority => {
+            !frame.future().iter().any(is_win) && chances.all(|own| own == Feasibility::No)
+        }
+        NoLeaderReason::Outsider(id) => is_outsider(frame, id),
         // The failure itself is judged at its line.
-        Leaderless::Failing(failure) => {
+        NoLeaderReason::Failing(failure) => {
             let mut timeouts = frame
                 .run
                 .story
-                .meanings()
+                .line_facts()
                 .iter()
                 .filter_map(|own| own.cause.timeout());
-            timeouts.any(|own| own.failure == Some(failure)) && chances.all(|own| own != Chance::Yes)
+            timeouts.any(|own| own.failure == Some(failure)) && chances.all(|own| own != Feasibility::Yes)
         }
     }
 }

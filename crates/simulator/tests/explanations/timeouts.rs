@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::{Envelope, Message, NodeId, Term};
 use raft_consensus::{Event, IgnoreReason, Rule, VoteRefusal};
-use raft_simulator::__private::explain::{Failure, FailureKind, Reason, Silence, Timeout, Way};
+use raft_simulator::__private::explain::{
+    ElectionFailure, ElectionFailureKind, EventReason, LeaderSilence, LostDirection, TimeoutReasons,
+};
 use raft_simulator::playground::{Command, Handling, Loss, Record, TraceEvent};
 
 use super::Court;
@@ -12,15 +14,15 @@ use super::run::{Run, events_of, is_slow_link, is_slow_sync, ms, sets_link};
 use super::writes::loses;
 
 pub fn judge(run: &Run, court: &mut Court) {
-    for (line, meaning) in run.story.lines().iter().zip(run.story.meanings()) {
+    for (line, facts) in run.story.lines().iter().zip(run.story.line_facts()) {
         let past = &run.trace[..run.place_of(line.ordinal)];
-        let (timeout, own) = match meaning.cause.reason.as_deref() {
-            Some(Reason::Timeout(timeout)) => (timeout, line.node.unwrap()),
-            Some(Reason::Outsider(id)) => {
+        let (timeout, own) = match facts.cause.reason.as_deref() {
+            Some(EventReason::Timeout(timeout)) => (timeout, line.node.unwrap()),
+            Some(EventReason::Outsider(id)) => {
                 court.judge("outsider", (), id, has_deposed(past, *id));
                 continue;
             }
-            Some(Reason::Violation(violation)) => {
+            Some(EventReason::Violation(violation)) => {
                 let is_off = |word| {
                     has_command(
                         past,
@@ -31,9 +33,9 @@ pub fn judge(run: &Run, court: &mut Court) {
                 continue;
             }
             // It quotes the server's own answer.
-            Some(Reason::Refusal(_)) | None => continue,
+            Some(EventReason::Refusal(_)) | None => continue,
         };
-        let subject = (own, line.at.to_string(), &meaning.cause.after);
+        let subject = (own, line.at.to_string(), &facts.cause.after);
 
         if let Some(silence) = timeout.silence {
             court.judge(
@@ -45,7 +47,7 @@ pub fn judge(run: &Run, court: &mut Court) {
                     own,
                     silence,
                     timeout,
-                    meaning.cause.after.first().and_then(|line| run.command(*line)),
+                    facts.cause.after.first().and_then(|line| run.command(*line)),
                 ),
             );
         }
@@ -144,8 +146,8 @@ fn slow(records: &[Record]) -> impl Iterator<Item = &Envelope> {
 fn is_true_silence(
     past: &[Record],
     own: NodeId,
-    silence: Silence,
-    timeout: &Timeout,
+    silence: LeaderSilence,
+    timeout: &TimeoutReasons,
     blamed: Option<&Command>,
 ) -> bool {
     let is_heartbeat = |envelope: &Envelope| {
@@ -175,19 +177,19 @@ fn is_true_silence(
     let now = past[past.len() - 1].at;
 
     match silence {
-        Silence::NoLeaderYet => !has_event(past, |own| matches!(own, Event::BecameLeader { .. })),
-        Silence::Fired => has_command(&past[past.partition_point(|own| own.at < now)..], |own| {
+        LeaderSilence::NoLeaderYet => !has_event(past, |own| matches!(own, Event::BecameLeader { .. })),
+        LeaderSilence::Fired => has_command(&past[past.partition_point(|own| own.at < now)..], |own| {
             matches!(own, Command::TieTimers(_))
         }),
-        Silence::Down(leader) => has_led(leader) && has_stopped(past, leader),
-        Silence::Frozen(leader) => {
+        LeaderSilence::Down(leader) => has_led(leader) && has_stopped(past, leader),
+        LeaderSilence::Frozen(leader) => {
             has_led(leader)
                 && (has_command(quiet, |own| *own == Command::Thaw(leader))
                     || has_command(past, |own| *own == Command::Freeze(leader)))
         }
-        Silence::WasFrozen => has_command(quiet, |command| *command == Command::Thaw(own)),
-        Silence::WasLeader => has_led(own),
-        Silence::SteppedDown(leader) => {
+        LeaderSilence::WasFrozen => has_command(quiet, |command| *command == Command::Thaw(own)),
+        LeaderSilence::WasLeader => has_led(own),
+        LeaderSilence::SteppedDown(leader) => {
             let mut since_win = events_of(past, leader)
                 .rev()
                 .take_while(|own| !matches!(own, Event::BecameLeader { .. }));
@@ -199,17 +201,17 @@ fn is_true_silence(
                     )
                 })
         }
-        Silence::Cut(leader) => lost(quiet).any(|(own, loss)| {
+        LeaderSilence::Cut(leader) => lost(quiet).any(|(own, loss)| {
             own.from == leader && is_heartbeat(own) && blamed.is_none_or(|blamed| loses(blamed, own, loss))
         }),
-        Silence::Lost(leader, count) => missed(leader, |loss| loss == Loss::Chance) >= count as usize,
-        Silence::Intercepted(leader) => missed(leader, |loss| loss == Loss::ByHand) > 0,
-        Silence::Late(leader) => slow(quiet).any(|own| own.from == leader && is_heartbeat(own)),
-        Silence::Hasty(_) => {
+        LeaderSilence::Lost(leader, count) => missed(leader, |loss| loss == Loss::Chance) >= count as usize,
+        LeaderSilence::Intercepted(leader) => missed(leader, |loss| loss == Loss::ByHand) > 0,
+        LeaderSilence::Late(leader) => slow(quiet).any(|own| own.from == leader && is_heartbeat(own)),
+        LeaderSilence::Hasty(_) => {
             timeout.waited < Some(ms(150))
                 || has_command(past, |own| matches!(own, Command::Heartbeat { .. }))
         }
-        Silence::Removed | Silence::RemovedUnconfirmed => was_removed(past, own),
+        LeaderSilence::Removed | LeaderSilence::RemovedUnconfirmed => was_removed(past, own),
     }
 }
 
@@ -305,7 +307,7 @@ fn has_voted_otherwise(past: &[Record], voter: NodeId, attempt: &Attempt<'_>) ->
 fn is_true_failure(
     run: &Run,
     past: &[Record],
-    Failure { candidate, kind }: Failure,
+    ElectionFailure { candidate, kind }: ElectionFailure,
     blamed: Option<&Command>,
 ) -> bool {
     let attempt = Attempt::latest(past, candidate);
@@ -314,22 +316,26 @@ fn is_true_failure(
     let is_stopped = |id| has_stopped(past, id) || has_command(past, |own| *own == Command::Freeze(id));
 
     match kind {
-        FailureKind::Stopped => is_stopped(candidate),
-        FailureKind::TooFew { reached, voters, way } => {
+        ElectionFailureKind::Stopped => is_stopped(candidate),
+        ElectionFailureKind::TooFew {
+            reached,
+            voters,
+            direction,
+        } => {
             let seen = run.working_links(past.len());
             let has_contact = |id: &NodeId| {
                 let (is_reached, is_heard) =
                     (seen.contains(&(candidate, *id)), seen.contains(&(*id, candidate)));
-                match way {
-                    Way::Out => is_reached,
-                    Way::In => is_heard,
-                    Way::Mixed => is_reached && is_heard,
+                match direction {
+                    LostDirection::Out => is_reached,
+                    LostDirection::In => is_heard,
+                    LostDirection::Mixed => is_reached && is_heard,
                 }
             };
             attempt.asked.iter().filter(|id| !has_contact(id)).count() == voters - reached
         }
-        FailureKind::WasCutOff => losses.next().is_some(),
-        FailureKind::IgnoredTerm => {
+        ElectionFailureKind::WasCutOff => losses.next().is_some(),
+        ElectionFailureKind::IgnoredTerm => {
             blamed == Some(&Command::Break(Rule::StepDownOnHigherTerm))
                 && has_event(records, |own| match own {
                     Event::Ignored {
@@ -340,13 +346,13 @@ fn is_true_failure(
                     _ => false,
                 })
         }
-        FailureKind::Removed => was_removed(past, candidate),
+        ElectionFailureKind::Removed => was_removed(past, candidate),
         // A lost request can have been bound for a refusal.
-        FailureKind::OldLog => {
+        ElectionFailureKind::OldLog => {
             attempt.is_refused(|own| matches!(own, VoteRefusal::LogBehind { .. })) || losses.next().is_some()
         }
-        FailureKind::Ignored => attempt.is_refused(|own| matches!(own, VoteRefusal::Quiet(_))),
-        FailureKind::Taken => {
+        ElectionFailureKind::Ignored => attempt.is_refused(|own| matches!(own, VoteRefusal::Quiet(_))),
+        ElectionFailureKind::Taken => {
             attempt.is_refused(|own| matches!(own, VoteRefusal::StaleTerm { .. }))
                 || has_event(past, |own| match own {
                     Event::BecameLeader { tally, .. } => tally.term == attempt.term,
@@ -354,11 +360,11 @@ fn is_true_failure(
                     _ => false,
                 })
         }
-        FailureKind::Split => attempt
+        ElectionFailureKind::Split => attempt
             .missing
             .iter()
             .any(|id| has_voted_otherwise(past, *id, &attempt)),
-        FailureKind::ShortTimeout(waited) => {
+        ElectionFailureKind::ShortTimeout(waited) => {
             let is_its =
                 |own: &Record| matches!(own.what, TraceEvent::TimerFired { after, .. } if after == waited);
             waited < ms(100)
@@ -368,16 +374,16 @@ fn is_true_failure(
                     Some(Command::ElectionTimeout { .. } | Command::Drift { .. })
                 )
         }
-        FailureKind::SlowNetwork => slow(records).any(|own| {
+        ElectionFailureKind::SlowNetwork => slow(records).any(|own| {
             attempt.needs(own)
                 && blamed.is_none_or(|blamed| sets_link(blamed, (own.from, own.to), is_slow_link))
         }),
-        FailureKind::SlowDisk => past
+        ElectionFailureKind::SlowDisk => past
             .iter()
             .rev()
             .any(|own| blamed.is_some_and(|blamed| is_slow_sync(own, blamed, begun))),
-        FailureKind::Intercepted => losses.any(|(_, loss)| loss == Loss::ByHand),
-        FailureKind::Lost => losses.any(|(own, loss)| {
+        ElectionFailureKind::Intercepted => losses.any(|(_, loss)| loss == Loss::ByHand),
+        ElectionFailureKind::Lost => losses.any(|(own, loss)| {
             let before = &past[..past.len() - records.len()];
             let was_free = own.to == candidate
                 || has_command(past, |own| {

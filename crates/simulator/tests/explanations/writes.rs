@@ -2,8 +2,10 @@
 
 use raft_consensus::types::{Envelope, LogIndex, Message, NodeId};
 use raft_consensus::{Event, Rule};
-use raft_simulator::__private::explain::{Ask, Commit, Holdup, Stage, Wait, WaitKind};
-use raft_simulator::__private::story::{Outcome, Request, Status};
+use raft_simulator::__private::explain::{
+    CommitProgress, ReplicationHoldup, ReplicationStage, RequestContent, WaitReason, WaitReasonKind,
+};
+use raft_simulator::__private::story::{RequestStatus, RowContent, TrackedRequest};
 use raft_simulator::playground::{
     Command, Condition, DiskSettings, LinkSettings, Loss, MessageView, NodeView, Record, RoleView,
     TraceEvent, Whereabouts,
@@ -76,12 +78,15 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
         .run
         .requests()
         .into_iter()
-        .filter(|own| own.status() == Status::Waits)
+        .filter(|own| own.status() == RequestStatus::Waits)
     {
         let wait = frame.outlook.wait(request);
-        if matches!(request.ask, Ask::Write(_)) && frame.seen.now.since(request.at) > ms(100) {
+        if matches!(request.content, RequestContent::Write(_)) && frame.seen.now.since(request.at) > ms(100) {
             court.count("stuck writes");
-            if wait.as_ref().is_some_and(|own| own.kind != WaitKind::OnTheWay) {
+            if wait
+                .as_ref()
+                .is_some_and(|own| own.kind != WaitReasonKind::OnTheWay)
+            {
                 court.count("stuck writes with a reason");
             }
         }
@@ -90,10 +95,10 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
             court.judge(
                 "wait",
                 &wait.kind,
-                (&request.ask, &wait.causes),
+                (&request.content, &wait.causes),
                 is_true_wait(frame, request, &wait),
             );
-            if let WaitKind::HeldUp(_, holdup) = wait.kind {
+            if let WaitReasonKind::HeldUp(_, holdup) = wait.kind {
                 court.count(&format!("holdup {holdup:?}"));
             }
         }
@@ -106,18 +111,18 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
         .all()
         .iter()
         .filter(|row| row.is_open_after(story.lines().len()));
-    for row in open.filter(|row| matches!(row.latest(), Outcome::Request(_))) {
+    for row in open.filter(|row| matches!(row.latest(), RowContent::Request(_))) {
         let request = &row.latest().requests()[0];
 
         // Once the row is closed, it has this reason.
-        if request.status() == Status::Waits
-            && story.meanings()[row.first].faults.as_ref() == frame.outlook.faults()
-            && let Some(wait) = Wait::at_line(request, &story.meanings()[row.first])
+        if request.status() == RequestStatus::Waits
+            && story.line_facts()[row.first].faults.as_ref() == frame.outlook.faults()
+            && let Some(wait) = WaitReason::at_line(request, &story.line_facts()[row.first])
         {
             court.judge(
                 "past wait",
                 &wait.kind,
-                &request.ask,
+                &request.content,
                 is_true_wait(frame, request, &wait),
             );
         }
@@ -134,7 +139,7 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
         {
             let is_true = request.holders == frame.seen.holders(node, entry.index)
                 && request.is_committed() == frame.seen.is_committed(node, entry.index);
-            court.judge("copies", (), (&request.ask, &request.holders), is_true);
+            court.judge("copies", (), (&request.content, &request.holders), is_true);
         }
     }
 }
@@ -143,20 +148,22 @@ fn judge_commit(frame: &Frame<'_>, node: &NodeView, court: &mut Court) {
     let (claim, index) = (frame.outlook.commit(node), node.commit.next());
     let is_same = |id: &NodeId| frame.node(*id).log.term_at(index) == node.log.term_at(index);
     let is_true = match &claim {
-        Commit::Complete => node.commit >= node.log.last_index(),
-        Commit::Down => node.condition == Condition::Down,
-        Commit::NoLeader => !matches!(
+        CommitProgress::Complete => node.commit >= node.log.last_index(),
+        CommitProgress::Down => node.condition == Condition::Down,
+        CommitProgress::NoLeader => !matches!(
             node.role,
             RoleView::Leader { .. } | RoleView::Follower { leader: Some(_) }
         ),
-        Commit::Unannounced(_) => frame.seen.is_committed(node, index) || !frame.seen.broken.is_empty(),
-        Commit::AtLeader(id) => is_same(id) && !frame.seen.is_committed(node, index),
-        Commit::Differs(id) => !is_same(id),
-        Commit::EarlierTerm(own) => {
+        CommitProgress::Unannounced(_) => {
+            frame.seen.is_committed(node, index) || !frame.seen.broken.is_empty()
+        }
+        CommitProgress::AtLeader(id) => is_same(id) && !frame.seen.is_committed(node, index),
+        CommitProgress::Differs(id) => !is_same(id),
+        CommitProgress::EarlierTerm(own) => {
             node.log.term_at(index) < Some(node.term)
                 && own.is_none_or(|own| node.log.term_at(own) == Some(node.term))
         }
-        Commit::Awaits(stages) => {
+        CommitProgress::Awaits(stages) => {
             for (&id, &stage) in stages {
                 court.judge(
                     "stage",
@@ -171,7 +178,7 @@ fn judge_commit(frame: &Frame<'_>, node: &NodeView, court: &mut Court) {
     court.judge("commit", &claim, node.id, is_true);
 }
 
-fn is_true_stage(frame: &Frame<'_>, leader: &NodeView, id: NodeId, stage: Stage) -> bool {
+fn is_true_stage(frame: &Frame<'_>, leader: &NodeView, id: NodeId, stage: ReplicationStage) -> bool {
     let (voter, index, now) = (frame.node(id), leader.commit.next(), frame.seen.now);
     let mut messages = frame
         .seen
@@ -185,27 +192,27 @@ fn is_true_stage(frame: &Frame<'_>, leader: &NodeView, id: NodeId, stage: Stage)
     let arrives = |own: &MessageView, left| !is_held(own) && own.due.since(now) == left;
 
     match stage {
-        Stage::Disk(left) => {
+        ReplicationStage::Disk(left) => {
             voter.log.last_index() >= index && voter.writes.iter().any(|(_, done)| done.since(now) == left)
         }
-        Stage::Answer(left) => messages.any(|own| own.envelope.from == id && arrives(own, left)),
-        Stage::Request(left) => messages.any(|own| brings_it(own) && arrives(own, left)),
-        Stage::Held => messages.any(is_held),
-        Stage::Lost => !messages.any(brings_it) && losses(frame, leader, id).next().is_some(),
-        Stage::Unsent => !messages.any(brings_it),
-        Stage::IgnoresTerm => {
+        ReplicationStage::Answer(left) => messages.any(|own| own.envelope.from == id && arrives(own, left)),
+        ReplicationStage::Request(left) => messages.any(|own| brings_it(own) && arrives(own, left)),
+        ReplicationStage::Held => messages.any(is_held),
+        ReplicationStage::Lost => !messages.any(brings_it) && losses(frame, leader, id).next().is_some(),
+        ReplicationStage::Unsent => !messages.any(brings_it),
+        ReplicationStage::IgnoresTerm => {
             voter.term < leader.term && !frame.seen.settings.rules.keeps(Rule::StepDownOnHigherTerm)
         }
-        Stage::LaterTerm => voter.term > leader.term,
-        Stage::Unheard => frame.is_link_dead(id, leader.id) && !frame.is_link_dead(leader.id, id),
-        Stage::Unreached => frame.is_link_dead(leader.id, id),
-        Stage::Frozen => voter.condition == Condition::Frozen,
-        Stage::Down => voter.condition == Condition::Down,
-        Stage::Unknown => false,
+        ReplicationStage::LaterTerm => voter.term > leader.term,
+        ReplicationStage::Unheard => frame.is_link_dead(id, leader.id) && !frame.is_link_dead(leader.id, id),
+        ReplicationStage::Unreached => frame.is_link_dead(leader.id, id),
+        ReplicationStage::Frozen => voter.condition == Condition::Frozen,
+        ReplicationStage::Down => voter.condition == Condition::Down,
+        ReplicationStage::Unknown => false,
     }
 }
 
-fn is_true_wait(frame: &Frame<'_>, request: &Request, wait: &Wait) -> bool {
+fn is_true_wait(frame: &Frame<'_>, request: &TrackedRequest, wait: &WaitReason) -> bool {
     let entry = request.entry.as_ref().map(|own| own.position);
     let has_it = |node: &NodeView| entry.is_some_and(|own| node.log.term_at(own.index) == Some(own.term));
     let is_forward = |own: &Envelope| matches!(&own.message, Message::Forward(own) if own.id == request.id);
@@ -230,20 +237,22 @@ fn is_true_wait(frame: &Frame<'_>, request: &Request, wait: &Wait) -> bool {
     };
 
     match wait.kind {
-        WaitKind::Frozen(id) => frame.node(id).condition == Condition::Frozen,
-        WaitKind::NoLeader => leaders.iter().all(|own| own.term < entry.unwrap().term),
-        WaitKind::NotInLog(id) => leaders[0].id == id && !leaders.iter().any(|own| has_it(own)),
-        WaitKind::OutOfReach(id, ref reach) => {
+        WaitReasonKind::Frozen(id) => frame.node(id).condition == Condition::Frozen,
+        WaitReasonKind::NoLeader => leaders.iter().all(|own| own.term < entry.unwrap().term),
+        WaitReasonKind::NotInLog(id) => leaders[0].id == id && !leaders.iter().any(|own| has_it(own)),
+        WaitReasonKind::OutOfReach(id, ref reach) => {
             let leader = frame.node(id);
             is_true_reach(frame, leader, reach)
                 && !reach.is_enough
                 && entry.is_none_or(|own| !commits(frame.future(), leader, own.index))
         }
-        WaitKind::EarlierTerm(id) => has_it(frame.node(id)) && entry.unwrap().term < frame.node(id).term,
-        WaitKind::Unconfirmed(id) => {
-            matches!(request.ask, Ask::Read(..)) && leaders.iter().any(|own| own.id == id)
+        WaitReasonKind::EarlierTerm(id) => {
+            has_it(frame.node(id)) && entry.unwrap().term < frame.node(id).term
         }
-        WaitKind::NotForwarded(_) => {
+        WaitReasonKind::Unconfirmed(id) => {
+            matches!(request.content, RequestContent::Read(..)) && leaders.iter().any(|own| own.id == id)
+        }
+        WaitReasonKind::NotForwarded(_) => {
             let has_arrived = |own: &Record| match &own.what {
                 TraceEvent::Delivered { envelope, .. } => is_forward(envelope),
                 _ => false,
@@ -252,10 +261,11 @@ fn is_true_wait(frame: &Frame<'_>, request: &Request, wait: &Wait) -> bool {
             let is_answer_lost = lost(&frame.run.trace).any(|(own, _)| is_answer(own));
             forward.is_none() && (is_answer_lost || !frame.run.trace.iter().any(has_arrived))
         }
-        WaitKind::HeldUp(_, holdup) if entry.is_none() => {
-            holdup == Holdup::SlowNetwork && forward.is_some_and(|own| own.due.since(own.sent) > ms(15))
+        WaitReasonKind::HeldUp(_, holdup) if entry.is_none() => {
+            holdup == ReplicationHoldup::SlowNetwork
+                && forward.is_some_and(|own| own.due.since(own.sent) > ms(15))
         }
-        WaitKind::HeldUp(id, holdup) => {
+        WaitReasonKind::HeldUp(id, holdup) => {
             let (leader, blamed) = (
                 frame.node(id),
                 wait.causes.first().and_then(|line| frame.run.command(*line)),
@@ -265,8 +275,8 @@ fn is_true_wait(frame: &Frame<'_>, request: &Request, wait: &Wait) -> bool {
                 !has_confirmed(leader, id, needed(leader)) && holds_up(frame, leader, id, holdup, blamed)
             })
         }
-        WaitKind::OnTheWay if entry.is_none() => forward.is_some(),
-        WaitKind::OnTheWay => leaders.iter().filter(|own| has_it(own)).any(|leader| {
+        WaitReasonKind::OnTheWay if entry.is_none() => forward.is_some(),
+        WaitReasonKind::OnTheWay => leaders.iter().filter(|own| has_it(own)).any(|leader| {
             is_quorum(leader.log.configuration(), |id| {
                 let travels = |own: &MessageView| is_between(&own.envelope, leader, id) && !is_held(own);
                 has_confirmed(leader, id, needed(leader))
@@ -282,7 +292,7 @@ fn holds_up(
     frame: &Frame<'_>,
     leader: &NodeView,
     id: NodeId,
-    holdup: Holdup,
+    holdup: ReplicationHoldup,
     blamed: Option<&Command>,
 ) -> bool {
     let voter = frame.node(id);
@@ -292,17 +302,19 @@ fn holds_up(
         .iter()
         .filter(|own| is_between(&own.envelope, leader, id));
     match holdup {
-        Holdup::Blocked => !frame.delivers(leader.id, id) || !frame.delivers(id, leader.id),
-        Holdup::LaterTerm => voter.term > leader.term,
-        Holdup::IgnoredTerm => {
+        ReplicationHoldup::Blocked => !frame.delivers(leader.id, id) || !frame.delivers(id, leader.id),
+        ReplicationHoldup::LaterTerm => voter.term > leader.term,
+        ReplicationHoldup::IgnoredTerm => {
             voter.term < leader.term && blamed == Some(&Command::Break(Rule::StepDownOnHigherTerm))
         }
-        Holdup::Held => messages.any(is_held) && blamed.is_none_or(|own| matches!(own, Command::Hold(_))),
-        Holdup::SlowNetwork => messages.any(|own| {
+        ReplicationHoldup::Held => {
+            messages.any(is_held) && blamed.is_none_or(|own| matches!(own, Command::Hold(_)))
+        }
+        ReplicationHoldup::SlowNetwork => messages.any(|own| {
             let ends = (own.envelope.from, own.envelope.to);
             own.due.since(own.sent) > ms(15) && blamed.is_none_or(|own| sets_link(own, ends, is_slow_link))
         }),
-        Holdup::SlowDisk => {
+        ReplicationHoldup::SlowDisk => {
             !voter.writes.is_empty()
                 && frame
                     .run
@@ -310,9 +322,9 @@ fn holds_up(
                     .iter()
                     .any(|own| blamed.is_some_and(|blamed| is_slow_sync(own, blamed, frame.seen.now)))
         }
-        Holdup::Lost => losses(frame, leader, id)
+        ReplicationHoldup::Lost => losses(frame, leader, id)
             .any(|(envelope, loss)| blamed.is_none_or(|own| loses(own, envelope, loss))),
-        Holdup::Behind => voter.log.last_position() != leader.log.last_position(),
+        ReplicationHoldup::Behind => voter.log.last_position() != leader.log.last_position(),
     }
 }
 
@@ -335,11 +347,13 @@ pub fn loses(command: &Command, envelope: &Envelope, loss: Loss) -> bool {
 
 /// Ends the faults, and checks that no write comes back which is said to be lost.
 pub fn judge_losses(run: &mut Run, court: &mut Court) {
-    let is_gone = |own: &&Request| match own.status() {
-        Status::Doomed | Status::Lost | Status::Refused => true,
-        Status::Waits | Status::Unanswered | Status::Done | Status::Committed => false,
+    let is_gone = |own: &&TrackedRequest| match own.status() {
+        RequestStatus::Doomed | RequestStatus::Lost | RequestStatus::Refused => true,
+        RequestStatus::Waits | RequestStatus::Unanswered | RequestStatus::Done | RequestStatus::Committed => {
+            false
+        }
     };
-    let gone: Vec<Request> = run.requests().into_iter().filter(is_gone).cloned().collect();
+    let gone: Vec<TrackedRequest> = run.requests().into_iter().filter(is_gone).cloned().collect();
     if gone.is_empty() || run.has_given(|own| matches!(own, Command::Break(_))) {
         return;
     }
@@ -361,7 +375,9 @@ pub fn judge_losses(run: &mut Run, court: &mut Court) {
     run.wait(1500);
 
     for request in gone {
-        let Ask::Write(text) = &request.ask else { continue };
+        let RequestContent::Write(text) = &request.content else {
+            continue;
+        };
         let applies = |own: &Record| match &own.what {
             TraceEvent::Applied { payload, .. } => payload.command().is_some_and(|own| own == text),
             _ => false,

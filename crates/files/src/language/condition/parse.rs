@@ -7,9 +7,9 @@ use raft_play_syntax::nearest::nearest;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::fact::{duration, fact, node, words_of};
-use super::sign::Sign;
-use super::{Claim, Condition, EntryPlace, Fact, SignClaim, Tense, Timing, servers};
-use crate::language::Naming;
+use super::predicate::Predicate;
+use super::{Claim, ClaimTense, Condition, ConditionTiming, EntryPlace, Fact, PredicateClaim, servers};
+use crate::language::NameResolver;
 use crate::notation::scalar::brief;
 
 /// A text that is not a condition.
@@ -33,7 +33,8 @@ impl ConditionError {
     /// Returns the error for a claim.
     fn of(claim: &str) -> Self {
         let words: Vec<&str> = claim.split_whitespace().take(WORDS_MAX).collect();
-        let is_claim = |text: &String| add_claim(text, Numbers::Indices, &mut Vec::new(), &mut Vec::new());
+        let is_claim =
+            |text: &String| add_claim(text, NumberMeaning::Indices, &mut Vec::new(), &mut Vec::new());
         let corrected = (0..words.len()).filter_map(|place| {
             let mut words = words.clone();
             words[place] = nearest(words[place], WORDS.split_whitespace())?;
@@ -54,7 +55,7 @@ impl ConditionError {
 
 /// The meaning of the number in `entry 3 committed`.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Numbers {
+enum NumberMeaning {
     /// After a typed `until`.
     Indices,
     /// In a field of a file, where a released scene can mean the command `3`.
@@ -74,14 +75,14 @@ pub(crate) enum WrittenCondition {
 impl WrittenCondition {
     /// Returns the condition, or `None` if it needs names.
     pub(crate) fn usual(&self) -> Option<Condition> {
-        self.named(Naming::usual()).ok()
+        self.named(NameResolver::usual()).ok()
     }
 
     /// Returns the condition for servers with these names.
-    pub(crate) fn named(&self, names: Naming<'_>) -> Result<Condition, ConditionError> {
+    pub(crate) fn named(&self, names: NameResolver<'_>) -> Result<Condition, ConditionError> {
         match self {
             Self::Usual(condition) => Ok(condition.clone()),
-            Self::Text(text) => Condition::parse_named(text, Numbers::IndicesOrCommands, |word| {
+            Self::Text(text) => Condition::parse_named(text, NumberMeaning::IndicesOrCommands, |word| {
                 names.find(word, node(word).is_some())
             }),
         }
@@ -108,19 +109,19 @@ impl FromStr for Condition {
     type Err = ConditionError;
 
     fn from_str(text: &str) -> Result<Self, ConditionError> {
-        Self::parse(text, Numbers::IndicesOrCommands)
+        Self::parse(text, NumberMeaning::IndicesOrCommands)
     }
 }
 
 impl Condition {
     /// Parses the text after a typed `until`. `find` returns the server with a lecturer's own name.
     pub(crate) fn typed(text: &str, find: impl Fn(&str) -> Option<NodeId>) -> Result<Self, ConditionError> {
-        Self::parse_named(text, Numbers::Indices, find)
+        Self::parse_named(text, NumberMeaning::Indices, find)
     }
 
     fn parse_named(
         text: &str,
-        numbers: Numbers,
+        meaning: NumberMeaning,
         find: impl Fn(&str) -> Option<NodeId>,
     ) -> Result<Self, ConditionError> {
         let mut unknown = None;
@@ -137,7 +138,7 @@ impl Condition {
         let renamed: Vec<&str> = usual.split_whitespace().collect();
         let text = if renamed == typed { text } else { &usual };
 
-        Self::parse(text, numbers).map_err(|mut error| {
+        Self::parse(text, meaning).map_err(|mut error| {
             if let Some(word) = unknown.filter(|_| is_with_any_names(text)) {
                 error.advice = format!("No server is called `{}`", brief(&word));
             }
@@ -152,7 +153,7 @@ impl Condition {
         })
     }
 
-    fn parse(text: &str, numbers: Numbers) -> Result<Self, ConditionError> {
+    fn parse(text: &str, meaning: NumberMeaning) -> Result<Self, ConditionError> {
         let timed = text
             .rsplit_once(',')
             .and_then(|(claims, rest)| Some((claims, Some(timing(rest)?))));
@@ -168,7 +169,7 @@ impl Condition {
             let mut facts = Vec::new();
             let mut signs = Vec::new();
             for part in alternative.split(" and ").map(str::trim) {
-                if !add_claim(part, numbers, &mut facts, &mut signs) {
+                if !add_claim(part, meaning, &mut facts, &mut signs) {
                     return Err(ConditionError::of(part));
                 }
             }
@@ -180,14 +181,19 @@ impl Condition {
 }
 
 /// Parses one claim, and adds it to the list of its kind. Returns false if the text is no claim.
-fn add_claim(text: &str, numbers: Numbers, facts: &mut Vec<Claim>, signs: &mut Vec<SignClaim>) -> bool {
+fn add_claim(
+    text: &str,
+    meaning: NumberMeaning,
+    facts: &mut Vec<Claim>,
+    signs: &mut Vec<PredicateClaim>,
+) -> bool {
     let negated = text.strip_prefix("not ").map(str::trim);
     let is_negated = negated.is_some();
 
     // The words as they were typed come first, because `node 2` can also be a part of a command.
     let typed = negated.unwrap_or(text);
     let compact = servers::in_one_word(typed);
-    let tenses = [Tense::FirstTime, Tense::Earlier, Tense::Now];
+    let tenses = [ClaimTense::FirstTime, ClaimTense::Earlier, ClaimTense::Now];
     let readings = [typed, &compact].map(|words| tenses.map(|tense| (words, tense)));
 
     for (words, tense) in readings.into_iter().flatten() {
@@ -196,19 +202,19 @@ fn add_claim(text: &str, numbers: Numbers, facts: &mut Vec<Claim>, signs: &mut V
         };
 
         // A fact comes first, so that the texts of the first release keep their meaning.
-        let is_meant = |fact: &Fact| numbers == Numbers::IndicesOrCommands || index_in(fact).is_none();
+        let is_meant = |fact: &Fact| meaning == NumberMeaning::IndicesOrCommands || index_in(fact).is_none();
         if let Some(fact) = fact(present).filter(is_meant) {
             let fact = match tense {
-                Tense::Now => fact,
-                Tense::FirstTime => Fact::FirstTime(Box::new(fact)),
-                Tense::Earlier => Fact::Earlier(Box::new(fact)),
+                ClaimTense::Now => fact,
+                ClaimTense::FirstTime => Fact::FirstTime(Box::new(fact)),
+                ClaimTense::Earlier => Fact::Earlier(Box::new(fact)),
             };
             facts.push(Claim { fact, is_negated });
             return true;
         }
-        if let Some(sign) = Sign::parse(present) {
-            signs.push(SignClaim {
-                sign,
+        if let Some(predicate) = Predicate::parse(present) {
+            signs.push(PredicateClaim {
+                predicate,
                 tense,
                 is_negated,
             });
@@ -219,22 +225,22 @@ fn add_claim(text: &str, numbers: Numbers, facts: &mut Vec<Claim>, signs: &mut V
 }
 
 /// Returns the meaning of a fact about an entry if its command is read as an index.
-pub(super) fn index_in(fact: &Fact) -> Option<Sign> {
+pub(super) fn index_in(fact: &Fact) -> Option<Predicate> {
     let Fact::Entry(command, place) = fact else {
         return None;
     };
     let index = LogIndex::new(command.parse().ok()?);
     match *place {
-        EntryPlace::Committed => Some(Sign::Committed(index)),
-        EntryPlace::At(id) => Some(Sign::Stores(id, index)),
+        EntryPlace::Committed => Some(Predicate::Committed(index)),
+        EntryPlace::At(id) => Some(Predicate::Stores(id, index)),
         EntryPlace::Nowhere => None,
     }
 }
 
-fn timing(text: &str) -> Option<Timing> {
+fn timing(text: &str) -> Option<ConditionTiming> {
     match words_of(text)[..] {
-        ["for", count, unit] => duration(count, unit).map(Timing::Lasting),
-        ["when", id, "deposes", "the", "leader"] => node(id).map(Timing::DeposedBy),
+        ["for", count, unit] => duration(count, unit).map(ConditionTiming::Lasting),
+        ["when", id, "deposes", "the", "leader"] => node(id).map(ConditionTiming::DeposedBy),
         _ => None,
     }
 }

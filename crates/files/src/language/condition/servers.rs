@@ -1,6 +1,6 @@
 //! Finds the words of a condition that name servers. Its keys and values can look like names, too.
 
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 
 use super::Condition;
 use crate::language::{number_of_node, server_number};
@@ -10,7 +10,7 @@ const PREDICATES: &str = "accepts becomes candidate catches caught denies electe
                           leads matches refuses rejects sends steps times votes wins";
 
 /// Returns the text of a condition with these names for its servers.
-pub fn condition_with_names(condition: &Condition, names: &Names) -> String {
+pub fn condition_with_names(condition: &Condition, names: &ServerNames) -> String {
     let own_name = |word: &str| {
         let id = number_of_node(word).filter(|_| !names.is_empty())?;
         Some(names.of(id).to_string())

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, Term, VirtualTime};
 use raft_server::machine::KeyValueCommand;
-use raft_simulator::playground::{NodeView, RoleView, Snapshot, TimedCommand};
+use raft_simulator::playground::{ClusterView, NodeView, RoleView, TimedCommand};
 
 use super::parse::index_in;
-use super::sign::{Before, Sign};
-use super::{Claim, Condition, EntryPlace, Fact, SignClaim, Tense, Timing};
+use super::predicate::{Predicate, StateAtWaitStart};
+use super::{Claim, ClaimTense, Condition, ConditionTiming, EntryPlace, Fact, PredicateClaim};
 use crate::language::command_kind::CommandKind;
 
 /// A condition, with the state that facts about durations need.
@@ -17,17 +17,17 @@ use crate::language::command_kind::CommandKind;
 pub struct Watch {
     condition: Condition,
     /// One for each claim.
-    histories: Vec<History>,
+    histories: Vec<ClaimHistory>,
     /// The cluster at the first check.
-    before: Option<Before>,
+    before: Option<StateAtWaitStart>,
     /// Leader of the highest term so far.
     leader: Option<(Term, NodeId)>,
-    timed: Timed,
+    timing_state: TimingState,
 }
 
 /// The past of a claim.
 #[derive(Clone, Copy, Debug, Default)]
-struct History {
+struct ClaimHistory {
     /// Since when it holds without interruption.
     since: Option<VirtualTime>,
     was_true: bool,
@@ -35,26 +35,26 @@ struct History {
     names_command: bool,
 }
 
-impl History {
+impl ClaimHistory {
     /// Notes whether a claim holds now. Returns whether it is true in its tense, if it must hold for the time
     /// `lasting`.
-    fn note(&mut self, holds: bool, now: VirtualTime, lasting: Duration, tense: Tense) -> bool {
+    fn note(&mut self, holds: bool, now: VirtualTime, lasting: Duration, tense: ClaimTense) -> bool {
         self.since = holds.then(|| self.since.unwrap_or(now));
         let is_true = self.since.is_some_and(|since| now.since(since) >= lasting);
         let was_true = self.was_true;
         self.was_true |= is_true;
 
         match tense {
-            Tense::Now => is_true,
-            Tense::FirstTime => is_true && !was_true,
-            Tense::Earlier => is_true || was_true,
+            ClaimTense::Now => is_true,
+            ClaimTense::FirstTime => is_true && !was_true,
+            ClaimTense::Earlier => is_true || was_true,
         }
     }
 }
 
-/// What the [`Timing`] of a condition needs to remember.
+/// What the [`ConditionTiming`] of a condition needs to remember.
 #[derive(Clone, Debug, Default)]
-struct Timed {
+struct TimingState {
     /// Since when all facts together are true.
     met_since: Option<VirtualTime>,
     /// The candidates of each term after that of the latest leader.
@@ -66,13 +66,13 @@ struct Timed {
 impl Watch {
     /// Creates a watch without previous observations.
     pub fn new(condition: Condition) -> Self {
-        let claims = condition.facts().count() + condition.signs().count();
+        let claims = condition.facts().count() + condition.predicates().count();
         Self {
             condition,
-            histories: vec![History::default(); claims],
+            histories: vec![ClaimHistory::default(); claims],
             before: None,
             leader: None,
-            timed: Timed::default(),
+            timing_state: TimingState::default(),
         }
     }
 
@@ -89,12 +89,12 @@ impl Watch {
 
     /// Returns whether the condition is met now. `commands` are those since the watch began. A fact
     /// with a duration must be true at each call.
-    pub fn is_met(&mut self, snapshot: &Snapshot, commands: &[TimedCommand]) -> bool {
-        self.leader = latest_leader(snapshot).max(self.leader);
-        let moment = Moment {
-            snapshot,
+    pub fn is_met(&mut self, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
+        self.leader = latest_leader(cluster).max(self.leader);
+        let context = ClaimContext {
+            cluster,
             commands,
-            before: self.before.get_or_insert_with(|| Before::of(snapshot)),
+            before: self.before.get_or_insert_with(|| StateAtWaitStart::of(cluster)),
             leader: self.leader.map(|(_, id)| id),
         };
 
@@ -104,33 +104,33 @@ impl Watch {
         for (facts, signs) in self.condition.alternatives.iter().zip(&self.condition.signs) {
             let mut are_true = true;
             for (claim, history) in facts.iter().zip(&mut histories) {
-                are_true &= moment.has_fact(claim, history);
+                are_true &= context.has_fact(claim, history);
             }
             for (claim, history) in signs.iter().zip(&mut histories) {
-                are_true &= moment.has_sign(claim, history);
+                are_true &= context.has_sign(claim, history);
             }
             is_met |= are_true;
         }
 
-        self.timed.met_since = is_met.then(|| self.timed.met_since.unwrap_or(snapshot.now));
+        self.timing_state.met_since = is_met.then(|| self.timing_state.met_since.unwrap_or(cluster.now));
         match self.condition.timing {
             None => is_met,
-            Some(Timing::Lasting(time)) => self
-                .timed
+            Some(ConditionTiming::Lasting(time)) => self
+                .timing_state
                 .met_since
-                .is_some_and(|begun| snapshot.now.since(begun) >= time),
-            Some(Timing::DeposedBy(id)) => {
-                let deposer = self.note_deposer(snapshot);
+                .is_some_and(|begun| cluster.now.since(begun) >= time),
+            Some(ConditionTiming::DeposedBy(id)) => {
+                let deposer = self.note_deposer(cluster);
                 is_met && deposer == Some(id)
             }
         }
     }
 
     /// If the leader has just stepped down, returns the only server that has campaigned in its new term.
-    fn note_deposer(&mut self, snapshot: &Snapshot) -> Option<NodeId> {
-        for node in &snapshot.nodes {
+    fn note_deposer(&mut self, cluster: &ClusterView) -> Option<NodeId> {
+        for node in &cluster.nodes {
             if matches!(node.role, RoleView::Candidate { .. }) {
-                self.timed
+                self.timing_state
                     .candidates
                     .entry(node.term)
                     .or_default()
@@ -139,10 +139,13 @@ impl Watch {
         }
 
         let (led, id) = self.leader?;
-        self.timed.candidates = self.timed.candidates.split_off(&led.next());
-        let has_led = std::mem::replace(&mut self.timed.has_led, latest_leader(snapshot) == self.leader);
+        self.timing_state.candidates = self.timing_state.candidates.split_off(&led.next());
+        let has_led = std::mem::replace(
+            &mut self.timing_state.has_led,
+            latest_leader(cluster) == self.leader,
+        );
 
-        let candidates = self.timed.candidates.get(&snapshot.node(id)?.term)?;
+        let candidates = self.timing_state.candidates.get(&cluster.node(id)?.term)?;
         candidates
             .first()
             .copied()
@@ -151,21 +154,21 @@ impl Watch {
 }
 
 /// All that a claim can be about.
-struct Moment<'a> {
-    snapshot: &'a Snapshot,
+struct ClaimContext<'a> {
+    cluster: &'a ClusterView,
     commands: &'a [TimedCommand],
-    before: &'a Before,
+    before: &'a StateAtWaitStart,
     /// Leader of the highest term so far.
     leader: Option<NodeId>,
 }
 
-impl Moment<'_> {
-    fn has_fact(&self, claim: &Claim, history: &mut History) -> bool {
+impl ClaimContext<'_> {
+    fn has_fact(&self, claim: &Claim, history: &mut ClaimHistory) -> bool {
         let fact = claim.fact.plain();
         let by_index = self.index_meant(fact, history);
-        let is_true = |fact: &Fact| holds(fact, self.snapshot, self.commands);
+        let is_true = |fact: &Fact| holds(fact, self.cluster, self.commands);
         let holds = match (fact, by_index) {
-            (_, Some(sign)) => sign.shows(self.snapshot, self.before),
+            (_, Some(predicate)) => predicate.shows(self.cluster, self.before),
             (Fact::LeaderIs(condition), None) => {
                 self.leader.is_some_and(|id| is_true(&Fact::Is(id, *condition)))
             }
@@ -177,80 +180,78 @@ impl Moment<'_> {
             _ => Duration::ZERO,
         };
         let tense = match claim.fact {
-            Fact::FirstTime(_) => Tense::FirstTime,
-            Fact::Earlier(_) => Tense::Earlier,
-            _ => Tense::Now,
+            Fact::FirstTime(_) => ClaimTense::FirstTime,
+            Fact::Earlier(_) => ClaimTense::Earlier,
+            _ => ClaimTense::Now,
         };
-        history.note(holds, self.snapshot.now, lasting, tense) != claim.is_negated
+        history.note(holds, self.cluster.now, lasting, tense) != claim.is_negated
     }
 
     /// Returns the meaning of a fact such as `entry 3 committed`, if its number is an index.
     ///
     /// Released files mean the command `3` by it, or the index. Only that very command decides, and it
     /// decides for good: other writes can replace its entry, or move it into a snapshot.
-    fn index_meant(&self, fact: &Fact, history: &mut History) -> Option<Sign> {
-        let (Fact::Entry(command, _), Some(sign)) = (fact, index_in(fact)) else {
+    fn index_meant(&self, fact: &Fact, history: &mut ClaimHistory) -> Option<Predicate> {
+        let (Fact::Entry(command, _), Some(predicate)) = (fact, index_in(fact)) else {
             return None;
         };
 
         if !history.names_command {
-            history.names_command = self.snapshot.nodes.iter().any(|node| has_entry(node, command));
+            history.names_command = self.cluster.nodes.iter().any(|node| has_entry(node, command));
         }
-        (!history.names_command).then_some(sign)
+        (!history.names_command).then_some(predicate)
     }
 
-    fn has_sign(&self, claim: &SignClaim, history: &mut History) -> bool {
-        let holds = claim.sign.shows(self.snapshot, self.before);
-        history.note(holds, self.snapshot.now, Duration::ZERO, claim.tense) != claim.is_negated
+    fn has_sign(&self, claim: &PredicateClaim, history: &mut ClaimHistory) -> bool {
+        let holds = claim.predicate.shows(self.cluster, self.before);
+        history.note(holds, self.cluster.now, Duration::ZERO, claim.tense) != claim.is_negated
     }
 }
 
 /// Returns the leader of the highest term.
-pub(crate) fn latest_leader(snapshot: &Snapshot) -> Option<(Term, NodeId)> {
-    let leaders = snapshot.leaders();
+pub(crate) fn latest_leader(cluster: &ClusterView) -> Option<(Term, NodeId)> {
+    let leaders = cluster.leaders();
     leaders.first().map(|leader| (leader.term, leader.id))
 }
 
-fn holds(fact: &Fact, snapshot: &Snapshot, commands: &[TimedCommand]) -> bool {
-    let leaders = || snapshot.leaders();
+fn holds(fact: &Fact, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
+    let leaders = || cluster.leaders();
     match fact {
-        Fact::Violation(property) => snapshot.broken.contains(&property.name()),
-        Fact::Sound => snapshot.broken.is_empty(),
+        Fact::Violation(property) => cluster.broken.contains(&property.name()),
+        Fact::Sound => cluster.broken.is_empty(),
         Fact::ALeader => !leaders().is_empty(),
         Fact::Leaders(count) => leaders().len() == *count,
-        Fact::NoLeader { up, .. } => leaders().is_empty() && up.is_none_or(|up| are_up(snapshot, up)),
+        Fact::NoLeader { up, .. } => leaders().is_empty() && up.is_none_or(|up| are_up(cluster, up)),
         Fact::Leads(id, term) => leaders()
             .iter()
             .any(|leader| leader.id == *id && term.is_none_or(|term| leader.term == term)),
-        Fact::Reached(term) => snapshot.nodes.iter().any(|node| node.term >= *term),
+        Fact::Reached(term) => cluster.nodes.iter().any(|node| node.term >= *term),
         Fact::Entry(command, EntryPlace::Committed) => {
             let is_committed = |node: &NodeView| indices(node, command).any(|index| index <= node.commit);
-            snapshot.nodes.iter().any(is_committed)
+            cluster.nodes.iter().any(is_committed)
         }
         Fact::Entry(command, EntryPlace::At(id)) => {
-            of(snapshot, *id).is_some_and(|node| has_entry(node, command))
+            of(cluster, *id).is_some_and(|node| has_entry(node, command))
         }
         Fact::Entry(command, EntryPlace::Nowhere) => {
-            !snapshot.nodes.iter().any(|node| has_entry(node, command))
+            !cluster.nodes.iter().any(|node| has_entry(node, command))
         }
-        Fact::Commit(index, id) => {
-            of(snapshot, *id).is_some_and(|node| node.is_up() && node.commit >= *index)
-        }
-        Fact::Value { key, value, node } => of(snapshot, *node).is_some_and(|node| {
+        Fact::Commit(index, id) => of(cluster, *id).is_some_and(|node| node.is_up() && node.commit >= *index),
+        Fact::Value { key, value, node } => of(cluster, *node).is_some_and(|node| {
             let mut contents = node.contents.iter();
             contents.any(|(known, held)| (known, held) == (key, value))
         }),
-        Fact::Time(time) => snapshot.now.since(VirtualTime::default()) >= *time,
-        Fact::AllUp => snapshot.nodes.iter().all(NodeView::is_up),
-        Fact::Is(id, condition) => of(snapshot, *id).is_some_and(|node| node.condition == *condition),
-        // These need the past, so a `Moment` handles them.
+        Fact::Time(time) => cluster.now.since(VirtualTime::default()) >= *time,
+        Fact::AllUp => cluster.nodes.iter().all(NodeView::is_up),
+        Fact::Is(id, condition) => of(cluster, *id).is_some_and(|node| node.condition == *condition),
+        // These need the past, so a `ClaimContext` handles them.
         Fact::LeaderIs(_) | Fact::FirstTime(_) | Fact::Earlier(_) => false,
-        Fact::ReachedAt(term, id) => of(snapshot, *id).is_some_and(|node| node.term >= *term),
+        Fact::ReachedAt(term, id) => of(cluster, *id).is_some_and(|node| node.term >= *term),
         Fact::LeaderBefore(term) => leaders().iter().any(|leader| leader.term < *term),
         Fact::Candidates(count) => {
             let is_candidate =
                 |node: &&NodeView| node.is_up() && matches!(node.role, RoleView::Candidate { .. });
-            let terms: Vec<Term> = snapshot
+            let terms: Vec<Term> = cluster
                 .nodes
                 .iter()
                 .filter(is_candidate)
@@ -260,8 +261,8 @@ fn holds(fact: &Fact, snapshot: &Snapshot, commands: &[TimedCommand]) -> bool {
                 .iter()
                 .any(|term| terms.iter().filter(|other| *other == term).count() >= *count)
         }
-        Fact::Snapshot(id) => of(snapshot, *id).is_some_and(|node| node.snapshot.is_some()),
-        Fact::Voters(voters) => snapshot
+        Fact::Snapshot(id) => of(cluster, *id).is_some_and(|node| node.snapshot.is_some()),
+        Fact::Voters(voters) => cluster
             .configuration()
             .is_some_and(|known| known.voters == *voters && known.outgoing.is_none()),
         Fact::You(deed) => commands
@@ -270,13 +271,13 @@ fn holds(fact: &Fact, snapshot: &Snapshot, commands: &[TimedCommand]) -> bool {
     }
 }
 
-fn are_up(snapshot: &Snapshot, (up, of): (usize, usize)) -> bool {
+fn are_up(cluster: &ClusterView, (up, of): (usize, usize)) -> bool {
     let is_up = |node: &&NodeView| node.is_up();
-    snapshot.nodes.len() == of && snapshot.nodes.iter().filter(is_up).count() >= up
+    cluster.nodes.len() == of && cluster.nodes.iter().filter(is_up).count() >= up
 }
 
-fn of(snapshot: &Snapshot, id: NodeId) -> Option<&NodeView> {
-    snapshot.node(id)
+fn of(cluster: &ClusterView, id: NodeId) -> Option<&NodeView> {
+    cluster.node(id)
 }
 
 /// True if a node's log contains a command.

@@ -1,7 +1,7 @@
 use raft_simulator::playground::Command;
 
 use super::*;
-use crate::language::{Cluster, Wait, commands_of};
+use crate::language::{ParseContext, WaitCommand, commands_of};
 use crate::rehearsal::Rehearsal;
 use crate::save;
 
@@ -10,23 +10,24 @@ const NUMBERS: [&str; 3] = ["0", "1", "2"];
 const LETTERS: [&str; 3] = ["(a)", "(b)", "(c)"];
 const DASHED: [&str; 3] = ["node-0", "node-1", "node_2"];
 
-fn names(names: [&str; 3]) -> Names {
-    Names::try_from(names.map(str::to_owned).to_vec()).unwrap()
+fn names(names: [&str; 3]) -> ServerNames {
+    ServerNames::try_from(names.map(str::to_owned).to_vec()).unwrap()
 }
 
-fn cluster(names: Names) -> Rehearsal {
+fn cluster(names: ServerNames) -> Rehearsal {
     let save = save::parse("(nodes: 3)", "new").unwrap();
     Rehearsal::of(&save).unwrap().named(names)
 }
 
 fn usual(line: &str) -> Vec<Command> {
-    cluster(Names::default()).read(line).unwrap()
+    cluster(ServerNames::default()).read(line).unwrap()
 }
 
 fn typed_on_screen(own: [&str; 3], line: &str) -> Result<Vec<Command>, String> {
     let own = names(own);
-    let names = Naming::on_screen(&own);
-    cluster(Names::default()).with_cluster(|cluster| commands_of(line, &Cluster { names, ..*cluster }))
+    let names = NameResolver::on_screen(&own);
+    cluster(ServerNames::default())
+        .with_cluster(|context| commands_of(line, &ParseContext { names, ..*context }))
 }
 
 #[test]
@@ -100,10 +101,10 @@ fn errors_use_the_names() {
 
 #[test]
 fn a_condition_has_names_only_where_it_has_servers() {
-    let watched = |names: Names, text: &str| {
-        cluster(names).with_cluster(|cluster| {
-            let wait = Wait::until(text, cluster).expect(text);
-            assert!(wait.spelled(cluster).is_some(), "{text}");
+    let watched = |names: ServerNames, text: &str| {
+        cluster(names).with_cluster(|context| {
+            let wait = WaitCommand::until(text, context).expect(text);
+            assert!(wait.spelled(context).is_some(), "{text}");
             wait
         })
     };
@@ -127,7 +128,7 @@ fn a_condition_has_names_only_where_it_has_servers() {
     ] {
         assert_eq!(
             watched(names(own), text),
-            watched(Names::default(), meaning),
+            watched(ServerNames::default(), meaning),
             "{text}"
         );
     }

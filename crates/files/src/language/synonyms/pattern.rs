@@ -1,7 +1,7 @@
 //! Matches the words of a line with the pattern of a synonym.
 
 use raft_play_syntax::__private::is_same_name;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 
 use crate::language::arguments::{LEADER, number_of_node, server_number};
 
@@ -28,15 +28,15 @@ const PHRASE_MAX: usize = 3;
 /// | `…` | any number of words |
 /// | another name in capitals | what `fits` says |
 #[derive(Clone, Copy, Debug)]
-pub struct Synonym {
+pub struct CommandSynonym {
     pattern: &'static str,
-    meaning: Meaning,
+    target: SynonymTarget,
     /// True if another state machine could have a command that looks like this.
     needs_store: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
-enum Meaning {
+enum SynonymTarget {
     /// Our line, with the placeholders of the pattern.
     Line(&'static str),
     /// The advice, with a line that the user can type.
@@ -44,39 +44,39 @@ enum Meaning {
 }
 
 /// The meaning of a line that matches a synonym.
-pub(in crate::language) enum Reading {
+pub(in crate::language) enum SynonymMatch {
     Line(String),
     Unclear(&'static str),
     OtherMachine,
 }
 
 /// Returns a synonym for one of our lines.
-pub const fn means(pattern: &'static str, line: &'static str) -> Synonym {
-    Synonym {
+pub const fn means(pattern: &'static str, line: &'static str) -> CommandSynonym {
+    CommandSynonym {
         pattern,
-        meaning: Meaning::Line(line),
+        target: SynonymTarget::Line(line),
         needs_store: false,
     }
 }
 
 /// Like [`means`], only for the key-value store.
-pub(super) const fn of_store(pattern: &'static str, line: &'static str) -> Synonym {
+pub(super) const fn of_store(pattern: &'static str, line: &'static str) -> CommandSynonym {
     means(pattern, line).in_store()
 }
 
 /// Returns a phrase that never runs, because it has several meanings or none.
-pub const fn unclear(pattern: &'static str, advice: &'static str) -> Synonym {
-    Synonym {
+pub const fn unclear(pattern: &'static str, advice: &'static str) -> CommandSynonym {
+    CommandSynonym {
         pattern,
-        meaning: Meaning::Unclear(advice),
+        target: SynonymTarget::Unclear(advice),
         needs_store: false,
     }
 }
 
 /// The placeholders of a pattern, each with the text that it has matched.
-type Captures = Vec<(&'static str, String)>;
+type PatternCaptures = Vec<(&'static str, String)>;
 
-impl Synonym {
+impl CommandSynonym {
     pub(super) const fn in_store(self) -> Self {
         Self {
             needs_store: true,
@@ -86,9 +86,9 @@ impl Synonym {
 
     /// Returns the first word of our line.
     pub fn command(&self) -> Option<&'static str> {
-        match self.meaning {
-            Meaning::Line(line) => line.split(' ').next(),
-            Meaning::Unclear(_) => None,
+        match self.target {
+            SynonymTarget::Line(line) => line.split(' ').next(),
+            SynonymTarget::Unclear(_) => None,
         }
     }
 
@@ -100,17 +100,17 @@ impl Synonym {
     }
 
     /// Returns the meaning of a line, or `None` if it does not match.
-    pub(in crate::language) fn read(&self, words: &[&str], played: &Played) -> Option<Reading> {
+    pub(in crate::language) fn read(&self, words: &[&str], vtable: &MachineVtable) -> Option<SynonymMatch> {
         if words.len() > WORDS_MAX {
             return None;
         }
         let parts: Vec<&'static str> = self.pattern.split(' ').collect();
         let captures = captures(&parts, words)?;
 
-        Some(match self.meaning {
-            _ if self.needs_store && played.is_own() => Reading::OtherMachine,
-            Meaning::Unclear(advice) => Reading::Unclear(advice),
-            Meaning::Line(line) => Reading::Line(filled(line, &captures)),
+        Some(match self.target {
+            _ if self.needs_store && vtable.is_own() => SynonymMatch::OtherMachine,
+            SynonymTarget::Unclear(advice) => SynonymMatch::Unclear(advice),
+            SynonymTarget::Line(line) => SynonymMatch::Line(filled(line, &captures)),
         })
     }
 }
@@ -120,7 +120,7 @@ fn is_placeholder(part: &str) -> bool {
 }
 
 /// Matches all words. An earlier placeholder takes as few words as it can.
-fn captures(parts: &[&'static str], words: &[&str]) -> Option<Captures> {
+fn captures(parts: &[&'static str], words: &[&str]) -> Option<PatternCaptures> {
     let Some((first, later)) = parts.split_first() else {
         return words.is_empty().then(Vec::new);
     };
@@ -215,7 +215,7 @@ fn text_of(part: &str, words: &[&str]) -> String {
 }
 
 /// Replaces the placeholders of our line.
-fn filled(line: &str, captures: &Captures) -> String {
+fn filled(line: &str, captures: &PatternCaptures) -> String {
     let fill = |piece: &str| {
         let part = piece.trim_end_matches([' ', '=']);
         let found = captures

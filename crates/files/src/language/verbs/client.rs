@@ -4,11 +4,11 @@ use raft_simulator::playground::Command;
 
 use super::super::arguments::optional;
 use super::super::client::{close_session, propose, propose_in, read, session, workload};
-use super::super::wording::Form;
-use super::{Verb, verb};
+use super::super::normalize::ArgumentForm;
+use super::{ClusterVerb, verb};
 use crate::language::command_kind::CommandKind as Kind;
 
-pub(super) static VERBS: &[Verb] = &[
+pub(super) static VERBS: &[ClusterVerb] = &[
     verb(
         "propose",
         "propose TEXT",
@@ -18,7 +18,7 @@ pub(super) static VERBS: &[Verb] = &[
     )
     .in_full("propose [N] TEXT")
     .or(&["write"])
-    .like(Form::Text, "propose x=7"),
+    .like(ArgumentForm::Text, "propose x=7"),
     verb(
         "workload",
         "workload RATE",
@@ -27,7 +27,7 @@ pub(super) static VERBS: &[Verb] = &[
         workload,
     )
     .in_full("workload RATE|off")
-    .like(Form::Words, "workload 5"),
+    .like(ArgumentForm::Words, "workload 5"),
     verb(
         "open-session",
         "open-session",
@@ -46,7 +46,7 @@ pub(super) static VERBS: &[Verb] = &[
     )
     .in_full("propose-in SESSION [N] TEXT")
     .or(&["in"])
-    .like(Form::Text, "propose-in 4 x=1"),
+    .like(ArgumentForm::Text, "propose-in 4 x=1"),
     verb(
         "close-session",
         "close-session SESSION",
@@ -56,7 +56,7 @@ pub(super) static VERBS: &[Verb] = &[
     )
     .in_full("close-session SESSION [N]")
     .or(&["close"])
-    .like(Form::Words, "close-session 4"),
+    .like(ArgumentForm::Words, "close-session 4"),
     verb(
         "retry",
         "retry",
@@ -68,7 +68,7 @@ pub(super) static VERBS: &[Verb] = &[
         },
     )
     .in_full("retry [N]")
-    .like(Form::Servers, "retry"),
+    .like(ArgumentForm::Servers, "retry"),
     verb(
         "read",
         "read KEY",
@@ -77,5 +77,5 @@ pub(super) static VERBS: &[Verb] = &[
         read,
     )
     .in_full("read [N] KEY [by log|index|lease]")
-    .like(Form::Text, "read x"),
+    .like(ArgumentForm::Text, "read x"),
 ];

@@ -5,11 +5,11 @@ use raft_simulator::playground::Command;
 use super::super::arguments::{count, required, whole_span};
 use super::super::cluster::{about_node, break_rule, compact, keep_rule, promote, switch, voters};
 use super::super::node::snapshot;
-use super::super::wording::Form;
-use super::{Verb, several, verb};
+use super::super::normalize::ArgumentForm;
+use super::{ClusterVerb, several, verb};
 use crate::language::command_kind::CommandKind as Kind;
 
-pub(super) static VERBS: &[Verb] = &[
+pub(super) static VERBS: &[ClusterVerb] = &[
     verb(
         "election-timeout",
         "election-timeout SPAN",
@@ -21,7 +21,7 @@ pub(super) static VERBS: &[Verb] = &[
         },
     )
     .or(&["timeout"])
-    .like(Form::Amount, "election-timeout 200..400"),
+    .like(ArgumentForm::Amount, "election-timeout 200..400"),
     verb(
         "heartbeat",
         "heartbeat TIME",
@@ -32,7 +32,7 @@ pub(super) static VERBS: &[Verb] = &[
             Ok(Command::Heartbeat { every_ms })
         },
     )
-    .like(Form::Amount, "heartbeat 40"),
+    .like(ArgumentForm::Amount, "heartbeat 40"),
     verb(
         "batch",
         "batch COUNT",
@@ -43,7 +43,7 @@ pub(super) static VERBS: &[Verb] = &[
             Ok(Command::Batch { entries })
         },
     )
-    .like(Form::Words, "batch 1"),
+    .like(ArgumentForm::Words, "batch 1"),
     verb(
         "transfer",
         "transfer NODE",
@@ -52,7 +52,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, cluster| about_node(text, cluster, Command::Transfer),
     )
     .in_full("transfer N [via N]")
-    .like(Form::Servers, "transfer 2"),
+    .like(ArgumentForm::Servers, "transfer 2"),
     verb(
         "lease",
         "lease SWITCH",
@@ -61,7 +61,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, _| Ok(Command::Lease(switch(text)?)),
     )
     .in_full("lease on|off")
-    .like(Form::Switch, "lease on"),
+    .like(ArgumentForm::Switch, "lease on"),
     verb(
         "uncommitted-limit",
         "uncommitted-limit BYTES",
@@ -73,7 +73,7 @@ pub(super) static VERBS: &[Verb] = &[
         },
     )
     .or(&["limit"])
-    .like(Form::Words, "uncommitted-limit 4096"),
+    .like(ArgumentForm::Words, "uncommitted-limit 4096"),
     several(
         "snapshot",
         "snapshot NODE",
@@ -82,7 +82,7 @@ pub(super) static VERBS: &[Verb] = &[
         snapshot,
     )
     .in_full("snapshot NODES|all")
-    .like(Form::Servers, "snapshot 2"),
+    .like(ArgumentForm::Servers, "snapshot 2"),
     verb(
         "compact",
         "compact ENTRIES",
@@ -91,7 +91,7 @@ pub(super) static VERBS: &[Verb] = &[
         compact,
     )
     .in_full("compact COUNT|off [bytes] [keep COUNT]")
-    .like(Form::Words, "compact 8"),
+    .like(ArgumentForm::Words, "compact 8"),
     verb(
         "chunk",
         "chunk BYTES",
@@ -103,7 +103,7 @@ pub(super) static VERBS: &[Verb] = &[
         },
     )
     .or(&["piece"])
-    .like(Form::Words, "chunk 32"),
+    .like(ArgumentForm::Words, "chunk 32"),
     verb(
         "join",
         "join",
@@ -118,7 +118,7 @@ pub(super) static VERBS: &[Verb] = &[
         },
     )
     .in_full("join [via N]")
-    .like(Form::Newcomer, "join"),
+    .like(ArgumentForm::Newcomer, "join"),
     verb(
         "promote",
         "promote NODE",
@@ -127,7 +127,7 @@ pub(super) static VERBS: &[Verb] = &[
         promote,
     )
     .in_full("promote N [force] [via N]")
-    .like(Form::Servers, "promote 2"),
+    .like(ArgumentForm::Servers, "promote 2"),
     verb(
         "demote",
         "demote NODE",
@@ -136,7 +136,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, cluster| about_node(text, cluster, Command::Demote),
     )
     .in_full("demote N [via N]")
-    .like(Form::Servers, "demote 2"),
+    .like(ArgumentForm::Servers, "demote 2"),
     verb(
         "remove",
         "remove NODE",
@@ -145,7 +145,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, cluster| about_node(text, cluster, Command::Remove),
     )
     .in_full("remove N [via N]")
-    .like(Form::Servers, "remove 2"),
+    .like(ArgumentForm::Servers, "remove 2"),
     verb(
         "reconfigure",
         "reconfigure NODES",
@@ -155,7 +155,7 @@ pub(super) static VERBS: &[Verb] = &[
     )
     .in_full("reconfigure VOTERS [+ LEARNERS] [force] [via N]")
     .or(&["voters"])
-    .like(Form::Servers, "reconfigure 1,2,3"),
+    .like(ArgumentForm::Servers, "reconfigure 1,2,3"),
     verb(
         "autopromote",
         "autopromote SWITCH",
@@ -164,7 +164,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, _| Ok(Command::AutoPromote(switch(text)?)),
     )
     .in_full("autopromote on|off")
-    .like(Form::Switch, "autopromote on"),
+    .like(ArgumentForm::Switch, "autopromote on"),
     verb(
         "reroute",
         "reroute SWITCH",
@@ -173,7 +173,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, _| Ok(Command::Reroute(switch(text)?)),
     )
     .in_full("reroute on|off")
-    .like(Form::Switch, "reroute on"),
+    .like(ArgumentForm::Switch, "reroute on"),
     verb(
         "gossip",
         "gossip SWITCH",
@@ -182,7 +182,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, _| Ok(Command::Gossip(switch(text)?)),
     )
     .in_full("gossip on|off")
-    .like(Form::Switch, "gossip on"),
+    .like(ArgumentForm::Switch, "gossip on"),
     verb(
         "lose-route",
         "lose-route NODE of NODE",
@@ -198,7 +198,7 @@ pub(super) static VERBS: &[Verb] = &[
     )
     .in_full("lose-route N of N")
     .or(&["forget"])
-    .like(Form::Words, "lose-route 2 of 5"),
+    .like(ArgumentForm::Words, "lose-route 2 of 5"),
     verb(
         "readdress",
         "readdress NODE",
@@ -212,7 +212,7 @@ pub(super) static VERBS: &[Verb] = &[
     )
     .in_full("readdress N")
     .or(&["move"])
-    .like(Form::Servers, "readdress 2"),
+    .like(ArgumentForm::Servers, "readdress 2"),
     verb(
         "prevote",
         "prevote SWITCH",
@@ -221,7 +221,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, _| Ok(Command::PreVote(switch(text)?)),
     )
     .in_full("prevote on|off")
-    .like(Form::Switch, "prevote on"),
+    .like(ArgumentForm::Switch, "prevote on"),
     verb(
         "checkquorum",
         "checkquorum SWITCH",
@@ -230,7 +230,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, _| Ok(Command::CheckQuorum(switch(text)?)),
     )
     .in_full("checkquorum on|off")
-    .like(Form::Switch, "checkquorum on"),
+    .like(ArgumentForm::Switch, "checkquorum on"),
     verb(
         "break",
         "break RULE",
@@ -238,7 +238,7 @@ pub(super) static VERBS: &[Verb] = &[
         Kind::Break,
         break_rule,
     )
-    .like(Form::Rule, "break one-vote-per-term"),
+    .like(ArgumentForm::Rule, "break one-vote-per-term"),
     verb(
         "keep",
         "keep RULE",
@@ -246,5 +246,5 @@ pub(super) static VERBS: &[Verb] = &[
         Kind::Keep,
         keep_rule,
     )
-    .like(Form::Rule, "keep one-vote-per-term"),
+    .like(ArgumentForm::Rule, "keep one-vote-per-term"),
 ];

@@ -5,11 +5,11 @@ use raft_simulator::playground::Command;
 use super::super::cluster::switch;
 use super::super::message::on_message;
 use super::super::node::node_command;
-use super::super::wording::Form;
-use super::{Verb, verb};
+use super::super::normalize::ArgumentForm;
+use super::{ClusterVerb, verb};
 use crate::language::command_kind::CommandKind as Kind;
 
-pub(super) static VERBS: &[Verb] = &[
+pub(super) static VERBS: &[ClusterVerb] = &[
     verb(
         "drop",
         "drop ID",
@@ -18,7 +18,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, cluster| on_message(text, cluster, Command::Drop),
     )
     .in_full("drop ID|LINK")
-    .like(Form::Link, "drop leader>2"),
+    .like(ArgumentForm::Link, "drop leader>2"),
     verb(
         "hold",
         "hold ID",
@@ -27,7 +27,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, cluster| on_message(text, cluster, Command::Hold),
     )
     .in_full("hold ID|LINK")
-    .like(Form::Link, "hold leader>2"),
+    .like(ArgumentForm::Link, "hold leader>2"),
     verb(
         "release",
         "release ID",
@@ -36,7 +36,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, cluster| on_message(text, cluster, Command::Release),
     )
     .in_full("release ID|LINK")
-    .like(Form::Link, "release leader>2"),
+    .like(ArgumentForm::Link, "release leader>2"),
     verb(
         "deliver",
         "deliver ID",
@@ -45,7 +45,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, cluster| on_message(text, cluster, Command::Deliver),
     )
     .in_full("deliver ID|LINK")
-    .like(Form::Link, "deliver leader>2"),
+    .like(ArgumentForm::Link, "deliver leader>2"),
     verb(
         "duplicate",
         "duplicate ID",
@@ -54,7 +54,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, cluster| on_message(text, cluster, Command::Duplicate),
     )
     .in_full("duplicate ID|LINK")
-    .like(Form::Link, "duplicate leader>2"),
+    .like(ArgumentForm::Link, "duplicate leader>2"),
     verb(
         "manual",
         "manual SWITCH",
@@ -63,7 +63,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, _| Ok(Command::Manual(switch(text)?)),
     )
     .in_full("manual on|off")
-    .like(Form::Switch, "manual on"),
+    .like(ArgumentForm::Switch, "manual on"),
     verb(
         "finish-write",
         "finish-write N",
@@ -72,7 +72,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, cluster| node_command(text, cluster, Command::FinishWrite),
     )
     .or(&["write-done"])
-    .like(Form::Servers, "finish-write 2"),
+    .like(ArgumentForm::Servers, "finish-write 2"),
     verb(
         "finish-snapshot",
         "finish-snapshot N",
@@ -81,7 +81,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, cluster| node_command(text, cluster, Command::FinishSnapshot),
     )
     .or(&["snapshot-done"])
-    .like(Form::Servers, "finish-snapshot 2"),
+    .like(ArgumentForm::Servers, "finish-snapshot 2"),
     verb(
         "gossip-now",
         "gossip-now N",
@@ -89,5 +89,5 @@ pub(super) static VERBS: &[Verb] = &[
         Kind::Time,
         |text, cluster| node_command(text, cluster, Command::GossipNow),
     )
-    .like(Form::Servers, "gossip-now 2"),
+    .like(ArgumentForm::Servers, "gossip-now 2"),
 ];

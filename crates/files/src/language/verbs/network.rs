@@ -4,12 +4,12 @@ use raft_simulator::playground::Command;
 
 use super::super::arguments::{required, share, span};
 use super::super::network::{cut, heal, isolate, link_setting, mend};
+use super::super::normalize::ArgumentForm;
 use super::super::shape::shape;
-use super::super::wording::Form;
-use super::{Verb, several, verb};
+use super::{ClusterVerb, several, verb};
 use crate::language::command_kind::CommandKind as Kind;
 
-pub(super) static VERBS: &[Verb] = &[
+pub(super) static VERBS: &[ClusterVerb] = &[
     verb(
         "partition",
         "partition GROUPS",
@@ -21,7 +21,7 @@ pub(super) static VERBS: &[Verb] = &[
         },
     )
     .or(&["part"])
-    .like(Form::Groups, "partition 1,2|3,4,5"),
+    .like(ArgumentForm::Groups, "partition 1,2|3,4,5"),
     verb(
         "isolate",
         "isolate N",
@@ -29,7 +29,7 @@ pub(super) static VERBS: &[Verb] = &[
         Kind::Partition,
         isolate,
     )
-    .like(Form::Isolated, "isolate leader"),
+    .like(ArgumentForm::Isolated, "isolate leader"),
     verb(
         "cut",
         "cut LINK",
@@ -37,7 +37,7 @@ pub(super) static VERBS: &[Verb] = &[
         Kind::Cut,
         cut,
     )
-    .like(Form::Link, "cut 1-2"),
+    .like(ArgumentForm::Link, "cut 1-2"),
     verb(
         "restore",
         "restore LINK",
@@ -46,7 +46,7 @@ pub(super) static VERBS: &[Verb] = &[
         mend,
     )
     .or(&["mend"])
-    .like(Form::Link, "restore 1-2"),
+    .like(ArgumentForm::Link, "restore 1-2"),
     verb(
         "shape",
         "shape FORM",
@@ -55,7 +55,7 @@ pub(super) static VERBS: &[Verb] = &[
         shape,
     )
     .in_full("shape ring|star|bridge|one-way|minority|flaky [N]")
-    .like(Form::Words, "shape ring"),
+    .like(ArgumentForm::Words, "shape ring"),
     several(
         "heal",
         "heal",
@@ -64,7 +64,7 @@ pub(super) static VERBS: &[Verb] = &[
         heal,
     )
     .in_full("heal [all]")
-    .like(Form::Healed, "heal"),
+    .like(ArgumentForm::Healed, "heal"),
     several(
         "loss",
         "loss SHARE",
@@ -78,7 +78,7 @@ pub(super) static VERBS: &[Verb] = &[
         },
     )
     .in_full("loss [LINK] SHARE")
-    .like(Form::Amount, "loss 30%"),
+    .like(ArgumentForm::Amount, "loss 30%"),
     several(
         "duplication",
         "duplication SHARE",
@@ -92,7 +92,7 @@ pub(super) static VERBS: &[Verb] = &[
         },
     )
     .in_full("duplication [LINK] SHARE")
-    .like(Form::Amount, "duplication 5%"),
+    .like(ArgumentForm::Amount, "duplication 5%"),
     several(
         "reordering",
         "reordering SHARE",
@@ -106,7 +106,7 @@ pub(super) static VERBS: &[Verb] = &[
         },
     )
     .in_full("reordering [LINK] SHARE")
-    .like(Form::Amount, "reordering 10%"),
+    .like(ArgumentForm::Amount, "reordering 10%"),
     several(
         "straggling",
         "straggling SHARE",
@@ -120,7 +120,7 @@ pub(super) static VERBS: &[Verb] = &[
         },
     )
     .in_full("straggling [LINK] SHARE")
-    .like(Form::Amount, "straggling 2%"),
+    .like(ArgumentForm::Amount, "straggling 2%"),
     several(
         "latency",
         "latency SPAN",
@@ -134,5 +134,5 @@ pub(super) static VERBS: &[Verb] = &[
         },
     )
     .in_full("latency [LINK] SPAN")
-    .like(Form::Amount, "latency 20..30"),
+    .like(ArgumentForm::Amount, "latency 20..30"),
 ];

@@ -4,11 +4,11 @@ use raft_simulator::playground::Command;
 
 use super::super::arguments::{bare, required};
 use super::super::node::{disk, drift, elect, is_alive, is_frozen, is_up, on_nodes, restart};
-use super::super::wording::Form;
-use super::{Verb, several, verb};
+use super::super::normalize::ArgumentForm;
+use super::{ClusterVerb, several, verb};
 use crate::language::command_kind::CommandKind as Kind;
 
-pub(super) static VERBS: &[Verb] = &[
+pub(super) static VERBS: &[ClusterVerb] = &[
     several(
         "crash",
         "crash N",
@@ -18,7 +18,7 @@ pub(super) static VERBS: &[Verb] = &[
     )
     .in_full("crash NODES|all")
     .or(&["stop", "kill"])
-    .like(Form::Servers, "crash 2"),
+    .like(ArgumentForm::Servers, "crash 2"),
     several(
         "cut-power",
         "cut-power N",
@@ -28,7 +28,7 @@ pub(super) static VERBS: &[Verb] = &[
     )
     .in_full("cut-power NODES|all")
     .or(&["power-cut"])
-    .like(Form::Servers, "cut-power 2"),
+    .like(ArgumentForm::Servers, "cut-power 2"),
     verb(
         "tear",
         "tear N",
@@ -36,7 +36,7 @@ pub(super) static VERBS: &[Verb] = &[
         Kind::Crash,
         |text, cluster| Ok(Command::Tear(required(text).and_then(|text| cluster.node(text))?)),
     )
-    .like(Form::Servers, "tear 2"),
+    .like(ArgumentForm::Servers, "tear 2"),
     several(
         "freeze",
         "freeze N",
@@ -45,7 +45,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, cluster| on_nodes(text, cluster, is_up, |node| Command::Freeze(node.id)),
     )
     .in_full("freeze NODES|all")
-    .like(Form::Servers, "freeze 2"),
+    .like(ArgumentForm::Servers, "freeze 2"),
     several(
         "restart",
         "restart N",
@@ -55,7 +55,7 @@ pub(super) static VERBS: &[Verb] = &[
     )
     .in_full("restart NODES|all")
     .or(&["start", "bring-back"])
-    .like(Form::Servers, "restart 2"),
+    .like(ArgumentForm::Servers, "restart 2"),
     several(
         "thaw",
         "thaw N",
@@ -64,7 +64,7 @@ pub(super) static VERBS: &[Verb] = &[
         |text, cluster| on_nodes(text, cluster, is_frozen, |node| Command::Thaw(node.id)),
     )
     .in_full("thaw NODES|all")
-    .like(Form::Servers, "thaw 2"),
+    .like(ArgumentForm::Servers, "thaw 2"),
     several(
         "fire-timer",
         "fire-timer N",
@@ -74,7 +74,7 @@ pub(super) static VERBS: &[Verb] = &[
     )
     .in_full("fire-timer NODES|all")
     .or(&["fire"])
-    .like(Form::Servers, "fire-timer 2"),
+    .like(ArgumentForm::Servers, "fire-timer 2"),
     verb(
         "elect",
         "elect N",
@@ -83,7 +83,7 @@ pub(super) static VERBS: &[Verb] = &[
         elect,
     )
     .or(&["campaign"])
-    .like(Form::Servers, "elect 2"),
+    .like(ArgumentForm::Servers, "elect 2"),
     verb(
         "tie-timers",
         "tie-timers",
@@ -93,7 +93,7 @@ pub(super) static VERBS: &[Verb] = &[
     )
     .in_full("tie-timers [NODES]")
     .or(&["tie"])
-    .like(Form::Servers, "tie-timers 1,2"),
+    .like(ArgumentForm::Servers, "tie-timers 1,2"),
     verb(
         "spread-timers",
         "spread-timers",
@@ -110,7 +110,7 @@ pub(super) static VERBS: &[Verb] = &[
         disk,
     )
     .in_full("disk [N] SPAN|fails|full|repaired")
-    .like(Form::Words, "disk 2 50..80"),
+    .like(ArgumentForm::Words, "disk 2 50..80"),
     verb(
         "drift",
         "drift N SHARE",
@@ -119,5 +119,5 @@ pub(super) static VERBS: &[Verb] = &[
         drift,
     )
     .in_full("drift N [-]SHARE")
-    .like(Form::Amount, "drift 2 30%"),
+    .like(ArgumentForm::Amount, "drift 2 30%"),
 ];

@@ -6,7 +6,7 @@ use raft_consensus::types::{ProposalId, SerialNumber, SessionId, VirtualTime};
 use raft_simulator::playground::ClientSession;
 use serde::{Deserialize, Serialize};
 
-use crate::save::scalar::{Text, is_default};
+use crate::save::scalar::{CommandText, is_default};
 
 /// Memory of the clients between their requests.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -14,7 +14,7 @@ use crate::save::scalar::{Text, is_default};
 pub(in crate::save) struct ClientsFile {
     /// The latest command, which can be repeated.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) last: Option<LastFile>,
+    pub(in crate::save) last: Option<LastCommandFile>,
     /// The open sessions.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) sessions: BTreeMap<SessionId, ClientSession>,
@@ -32,9 +32,9 @@ pub(in crate::save) struct ClientsFile {
 /// The latest command of a client.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Last", deny_unknown_fields)]
-pub(in crate::save) struct LastFile {
+pub(in crate::save) struct LastCommandFile {
     /// The command.
-    pub(in crate::save) command: Text,
+    pub(in crate::save) command: CommandText,
     /// Session and serial number, if it was proposed in a session.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) place: Option<(SessionId, SerialNumber)>,

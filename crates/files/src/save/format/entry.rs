@@ -11,7 +11,7 @@ use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::super::scalar::{List, Seconds, Text, is_default};
+use super::super::scalar::{CommandText, List, Seconds, is_default};
 use super::{MANY, NODES_MOST};
 
 #[derive(Clone, Debug, PartialEq)]
@@ -30,7 +30,7 @@ pub(in crate::save) enum PayloadFile {
 /// A command in a session.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Guarded", deny_unknown_fields)]
-pub(in crate::save) struct GuardedFile {
+pub(in crate::save) struct SessionCommandFile {
     /// Index of the entry that opened the session.
     pub(in crate::save) session: SessionId,
     /// Number of the command in its session.
@@ -39,7 +39,7 @@ pub(in crate::save) struct GuardedFile {
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) acknowledged: Option<SerialNumber>,
     /// The command.
-    pub(in crate::save) command: Text,
+    pub(in crate::save) command: CommandText,
 }
 
 /// A configuration.
@@ -65,7 +65,7 @@ pub(in crate::save) struct ConfigurationFile {
 /// An entry that is written with field names.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(rename = "Entry", deny_unknown_fields)]
-struct Named {
+struct EntryFields {
     /// Term of the entry.
     term: Term,
     /// A new configuration.
@@ -79,13 +79,13 @@ struct Named {
     close_session: Option<SessionId>,
     /// A command in a session.
     #[serde(default, skip_serializing_if = "is_default")]
-    guarded: Option<GuardedFile>,
+    guarded: Option<SessionCommandFile>,
     /// The cluster's time, by which sessions expire.
     #[serde(default, skip_serializing_if = "is_default")]
     time: Option<Seconds>,
 }
 
-impl Named {
+impl EntryFields {
     /// Returns the content. Returns `None` unless exactly one kind of content is given.
     fn payload(self) -> Option<PayloadFile> {
         let opened = self.open_session.map(|timeout| Payload::OpenSession {
@@ -117,25 +117,27 @@ impl From<&Entry> for EntryFile {
 
 impl Serialize for EntryFile {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut named = Named {
+        let mut fields = EntryFields {
             term: self.term,
-            ..Named::default()
+            ..EntryFields::default()
         };
         match &self.payload {
-            PayloadFile::Members(members) => named.members = Some(members.clone()),
+            PayloadFile::Members(members) => fields.members = Some(members.clone()),
             PayloadFile::Other(payload) => match payload {
                 Payload::Noop => return self.term.serialize(serializer),
-                Payload::Command(command) => return (self.term, Text(command.clone())).serialize(serializer),
-                Payload::Configuration(configuration) => named.members = Some((&**configuration).into()),
-                Payload::OpenSession { timeout } => named.open_session = Some(Seconds::of(*timeout)),
-                Payload::CloseSession(session) => named.close_session = Some(*session),
-                Payload::SessionCommand(guarded) => named.guarded = Some(guarded.into()),
+                Payload::Command(command) => {
+                    return (self.term, CommandText(command.clone())).serialize(serializer);
+                }
+                Payload::Configuration(configuration) => fields.members = Some((&**configuration).into()),
+                Payload::OpenSession { timeout } => fields.open_session = Some(Seconds::of(*timeout)),
+                Payload::CloseSession(session) => fields.close_session = Some(*session),
+                Payload::SessionCommand(guarded) => fields.guarded = Some(guarded.into()),
                 Payload::ClusterTime(time) => {
-                    named.time = Some(Seconds::at(VirtualTime::from_nanos(time.nanos())));
+                    fields.time = Some(Seconds::at(VirtualTime::from_nanos(time.nanos())));
                 }
             },
         }
-        named.serialize(serializer)
+        fields.serialize(serializer)
     }
 }
 
@@ -163,17 +165,17 @@ impl<'de> Visitor<'de> for EntryVisitor {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, sequence: A) -> Result<EntryFile, A::Error> {
-        let (term, Text(command)) = Deserialize::deserialize(SeqAccessDeserializer::new(sequence))?;
+        let (term, CommandText(command)) = Deserialize::deserialize(SeqAccessDeserializer::new(sequence))?;
         let payload = PayloadFile::Other(Payload::Command(command));
         Ok(EntryFile { term, payload })
     }
 
     fn visit_map<A: MapAccess<'de>>(self, map: A) -> Result<EntryFile, A::Error> {
-        let named = Named::deserialize(MapAccessDeserializer::new(map))?;
-        let term = named.term;
+        let fields = EntryFields::deserialize(MapAccessDeserializer::new(map))?;
+        let term = fields.term;
         let one_thing =
             "besides its term an entry has one of members, open_session, close_session, guarded, time";
-        let payload = named
+        let payload = fields
             .payload()
             .ok_or_else(|| serde::de::Error::custom(one_thing))?;
         Ok(EntryFile { term, payload })

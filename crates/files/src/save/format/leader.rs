@@ -10,7 +10,7 @@ use crate::save::scalar::{List, is_default};
 /// Replication progress of a follower.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Peer", deny_unknown_fields)]
-pub(in crate::save) struct PeerFile {
+pub(in crate::save) struct FollowerProgressFile {
     /// The follower.
     pub(in crate::save) node: NodeId,
     /// Match index.
@@ -22,7 +22,7 @@ pub(in crate::save) struct PeerFile {
     pub(in crate::save) next: Option<LogIndex>,
     /// Replication state. By default `Probe`.
     #[serde(default)]
-    pub(in crate::save) flow: FlowFile,
+    pub(in crate::save) flow: ReplicationStateFile,
     /// Time of the last message from the follower. By default now.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) heard: Option<LocalTime>,
@@ -41,14 +41,14 @@ pub(in crate::save) struct PeerFile {
     pub(in crate::save) round: Option<CatchUp>,
 }
 
-impl PeerFile {
+impl FollowerProgressFile {
     /// Returns a follower of which only the indices are known.
     pub(in crate::save) fn at(node: NodeId, matched: LogIndex, next: Option<LogIndex>) -> Self {
         Self {
             node,
             matched,
             next,
-            flow: FlowFile::default(),
+            flow: ReplicationStateFile::default(),
             heard: None,
             answered: Round::default(),
             doubted: None,
@@ -61,7 +61,7 @@ impl PeerFile {
 /// Replication state of a follower.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Flow")]
-pub(in crate::save) enum FlowFile {
+pub(in crate::save) enum ReplicationStateFile {
     /// The leader can send a probe.
     #[default]
     Probe,

@@ -8,8 +8,8 @@ use raft_consensus::types::{
 use serde::{Deserialize, Serialize};
 
 use super::{ConfigurationFile, ENTRIES_MOST, EntryFile, MANY};
-use crate::save::from_file::{Problem, configuration_of, ensure, entries_of};
-use crate::save::scalar::{List, Seconds, Text, is_default, plain};
+use crate::save::from_file::{SaveProblem, configuration_of, ensure, entries_of};
+use crate::save::scalar::{CommandText, List, Seconds, is_default, plain};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Message", deny_unknown_fields)]
@@ -122,7 +122,7 @@ pub(in crate::save) enum MessageContentFile {
         offset: u64,
         /// Size of the whole snapshot, in bytes.
         total: u64,
-        data: Text,
+        data: CommandText,
         #[serde(default, skip_serializing_if = "is_default")]
         round: Round,
     },
@@ -179,7 +179,7 @@ impl From<&Message> for MessageContentFile {
                 members: (&*chunk.configuration).into(),
                 offset: chunk.offset,
                 total: chunk.total,
-                data: Text(chunk.data),
+                data: CommandText(chunk.data),
                 round: chunk.round,
             },
             Message::InstallSnapshotResponse(InstallSnapshotResponse::Received { last, bytes, round }) => {
@@ -196,7 +196,7 @@ impl From<&Message> for MessageContentFile {
 
 impl MessageContentFile {
     /// Returns the content of a message that was sent in `term`.
-    pub(in crate::save) fn message(self, term: Term) -> Result<Message, Problem> {
+    pub(in crate::save) fn message(self, term: Term) -> Result<Message, SaveProblem> {
         Ok(match self {
             Self::VoteRequest {
                 last,
@@ -266,7 +266,7 @@ impl MessageContentFile {
                 members,
                 offset,
                 total,
-                data: Text(data),
+                data: CommandText(data),
                 round,
             } => Message::InstallSnapshot(InstallSnapshot {
                 last,
@@ -294,11 +294,11 @@ fn position_of(
     index: Option<LogIndex>,
     term: Option<Term>,
     forms: &str,
-) -> Result<LogPosition, Problem> {
+) -> Result<LogPosition, SaveProblem> {
     match (whole, index, term) {
         (Some(position), None, None) => Ok(position),
         (None, Some(index), Some(term)) => Ok(LogPosition { term, index }),
-        _ => Err(Problem(format!("it needs either {forms}"))),
+        _ => Err(SaveProblem(format!("it needs either {forms}"))),
     }
 }
 
@@ -307,7 +307,7 @@ fn entries_up_to(
     term: Term,
     entries: List<EntryFile, ENTRIES_MOST>,
     previous: LogPosition,
-) -> Result<Entries, Problem> {
+) -> Result<Entries, SaveProblem> {
     let entries = entries_of(entries, previous)?;
     let last = entries.last_position().unwrap_or(previous).term;
     ensure(

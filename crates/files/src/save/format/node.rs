@@ -17,10 +17,10 @@ use serde::de::{Error, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::{
-    DiskSettingsFile, ENTRIES_MOST, EntryFile, IncomingFile, MANY, MessageContentFile, NODES_MOST, PeerFile,
-    SnapshotFile,
+    DiskSettingsFile, ENTRIES_MOST, EntryFile, FollowerProgressFile, IncomingSnapshotFile, MANY,
+    MessageContentFile, NODES_MOST, SnapshotFile,
 };
-use crate::language::board::{Board, Doubt, Labels};
+use crate::language::typed_logs::{LogAmbiguity, LogLabels, TypedLogs};
 use crate::save::scalar::{List, Seconds, is_default, plain};
 
 /// The number of new nodes, a list of nodes, or their logs as a text.
@@ -29,13 +29,13 @@ pub(in crate::save) enum NodesFile {
     Count(u64),
     Each(List<NodeFile, NODES_MOST>),
     /// Only people write this form.
-    Typed(Board),
+    Typed(TypedLogs),
 }
 
 impl NodesFile {
-    pub(in crate::save) fn labels(&self) -> Option<Labels> {
+    pub(in crate::save) fn labels(&self) -> Option<LogLabels> {
         match self {
-            Self::Typed(board) => Some(board.labels.clone()),
+            Self::Typed(logs) => Some(logs.labels.clone()),
             Self::Count(_) | Self::Each(_) => None,
         }
     }
@@ -73,13 +73,17 @@ impl<'de> Visitor<'de> for NodesVisitor {
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<NodesFile, E> {
-        let board: Board = text.parse().map_err(E::custom)?;
+        let logs: TypedLogs = text.parse().map_err(E::custom)?;
 
         // A file has no place to tell its reader of a doubt.
-        if let Some(doubt) = board.doubts.iter().find(|doubt| **doubt != Doubt::ReadAsIndices) {
-            return Err(E::custom(doubt));
+        if let Some(ambiguity) = logs
+            .ambiguities
+            .iter()
+            .find(|ambiguity| **ambiguity != LogAmbiguity::ReadAsIndices)
+        {
+            return Err(E::custom(ambiguity));
         }
-        if board.rows.iter().any(|row| row.is_unknown) {
+        if logs.rows.iter().any(|row| row.is_unknown) {
             return Err(E::custom(
                 "a save has no unknown logs. Write `-` for an empty one",
             ));
@@ -87,7 +91,7 @@ impl<'de> Visitor<'de> for NodesVisitor {
         if text.trim().parse::<u64>().is_ok() {
             return Err(E::custom("write the number of nodes without quotation marks"));
         }
-        Ok(NodesFile::Typed(board))
+        Ok(NodesFile::Typed(logs))
     }
 
     fn visit_u64<E>(self, count: u64) -> Result<NodesFile, E> {
@@ -136,7 +140,7 @@ pub(in crate::save) struct NodeFile {
     pub(in crate::save) refused: BTreeSet<NodeId>,
     /// A leader's replication progress. By default nothing is known of a follower.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) peers: List<PeerFile, NODES_MOST>,
+    pub(in crate::save) peers: List<FollowerProgressFile, NODES_MOST>,
     /// Instead of `peers`: the next index of each other server, in their order.
     #[serde(skip_serializing, alias = "nextIndex", alias = "next_index")]
     pub(in crate::save) next: Option<List<LogIndex, NODES_MOST>>,
@@ -234,13 +238,13 @@ pub(in crate::save) struct NodeFile {
     pub(in crate::save) taking_due: Option<(VirtualTime, u64)>,
     /// The received part of a snapshot from the leader.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) incoming: Option<IncomingFile>,
+    pub(in crate::save) incoming: Option<IncomingSnapshotFile>,
     /// Pending writes, each with the last index that it makes durable.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) writes: List<(LogIndex, WriteImage), MANY>,
     /// Messages that wait for one of these writes.
     #[serde(skip_serializing_if = "is_default")]
-    pub(in crate::save) held: List<HeldFile, MANY>,
+    pub(in crate::save) held: List<HeldMessageFile, MANY>,
     /// Events that wait for a frozen node.
     #[serde(skip_serializing_if = "is_default")]
     pub(in crate::save) backlog: List<BacklogImage, MANY>,
@@ -271,7 +275,7 @@ impl NodeFile {
 /// A message that waits for a write.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Held", deny_unknown_fields)]
-pub(in crate::save) struct HeldFile {
+pub(in crate::save) struct HeldMessageFile {
     /// The write that must be durable first.
     pub(in crate::save) write: WriteSequence,
     /// The receiver.

@@ -1,6 +1,6 @@
 //! The field `past` of a save.
 
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{Moment, TimedCommand};
 use ron::value::RawValue;
 use serde::{Deserialize, Serialize};
@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::super::joined::fits;
 use super::super::past::{Begun, Past, PastBranch, Pose, Position};
 use super::super::scalar::{List, Seconds, is_default, neutralised};
-use super::super::script::LineFile;
+use super::super::script::ScriptLineFile;
 use super::super::to_file::version_of;
 use super::super::{
     Fingerprint, PAST_VERSION, POSE_VERSION, SAVE_VERSION, SCENES, SaveError, bare_text, file_of, save_of,
@@ -57,7 +57,7 @@ enum StartFile {
 struct BranchFile {
     #[serde(default, skip_serializing_if = "is_default")]
     from: Option<PositionFile>,
-    commands: List<LineFile, MANY>,
+    commands: List<ScriptLineFile, MANY>,
     until: Seconds,
     #[serde(default, skip_serializing_if = "is_default")]
     after: u32,
@@ -117,10 +117,15 @@ fn last_position(branches: &[PastBranch]) -> Option<Position> {
 }
 
 impl PastFile {
-    pub(in crate::save) fn of(past: &Past, pose: &Pose, played: &Played) -> Result<Self, SaveError> {
+    pub(in crate::save) fn of(past: &Past, pose: &Pose, vtable: &MachineVtable) -> Result<Self, SaveError> {
         let branch = |branch: &PastBranch| BranchFile {
             from: branch.from.map(PositionFile::from),
-            commands: branch.commands.iter().cloned().map(LineFile::from).collect(),
+            commands: branch
+                .commands
+                .iter()
+                .cloned()
+                .map(ScriptLineFile::from)
+                .collect(),
             until: Seconds::at(branch.end.at),
             after: branch.end.after,
             reached: branch.reached,
@@ -136,7 +141,7 @@ impl PastFile {
                 }
             }
             Some(Begun::Save(save)) => {
-                let state = RawValue::from_boxed_ron(bare_text(save, u64::MAX, played)?.into());
+                let state = RawValue::from_boxed_ron(bare_text(save, u64::MAX, vtable)?.into());
                 StartFile::Save {
                     state: state
                         .map_err(|error| SaveError::Unsavable(error.to_string()))?
@@ -179,13 +184,13 @@ impl PastFile {
         };
 
         match &past.start {
-            Some(Begun::Save(start)) => own.max(version_of(start, Played::key_value())),
+            Some(Begun::Save(start)) => own.max(version_of(start, MachineVtable::key_value())),
             Some(Begun::Fresh { .. } | Begun::Shipped(_)) | None => own,
         }
     }
 
     /// Checks the invariant of [`Past`].
-    pub(in crate::save) fn into_past(self, played: &Played) -> Result<(Past, Pose), String> {
+    pub(in crate::save) fn into_past(self, vtable: &MachineVtable) -> Result<(Past, Pose), String> {
         let mut branches = Vec::new();
         for file in self.branches {
             let from = file.from.map(|from| from.within(&branches)).transpose()?;
@@ -214,7 +219,7 @@ impl PastFile {
             }
             StartFile::Save { state } => {
                 let (text, name) = (state.get_ron(), "its start");
-                let save = file_of(text, name).and_then(|file| save_of(file, text, name, played));
+                let save = file_of(text, name).and_then(|file| save_of(file, text, name, vtable));
                 Some(Begun::Save(Box::new(save.map_err(|error| error.to_string())?)))
             }
         };

@@ -4,15 +4,15 @@ use raft_consensus::__private::AnyRule;
 use raft_simulator::playground::{DiskSettings, LinkSettings, Load, Settings, Switch};
 use serde::{Deserialize, Serialize};
 
-use crate::save::scalar::{List, Millis, is_default};
+use crate::save::scalar::{List, Milliseconds, is_default};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Settings", deny_unknown_fields, default)]
 pub(in crate::save) struct SettingsFile {
     /// Shortest and longest election timeout.
-    pub(in crate::save) election_timeout_ms: (Millis, Millis),
+    pub(in crate::save) election_timeout_ms: (Milliseconds, Milliseconds),
     /// Time between two heartbeats.
-    pub(in crate::save) heartbeat_ms: Millis,
+    pub(in crate::save) heartbeat_ms: Milliseconds,
     /// Settings of all links.
     pub(in crate::save) link: LinkSettingsFile,
     /// Settings of all disks.
@@ -101,7 +101,7 @@ impl Default for SettingsFile {
 #[serde(rename = "LinkSettings", deny_unknown_fields, default)]
 pub(in crate::save) struct LinkSettingsFile {
     /// Shortest and longest travel time.
-    pub(in crate::save) latency_ms: (Millis, Millis),
+    pub(in crate::save) latency_ms: (Milliseconds, Milliseconds),
     /// Lost messages, per million.
     pub(in crate::save) loss_ppm: u32,
     /// Messages that arrive twice, per million.
@@ -123,7 +123,7 @@ impl Default for LinkSettingsFile {
 #[serde(rename = "DiskSettings", deny_unknown_fields, default)]
 pub(in crate::save) struct DiskSettingsFile {
     /// Shortest and longest time of a sync.
-    pub(in crate::save) latency_ms: (Millis, Millis),
+    pub(in crate::save) latency_ms: (Milliseconds, Milliseconds),
 }
 
 impl Default for DiskSettingsFile {

@@ -5,7 +5,7 @@
 use raft_consensus::types::LogPosition;
 use serde::{Deserialize, Serialize};
 
-use super::super::scalar::{Table, Text, is_default};
+use super::super::scalar::{BoundedMap, CommandText, is_default};
 use super::{ConfigurationFile, MANY};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -18,16 +18,16 @@ pub(in crate::save) struct SnapshotFile {
     pub(in crate::save) members: Option<ConfigurationFile>,
     /// Data of the snapshot.
     #[serde(default, skip_serializing_if = "is_default")]
-    pub(in crate::save) data: Option<Text>,
+    pub(in crate::save) data: Option<CommandText>,
     /// Keys and values of the key-value store, instead of the data.
     #[serde(default, skip_serializing_if = "is_default")]
-    pub(in crate::save) state: Option<Table<MANY>>,
+    pub(in crate::save) state: Option<BoundedMap<MANY>>,
 }
 
 /// The received part of a snapshot from the leader.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Incoming", deny_unknown_fields)]
-pub(in crate::save) struct IncomingFile {
+pub(in crate::save) struct IncomingSnapshotFile {
     /// Last entry that the snapshot covers.
     pub(in crate::save) last: LogPosition,
     /// Configuration at this entry.
@@ -35,5 +35,5 @@ pub(in crate::save) struct IncomingFile {
     /// Size of the whole snapshot, in bytes.
     pub(in crate::save) total: u64,
     /// The received bytes, from the beginning.
-    pub(in crate::save) data: Text,
+    pub(in crate::save) data: CommandText,
 }

@@ -3,16 +3,16 @@
 use raft_consensus::types::VirtualTime;
 use raft_simulator::playground::{Clients, LastProposal, WorldImage};
 
-use super::{Orders, Problem, ensure_to_come};
-use crate::save::format::{ClientsFile, LastFile};
-use crate::save::scalar::Text;
+use super::{EventOrderCounter, SaveProblem, ensure_to_come};
+use crate::save::format::{ClientsFile, LastCommandFile};
+use crate::save::scalar::CommandText;
 
 /// Returns the time of the next request, if there is a workload.
 pub(super) fn next_of(
     next: Option<(VirtualTime, u64)>,
     image: &WorldImage,
-    orders: &mut Orders,
-) -> Result<Option<(VirtualTime, u64)>, Problem> {
+    orders: &mut EventOrderCounter,
+) -> Result<Option<(VirtualTime, u64)>, SaveProblem> {
     let Some(load) = image.settings.load else {
         return Ok(None);
     };
@@ -25,8 +25,8 @@ pub(super) fn next_of(
 }
 
 pub(super) fn clients_of(file: ClientsFile) -> Clients {
-    let last = |LastFile {
-                    command: Text(command),
+    let last = |LastCommandFile {
+                    command: CommandText(command),
                     place,
                 }| LastProposal { command, place };
     Clients {

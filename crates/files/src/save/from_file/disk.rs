@@ -8,7 +8,7 @@ use raft_server::storage::simulated::{DiskImage, FileImage, FileOp, SimulatedDis
 use raft_server::storage::wal::Recovered;
 use raft_simulator::playground::{Condition, WorldImage};
 
-use super::{Problem, ensure};
+use super::{SaveProblem, ensure};
 use crate::save::format::NodeFile;
 
 /// Maximum size of all disks together. It is larger than a save can contain, and small enough for
@@ -16,7 +16,7 @@ use crate::save::format::NodeFile;
 const DISKS_MOST: u64 = 64 << 20;
 
 /// Rejects disks that would need much more memory than the save has bytes.
-pub(super) fn check_size<'a>(nodes: impl Iterator<Item = &'a NodeFile>) -> Result<(), Problem> {
+pub(super) fn check_size<'a>(nodes: impl Iterator<Item = &'a NodeFile>) -> Result<(), SaveProblem> {
     let files = nodes
         .filter_map(|node| node.disk.as_ref())
         .flat_map(|disk| disk.files.iter());
@@ -44,30 +44,30 @@ pub(super) fn disk_of(
     persistent: &Persistent,
     id: NodeId,
     image: &WorldImage,
-) -> Result<(DiskImage, u64), Problem> {
+) -> Result<(DiskImage, u64), SaveProblem> {
     let Some(disk) = disk else {
         let made = image.prepared_disk(id, persistent.clone());
         return match made {
             Ok((disk, wal)) => Ok((disk, wal.synced)),
-            Err(error) => Err(Problem(format!("no disk can be made from its log: {error}"))),
+            Err(error) => Err(SaveProblem(format!("no disk can be made from its log: {error}"))),
         };
     };
     let settings = image.node_settings(id, Incarnation::default());
     let restored = SimulatedDisk::restore(disk.clone())
-        .map_err(|error| Problem(format!("its disk can't be: {error}")))?;
+        .map_err(|error| SaveProblem(format!("its disk can't be: {error}")))?;
     match node::inspect(&settings, &restored) {
         Ok(found) if is_same(&found, persistent) => {}
         Ok(_) => {
             let what = "its disk does not hold this term, vote, snapshot and log; \
                         delete its `disk:` to have one made from them";
-            return Err(Problem::new(what));
+            return Err(SaveProblem::new(what));
         }
         // A stopped node can have a disk from which it can't start.
         Err(_) if state == Condition::Down && is_nothing(persistent) => {}
         Err(error) => {
             let what =
                 format!("its disk can't be read ({error}); delete its `disk:` to have one made from its log");
-            return Err(Problem::new(what));
+            return Err(SaveProblem::new(what));
         }
     }
     Ok((disk, synced))

@@ -6,15 +6,15 @@ use raft_consensus::types::{
     Configuration, Entries, Entry, LogPosition, NodeId, Payload, SerialNumber, SessionCommand, Term,
 };
 
-use super::{Members, Problem, each_once, each_pair_once, ensure};
-use crate::save::format::{ConfigurationFile, EntryFile, GuardedFile, PayloadFile};
+use super::{MemberCount, SaveProblem, each_once, each_pair_once, ensure};
+use crate::save::format::{ConfigurationFile, EntryFile, PayloadFile, SessionCommandFile};
 use crate::save::scalar::List;
 
 /// Converts the entries after a position. Terms must be at least 1 and must not decrease.
 pub(in crate::save) fn entries_of<const MOST: usize>(
     files: List<EntryFile, MOST>,
     previous: LogPosition,
-) -> Result<Entries, Problem> {
+) -> Result<Entries, SaveProblem> {
     let first = previous.index.next();
     let mut before = previous;
     let mut entries = Vec::new();
@@ -41,8 +41,8 @@ pub(in crate::save) fn entries_of<const MOST: usize>(
     Ok(Entries::new(first, entries))
 }
 
-impl From<GuardedFile> for SessionCommand {
-    fn from(file: GuardedFile) -> Self {
+impl From<SessionCommandFile> for SessionCommand {
+    fn from(file: SessionCommandFile) -> Self {
         Self {
             session: file.session,
             serial: file.serial,
@@ -53,13 +53,13 @@ impl From<GuardedFile> for SessionCommand {
 }
 
 /// Converts a configuration. Each server must be possible, and must be listed once.
-pub(in crate::save) fn configuration_of(file: &ConfigurationFile) -> Result<Configuration, Problem> {
-    let ids = |ids: &[NodeId]| -> Result<BTreeSet<NodeId>, Problem> {
-        let ids = ids.iter().copied().map(Members::possible);
+pub(in crate::save) fn configuration_of(file: &ConfigurationFile) -> Result<Configuration, SaveProblem> {
+    let ids = |ids: &[NodeId]| -> Result<BTreeSet<NodeId>, SaveProblem> {
+        let ids = ids.iter().copied().map(MemberCount::possible);
         each_once(ids, |id| format!("{id} is twice in a configuration"))
     };
     let joined = file.joined.iter();
-    let joined = joined.map(|(token, id)| Ok((*token, Members::possible(*id)?)));
+    let joined = joined.map(|(token, id)| Ok((*token, MemberCount::possible(*id)?)));
     let mut configuration = Configuration {
         voters: ids(&file.voters)?,
         outgoing: file.outgoing.as_ref().map(|outgoing| ids(outgoing)).transpose()?,

@@ -5,14 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use raft_consensus::types::{Envelope, NodeId, Term};
 use raft_simulator::playground::{CLUSTER, MessageId, MessageImage, WorldImage};
 
-use super::{Located, Members, Orders, Place, Problem, ensure, ensure_to_come};
+use super::{
+    EventOrderCounter, LocatedProblem, MemberCount, SaveLocation, SaveProblem, ensure, ensure_to_come,
+};
 use crate::save::format::MessageFile;
 use crate::save::scalar::{List, Seconds};
 
 /// The parts of a world that messages refer to.
 pub(super) struct MessageContext<'a> {
     pub(super) image: &'a WorldImage,
-    pub(super) members: Members,
+    pub(super) members: MemberCount,
     /// Current term of each node.
     pub(super) terms: BTreeMap<NodeId, Term>,
     /// Messages that wait for a frozen node. They are not scheduled.
@@ -23,8 +25,8 @@ pub(super) struct MessageContext<'a> {
 pub(super) fn in_flight<const MOST: usize>(
     files: List<MessageFile, MOST>,
     context: &MessageContext<'_>,
-    orders: &mut Orders,
-) -> Result<Vec<MessageImage>, Located> {
+    orders: &mut EventOrderCounter,
+) -> Result<Vec<MessageImage>, LocatedProblem> {
     let named = files.iter().filter_map(|file| file.id);
     let mut next = named.map(|id| id + 1).max().unwrap_or_default();
     let mut messages = Vec::new();
@@ -32,8 +34,9 @@ pub(super) fn in_flight<const MOST: usize>(
         let id = file.id.unwrap_or(next);
         next = next.max(id + 1);
         let message = context.message(MessageId(id), file, orders);
-        let at =
-            |Problem(what)| Problem(format!("message {id}: {what}")).at(Place::Element("messages", place));
+        let at = |SaveProblem(what)| {
+            SaveProblem(format!("message {id}: {what}")).at(SaveLocation::Element("messages", place))
+        };
         messages.push(message.map_err(at)?);
     }
     messages.sort_by_key(|message| message.id);
@@ -45,8 +48,8 @@ impl MessageContext<'_> {
         &self,
         id: MessageId,
         file: MessageFile,
-        orders: &mut Orders,
-    ) -> Result<MessageImage, Problem> {
+        orders: &mut EventOrderCounter,
+    ) -> Result<MessageImage, SaveProblem> {
         let (from, to) = (self.members.node(file.from)?, self.members.node(file.to)?);
         ensure(from != to, format!("{from} sends nothing to itself"))?;
         let term = file.term.unwrap_or(self.terms[&from]);

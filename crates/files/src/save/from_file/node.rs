@@ -13,8 +13,8 @@ use super::entry::entries_of;
 use super::process::ProcessBuilder;
 use super::route::{gossip_of, routes_of};
 use super::snapshot::snapshot_of;
-use super::{Members, Orders, Problem, ensure};
-use crate::language::board::{Board, Row, RowEntry};
+use super::{EventOrderCounter, MemberCount, SaveProblem, ensure};
+use crate::language::typed_logs::{RowEntry, TypedLogs, TypedRow};
 use crate::save::format::{EntryFile, NodeFile, PayloadFile};
 use crate::save::scalar::neutralised;
 
@@ -32,11 +32,11 @@ pub(super) fn term_of(file: &NodeFile) -> Term {
 }
 
 /// Returns the nodes of typed logs. As in exams, a server without a term is in the last one that had a leader.
-pub(super) fn of_board(board: &Board) -> Vec<NodeFile> {
-    let led = |row: &Row| row.last().0.max(row.term.filter(|_| row.leads).unwrap_or(0));
-    let last_term = board.rows.iter().map(led).max().unwrap_or(0);
+pub(super) fn of_board(logs: &TypedLogs) -> Vec<NodeFile> {
+    let led = |row: &TypedRow| row.last().0.max(row.term.filter(|_| row.leads).unwrap_or(0));
+    let last_term = logs.rows.iter().map(led).max().unwrap_or(0);
 
-    let node = |row: &Row| {
+    let node = |row: &TypedRow| {
         let entry = |entry: &RowEntry| EntryFile {
             term: Term::new(entry.term),
             payload: PayloadFile::Other(match &entry.command {
@@ -61,7 +61,7 @@ pub(super) fn of_board(board: &Board) -> Vec<NodeFile> {
             ..NodeFile::default()
         }
     };
-    board.rows.iter().map(node).collect()
+    logs.rows.iter().map(node).collect()
 }
 
 /// Returns the messages that wait for frozen nodes.
@@ -101,9 +101,9 @@ pub(super) fn node_of(
     id: NodeId,
     mut file: NodeFile,
     image: &WorldImage,
-    members: Members,
-    orders: &mut Orders,
-) -> Result<NodeImage, Problem> {
+    members: MemberCount,
+    orders: &mut EventOrderCounter,
+) -> Result<NodeImage, SaveProblem> {
     check_role(&file)?;
     let metadata = metadata_of(id, &file, members)?;
     let persistent = persistent_of(metadata, &mut file, image)?;
@@ -146,7 +146,11 @@ pub(super) fn node_of(
 }
 
 /// Returns the term, vote, snapshot and log. By default the log begins after the snapshot.
-fn persistent_of(metadata: Metadata, file: &mut NodeFile, image: &WorldImage) -> Result<Persistent, Problem> {
+fn persistent_of(
+    metadata: Metadata,
+    file: &mut NodeFile,
+    image: &WorldImage,
+) -> Result<Persistent, SaveProblem> {
     let snapshot = file.snapshot.take();
     let snapshot = snapshot
         .map(|snapshot| snapshot_of(&snapshot, image))
@@ -172,7 +176,7 @@ fn persistent_of(metadata: Metadata, file: &mut NodeFile, image: &WorldImage) ->
 }
 
 /// Checks that fields for one role or state are not used with another one.
-fn check_role(file: &NodeFile) -> Result<(), Problem> {
+fn check_role(file: &NodeFile) -> Result<(), SaveProblem> {
     let is = |role| file.role == role;
     let is_down = file.state == Condition::Down;
     let has_memory = file.commit > LogIndex::GENESIS
@@ -219,7 +223,7 @@ fn check_role(file: &NodeFile) -> Result<(), Problem> {
         .try_for_each(|(holds, what)| ensure(holds, what))
 }
 
-fn metadata_of(id: NodeId, file: &NodeFile, members: Members) -> Result<Metadata, Problem> {
+fn metadata_of(id: NodeId, file: &NodeFile, members: MemberCount) -> Result<Metadata, SaveProblem> {
     let default = match file.role {
         RoleName::Follower | RoleName::PreCandidate => None,
         RoleName::Candidate | RoleName::Leader => Some(id),
@@ -237,7 +241,7 @@ fn metadata_of(id: NodeId, file: &NodeFile, members: Members) -> Result<Metadata
     })
 }
 
-fn check_term(term: Term, last: LogPosition) -> Result<(), Problem> {
+fn check_term(term: Term, last: LogPosition) -> Result<(), SaveProblem> {
     let sentence = format!(
         "its current term is {term}, but entry {} of its log has the higher term {}",
         last.index, last.term

@@ -14,8 +14,8 @@ use raft_server::storage::wal::WalImage;
 use raft_simulator::playground::{BacklogImage, Condition, ProcessImage, Timer, TimerImage, WorldImage};
 
 use super::snapshot::incoming_of;
-use super::{Members, Orders, Problem, ensure, ensure_to_come};
-use crate::save::format::{FlowFile, HeldFile, NodeFile, PeerFile};
+use super::{EventOrderCounter, MemberCount, SaveProblem, ensure, ensure_to_come};
+use crate::save::format::{FollowerProgressFile, HeldMessageFile, NodeFile, ReplicationStateFile};
 use crate::save::scalar::Seconds;
 use crate::save::seconds;
 
@@ -25,7 +25,7 @@ pub(super) struct ProcessBuilder<'a> {
     pub(super) image: &'a WorldImage,
     /// The node's clock reading.
     pub(super) now: LocalTime,
-    pub(super) members: Members,
+    pub(super) members: MemberCount,
     pub(super) persistent: Persistent,
 }
 
@@ -34,13 +34,13 @@ impl ProcessBuilder<'_> {
         self,
         file: NodeFile,
         synced: u64,
-        orders: &mut Orders,
-    ) -> Result<ProcessImage, Problem> {
+        orders: &mut EventOrderCounter,
+    ) -> Result<ProcessImage, SaveProblem> {
         let role = self.role(&file)?;
         let volatile = self.volatile(&file)?;
         let timer = self.timer(&file, orders)?;
         let held = file.held.into_iter().map(|held| self.held(held));
-        let held = held.collect::<Result<_, Problem>>()?;
+        let held = held.collect::<Result<_, SaveProblem>>()?;
         let proposals = file.proposals.iter();
         let writes = file.writes.into_iter().map(|(_, write)| write);
         let memory = node::NodeImage {
@@ -70,7 +70,7 @@ impl ProcessBuilder<'_> {
         })
     }
 
-    fn role(&self, file: &NodeFile) -> Result<Role, Problem> {
+    fn role(&self, file: &NodeFile) -> Result<Role, SaveProblem> {
         let granted = || file.granted.clone().unwrap_or_else(|| BTreeSet::from([self.id]));
         self.members
             .check(file.granted.iter().flatten().chain(&file.refused))?;
@@ -100,7 +100,7 @@ impl ProcessBuilder<'_> {
         })
     }
 
-    fn transfer(&self, transfer: Option<Transfer>) -> Result<Option<Transfer>, Problem> {
+    fn transfer(&self, transfer: Option<Transfer>) -> Result<Option<Transfer>, SaveProblem> {
         let target = transfer.map(|transfer| transfer.target);
         self.members.check(&target)?;
         ensure(target != Some(self.id), "it can't hand over to itself")?;
@@ -108,9 +108,9 @@ impl ProcessBuilder<'_> {
     }
 
     /// Checks another node. It can be a member that has not started yet.
-    fn peer(&self, id: NodeId) -> Result<NodeId, Problem> {
+    fn peer(&self, id: NodeId) -> Result<NodeId, SaveProblem> {
         let is_member = self.persistent.log.configuration().is_member(id);
-        if is_member && Members::possible(id).is_ok() {
+        if is_member && MemberCount::possible(id).is_ok() {
             Ok(id)
         } else {
             self.members.node(id)
@@ -126,7 +126,7 @@ impl ProcessBuilder<'_> {
     }
 
     /// Returns a leader's rounds of heartbeats. By default the first one begins now.
-    fn reading(&self, file: &NodeFile) -> Result<Reading, Problem> {
+    fn reading(&self, file: &NodeFile) -> Result<Reading, SaveProblem> {
         if let Some(reading) = &file.reading {
             let callers = reading.waiting.iter().map(|read| read.caller);
             let remote: Vec<NodeId> = callers.filter_map(Caller::remote_node).collect();
@@ -149,13 +149,13 @@ impl ProcessBuilder<'_> {
         })
     }
 
-    fn served(&self, file: &NodeFile) -> Result<SeenRequests, Problem> {
+    fn served(&self, file: &NodeFile) -> Result<SeenRequests, SaveProblem> {
         self.members
             .check(file.served.iter().map(|(caller, _)| &caller.node))?;
         Ok(SeenRequests::of(file.served.iter().copied()))
     }
 
-    fn passed_on(&self, file: &NodeFile) -> Result<VecDeque<ForwardedRequest>, Problem> {
+    fn passed_on(&self, file: &NodeFile) -> Result<VecDeque<ForwardedRequest>, SaveProblem> {
         let own = self.persistent.metadata.term;
         self.members
             .check(file.passed_on.iter().map(|request| &request.to))?;
@@ -171,7 +171,7 @@ impl ProcessBuilder<'_> {
     }
 
     /// Returns the catch-up rounds of the learners. By default the first one begins now.
-    fn catching_up(&self, files: &[PeerFile]) -> Result<BTreeMap<NodeId, CatchUp>, Problem> {
+    fn catching_up(&self, files: &[FollowerProgressFile]) -> Result<BTreeMap<NodeId, CatchUp>, SaveProblem> {
         let now = self.now;
         let first = |learner: &NodeId| (*learner, CatchUp::first(self.persistent.log.last_index(), now));
         let learners = self.persistent.log.configuration().learners.iter();
@@ -186,7 +186,7 @@ impl ProcessBuilder<'_> {
     }
 
     /// Returns a leader's `peers`, also if they are written as two lists of indices.
-    fn peer_files(&self, file: &NodeFile) -> Result<Vec<PeerFile>, Problem> {
+    fn peer_files(&self, file: &NodeFile) -> Result<Vec<FollowerProgressFile>, SaveProblem> {
         if file.next.is_none() && file.matched.is_none() {
             return Ok(file.peers.to_vec());
         }
@@ -208,12 +208,12 @@ impl ProcessBuilder<'_> {
         let peer = |(place, node)| {
             let matched = file.matched.as_ref().map(|list| list[place]);
             let next = file.next.as_ref().map(|list| list[place]);
-            PeerFile::at(node, matched.unwrap_or_default(), next)
+            FollowerProgressFile::at(node, matched.unwrap_or_default(), next)
         };
         Ok(others.into_iter().enumerate().map(peer).collect())
     }
 
-    fn peers(&self, files: &[PeerFile]) -> Result<NodeMap<Progress>, Problem> {
+    fn peers(&self, files: &[FollowerProgressFile]) -> Result<NodeMap<Progress>, SaveProblem> {
         let next = self.persistent.log.last_index().next();
         let others = self.persistent.log.configuration().peers_of(self.id);
         let now = self.now;
@@ -246,7 +246,11 @@ impl ProcessBuilder<'_> {
     }
 
     /// Returns the running timer. Returns `None` if it has expired and the node is frozen.
-    fn timer(&self, file: &NodeFile, orders: &mut Orders) -> Result<Option<TimerImage>, Problem> {
+    fn timer(
+        &self,
+        file: &NodeFile,
+        orders: &mut EventOrderCounter,
+    ) -> Result<Option<TimerImage>, SaveProblem> {
         let has_expired = |waiting: &BacklogImage| matches!(waiting, BacklogImage::Timer(_));
         if file.backlog.iter().any(has_expired) {
             return Ok(None);
@@ -271,7 +275,7 @@ impl ProcessBuilder<'_> {
 
     /// Refuses a timer that a person probably wrote in milliseconds: as such it would be usual, and in
     /// seconds the server would never start an election.
-    fn check_unit(&self, remaining: Duration) -> Result<(), Problem> {
+    fn check_unit(&self, remaining: Duration) -> Result<(), SaveProblem> {
         let usual = self.image.settings.election_timeout;
         let meant = remaining / 1000;
         let is_usual = (usual.min() / 2..=usual.max() * 2).contains(&meant);
@@ -285,7 +289,7 @@ impl ProcessBuilder<'_> {
         )
     }
 
-    fn volatile(&self, file: &NodeFile) -> Result<Volatile, Problem> {
+    fn volatile(&self, file: &NodeFile) -> Result<Volatile, SaveProblem> {
         let last = self.persistent.log.last_index();
         let own = self.persistent.metadata.term;
         let (led, served) = match file.role {
@@ -331,7 +335,7 @@ impl ProcessBuilder<'_> {
         })
     }
 
-    fn held(&self, file: HeldFile) -> Result<(WriteSequence, Envelope), Problem> {
+    fn held(&self, file: HeldMessageFile) -> Result<(WriteSequence, Envelope), SaveProblem> {
         let envelope = Envelope {
             from: self.id,
             to: self.peer(file.to)?,
@@ -342,12 +346,12 @@ impl ProcessBuilder<'_> {
     }
 }
 
-fn flow_of(file: &FlowFile) -> ReplicationState {
+fn flow_of(file: &ReplicationStateFile) -> ReplicationState {
     match file {
-        FlowFile::Probe => ReplicationState::Probe(Probe::Ready),
-        FlowFile::Awaiting => ReplicationState::Probe(Probe::Awaiting),
-        FlowFile::Snapshot(sending) => ReplicationState::Snapshot(*sending),
-        FlowFile::Replicate(requests) => ReplicationState::Replicate {
+        ReplicationStateFile::Probe => ReplicationState::Probe(Probe::Ready),
+        ReplicationStateFile::Awaiting => ReplicationState::Probe(Probe::Awaiting),
+        ReplicationStateFile::Snapshot(sending) => ReplicationState::Snapshot(*sending),
+        ReplicationStateFile::Replicate(requests) => ReplicationState::Replicate {
             in_flight: requests
                 .iter()
                 .map(|&(last, weight)| InFlight { last, weight })

@@ -4,11 +4,11 @@ use raft_consensus::types::{NodeId, NodeMap, Route, RouteVersion, VirtualTime};
 use raft_server::node::{KnownRoute, Routes};
 use raft_simulator::playground::{Condition, WorldImage};
 
-use super::{Members, Orders, Problem, ensure, ensure_to_come};
+use super::{EventOrderCounter, MemberCount, SaveProblem, ensure, ensure_to_come};
 use crate::save::format::NodeFile;
 
 /// Returns the routes of a node. By default it knows all nodes.
-pub(super) fn routes_of(id: NodeId, file: &NodeFile, image: &WorldImage) -> Result<Routes, Problem> {
+pub(super) fn routes_of(id: NodeId, file: &NodeFile, image: &WorldImage) -> Result<Routes, SaveProblem> {
     let starts = file.counters.starts;
     let first = RouteVersion {
         incarnation: starts,
@@ -25,14 +25,14 @@ pub(super) fn routes_of(id: NodeId, file: &NodeFile, image: &WorldImage) -> Resu
         Some(routes) => known_of(routes)?,
     };
     Routes::of(id, own, known).ok_or_else(|| {
-        Problem::new("its `routes` lead to other nodes, and tell of no version or age that can't be")
+        SaveProblem::new("its `routes` lead to other nodes, and tell of no version or age that can't be")
     })
 }
 
-fn known_of(routes: &[(NodeId, KnownRoute)]) -> Result<NodeMap<KnownRoute>, Problem> {
+fn known_of(routes: &[(NodeId, KnownRoute)]) -> Result<NodeMap<KnownRoute>, SaveProblem> {
     let mut known = NodeMap::new();
     for (node, route) in routes {
-        let node = Members::possible(*node)?;
+        let node = MemberCount::possible(*node)?;
         let before = known.insert(node, route.clone());
         ensure(before.is_none(), format!("two of its routes lead to {node}"))?;
     }
@@ -44,8 +44,8 @@ pub(super) fn gossip_of(
     id: NodeId,
     file: &NodeFile,
     image: &WorldImage,
-    orders: &mut Orders,
-) -> Result<Option<(VirtualTime, u64)>, Problem> {
+    orders: &mut EventOrderCounter,
+) -> Result<Option<(VirtualTime, u64)>, SaveProblem> {
     let runs = file.state != Condition::Down;
     if !runs || !image.settings.gossip {
         return Ok(None);

@@ -10,12 +10,12 @@ use raft_server::node::snapshot;
 use raft_simulator::playground::WorldImage;
 
 use super::entry::configuration_of;
-use super::{Problem, ensure};
-use crate::save::format::{IncomingFile, SnapshotFile};
-use crate::save::scalar::Text;
+use super::{SaveProblem, ensure};
+use crate::save::format::{IncomingSnapshotFile, SnapshotFile};
+use crate::save::scalar::CommandText;
 
 /// Converts a snapshot. It contains its data or the state, but not both.
-pub(super) fn snapshot_of(file: &SnapshotFile, image: &WorldImage) -> Result<Snapshot, Problem> {
+pub(super) fn snapshot_of(file: &SnapshotFile, image: &WorldImage) -> Result<Snapshot, SaveProblem> {
     let members = file.members.as_ref().map(configuration_of).transpose()?;
     Ok(Snapshot {
         last: last_of(file.last)?,
@@ -24,7 +24,7 @@ pub(super) fn snapshot_of(file: &SnapshotFile, image: &WorldImage) -> Result<Sna
     })
 }
 
-fn last_of(last: LogPosition) -> Result<LogPosition, Problem> {
+fn last_of(last: LogPosition) -> Result<LogPosition, SaveProblem> {
     ensure(
         last.index.number() > 0 && last.term.number() > 0,
         "a snapshot contains at least one entry, of term 1 or later",
@@ -32,20 +32,20 @@ fn last_of(last: LogPosition) -> Result<LogPosition, Problem> {
     Ok(last)
 }
 
-fn data_of(file: &SnapshotFile) -> Result<Bytes, Problem> {
+fn data_of(file: &SnapshotFile) -> Result<Bytes, SaveProblem> {
     match (&file.data, &file.state) {
-        (Some(Text(data)), None) => Ok(data.clone()),
+        (Some(CommandText(data)), None) => Ok(data.clone()),
         (None, state) => {
             let state = state.clone().unwrap_or_default();
             let state = KeyValue::snapshot_of(&state.0);
-            let state = state.map_err(|error| Problem(format!("a snapshot's `state`: {error}")))?;
+            let state = state.map_err(|error| SaveProblem(format!("a snapshot's `state`: {error}")))?;
             Ok(snapshot::encode(&SessionTable::default(), &state))
         }
-        (Some(_), Some(_)) => Err(Problem::new("a snapshot has `data` or a `state`, not both")),
+        (Some(_), Some(_)) => Err(SaveProblem::new("a snapshot has `data` or a `state`, not both")),
     }
 }
 
-pub(super) fn incoming_of(file: &IncomingFile) -> Result<Incoming, Problem> {
+pub(super) fn incoming_of(file: &IncomingSnapshotFile) -> Result<Incoming, SaveProblem> {
     Ok(Incoming {
         last: last_of(file.last)?,
         configuration: Arc::new(configuration_of(&file.members)?),

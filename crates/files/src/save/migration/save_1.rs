@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use super::super::seconds;
-use super::value::{Fields, joined, split, tuple, without_comments};
+use super::value::{RonFields, joined, split, tuple, without_comments};
 
 /// Names of the counters of a link in both versions.
 const MESSAGE_KINDS: [(&str, &str); 14] = [
@@ -31,8 +31,8 @@ const FAR: u64 = 1 << 56;
 
 /// Returns the text of the same save in version 2.
 pub(in crate::save) fn migrate(text: &str) -> Option<String> {
-    Fields::changed(without_comments(text).trim(), |save| {
-        let mut migration = Migration {
+    RonFields::changed(without_comments(text).trim(), |save| {
+        let mut migration = Save1Migration {
             now: save.get("now").unwrap_or("0").to_owned(),
             last_order: FAR,
             requests: BTreeMap::new(),
@@ -47,7 +47,7 @@ pub(in crate::save) fn migrate(text: &str) -> Option<String> {
     })
 }
 
-struct Migration {
+struct Save1Migration {
     /// The time of the save, in seconds.
     now: String,
     /// The order of the last event for which the save states none.
@@ -56,17 +56,17 @@ struct Migration {
     requests: BTreeMap<String, String>,
 }
 
-impl Migration {
+impl Save1Migration {
     /// Joins the fields for the time and the order of an event.
-    fn schedule(&mut self, fields: &mut Fields, time: &str, order: &str) -> Option<()> {
+    fn schedule(&mut self, fields: &mut RonFields, time: &str, order: &str) -> Option<()> {
         self.last_order += 1;
         let order = fields.take(order).unwrap_or_else(|| self.last_order.to_string());
         fields.convert(time, |time| Some(format!("({}, {order})", nanos(time)?)))
     }
 
-    fn clients(&mut self, clients: &mut Fields) -> Option<()> {
+    fn clients(&mut self, clients: &mut RonFields) -> Option<()> {
         let session = |session: &str| {
-            let mut session = Fields::of(session)?;
+            let mut session = RonFields::of(session)?;
             Some(format!(
                 "{}: {}",
                 session.take("session")?,
@@ -80,9 +80,9 @@ impl Migration {
         self.schedule(clients, "next", "next_order")
     }
 
-    fn message(&mut self, message: &mut Fields) -> Option<()> {
+    fn message(&mut self, message: &mut RonFields) -> Option<()> {
         message.convert("says", |says| match split(says) {
-            ("Forward", _) => Fields::changed(says, |forward| {
+            ("Forward", _) => RonFields::changed(says, |forward| {
                 forward.variant = "Forward";
                 forward
                     .rename("starts", "incarnation")
@@ -92,19 +92,19 @@ impl Migration {
                     .insert(forward.get("id")?.to_owned(), forward.get("request")?.to_owned());
                 Some(())
             }),
-            ("ForwardReply", _) => Fields::changed(says, |reply| {
+            ("ForwardReply", _) => RonFields::changed(says, |reply| {
                 reply.rename("starts", "incarnation").variant = "ForwardReply";
                 Some(())
             }),
             (name @ ("Gossip" | "GossipReply"), news) => Some(format!(
                 "{name}([{}])",
-                joined(news.first()?, |news| Fields::changed(news, route))?
+                joined(news.first()?, |news| RonFields::changed(news, route))?
             )),
             _ => Some(says.to_owned()),
         })
     }
 
-    fn node(&mut self, node: &mut Fields) -> Option<()> {
+    fn node(&mut self, node: &mut RonFields) -> Option<()> {
         let now = local_time(node, &self.now)?;
         node.convert("heard", nanos)?;
         if let Some(heard) = node.get("heard").map(str::to_owned) {
@@ -117,14 +117,14 @@ impl Migration {
         node.change_each("held", |message| self.message(message))?;
         node.convert("route_version", route_version)?;
         node.convert_each("routes", |known| {
-            let mut known = Fields::of(known)?;
+            let mut known = RonFields::of(known)?;
             route(&mut known)?;
             known.add("noted", "0").convert("noted", nanos)?;
             Some(format!("({}, {known})", known.take("node")?))
         })?;
         self.schedule(node, "gossip", "gossip_order")?;
         if let Some(taking) = node.take("taking") {
-            let mut taking = Fields::of(&taking)?;
+            let mut taking = RonFields::of(&taking)?;
             self.schedule(&mut taking, "due", "order")?;
             node.add("taking", taking.get("through")?)
                 .add("taking_due", taking.get("due").unwrap_or("None"));
@@ -146,7 +146,7 @@ impl Migration {
         self.storage(node)
     }
 
-    fn leadership(node: &mut Fields, now: &str) -> Option<()> {
+    fn leadership(node: &mut RonFields, now: &str) -> Option<()> {
         node.change_each("peers", |peer| Self::peer(peer, now))?;
         node.change("transfer", |transfer| {
             let is_asked = transfer.take("asked").is_some_and(|asked| asked == "true");
@@ -181,7 +181,7 @@ impl Migration {
         })
     }
 
-    fn peer(peer: &mut Fields, now: &str) -> Option<()> {
+    fn peer(peer: &mut RonFields, now: &str) -> Option<()> {
         peer.convert("heard", nanos)?;
         peer.change("round", |round| {
             round
@@ -206,9 +206,9 @@ impl Migration {
         })
     }
 
-    fn requests(&mut self, node: &mut Fields) -> Option<()> {
+    fn requests(&mut self, node: &mut RonFields) -> Option<()> {
         node.convert_each("reads", |read| {
-            let read = Fields::of(read)?;
+            let read = RonFields::of(read)?;
             let (id, index) = (read.get("id")?, read.get("index").unwrap_or("None"));
             self.requests
                 .entry(id.to_owned())
@@ -216,7 +216,7 @@ impl Migration {
             Some(format!("({id}, {}, {index})", bytes(read.get("query")?)?))
         })?;
         node.convert_each("served", |served| {
-            let mut served = Fields::of(served)?;
+            let mut served = RonFields::of(served)?;
             let outcome = served.take("outcome");
             served.rename("from", "node").rename("starts", "incarnation");
             Some(format!("({served}, {})", outcome.as_deref().unwrap_or("None")))
@@ -238,7 +238,7 @@ impl Migration {
         })
     }
 
-    fn storage(&mut self, node: &mut Fields) -> Option<()> {
+    fn storage(&mut self, node: &mut RonFields) -> Option<()> {
         let (mut syncs, mut synced) = (None, None);
         node.change("disk", |fields| {
             (syncs, synced) = (fields.take("syncs"), fields.take("synced"));
@@ -252,7 +252,7 @@ impl Migration {
         }
         let mut syncs = split(syncs.as_deref().unwrap_or("[]")).1.into_iter();
         node.convert_each("writes", |write| {
-            let (mut write, sync) = (Fields::of(write)?, Fields::of(syncs.next()?)?);
+            let (mut write, sync) = (RonFields::of(write)?, RonFields::of(syncs.next()?)?);
             let outcome = if sync.get("fails") == Some("true") {
                 "Fails"
             } else {
@@ -272,11 +272,11 @@ impl Migration {
 }
 
 /// Returns the time on the own clock of a node, in seconds, rounded down.
-fn local_time(node: &Fields, now: &str) -> Option<String> {
+fn local_time(node: &RonFields, now: &str) -> Option<String> {
     let Some(clock) = node.get("clock") else {
         return Some(now.to_owned());
     };
-    let clock = Fields::of(clock)?;
+    let clock = RonFields::of(clock)?;
     let [since, reading, drift] =
         ["since", "reading", "drift_ppm"].map(|name| clock.get(name).unwrap_or("0"));
     let time = |text| seconds::parse(text).ok().map(|time| i128::from(time.nanos()));
@@ -285,7 +285,7 @@ fn local_time(node: &Fields, now: &str) -> Option<String> {
     Some(format!("{}.{:09}", local / 1_000_000_000, local % 1_000_000_000))
 }
 
-fn disk(disk: &mut Fields) -> Option<()> {
+fn disk(disk: &mut RonFields) -> Option<()> {
     disk.rename("last_change", "last_op")
         .add("last_op", "0")
         .add("last_file", "0");
@@ -295,7 +295,7 @@ fn disk(disk: &mut Fields) -> Option<()> {
     disk.change_each("files", |file| {
         file.rename("name", "durable_name").add("unsynced", "[]");
         file.convert_each("unsynced", |change| {
-            let mut change = Fields::of(change)?;
+            let mut change = RonFields::of(change)?;
             let number = change.take("number")?;
             Some(match change.get("len") {
                 Some(len) => format!("(number: {number}, op: SetLen({len}))"),
@@ -305,7 +305,7 @@ fn disk(disk: &mut Fields) -> Option<()> {
     })
 }
 
-fn link(link: &mut Fields) -> Option<()> {
+fn link(link: &mut RonFields) -> Option<()> {
     link.convert("last_due", nanos)?;
     let count = |count: &str| {
         let (name, count) = count.split_once(':')?;
@@ -319,7 +319,7 @@ fn request(wish: &str) -> Option<String> {
     match split(wish) {
         ("Propose", command) => Some(format!("Propose({})", bytes(command.first()?)?)),
         ("OpenSession", timeout) => Some(format!("OpenSession(timeout: {})", duration(timeout.first()?)?)),
-        ("ProposeIn", _) => Fields::changed(wish, |guarded| {
+        ("ProposeIn", _) => RonFields::changed(wish, |guarded| {
             guarded.variant = "ProposeIn";
             guarded.add("acknowledged", "1").convert("command", bytes)
         }),
@@ -327,7 +327,7 @@ fn request(wish: &str) -> Option<String> {
     }
 }
 
-fn route(fields: &mut Fields) -> Option<()> {
+fn route(fields: &mut RonFields) -> Option<()> {
     let version = route_version(fields.take("version").as_deref().unwrap_or("(0, 0)"))?;
     let route = format!("(address: {}, version: {version})", fields.take("address")?);
     fields
@@ -340,7 +340,7 @@ fn route_version(version: &str) -> Option<String> {
     tuple(version).map(|[starts, change]| format!("(incarnation: {starts}, change: {change})"))
 }
 
-fn times(fields: &mut Fields, names: &[&str]) -> Option<()> {
+fn times(fields: &mut RonFields, names: &[&str]) -> Option<()> {
     names.iter().try_for_each(|name| fields.convert(name, nanos))
 }
 

@@ -46,13 +46,13 @@ pub(super) fn joined(list: &str, convert: impl FnMut(&str) -> Option<String>) ->
 
 /// A struct, or a variant with named fields. Fields with the value `None` count as missing.
 #[derive(Default)]
-pub(super) struct Fields {
+pub(super) struct RonFields {
     /// Name of the variant. It is empty for a struct.
     pub(super) variant: &'static str,
     fields: Vec<(String, String)>,
 }
 
-impl Fields {
+impl RonFields {
     /// Reads the fields, without the name before them. Returns `None` for other kinds of values.
     pub(super) fn of(value: &str) -> Option<Self> {
         let mut fields = Vec::new();
@@ -137,7 +137,7 @@ impl Fields {
     }
 }
 
-impl fmt::Display for Fields {
+impl fmt::Display for RonFields {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{}(", self.variant)?;
         for (name, value) in &self.fields {

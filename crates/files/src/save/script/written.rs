@@ -6,13 +6,13 @@ use raft_play_syntax::Problem;
 use raft_server::machine::Inspect;
 
 use super::{
-    Basis, FormatError, SCRIPT_BYTES_MAX, SCRIPT_COMMANDS_MAX, SCRIPT_VERSION, Script, ScriptError,
-    ScriptFile, VersionFile,
+    FormatError, SCRIPT_BYTES_MAX, SCRIPT_COMMANDS_MAX, SCRIPT_VERSION, Script, ScriptError, ScriptFile,
+    TaskBasis, VersionFile,
 };
-use crate::language::{OrderError, TimedOrder, locate_orders};
+use crate::language::{StoredCommandError, TimedStoredCommand, locate_orders};
 use crate::rehearsal::Rehearsal;
 use crate::save::ron_options;
-use crate::save::scalar::{Hash, Seconds};
+use crate::save::scalar::{Seconds, TraceHash};
 use crate::save::text::read_text;
 
 /// A script that can contain typed commands.
@@ -21,8 +21,8 @@ pub struct WrittenScript {
     /// The script, without its typed commands.
     pub script: Script,
     /// All commands, in the order of execution.
-    pub orders: Vec<TimedOrder>,
-    pub(crate) basis: Option<Basis>,
+    pub orders: Vec<TimedStoredCommand>,
+    pub(crate) basis: Option<TaskBasis>,
 }
 
 impl WrittenScript {
@@ -66,11 +66,14 @@ impl WrittenScript {
 
     /// True if a command depends on the cluster.
     pub fn is_typed(&self) -> bool {
-        self.orders.iter().any(|timed| timed.order.released().is_none())
+        self.orders.iter().any(|timed| timed.stored.released().is_none())
     }
 
     /// Returns the script for a rehearsal of its cluster.
-    pub fn resolve<M: Inspect + Default>(self, rehearsal: Rehearsal<M>) -> Result<Script, OrderError> {
+    pub fn resolve<M: Inspect + Default>(
+        self,
+        rehearsal: Rehearsal<M>,
+    ) -> Result<Script, StoredCommandError> {
         let commands = rehearsal.resolve(&self.orders)?;
         Ok(Script {
             commands,
@@ -80,11 +83,11 @@ impl WrittenScript {
 
     /// Returns the script, unless it needs a cluster.
     pub(crate) fn released(self) -> Result<Script, FormatError> {
-        let Some(typed) = self.orders.iter().find(|timed| timed.order.released().is_none()) else {
+        let Some(typed) = self.orders.iter().find(|timed| timed.stored.released().is_none()) else {
             return Ok(self.script);
         };
-        let OrderError { line, problem } = typed
-            .order
+        let StoredCommandError { line, problem } = typed
+            .stored
             .error("a typed command needs a cluster, which is unknown here");
         Err(FormatError::Syntax {
             line: line.max(1),
@@ -102,7 +105,8 @@ impl TryFrom<ScriptFile> for WrittenScript {
             return Err(FormatError::Commands(file.commands.len()));
         }
 
-        let mut orders: Vec<TimedOrder> = file.commands.into_iter().map(TimedOrder::from).collect();
+        let mut orders: Vec<TimedStoredCommand> =
+            file.commands.into_iter().map(TimedStoredCommand::from).collect();
         // The sort is stable, so commands of the same moment keep their order.
         orders.sort_by_key(|timed| (timed.at, timed.after));
 
@@ -113,13 +117,13 @@ impl TryFrom<ScriptFile> for WrittenScript {
             task_text: file.task_text,
             student: file.student,
             trace: file.trace,
-            start: file.start.map(|Hash(hash)| hash),
+            start: file.start.map(|TraceHash(hash)| hash),
             until: file.until.map(Seconds::instant),
             after: file.after,
             revision: file.revision,
             variant: file.variant,
             result: file.result,
-            commands: orders.iter().filter_map(TimedOrder::released).collect(),
+            commands: orders.iter().filter_map(TimedStoredCommand::released).collect(),
         };
         script.check()?;
         Ok(Self {

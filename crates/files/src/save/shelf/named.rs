@@ -24,5 +24,5 @@ pub fn read_piped(shelf: &Shelf, name: &str) -> Result<String, SaveError> {
 
 /// Reads a save from the result of [`read_piped`].
 pub fn parse_piped(shelf: &Shelf, text: &str, name: &str) -> Result<SavedRun, SaveError> {
-    SavedRun::parse_any(text, name, shelf.played)
+    SavedRun::parse_any(text, name, shelf.machine_vtable)
 }

@@ -21,7 +21,8 @@ pub struct CourseLesson {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct LessonFile {
+#[serde(rename = "LessonFile")]
+struct CourseLessonFile {
     title: String,
     aim: String,
     chapters: Vec<Chapter>,
@@ -30,7 +31,8 @@ struct LessonFile {
 /// The places in the logs at which a text points. They show what will be compared, but not the result.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Focus {
+#[serde(rename = "Focus")]
+pub struct LogFocus {
     /// The marked entries, each with its server.
     pub entries: Vec<(NodeId, LogIndex)>,
     /// The follower whose `nextIndex` is shown, also while the step plays.
@@ -45,7 +47,7 @@ impl CourseLesson {
 
     /// Reads an included lesson, and appends its chapters.
     pub(super) fn read(text: &str, chapters: &mut Vec<Chapter>) -> Self {
-        let file: LessonFile = save::ron_options()
+        let file: CourseLessonFile = save::ron_options()
             .from_str(text)
             .expect("a test reads all lessons");
         let first = chapters.len();
@@ -59,7 +61,7 @@ impl CourseLesson {
     }
 }
 
-impl Focus {
+impl LogFocus {
     /// Returns the places at which the text of a step points.
     pub fn of(step: &CourseStep) -> &Self {
         &step.focus

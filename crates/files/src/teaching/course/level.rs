@@ -7,12 +7,13 @@ use super::Chapter;
 /// A level.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Level {
+#[serde(rename = "Level")]
+pub struct CourseLevel {
     /// Any moves that break it win the level.
-    pub promise: Promise,
+    pub promise: RaftGuarantee,
     /// The event that ends a turn early, so that the learner can act at that moment. The milliseconds after
     /// it let the messages of that moment get on their way.
-    pub pause: Option<(Pause, u32)>,
+    pub pause: Option<(TurnEnd, u32)>,
     /// The first hint: the idea of the attack, without a move.
     pub idea: String,
     /// The condition of every win that a move can spoil. A hint names it if moves must be undone.
@@ -23,7 +24,8 @@ pub struct Level {
 
 /// A guarantee of Raft.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
-pub enum Promise {
+#[serde(rename = "Promise")]
+pub enum RaftGuarantee {
     /// Each majority and each later leader has a confirmed write.
     #[default]
     KeepsWrites,
@@ -47,21 +49,22 @@ pub enum Promise {
 
 /// An event that ends a turn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-pub enum Pause {
+#[serde(rename = "Pause")]
+pub enum TurnEnd {
     /// A server wins an election.
     Win,
     /// A write reaches a second log.
     Copy,
 }
 
-impl Level {
+impl CourseLevel {
     /// Returns the level that a chapter is. `None` if it does not begin with a puzzle.
     pub fn of(chapter: &Chapter) -> Option<&Self> {
         Some(&chapter.steps.first()?.puzzle.as_ref()?.level)
     }
 }
 
-impl Promise {
+impl RaftGuarantee {
     /// Returns the goal of a level that lacks it.
     pub fn aim(self) -> &'static str {
         match self {

@@ -5,30 +5,30 @@ use std::fmt;
 use raft_simulator::playground::node_names;
 use serde::Serialize;
 
-use super::case::{Body, Case, Follower, Outcome, Role, State};
+use super::case::{DrillCase, DrillFollower, DrillMessageBody, DrillOutcome, DrillRole, DrillServerState};
 
 /// A server or a message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Card {
+pub struct DrillCard {
     /// What it is.
     pub title: String,
     /// Its fields.
-    pub fields: Vec<Field>,
+    pub fields: Vec<CardField>,
 }
 
 /// A row of a card.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Field {
+pub struct CardField {
     /// The name in Figure 2.
     pub name: &'static str,
     /// The value.
-    pub value: Shown,
+    pub value: CardValue,
 }
 
 /// A value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
-pub enum Shown {
+pub enum CardValue {
     /// Words or a number.
     Text(String),
     /// Entries. There is at least one.
@@ -40,7 +40,7 @@ pub enum Shown {
     },
 }
 
-impl Shown {
+impl CardValue {
     pub(super) fn entries(terms: &[u64], commit: Option<u64>) -> Self {
         if terms.is_empty() {
             return Self::Text("none".to_owned());
@@ -52,27 +52,27 @@ impl Shown {
     }
 }
 
-fn field(name: &'static str, value: impl fmt::Display) -> Field {
-    Field {
+fn field(name: &'static str, value: impl fmt::Display) -> CardField {
+    CardField {
         name,
-        value: Shown::Text(value.to_string()),
+        value: CardValue::Text(value.to_string()),
     }
 }
 
-impl State {
+impl DrillServerState {
     pub(super) fn vote_name(&self) -> String {
         self.vote.map_or("none".to_owned(), |id| id.to_string())
     }
 }
 
-impl Case {
+impl DrillCase {
     /// Returns the server and the message.
-    pub fn cards(&self) -> [Card; 2] {
+    pub fn cards(&self) -> [DrillCard; 2] {
         [self.card_of(&self.state), self.message_card()]
     }
 
     /// Returns the server afterwards, with its reply.
-    pub fn card_after(&self, outcome: &Outcome) -> Card {
+    pub fn card_after(&self, outcome: &DrillOutcome) -> DrillCard {
         let mut card = self.card_of(&outcome.state);
         card.fields.extend(
             outcome
@@ -91,15 +91,15 @@ impl Case {
         let is_vote = self
             .message
             .as_ref()
-            .is_some_and(|it| matches!(it.body, Body::RequestVote { .. }));
+            .is_some_and(|it| matches!(it.body, DrillMessageBody::RequestVote { .. }));
         format!(
             "term {term}, {} {reply}",
             if is_vote { "voteGranted" } else { "success" }
         )
     }
 
-    fn card_of(&self, state: &State) -> Card {
-        let each = |value: fn(&Follower) -> u64| {
+    fn card_of(&self, state: &DrillServerState) -> DrillCard {
+        let each = |value: fn(&DrillFollower) -> u64| {
             let pairs = state
                 .followers
                 .iter()
@@ -113,28 +113,28 @@ impl Case {
             field("commitIndex", state.commit),
         ];
         match state.role {
-            Role::Follower => {}
-            Role::Candidate => fields.push(field("votes", node_names(&state.votes))),
-            Role::Leader => fields.extend([
+            DrillRole::Follower => {}
+            DrillRole::Candidate => fields.push(field("votes", node_names(&state.votes))),
+            DrillRole::Leader => fields.extend([
                 field("nextIndex", each(|it| it.next)),
                 field("matchIndex", each(|it| it.matched)),
             ]),
         }
-        fields.push(Field {
+        fields.push(CardField {
             name: "log",
-            value: Shown::entries(&state.log, Some(state.commit)),
+            value: CardValue::entries(&state.log, Some(state.commit)),
         });
 
         let title = match state.role {
-            Role::Follower => format!("{}, a follower", self.id),
+            DrillRole::Follower => format!("{}, a follower", self.id),
             role => format!("{}, a {} among {} servers", self.id, role.word(), self.servers),
         };
-        Card { title, fields }
+        DrillCard { title, fields }
     }
 
-    fn message_card(&self) -> Card {
+    fn message_card(&self) -> DrillCard {
         let Some(message) = &self.message else {
-            return Card {
+            return DrillCard {
                 title: "Election timeout".to_owned(),
                 fields: vec![field("timer", "has run out")],
             };
@@ -144,29 +144,31 @@ impl Case {
 }
 
 /// `way` names the sender or the receivers.
-pub(super) fn body_card(body: &Body, term: u64, way: &str) -> Card {
+pub(super) fn body_card(body: &DrillMessageBody, term: u64, way: &str) -> DrillCard {
     let (name, rest) = match *body {
-        Body::RequestVote {
+        DrillMessageBody::RequestVote {
             last_index,
             last_term,
         } => (
             "RequestVote",
             vec![field("lastLogIndex", last_index), field("lastLogTerm", last_term)],
         ),
-        Body::AppendEntries(ref request) => (
+        DrillMessageBody::AppendEntries(ref request) => (
             "AppendEntries",
             vec![
                 field("prevLogIndex", request.previous),
                 field("prevLogTerm", request.previous_term),
-                Field {
+                CardField {
                     name: "entries",
-                    value: Shown::entries(&request.entries, None),
+                    value: CardValue::entries(&request.entries, None),
                 },
                 field("leaderCommit", request.commit),
             ],
         ),
-        Body::VoteReply { is_granted } => ("RequestVote reply", vec![field("voteGranted", is_granted)]),
-        Body::AppendReply {
+        DrillMessageBody::VoteReply { is_granted } => {
+            ("RequestVote reply", vec![field("voteGranted", is_granted)])
+        }
+        DrillMessageBody::AppendReply {
             is_success,
             previous,
             count,
@@ -182,13 +184,13 @@ pub(super) fn body_card(body: &Body, term: u64, way: &str) -> Card {
             ],
         ),
     };
-    Card {
+    DrillCard {
         title: format!("{name} {way}"),
         fields: [field("term", term)].into_iter().chain(rest).collect(),
     }
 }
 
-impl fmt::Display for Shown {
+impl fmt::Display for CardValue {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Text(text) => formatter.write_str(text),
@@ -197,11 +199,11 @@ impl fmt::Display for Shown {
     }
 }
 
-impl fmt::Display for Card {
+impl fmt::Display for DrillCard {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.title)?;
         self.fields
             .iter()
-            .try_for_each(|Field { name, value }| write!(formatter, "\n  {name:14}{value}"))
+            .try_for_each(|CardField { name, value }| write!(formatter, "\n  {name:14}{value}"))
     }
 }

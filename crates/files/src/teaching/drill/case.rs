@@ -7,18 +7,18 @@ use serde::Serialize;
 
 /// A server, and what happens to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Case {
+pub struct DrillCase {
     pub(super) id: NodeId,
     /// The number of voters.
     pub(super) servers: u64,
-    pub(super) state: State,
+    pub(super) state: DrillServerState,
     /// `None` means that the election timeout elapses.
-    pub(super) message: Option<Message>,
+    pub(super) message: Option<DrillMessage>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub(super) struct State {
-    pub(super) role: Role,
+pub(super) struct DrillServerState {
+    pub(super) role: DrillRole,
     #[serde(rename = "currentTerm")]
     pub(super) term: u64,
     #[serde(rename = "votedFor")]
@@ -30,12 +30,12 @@ pub(super) struct State {
     /// The votes of a candidate, with its own. Empty in other roles.
     pub(super) votes: BTreeSet<NodeId>,
     /// What a leader knows of each follower. Empty in other roles.
-    pub(super) followers: BTreeMap<NodeId, Follower>,
+    pub(super) followers: BTreeMap<NodeId, DrillFollower>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum Role {
+pub(super) enum DrillRole {
     #[default]
     Follower,
     Candidate,
@@ -43,7 +43,7 @@ pub(super) enum Role {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub(super) struct Follower {
+pub(super) struct DrillFollower {
     #[serde(rename = "nextIndex")]
     pub(super) next: u64,
     #[serde(rename = "matchIndex")]
@@ -51,22 +51,22 @@ pub(super) struct Follower {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Message {
+pub(super) struct DrillMessage {
     pub(super) from: NodeId,
     pub(super) term: u64,
-    pub(super) body: Body,
+    pub(super) body: DrillMessageBody,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "type")]
-pub(super) enum Body {
+pub(super) enum DrillMessageBody {
     RequestVote {
         #[serde(rename = "lastLogIndex")]
         last_index: u64,
         #[serde(rename = "lastLogTerm")]
         last_term: u64,
     },
-    AppendEntries(Append),
+    AppendEntries(DrillAppendEntries),
     #[serde(skip)]
     VoteReply {
         is_granted: bool,
@@ -81,7 +81,7 @@ pub(super) enum Body {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(super) struct Append {
+pub(super) struct DrillAppendEntries {
     #[serde(rename = "prevLogIndex")]
     pub(super) previous: u64,
     #[serde(rename = "prevLogTerm")]
@@ -94,15 +94,15 @@ pub(super) struct Append {
 /// What a server has done.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Outcome {
+pub struct DrillOutcome {
     /// `voteGranted` or `success`, if the message was a request.
     pub(super) reply: Option<bool>,
     /// `None` if the paper leaves that open.
     pub(super) restarts_timer: Option<bool>,
-    pub(super) state: State,
+    pub(super) state: DrillServerState,
 }
 
-impl Case {
+impl DrillCase {
     pub(super) fn others(&self) -> impl Iterator<Item = NodeId> {
         (1..=self.servers).map(NodeId::new).filter(|id| *id != self.id)
     }
@@ -112,7 +112,7 @@ impl Case {
     }
 }
 
-impl State {
+impl DrillServerState {
     pub(super) fn last(&self) -> u64 {
         self.log.len() as u64
     }
@@ -137,7 +137,7 @@ impl State {
     }
 }
 
-impl Role {
+impl DrillRole {
     pub(super) fn word(self) -> &'static str {
         match self {
             Self::Follower => "follower",
@@ -147,7 +147,7 @@ impl Role {
     }
 }
 
-impl Append {
+impl DrillAppendEntries {
     pub(super) fn last(&self) -> u64 {
         self.previous + self.entries.len() as u64
     }

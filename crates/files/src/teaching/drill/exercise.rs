@@ -3,45 +3,45 @@
 use raft_consensus::__private::AnyRule;
 use raft_simulator::fuzz::Random;
 
-use super::card::Shown;
-use super::case::{Case, Outcome};
-use super::figure::{Step, mark};
-use super::kind::Kind;
-use super::mistake::Mistake;
+use super::card::CardValue;
+use super::case::{DrillCase, DrillOutcome};
+use super::figure::{Figure2Step, mark};
+use super::kind::ExerciseKind;
+use super::mistake::StudentMistake;
 
 /// A question about a case.
 #[derive(Clone, Debug)]
-pub struct Exercise {
+pub struct DrillExercise {
     /// Its kind.
-    pub kind: Kind,
+    pub kind: ExerciseKind,
     /// The server and the message.
-    pub case: Case,
+    pub case: DrillCase,
     /// The question.
     pub text: String,
     /// Two or three choices. One is right.
-    pub offers: Vec<Offer>,
+    pub choices: Vec<AnswerChoice>,
     /// Figure 2 for this case.
-    pub steps: Vec<Step>,
+    pub steps: Vec<Figure2Step>,
     /// Why the most tempting mistake is one.
     pub lesson: &'static str,
     /// The rule whose story shows the harm of that mistake.
     pub story: Option<AnyRule>,
     #[cfg(test)]
-    pub(super) aspect: Aspect,
+    pub(super) aspect: AskedAspect,
 }
 
 /// A possible answer.
 #[derive(Clone, Debug)]
-pub struct Offer {
+pub struct AnswerChoice {
     /// The answer.
-    pub value: Shown,
+    pub value: CardValue,
     /// Why it is wrong, or `None` if it is right.
     pub mistake: Option<&'static str>,
 }
 
 /// The part of an outcome that a question is about.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Aspect {
+pub(super) enum AskedAspect {
     Reply,
     Log,
     Commit,
@@ -50,7 +50,7 @@ pub(super) enum Aspect {
     Progress,
 }
 
-impl Aspect {
+impl AskedAspect {
     fn question(self) -> &'static str {
         match self {
             Self::Reply => "What do you reply?",
@@ -62,10 +62,10 @@ impl Aspect {
         }
     }
 
-    pub(super) fn of(self, case: &Case, outcome: &Outcome) -> Option<Shown> {
+    pub(super) fn of(self, case: &DrillCase, outcome: &DrillOutcome) -> Option<CardValue> {
         let state = &outcome.state;
-        Some(Shown::Text(match self {
-            Self::Log => return Some(Shown::entries(&state.log, None)),
+        Some(CardValue::Text(match self {
+            Self::Log => return Some(CardValue::entries(&state.log, None)),
             Self::Reply => case.reply_in_words(outcome.reply?, state.term),
             Self::Commit => format!("commitIndex {}", state.commit),
             Self::Timer if outcome.restarts_timer? => "It restarts".to_owned(),
@@ -84,19 +84,19 @@ impl Aspect {
     }
 }
 
-impl Exercise {
+impl DrillExercise {
     /// `step` is the deciding one, from 1. Mistakes that make no difference are left out.
     pub(super) fn new(
-        kind: Kind,
-        case: Case,
-        (aspect, step): (Aspect, usize),
-        mistakes: &[Mistake],
+        kind: ExerciseKind,
+        case: DrillCase,
+        (aspect, step): (AskedAspect, usize),
+        mistakes: &[StudentMistake],
         random: &mut Random,
     ) -> Self {
         let right = aspect
             .of(&case, &case.outcome())
             .expect("a kind asks for what its case has");
-        let mut offers = vec![Offer {
+        let mut choices = vec![AnswerChoice {
             value: right,
             mistake: None,
         }];
@@ -105,8 +105,8 @@ impl Exercise {
             let wrong = mistake
                 .outcome(&case)
                 .and_then(|outcome| aspect.of(&case, &outcome));
-            if let Some(value) = wrong.filter(|wrong| offers.iter().all(|offer| offer.value != *wrong)) {
-                offers.push(Offer {
+            if let Some(value) = wrong.filter(|wrong| choices.iter().all(|choice| choice.value != *wrong)) {
+                choices.push(AnswerChoice {
                     value,
                     mistake: Some(mistake.reason()),
                 });
@@ -121,7 +121,7 @@ impl Exercise {
             kind,
             text: format!("You are {}. {}", case.id, aspect.question()),
             case,
-            offers: random.shuffled(offers),
+            choices: random.shuffled(choices),
             steps,
             lesson: tempting.reason(),
             story: tempting.rule(),

@@ -5,12 +5,12 @@ use std::cmp::Ordering;
 use raft_consensus::types::NodeId;
 use serde::Serialize;
 
-use super::case::{Append, Body, Case, Message, Role};
+use super::case::{DrillAppendEntries, DrillCase, DrillMessage, DrillMessageBody, DrillRole};
 
 /// A step of Figure 2.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Step {
+pub struct Figure2Step {
     /// What the server asks itself.
     pub question: &'static str,
     /// The answer, with the values.
@@ -20,15 +20,15 @@ pub struct Step {
 }
 
 /// The steps so far.
-struct Walk<'a> {
-    case: &'a Case,
-    steps: Vec<Step>,
+struct Figure2Walk<'a> {
+    case: &'a DrillCase,
+    steps: Vec<Figure2Step>,
 }
 
-impl Case {
+impl DrillCase {
     /// Returns the steps up to the one that ends the handling.
-    pub fn steps(&self) -> Vec<Step> {
-        let mut walk = Walk {
+    pub fn steps(&self) -> Vec<Figure2Step> {
+        let mut walk = Figure2Walk {
             case: self,
             steps: Vec::new(),
         };
@@ -41,16 +41,16 @@ impl Case {
 }
 
 /// Marks one step as the deciding one.
-pub(super) fn mark(steps: &mut [Step], deciding: usize) {
+pub(super) fn mark(steps: &mut [Figure2Step], deciding: usize) {
     for (place, step) in steps.iter_mut().enumerate() {
         step.decides = place == deciding;
     }
 }
 
-impl Walk<'_> {
+impl Figure2Walk<'_> {
     /// Adds a step that changes nothing.
     fn pass(&mut self, question: &'static str, finding: impl Into<String>) {
-        self.steps.push(Step {
+        self.steps.push(Figure2Step {
             question,
             finding: finding.into(),
             decides: false,
@@ -74,10 +74,13 @@ impl Walk<'_> {
         self.pass("What do I do then?", "restart my timer, and ask all others");
     }
 
-    fn message(&mut self, Message { from, term, body }: &Message) {
+    fn message(&mut self, DrillMessage { from, term, body }: &DrillMessage) {
         let state = &self.case.state;
         let own = state.term;
-        let is_request = matches!(body, Body::RequestVote { .. } | Body::AppendEntries(_));
+        let is_request = matches!(
+            body,
+            DrillMessageBody::RequestVote { .. } | DrillMessageBody::AppendEntries(_)
+        );
         let question = "How does its term compare with mine?";
         match term.cmp(&own) {
             Ordering::Less if is_request => {
@@ -87,7 +90,7 @@ impl Walk<'_> {
             Ordering::Greater => {
                 self.decide(question, format!("{term} > {own}: adopt it, follow, clear vote"));
             }
-            Ordering::Equal if matches!(body, Body::AppendEntries(_)) => self.decide(
+            Ordering::Equal if matches!(body, DrillMessageBody::AppendEntries(_)) => self.decide(
                 question,
                 format!("{term} = {own}: follow {from}, restart my timer"),
             ),
@@ -95,7 +98,7 @@ impl Walk<'_> {
         }
 
         match *body {
-            Body::RequestVote {
+            DrillMessageBody::RequestVote {
                 last_index,
                 last_term,
             } => self.request_vote(
@@ -103,12 +106,12 @@ impl Walk<'_> {
                 state.vote.filter(|_| *term == own),
                 (last_term, last_index),
             ),
-            Body::AppendEntries(ref request) => self.append_entries(request),
+            DrillMessageBody::AppendEntries(ref request) => self.append_entries(request),
             _ if *term > own => {}
-            Body::VoteReply { is_granted } if state.role == Role::Candidate => {
+            DrillMessageBody::VoteReply { is_granted } if state.role == DrillRole::Candidate => {
                 self.vote_reply(*from, is_granted);
             }
-            Body::AppendReply {
+            DrillMessageBody::AppendReply {
                 is_success,
                 previous,
                 count,
@@ -119,7 +122,7 @@ impl Walk<'_> {
                     self.failure(*from, previous);
                 }
             }
-            Body::VoteReply { .. } | Body::AppendReply { .. } => self.decide(
+            DrillMessageBody::VoteReply { .. } | DrillMessageBody::AppendReply { .. } => self.decide(
                 "Do I wait for this reply?",
                 format!("no, I am a {}", state.role.word()),
             ),
@@ -149,9 +152,9 @@ impl Walk<'_> {
         self.decide("Is its log as up-to-date as mine?", finding);
     }
 
-    fn append_entries(&mut self, request: &Append) {
+    fn append_entries(&mut self, request: &DrillAppendEntries) {
         let state = &self.case.state;
-        let Append {
+        let DrillAppendEntries {
             previous,
             previous_term,
             ..

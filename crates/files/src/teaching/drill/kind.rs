@@ -6,14 +6,16 @@ mod mixed;
 use raft_consensus::types::NodeId;
 use raft_simulator::fuzz::Random;
 
-use super::case::{Append, Body, Case, Follower, Message, Role, State};
-use super::exercise::{Aspect, Exercise};
-use super::mistake::Mistake;
+use super::case::{
+    DrillAppendEntries, DrillCase, DrillFollower, DrillMessage, DrillMessageBody, DrillRole, DrillServerState,
+};
+use super::exercise::{AskedAspect, DrillExercise};
+use super::mistake::StudentMistake;
 
-type Draw = fn(Draft<'_>) -> Exercise;
+type ExerciseGenerator = fn(ExerciseDraft<'_>) -> DrillExercise;
 
 /// Each name is a word of a quiz's seed. The follower comes first, then the candidate and the leader.
-const KINDS: [(&str, Draw); 12] = [
+const KINDS: [(&str, ExerciseGenerator); 12] = [
     ("second", second_request),
     ("newer", newer_log),
     ("previous", previous_entry),
@@ -30,9 +32,9 @@ const KINDS: [(&str, Draw); 12] = [
 
 /// A kind of exercise.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Kind(pub(crate) usize);
+pub struct ExerciseKind(pub(crate) usize);
 
-impl Kind {
+impl ExerciseKind {
     pub(crate) const COUNT: usize = KINDS.len();
 
     /// Returns all kinds, in the order of the drill.
@@ -45,29 +47,29 @@ impl Kind {
     }
 
     /// Draws a trap, as generator 3 does.
-    pub(crate) fn trap(self, random: &mut Random) -> Exercise {
+    pub(crate) fn trap(self, random: &mut Random) -> DrillExercise {
         KINDS[self.0].1(self.draft(random))
     }
 
     /// Draws an ordinary case or a trap, as generator 4 does.
-    pub(crate) fn exercise(self, random: &mut Random) -> Exercise {
+    pub(crate) fn exercise(self, random: &mut Random) -> DrillExercise {
         mixed::KINDS[self.0](self.draft(random))
     }
 
-    fn draft(self, random: &mut Random) -> Draft<'_> {
+    fn draft(self, random: &mut Random) -> ExerciseDraft<'_> {
         let ids = random.shuffled([1, 2, 3].map(NodeId::new).to_vec());
         // The screens have six colours for terms.
         let old = random.between((2, 3));
         let shared = random.between((1, 2));
-        let state = State {
+        let state = DrillServerState {
             term: random.between((old + 2, 5)),
             log: (0..shared).map(|_| 1).chain([old, old]).collect(),
             commit: 1,
-            ..State::default()
+            ..DrillServerState::default()
         };
-        Draft {
+        ExerciseDraft {
             kind: self,
-            case: Case {
+            case: DrillCase {
                 id: ids[0],
                 servers: 3,
                 state,
@@ -84,10 +86,10 @@ impl Kind {
 
 /// A follower whose log has `shared` entries of term 1, and then two of term `old`. At least one term lies
 /// between that and its current one.
-struct Draft<'a> {
-    kind: Kind,
+struct ExerciseDraft<'a> {
+    kind: ExerciseKind,
     random: &'a mut Random,
-    case: Case,
+    case: DrillCase,
     /// The sender.
     from: NodeId,
     third: NodeId,
@@ -95,7 +97,7 @@ struct Draft<'a> {
     old: u64,
 }
 
-impl Draft<'_> {
+impl ExerciseDraft<'_> {
     fn term(&self) -> u64 {
         self.case.state.term
     }
@@ -104,8 +106,8 @@ impl Draft<'_> {
         self.case.state.last()
     }
 
-    fn gets(&mut self, term: u64, body: Body) {
-        self.case.message = Some(Message {
+    fn gets(&mut self, term: u64, body: DrillMessageBody) {
+        self.case.message = Some(DrillMessage {
             from: self.from,
             term,
             body,
@@ -115,7 +117,7 @@ impl Draft<'_> {
     fn gets_request(&mut self, term: u64, last_index: u64, last_term: u64) {
         self.gets(
             term,
-            Body::RequestVote {
+            DrillMessageBody::RequestVote {
                 last_index,
                 last_term,
             },
@@ -125,7 +127,7 @@ impl Draft<'_> {
     fn gets_entries(&mut self, term: u64, (previous, previous_term): (u64, u64), entries: &[u64]) {
         self.gets(
             term,
-            Body::AppendEntries(Append {
+            DrillMessageBody::AppendEntries(DrillAppendEntries {
                 previous,
                 previous_term,
                 entries: entries.to_vec(),
@@ -139,7 +141,7 @@ impl Draft<'_> {
         let previous = self.case.state.followers[&self.from].next - 1;
         self.gets(
             term,
-            Body::AppendReply {
+            DrillMessageBody::AppendReply {
                 is_success,
                 previous,
                 count,
@@ -149,7 +151,7 @@ impl Draft<'_> {
 
     fn campaigns(&mut self) {
         self.case.servers = 5;
-        self.case.state.role = Role::Candidate;
+        self.case.state.role = DrillRole::Candidate;
         self.case.state.vote = Some(self.case.id);
         self.case.state.votes = [self.case.id, self.third].into();
     }
@@ -157,154 +159,179 @@ impl Draft<'_> {
     /// The leader has one entry of its own, and tries the entries after the shared ones at the sender.
     fn leads(&mut self) {
         let state = &mut self.case.state;
-        state.role = Role::Leader;
+        state.role = DrillRole::Leader;
         state.vote = Some(self.case.id);
         state.log.push(state.term);
         for (id, next) in [(self.from, self.shared + 1), (self.third, state.last())] {
-            state.followers.insert(id, Follower { next, matched: 0 });
+            state.followers.insert(id, DrillFollower { next, matched: 0 });
         }
     }
 
     /// `step` is the deciding one, from 1.
-    fn ask(self, aspect: Aspect, step: usize, mistakes: &[Mistake]) -> Exercise {
-        Exercise::new(self.kind, self.case, (aspect, step), mistakes, self.random)
+    fn ask(self, aspect: AskedAspect, step: usize, mistakes: &[StudentMistake]) -> DrillExercise {
+        DrillExercise::new(self.kind, self.case, (aspect, step), mistakes, self.random)
     }
 }
 
-fn second_request(mut draft: Draft<'_>) -> Exercise {
+fn second_request(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let (vote, later, step, mistake) = draft.random.one_of(&[
-        (draft.third, 0, 2, Mistake::VotesTwice),
-        (draft.third, 0, 2, Mistake::VotesTwice),
-        (draft.from, 0, 2, Mistake::RefusesRepetition),
-        (draft.third, 1, 1, Mistake::KeepsOldVote),
+        (draft.third, 0, 2, StudentMistake::VotesTwice),
+        (draft.third, 0, 2, StudentMistake::VotesTwice),
+        (draft.from, 0, 2, StudentMistake::RefusesRepetition),
+        (draft.third, 1, 1, StudentMistake::KeepsOldVote),
     ]);
     draft.case.state.vote = Some(vote);
     draft.gets_request(draft.term() + later, draft.last() + 1, draft.old);
-    draft.ask(Aspect::Reply, step, &[mistake])
+    draft.ask(AskedAspect::Reply, step, &[mistake])
 }
 
-fn newer_log(mut draft: Draft<'_>) -> Exercise {
+fn newer_log(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let (index, term, mistake) = draft.random.one_of(&[
-        (draft.last() + 2, draft.old - 1, Mistake::PrefersLength),
-        (draft.last() - 1, draft.old + 1, Mistake::PrefersLength),
-        (draft.last() - 1, draft.old, Mistake::VotesForAnyLog),
+        (draft.last() + 2, draft.old - 1, StudentMistake::PrefersLength),
+        (draft.last() - 1, draft.old + 1, StudentMistake::PrefersLength),
+        (draft.last() - 1, draft.old, StudentMistake::VotesForAnyLog),
     ]);
     draft.gets_request(draft.term() + 1, index, term);
-    draft.ask(Aspect::Reply, 3, &[mistake])
+    draft.ask(AskedAspect::Reply, 3, &[mistake])
 }
 
-fn previous_entry(mut draft: Draft<'_>) -> Exercise {
+fn previous_entry(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let (term, previous_term, step, mistake) = draft.random.one_of(&[
-        (draft.term(), draft.old + 1, 2, Mistake::SkipsCheck),
-        (draft.term() + 1, draft.old - 1, 2, Mistake::SkipsCheck),
-        (draft.term() - 1, draft.old, 1, Mistake::ObeysOldTerm),
+        (draft.term(), draft.old + 1, 2, StudentMistake::SkipsCheck),
+        (draft.term() + 1, draft.old - 1, 2, StudentMistake::SkipsCheck),
+        (draft.term() - 1, draft.old, 1, StudentMistake::ObeysOldTerm),
     ]);
     let entries = vec![term; draft.random.one_of(&[0, 1])];
     draft.gets_entries(term, (draft.last(), previous_term), &entries);
-    draft.ask(Aspect::Reply, step, &[mistake])
+    draft.ask(AskedAspect::Reply, step, &[mistake])
 }
 
-fn conflict(mut draft: Draft<'_>) -> Exercise {
+fn conflict(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let term = draft.random.one_of(&[draft.old + 1, draft.term()]);
     draft.gets_entries(draft.term(), (draft.shared, 1), &[term]);
-    draft.ask(Aspect::Log, 3, &[Mistake::KeepsTail, Mistake::AppendsAtEnd])
+    draft.ask(
+        AskedAspect::Log,
+        3,
+        &[StudentMistake::KeepsTail, StudentMistake::AppendsAtEnd],
+    )
 }
 
-fn late_entries(mut draft: Draft<'_>) -> Exercise {
+fn late_entries(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.case.state.term = draft.old;
     draft.case.state.vote = Some(draft.from);
     draft.gets_entries(draft.old, (draft.shared, 1), &[draft.old]);
-    draft.ask(Aspect::Log, 3, &[Mistake::AlwaysTruncates, Mistake::AppendsAtEnd])
+    draft.ask(
+        AskedAspect::Log,
+        3,
+        &[StudentMistake::AlwaysTruncates, StudentMistake::AppendsAtEnd],
+    )
 }
 
-fn learned_commit(mut draft: Draft<'_>) -> Exercise {
+fn learned_commit(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let commit = draft.last() + draft.random.below(2);
-    let heartbeat = Append {
+    let heartbeat = DrillAppendEntries {
         previous: draft.shared + 1,
         previous_term: draft.old,
         entries: Vec::new(),
         commit,
     };
-    draft.gets(draft.term(), Body::AppendEntries(heartbeat));
-    let waits = Mistake::Waits(
+    draft.gets(draft.term(), DrillMessageBody::AppendEntries(heartbeat));
+    let waits = StudentMistake::Waits(
         "A heartbeat takes all five steps, too. Otherwise you would never apply the last write.",
     );
-    draft.ask(Aspect::Commit, 5, &[Mistake::CommitsUnchecked, waits])
+    draft.ask(AskedAspect::Commit, 5, &[StudentMistake::CommitsUnchecked, waits])
 }
 
-fn timer(mut draft: Draft<'_>) -> Exercise {
+fn timer(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     match draft.random.below(3) {
         0 => {
             draft.gets_request(draft.term(), draft.shared, 1);
-            draft.ask(Aspect::Timer, 3, &[Mistake::RestartsAtRefusal])
+            draft.ask(AskedAspect::Timer, 3, &[StudentMistake::RestartsAtRefusal])
         }
         1 => {
             draft.gets_entries(draft.old, (draft.last(), draft.old), &[]);
-            draft.ask(Aspect::Timer, 1, &[Mistake::ObeysOldTerm])
+            draft.ask(AskedAspect::Timer, 1, &[StudentMistake::ObeysOldTerm])
         }
         _ => {
             draft.gets_entries(draft.term(), (draft.last() + 1, draft.term()), &[]);
-            draft.ask(Aspect::Timer, 1, &[Mistake::SleepsAtMismatch])
+            draft.ask(AskedAspect::Timer, 1, &[StudentMistake::SleepsAtMismatch])
         }
     }
 }
 
-fn rival(mut draft: Draft<'_>) -> Exercise {
+fn rival(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.campaigns();
     if draft.random.one_in(3) {
-        let waits = Mistake::Waits("The votes of this term may all be given. Only a new term has new ones.");
-        return draft.ask(Aspect::Standing, 1, &[waits]);
+        let waits =
+            StudentMistake::Waits("The votes of this term may all be given. Only a new term has new ones.");
+        return draft.ask(AskedAspect::Standing, 1, &[waits]);
     }
     draft.gets_entries(draft.term(), (draft.last(), draft.old), &[]);
-    let waits = Mistake::Waits(
+    let waits = StudentMistake::Waits(
         "Only a leader sends AppendEntries. Your term has its winner, so you can't win it any more.",
     );
-    draft.ask(Aspect::Standing, 1, &[Mistake::ClearsVote, waits])
+    draft.ask(AskedAspect::Standing, 1, &[StudentMistake::ClearsVote, waits])
 }
 
-fn tally(mut draft: Draft<'_>) -> Exercise {
+fn tally(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.campaigns();
-    let waits =
-        Mistake::Waits("A majority is enough, and your own vote counts. The other servers may be down.");
+    let waits = StudentMistake::Waits(
+        "A majority is enough, and your own vote counts. The other servers may be down.",
+    );
     let (from, earlier, step, mistake) = draft.random.one_of(&[
-        (draft.from, 1, 1, Mistake::ObeysOldTerm),
-        (draft.third, 0, 2, Mistake::CountsTwice),
+        (draft.from, 1, 1, StudentMistake::ObeysOldTerm),
+        (draft.third, 0, 2, StudentMistake::CountsTwice),
         (draft.from, 0, 3, waits),
     ]);
     draft.from = from;
-    draft.gets(draft.term() - earlier, Body::VoteReply { is_granted: true });
-    draft.ask(Aspect::Standing, step, &[mistake])
+    draft.gets(
+        draft.term() - earlier,
+        DrillMessageBody::VoteReply { is_granted: true },
+    );
+    draft.ask(AskedAspect::Standing, step, &[mistake])
 }
 
-fn next_index(mut draft: Draft<'_>) -> Exercise {
+fn next_index(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.leads();
     let is_success = draft.random.one_in(2);
     draft.gets_reply(draft.term(), is_success, 2);
     // The paper allows larger steps back, so no wrong choice has a lower `nextIndex` after a refusal.
-    let waits = Mistake::Waits("If nextIndex stayed, you would send the same request for ever.");
-    draft.ask(Aspect::Progress, 2, &[Mistake::MatchesWholeLog, waits])
+    let waits = StudentMistake::Waits("If nextIndex stayed, you would send the same request for ever.");
+    draft.ask(
+        AskedAspect::Progress,
+        2,
+        &[StudentMistake::MatchesWholeLog, waits],
+    )
 }
 
-fn other_term(mut draft: Draft<'_>) -> Exercise {
+fn other_term(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.leads();
     if draft.random.one_in(3) {
         draft.gets_reply(draft.term() + 1, false, 2);
-        return draft.ask(Aspect::Standing, 1, &[Mistake::KeepsTerm, Mistake::KeepsOldVote]);
+        return draft.ask(
+            AskedAspect::Standing,
+            1,
+            &[StudentMistake::KeepsTerm, StudentMistake::KeepsOldVote],
+        );
     }
     draft.gets_reply(draft.old, true, 2);
-    draft.ask(Aspect::Progress, 1, &[Mistake::TrustsOldReply])
+    draft.ask(AskedAspect::Progress, 1, &[StudentMistake::TrustsOldReply])
 }
 
-fn copies(mut draft: Draft<'_>) -> Exercise {
+fn copies(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.leads();
     let count = draft.random.one_of(&[2, 2, 2, 2, 2, 3]);
     draft.gets_reply(draft.term(), true, count);
-    let waits = Mistake::Waits(
+    let waits = StudentMistake::Waits(
         "With your own copy, a majority has an entry of your term. That commits all entries before it, too.",
     );
     draft.ask(
-        Aspect::Commit,
+        AskedAspect::Commit,
         4,
-        &[Mistake::CommitsOldEntry, Mistake::MatchesWholeLog, waits],
+        &[
+            StudentMistake::CommitsOldEntry,
+            StudentMistake::MatchesWholeLog,
+            waits,
+        ],
     )
 }

@@ -3,10 +3,10 @@
 use raft_consensus::__private::{AnyRule, Pitfall};
 use raft_consensus::{Rule, RuleSet};
 
-use super::case::{Body, Case, Outcome, Role};
+use super::case::{DrillCase, DrillMessageBody, DrillOutcome, DrillRole};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Mistake {
+pub(super) enum StudentMistake {
     // The core can make these itself.
     VotesTwice,
     VotesForAnyLog,
@@ -44,7 +44,7 @@ pub(super) enum Mistake {
     LeadsEarly,
 }
 
-impl Mistake {
+impl StudentMistake {
     /// Returns the rule without which the core makes this mistake. Its story shows the harm.
     pub(super) fn rule(self) -> Option<AnyRule> {
         Some(match self {
@@ -137,7 +137,7 @@ impl Mistake {
     }
 
     /// Returns the outcome with this mistake, or `None` if it does not concern the case.
-    pub(super) fn outcome(self, case: &Case) -> Option<Outcome> {
+    pub(super) fn outcome(self, case: &DrillCase) -> Option<DrillOutcome> {
         if let Some(rule) = self.rule() {
             return Some(case.outcome_with(rule.removed_from(RuleSet::sound())));
         }
@@ -156,15 +156,17 @@ impl Mistake {
                 wrong.reply = wrong.reply.map(|_| false);
             }
             (Self::Refuses(_), _) => wrong.reply = Some(false),
-            (Self::GivesUp, _) => wrong.state.role = Role::Follower,
-            (Self::CommitsWhatMatches, Body::AppendEntries(request)) => wrong.state.commit = request.last(),
-            (Self::LeadsEarly, _) => wrong.state.role = Role::Leader,
-            (Self::IgnoresRefusal, Body::AppendReply { is_success, .. }) => {
+            (Self::GivesUp, _) => wrong.state.role = DrillRole::Follower,
+            (Self::CommitsWhatMatches, DrillMessageBody::AppendEntries(request)) => {
+                wrong.state.commit = request.last()
+            }
+            (Self::LeadsEarly, _) => wrong.state.role = DrillRole::Leader,
+            (Self::IgnoresRefusal, DrillMessageBody::AppendReply { is_success, .. }) => {
                 *is_success = true;
                 wrong = misread.outcome();
             }
             (Self::SleepsAtMismatch | Self::KeepsTimer(_), _) => wrong.restarts_timer = Some(false),
-            (Self::AppendsAtEnd, Body::AppendEntries(request)) => {
+            (Self::AppendsAtEnd, DrillMessageBody::AppendEntries(request)) => {
                 wrong.state.log = [&before.log[..], &request.entries].concat();
             }
             (Self::KeepsTail, _) => wrong.state.log.extend(before.log.get(wrong.state.log.len()..)?),
@@ -172,7 +174,7 @@ impl Mistake {
                 message.from = case.others().find(|id| !before.votes.contains(id))?;
                 wrong = misread.outcome();
             }
-            (Self::MatchesWholeLog, Body::AppendReply { previous, count, .. }) => {
+            (Self::MatchesWholeLog, DrillMessageBody::AppendReply { previous, count, .. }) => {
                 *count = before.last() - *previous;
                 wrong = misread.outcome();
             }

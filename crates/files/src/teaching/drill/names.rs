@@ -1,17 +1,17 @@
 //! The servers of a typed case, which can have a lecturer's own names.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::{Names, is_name};
+use raft_simulator::__private::{ServerNames, is_name};
 use raft_simulator::playground::NODES_MAX;
 
-use crate::language::board::number_in;
+use crate::language::typed_logs::number_in;
 
 /// Returns the names of all servers, as far as they follow from those that a case mentions.
 ///
 /// `P1`, `S0` and `(b)` belong to a series, which also names the servers that are not mentioned.
-pub(super) fn of(mentioned: &[&str]) -> Names {
+pub(super) fn of(mentioned: &[&str]) -> ServerNames {
     if mentioned.iter().all(|name| usual(name).is_some()) {
-        return Names::default();
+        return ServerNames::default();
     }
 
     let mut names = numbered(mentioned)
@@ -32,7 +32,7 @@ pub(super) fn of(mentioned: &[&str]) -> Names {
 }
 
 /// Returns the server with a name.
-pub(super) fn find(names: &Names, name: &str) -> Option<NodeId> {
+pub(super) fn find(names: &ServerNames, name: &str) -> Option<NodeId> {
     if names.is_empty() {
         usual(name)
     } else {

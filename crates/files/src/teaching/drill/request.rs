@@ -6,38 +6,38 @@ use raft_consensus::{RuleSet, types};
 use raft_simulator::playground::node_names;
 use serde::Serialize;
 
-use super::card::{Card, body_card};
-use super::case::{Append, Body, Case};
+use super::card::{DrillCard, body_card};
+use super::case::{DrillAppendEntries, DrillCase, DrillMessageBody};
 
 /// A request, and all servers that get it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Request {
+pub struct DrillRequest {
     to: Vec<NodeId>,
     term: u64,
     #[serde(flatten)]
-    body: Body,
+    body: DrillMessageBody,
 }
 
-impl Request {
+impl DrillRequest {
     /// Returns it with the names of Figure 2.
-    pub fn card(&self) -> Card {
+    pub fn card(&self) -> DrillCard {
         body_card(&self.body, self.term, &format!("to {}", node_names(&self.to)))
     }
 }
 
-impl Case {
+impl DrillCase {
     /// Returns the requests that a correct server sends at once.
-    pub fn requests(&self) -> Vec<Request> {
+    pub fn requests(&self) -> Vec<DrillRequest> {
         let (_, output) = self.handled_with(RuleSet::sound());
 
-        let mut requests: Vec<Request> = Vec::new();
+        let mut requests: Vec<DrillRequest> = Vec::new();
         for envelope in output.messages.iter().map(peek_held_value) {
-            let Some(body) = Body::of_request(&envelope.message) else {
+            let Some(body) = DrillMessageBody::of_request(&envelope.message) else {
                 continue;
             };
             match requests.iter_mut().find(|known| known.body == body) {
                 Some(known) => known.to.push(envelope.to),
-                None => requests.push(Request {
+                None => requests.push(DrillRequest {
                     to: vec![envelope.to],
                     term: envelope.term.number(),
                     body,
@@ -48,7 +48,7 @@ impl Case {
     }
 }
 
-impl Body {
+impl DrillMessageBody {
     /// Returns `None` for anything but the two requests of Figure 2.
     pub(super) fn of_request(message: &types::Message) -> Option<Self> {
         match message {
@@ -56,7 +56,7 @@ impl Body {
                 last_index: request.last.index.number(),
                 last_term: request.last.term.number(),
             }),
-            types::Message::AppendEntries(request) => Some(Self::AppendEntries(Append {
+            types::Message::AppendEntries(request) => Some(Self::AppendEntries(DrillAppendEntries {
                 previous: request.previous.index.number(),
                 previous_term: request.previous.term.number(),
                 entries: request

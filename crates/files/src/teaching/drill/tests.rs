@@ -2,50 +2,54 @@ use std::collections::BTreeMap;
 
 use raft_simulator::fuzz::Random;
 
-use super::card::Shown;
-use super::case::{Body, Case, Follower, Message, Outcome, Role, State};
-use super::exercise::Exercise;
-use super::kind::Kind;
+use super::card::CardValue;
+use super::case::{
+    DrillCase, DrillFollower, DrillMessage, DrillMessageBody, DrillOutcome, DrillRole, DrillServerState,
+};
+use super::exercise::DrillExercise;
+use super::kind::ExerciseKind;
 
 /// Figure 2, written from the paper. It uses neither the core nor the steps of the drill.
-fn model(case: &Case) -> Outcome {
+fn model(case: &DrillCase) -> DrillOutcome {
     let mut state = case.state.clone();
     let (reply, restarts) = if let Some(message) = &case.message {
         receive(case, &mut state, message)
     } else {
         state.term += 1;
-        state.role = Role::Candidate;
+        state.role = DrillRole::Candidate;
         state.vote = Some(case.id);
         state.votes = [case.id].into();
         (None, true)
     };
 
-    if state.role != Role::Candidate {
+    if state.role != DrillRole::Candidate {
         state.votes.clear();
     }
-    if state.role != Role::Leader {
+    if state.role != DrillRole::Leader {
         state.followers.clear();
     }
-    Outcome {
+    DrillOutcome {
         reply,
         restarts_timer: Some(restarts),
         state,
     }
 }
 
-fn receive(case: &Case, state: &mut State, message: &Message) -> (Option<bool>, bool) {
+fn receive(case: &DrillCase, state: &mut DrillServerState, message: &DrillMessage) -> (Option<bool>, bool) {
     if message.term > state.term {
         state.term = message.term;
         state.vote = None;
-        state.role = Role::Follower;
+        state.role = DrillRole::Follower;
     }
     let is_majority = |count: usize| 2 * count as u64 > case.servers;
     match message.body {
-        Body::RequestVote { .. } | Body::AppendEntries(_) if message.term < state.term => {
+        DrillMessageBody::RequestVote { .. } | DrillMessageBody::AppendEntries(_)
+            if message.term < state.term =>
+        {
             return (Some(false), false);
         }
         _ if message.term < state.term => {}
-        Body::RequestVote {
+        DrillMessageBody::RequestVote {
             last_index,
             last_term,
         } => {
@@ -54,8 +58,8 @@ fn receive(case: &Case, state: &mut State, message: &Message) -> (Option<bool>, 
             state.vote = state.vote.or(grants.then_some(message.from));
             return (Some(grants), grants);
         }
-        Body::AppendEntries(ref request) => {
-            state.role = Role::Follower;
+        DrillMessageBody::AppendEntries(ref request) => {
+            state.role = DrillRole::Follower;
             if state.term_at(request.previous) != Some(request.previous_term) {
                 return (Some(false), true);
             }
@@ -68,22 +72,22 @@ fn receive(case: &Case, state: &mut State, message: &Message) -> (Option<bool>, 
             state.commit = state.commit.max(request.commit.min(request.last()));
             return (Some(true), true);
         }
-        Body::VoteReply { is_granted: true } if state.role == Role::Candidate => {
+        DrillMessageBody::VoteReply { is_granted: true } if state.role == DrillRole::Candidate => {
             state.votes.insert(message.from);
             if is_majority(state.votes.len()) {
-                let initial = Follower {
+                let initial = DrillFollower {
                     next: state.last() + 1,
                     matched: 0,
                 };
-                state.role = Role::Leader;
+                state.role = DrillRole::Leader;
                 state.followers = case.others().map(|id| (id, initial)).collect();
             }
         }
-        Body::AppendReply {
+        DrillMessageBody::AppendReply {
             is_success,
             previous,
             count,
-        } if state.role == Role::Leader => {
+        } if state.role == DrillRole::Leader => {
             let follower = state.followers.get_mut(&message.from).unwrap();
             if is_success && previous + count >= follower.matched {
                 follower.matched = previous + count;
@@ -106,19 +110,23 @@ fn receive(case: &Case, state: &mut State, message: &Message) -> (Option<bool>, 
 #[test]
 fn a_model_of_figure_2_agrees_with_ten_thousand_keys() {
     // If these change, printed keys no longer fit their questions.
-    insta::assert_snapshot!(checked_digest(Kind::trap));
-    insta::assert_snapshot!("generator_4", checked_digest(Kind::exercise));
+    insta::assert_snapshot!(checked_digest(ExerciseKind::trap));
+    insta::assert_snapshot!("generator_4", checked_digest(ExerciseKind::exercise));
 }
 
-fn checked_digest(draw: fn(Kind, &mut Random) -> Exercise) -> u128 {
+fn checked_digest(draw: fn(ExerciseKind, &mut Random) -> DrillExercise) -> u128 {
     let mut asked = Vec::new();
-    for (seed, kind) in (0..840).flat_map(|seed| Kind::all().map(move |kind| (seed, kind))) {
+    for (seed, kind) in (0..840).flat_map(|seed| ExerciseKind::all().map(move |kind| (seed, kind))) {
         let exercise = draw(kind, &mut Random::new(seed, kind.0 as u64));
         let case = &exercise.case;
         let expected = exercise.aspect.of(case, &model(case)).unwrap();
-        for offer in &exercise.offers {
-            assert_eq!(offer.value == expected, offer.mistake.is_none(), "{exercise:#?}");
-            asked.push(offer.value.to_string());
+        for choice in &exercise.choices {
+            assert_eq!(
+                choice.value == expected,
+                choice.mistake.is_none(),
+                "{exercise:#?}"
+            );
+            asked.push(choice.value.to_string());
         }
         assert_eq!(case.obstacle(), None, "{case:?}");
         assert_eq!(
@@ -134,16 +142,16 @@ fn checked_digest(draw: fn(Kind, &mut Random) -> Exercise) -> u128 {
 /// Returns the points of the best rule that knows the number of the question and its choices, but not its case.
 /// It learns from 300 drills, and takes 300 others. The second number is for guessing.
 fn points_without_the_case(
-    draw: fn(Kind, &mut Random) -> Exercise,
-    sees: fn(&Exercise) -> Vec<String>,
+    draw: fn(ExerciseKind, &mut Random) -> DrillExercise,
+    sees: fn(&DrillExercise) -> Vec<String>,
 ) -> [f64; 2] {
     let mut tallies: BTreeMap<(usize, String), [u32; 2]> = BTreeMap::new();
     let mut points = [0.0; 2];
-    for (seed, kind) in (0..600).flat_map(|seed| Kind::all().map(move |kind| (seed, kind))) {
+    for (seed, kind) in (0..600).flat_map(|seed| ExerciseKind::all().map(move |kind| (seed, kind))) {
         let exercise = draw(kind, &mut Random::new(seed, kind.0 as u64));
-        let offers = sees(&exercise).into_iter().zip(&exercise.offers);
-        let offers: Vec<_> = offers
-            .map(|(look, offer)| ((kind.0, look), offer.mistake.is_none()))
+        let choices = sees(&exercise).into_iter().zip(&exercise.choices);
+        let offers: Vec<_> = choices
+            .map(|(look, choice)| ((kind.0, look), choice.mistake.is_none()))
             .collect();
         if seed < 300 {
             for (look, is_right) in offers {
@@ -166,14 +174,14 @@ fn points_without_the_case(
 
 #[test]
 fn no_rule_that_ignores_the_case_earns_much_more_than_guessing() {
-    fn texts(exercise: &Exercise) -> Vec<String> {
+    fn texts(exercise: &DrillExercise) -> Vec<String> {
         exercise
-            .offers
+            .choices
             .iter()
-            .map(|offer| offer.value.to_string())
+            .map(|choice| choice.value.to_string())
             .collect()
     }
-    fn ranks(exercise: &Exercise) -> Vec<String> {
+    fn ranks(exercise: &DrillExercise) -> Vec<String> {
         let all = texts(exercise);
         let rank = |own: &String| {
             all.iter()
@@ -182,9 +190,9 @@ fn no_rule_that_ignores_the_case_earns_much_more_than_guessing() {
         };
         all.iter().map(|own| rank(own).to_string()).collect()
     }
-    let rules: [fn(&Exercise) -> Vec<String>; 3] = [
+    let rules: [fn(&DrillExercise) -> Vec<String>; 3] = [
         |exercise| {
-            (0..exercise.offers.len())
+            (0..exercise.choices.len())
                 .map(|place| place.to_string())
                 .collect()
         },
@@ -198,11 +206,11 @@ fn no_rule_that_ignores_the_case_earns_much_more_than_guessing() {
     ];
 
     for sees in rules {
-        let [learnt, guessed] = points_without_the_case(Kind::exercise, sees);
+        let [learnt, guessed] = points_without_the_case(ExerciseKind::exercise, sees);
         println!("{learnt:.1} points, and {guessed:.1} by guessing");
         assert!(learnt < guessed + 1.5);
     }
-    let [learnt, guessed] = points_without_the_case(Kind::trap, ranks);
+    let [learnt, guessed] = points_without_the_case(ExerciseKind::trap, ranks);
     assert!(
         learnt > guessed + 3.0,
         "the rules must be good enough to beat generator 3"
@@ -211,13 +219,13 @@ fn no_rule_that_ignores_the_case_earns_much_more_than_guessing() {
 
 #[test]
 fn logs_grow_and_requests_succeed_in_the_drill() {
-    let drawn =
-        (0..20).flat_map(|seed| Kind::all().map(move |kind| kind.exercise(&mut Random::new(seed, 0))));
+    let drawn = (0..20)
+        .flat_map(|seed| ExerciseKind::all().map(move |kind| kind.exercise(&mut Random::new(seed, 0))));
     let (mut grows, mut succeeds) = (0, 0);
-    for Exercise { case, offers, .. } in drawn {
-        let right = offers.iter().find(|offer| offer.mistake.is_none()).unwrap();
+    for DrillExercise { case, choices, .. } in drawn {
+        let right = choices.iter().find(|choice| choice.mistake.is_none()).unwrap();
         grows += usize::from(
-            matches!(&right.value, Shown::Entries { terms, .. } if terms.len() > case.state.log.len()),
+            matches!(&right.value, CardValue::Entries { terms, .. } if terms.len() > case.state.log.len()),
         );
         succeeds += usize::from(right.value.to_string().ends_with("success true"));
     }
@@ -257,7 +265,7 @@ fn any_typed_case_is_refused_or_gets_the_answer_of_the_model() {
             };
             text.chars().map(digit).collect::<String>()
         });
-        let Ok((case, _)) = Case::parse(&texts[0], &texts[1]) else {
+        let Ok((case, _)) = DrillCase::parse(&texts[0], &texts[1]) else {
             continue;
         };
         answered += 1;

@@ -65,13 +65,13 @@ const NUMBERS: [&str; 21] = [
 
 /// A word in lower case, or a number in digits.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Word {
+struct AnswerWord {
     text: String,
     /// True if punctuation after this word ends a clause.
     ends_clause: bool,
 }
 
-impl Word {
+impl AnswerWord {
     fn is_number(&self) -> bool {
         self.text.starts_with(|first: char| first.is_ascii_digit())
     }
@@ -181,9 +181,10 @@ pub(super) fn number_in(answer: &str, is_maximum: bool) -> Option<String> {
             .fold(answer.to_owned(), |text, (sign, word)| text.replace(sign, word)),
     );
     let (bounds, others) = if is_maximum { (MOST, LEAST) } else { (LEAST, MOST) };
-    let place = words.iter().position(Word::is_number)?;
-    let is_filler = |word: &Word| FILLERS.contains(&&*word.text) || bounds.contains(&&*word.text);
-    let changes = |word: &Word| others.contains(&&*word.text) || ["not", "than", "t"].contains(&&*word.text);
+    let place = words.iter().position(AnswerWord::is_number)?;
+    let is_filler = |word: &AnswerWord| FILLERS.contains(&&*word.text) || bounds.contains(&&*word.text);
+    let changes =
+        |word: &AnswerWord| others.contains(&&*word.text) || ["not", "than", "t"].contains(&&*word.text);
     let is_plain = words[..place].iter().all(is_filler) && !first_clause(&words[place..]).iter().any(changes);
     // The words after `because` or `including` explain the number.
     let mut claim = words
@@ -198,13 +199,13 @@ pub(super) fn number_in(answer: &str, is_maximum: bool) -> Option<String> {
 }
 
 /// Returns true if another number follows the first one as an alternative: `3, 4, 5` or `3 to 5`.
-fn lists_numbers(words: &[Word]) -> bool {
-    let Some(place) = words.iter().position(Word::is_number) else {
+fn lists_numbers(words: &[AnswerWord]) -> bool {
+    let Some(place) = words.iter().position(AnswerWord::is_number) else {
         return false;
     };
     let (first, rest) = (&words[place], &words[place + 1..]);
-    let is_other = |word: &Word| word.is_number() && word.text != first.text;
-    let is_joint = |word: &Word| ["or", "to", "and", "maybe", "perhaps"].contains(&&*word.text);
+    let is_other = |word: &AnswerWord| word.is_number() && word.text != first.text;
+    let is_joint = |word: &AnswerWord| ["or", "to", "and", "maybe", "perhaps"].contains(&&*word.text);
     let clause = first_clause(rest);
     // After `3.`, a sentence can begin with a number.
     let is_next =
@@ -220,7 +221,7 @@ fn lists_numbers(words: &[Word]) -> bool {
             .any(|pair| is_joint(&pair[0]) && is_other(&pair[1]))
 }
 
-fn first_clause(words: &[Word]) -> &[Word] {
+fn first_clause(words: &[AnswerWord]) -> &[AnswerWord] {
     words
         .split_inclusive(|word| word.ends_clause)
         .next()
@@ -228,7 +229,7 @@ fn first_clause(words: &[Word]) -> &[Word] {
 }
 
 /// Joins words, so that `Pre-Vote` and `PreVote` are equal. Numbers stay separate.
-fn joined(words: &[Word]) -> String {
+fn joined(words: &[AnswerWord]) -> String {
     let mut text = String::new();
     for word in words {
         if word.is_number() && text.ends_with(|last: char| last.is_ascii_digit()) {
@@ -239,9 +240,9 @@ fn joined(words: &[Word]) -> String {
     text
 }
 
-fn words(text: &str) -> Vec<Word> {
+fn words(text: &str) -> Vec<AnswerWord> {
     let text: Vec<char> = text.to_lowercase().chars().collect();
-    let mut words: Vec<Word> = Vec::new();
+    let mut words: Vec<AnswerWord> = Vec::new();
     let mut is_inside = false;
     for (place, letter) in text.iter().enumerate() {
         let is_digit = |place: Option<usize>| {
@@ -255,7 +256,7 @@ fn words(text: &str) -> Vec<Word> {
             Some(word) if is_inside && letter.is_alphanumeric() => word.text.push(*letter),
             _ if letter.is_alphanumeric() => {
                 is_inside = true;
-                words.push(Word {
+                words.push(AnswerWord {
                     text: letter.to_string(),
                     ends_clause: false,
                 });

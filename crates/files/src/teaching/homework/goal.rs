@@ -2,12 +2,12 @@
 
 use std::fmt;
 
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 use serde::de::value::StrDeserializer;
 use serde::de::{Error as _, value};
 use serde::{Deserialize, Deserializer};
 
-use super::score::Score;
+use super::score::PointScore;
 use crate::language::condition::condition_with_names;
 use crate::lesson::{Condition, ConditionError, text_or_fields};
 use crate::save::scalar::neutralised;
@@ -56,12 +56,12 @@ impl Aim {
 /// Shows the author's description, or the condition if the description is empty.
 impl fmt::Display for Goal {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&goal_with_names(self, Names::usual()))
+        formatter.write_str(&goal_with_names(self, ServerNames::usual()))
     }
 }
 
 /// Returns the author's description. If that is empty, returns the condition with these names for its servers.
-pub fn goal_with_names(goal: &Goal, names: &Names) -> String {
+pub fn goal_with_names(goal: &Goal, names: &ServerNames) -> String {
     if !goal.text.is_empty() {
         return goal.text.clone();
     }
@@ -87,7 +87,7 @@ struct GoalFile {
     #[serde(default)]
     end: Option<StartCondition>,
     #[serde(default)]
-    points: Option<Score>,
+    points: Option<PointScore>,
 }
 
 /// A goal before the names of the servers are known.
@@ -136,7 +136,7 @@ impl<'de> Deserialize<'de> for WrittenGoal {
                 text: neutralised(&file.text),
                 aim,
                 condition,
-                points: file.points.map_or(1, Score::rounded_up),
+                points: file.points.map_or(1, PointScore::rounded_up),
             })
         };
 

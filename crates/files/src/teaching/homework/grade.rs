@@ -6,7 +6,7 @@ use raft_simulator::playground::{Command, HostKind, ImageError, TimedCommand, Wo
 
 use super::{Aim, Task, plain_name};
 use crate::lesson::Watch;
-use crate::player::{Player, Step, Stop};
+use crate::player::{CommandPlayer, PlayerStep, StopReason};
 use crate::save::Fingerprint;
 use crate::save::scalar::neutralised;
 use crate::save::script::Script;
@@ -122,7 +122,7 @@ pub fn grade_while(
     let start = world.now();
     let latest = start.after(task.time);
     let end = script.until.map_or(latest, |until| until.clamp(start, latest));
-    let mut play = Play {
+    let mut run = GradingRun {
         task,
         watches: task
             .goals
@@ -136,13 +136,16 @@ pub fn grade_while(
         is_over: false,
     };
 
-    play.look(&mut world);
-    play.execute(&mut world, &script.commands, start, end);
-    play.follow(&mut world, Player::to(end, script.after.unwrap_or(u32::MAX)));
+    run.look(&mut world);
+    run.execute(&mut world, &script.commands, start, end);
+    run.follow(
+        &mut world,
+        CommandPlayer::to(end, script.after.unwrap_or(u32::MAX)),
+    );
     let reached = Fingerprint::of(&world.snapshot());
 
     // If the task has forbidden a part of the run, that explains any difference.
-    let is_whole = !play.is_over
+    let is_whole = !run.is_over
         && script.until.is_none_or(|until| until == end)
         && script.commands.len() <= task.most
         && script
@@ -151,9 +154,9 @@ pub fn grade_while(
             .all(|timed| task.permits(&timed.command).is_ok());
     let unrepeatable = difference(task, script, reached).filter(|_| is_whole);
 
-    play.follow(&mut world, Player::through(end));
-    play.look(&mut world);
-    Ok(play.judge(script, end, unrepeatable, world.trace_hash()))
+    run.follow(&mut world, CommandPlayer::through(end));
+    run.look(&mut world);
+    Ok(run.judge(script, end, unrepeatable, world.trace_hash()))
 }
 
 /// Says why a run that has reached this state may differ from the recorded one.
@@ -253,7 +256,7 @@ impl GoalProgress {
 }
 
 /// State of a running script.
-struct Play<'a> {
+struct GradingRun<'a> {
     task: &'a Task,
     watches: Vec<GoalProgress>,
     done: Vec<TimedCommand>,
@@ -267,7 +270,7 @@ struct Play<'a> {
 /// Number of events between two calls of `goes_on`.
 const EVENTS_AT_ONCE: usize = 100;
 
-impl Play<'_> {
+impl GradingRun<'_> {
     fn execute(
         &mut self,
         world: &mut World<KeyValue>,
@@ -287,13 +290,16 @@ impl Play<'_> {
             } else {
                 self.task.permits(&timed.command).err()
             };
-            let problem = problem.or_else(|| match self.follow(world, Player::giving([timed.clone()])) {
-                Stop::Refused(_, error) => {
-                    Some(self.task.variant.labels.shown_names().apply(&error.to_string()))
-                }
-                Stop::Interrupted => Some("the run was stopped before".to_owned()),
-                Stop::Goal | Stop::Limit | Stop::Violation => None,
-            });
+            let problem =
+                problem.or_else(
+                    || match self.follow(world, CommandPlayer::giving([timed.clone()])) {
+                        StopReason::Refused(_, error) => {
+                            Some(self.task.variant.labels.shown_names().apply(&error.to_string()))
+                        }
+                        StopReason::Interrupted => Some("the run was stopped before".to_owned()),
+                        StopReason::Goal | StopReason::Limit | StopReason::Violation => None,
+                    },
+                );
             if let Some(problem) = problem {
                 let fault = format!("the command at {at} was ignored: {problem}");
                 self.faults.push(fault);
@@ -302,15 +308,15 @@ impl Play<'_> {
     }
 
     /// Plays on, and checks the goals after each step.
-    fn follow(&mut self, world: &mut World<KeyValue>, mut player: Player) -> Stop {
+    fn follow(&mut self, world: &mut World<KeyValue>, mut player: CommandPlayer) -> StopReason {
         if self.is_over {
-            return Stop::Interrupted;
+            return StopReason::Interrupted;
         }
 
         player.play_while(world, |world, step| {
             match step {
-                Step::Command(timed) => self.done.push(timed.clone()),
-                Step::Event => self.count_event(world.now()),
+                PlayerStep::Command(timed) => self.done.push(timed.clone()),
+                PlayerStep::Event => self.count_event(world.now()),
             }
             self.look(world);
             !self.is_over
@@ -334,15 +340,15 @@ impl Play<'_> {
 
     fn look(&mut self, world: &mut World<KeyValue>) {
         world.drain_records();
-        let snapshot = world.snapshot();
+        let cluster = world.snapshot();
         for seen in &mut self.watches {
-            seen.holds = seen.watch.is_met(&snapshot, &self.done);
+            seen.holds = seen.watch.is_met(&cluster, &self.done);
             let first = if seen.holds {
                 &mut seen.first_met
             } else {
                 &mut seen.first_failed
             };
-            first.get_or_insert(snapshot.now);
+            first.get_or_insert(cluster.now);
         }
     }
 

@@ -1,23 +1,23 @@
 //! The commands that a task allows, and its answer to the others.
 
 use raft_consensus::Rule;
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::Command;
 
 use super::Task;
-use crate::language::{Recap, verb_called, verbs};
+use crate::language::{RunUnparser, verb_called, verbs};
 use crate::lesson::CommandKind;
 
 /// The commands of one typed line or one key. A task allows all of them, or none.
 #[derive(Clone, Copy, Debug)]
-pub struct Attempt<'a> {
+pub struct AttemptedCommands<'a> {
     /// The name of the typed command, or of the pressed key's command. `None` if it is unknown.
     pub verb: Option<&'a str>,
     /// The commands that it means now.
     pub commands: &'a [Command],
 }
 
-impl<'a> Attempt<'a> {
+impl<'a> AttemptedCommands<'a> {
     /// Returns a single command of unknown origin.
     pub const fn of(command: &'a Command) -> Self {
         Self {
@@ -44,8 +44,8 @@ impl<'a> Attempt<'a> {
             });
         }
 
-        let recap = Recap::new(Names::usual(), 0).with_links_of(&task.start.image);
-        let needed = recap.verb(forbidden);
+        let unparser = RunUnparser::new(ServerNames::usual(), 0).with_links_of(&task.start.image);
+        let needed = unparser.verb(forbidden);
         let typed = self.verb.unwrap_or(needed);
         // `heal all` can restart servers, and `restart` can thaw one. The list would contradict their names.
         let what = if verb_called(typed).is_some_and(|verb| task.permit.contains(&verb.kind)) {
@@ -75,7 +75,7 @@ impl Task {
     ///
     /// A sentence that says what is permitted.
     pub fn permits(&self, command: &Command) -> Result<(), String> {
-        Attempt::of(command).refusal(self).map_or(Ok(()), Err)
+        AttemptedCommands::of(command).refusal(self).map_or(Ok(()), Err)
     }
 
     fn allows(&self, command: &Command) -> bool {

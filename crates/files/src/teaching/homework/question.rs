@@ -3,7 +3,7 @@
 use serde::{Deserialize, Deserializer};
 
 use super::answer;
-use super::score::Score;
+use super::score::PointScore;
 use crate::lesson::text_or_fields;
 use crate::save::scalar::{List, neutralised};
 
@@ -128,7 +128,7 @@ struct QuestionFile {
     #[serde(default)]
     choices: List<String, 26>,
     #[serde(default)]
-    points: Option<Score>,
+    points: Option<PointScore>,
     #[serde(default)]
     number: Option<bool>,
     #[serde(default)]
@@ -142,7 +142,7 @@ impl QuestionFile {
             is_number: self.number.or(self.right.as_deref().map(answer::is_number)),
             right: self.right,
             choices: self.choices.iter().map(|choice| neutralised(choice)).collect(),
-            points: self.points.map_or(1, Score::rounded_up),
+            points: self.points.map_or(1, PointScore::rounded_up),
             is_maximum: self.maximum,
         };
         match &question.right {

@@ -3,21 +3,21 @@
 use raft_consensus::types::VirtualTime;
 use raft_server::machine::Inspect;
 
-use super::permit::Attempt;
+use super::permit::AttemptedCommands;
 use super::{Task, TaskText};
-use crate::language::{OrderError, TimedOrder};
+use crate::language::{StoredCommandError, TimedStoredCommand};
 use crate::rehearsal::Rehearsal;
 use crate::save::Save;
 
 /// A task that a script continues.
 #[derive(Clone, Debug)]
-pub struct Referee {
+pub struct TaskReferee {
     task: Task,
     /// The number of commands before the script.
     before: usize,
 }
 
-impl Referee {
+impl TaskReferee {
     /// For a script that begins at the start of a task.
     pub const fn new(task: Task) -> Self {
         Self { task, before: 0 }
@@ -37,7 +37,12 @@ impl Referee {
     }
 
     /// Returns why the task refuses a line at this time, after `given` commands of the script.
-    pub(crate) fn refusal(&self, attempt: Attempt<'_>, given: usize, at: VirtualTime) -> Option<String> {
+    pub(crate) fn refusal(
+        &self,
+        attempt: AttemptedCommands<'_>,
+        given: usize,
+        at: VirtualTime,
+    ) -> Option<String> {
         let Self { task, before } = self;
         let end = task.start.image.now.after(task.time);
 
@@ -57,27 +62,27 @@ impl Referee {
     pub fn check<M: Inspect + Default>(
         &self,
         mut rehearsal: Rehearsal<M>,
-        orders: &[TimedOrder],
-    ) -> Result<(), OrderError> {
+        orders: &[TimedStoredCommand],
+    ) -> Result<(), StoredCommandError> {
         let last_typed = orders.iter().rposition(|timed| timed.released().is_none());
         let mut given = 0;
 
-        for (place, TimedOrder { at, after, order }) in orders.iter().enumerate() {
+        for (place, TimedStoredCommand { at, after, stored }) in orders.iter().enumerate() {
             // Only the meaning of a typed line depends on the cluster.
             let is_played = Some(place) <= last_typed;
             if is_played {
                 rehearsal
                     .run_into(*at, *after)
-                    .map_err(|mishap| order.error(mishap))?;
+                    .map_err(|error| stored.error(error))?;
             }
 
-            let commands = rehearsal.meaning(order).unwrap_or_default();
-            let attempt = Attempt {
-                verb: order.verb(),
+            let commands = rehearsal.meaning(stored).unwrap_or_default();
+            let attempt = AttemptedCommands {
+                verb: stored.verb(),
                 commands: &commands,
             };
             if let Some(refusal) = self.refusal(attempt, given, *at) {
-                return Err(order.error(refusal));
+                return Err(stored.error(refusal));
             }
 
             given += commands.len();

@@ -13,14 +13,14 @@ use crate::save;
 
 /// A number of points, in hundredths, so that sums are exact.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Score(u32);
+pub struct PointScore(u32);
 
-/// A text that is no [`Score`].
+/// A text that is no [`PointScore`].
 #[derive(Debug, thiserror::Error)]
 #[error("points are a number from 0 to 65535 with up to two decimals, such as 2 or 0.5")]
 pub struct ScoreError;
 
-impl Score {
+impl PointScore {
     /// Returns a whole number of points.
     pub const fn whole(points: u32) -> Self {
         Self(points * 100)
@@ -36,20 +36,20 @@ impl Score {
     }
 }
 
-impl AddAssign for Score {
+impl AddAssign for PointScore {
     fn add_assign(&mut self, other: Self) {
         self.0 += other.0;
     }
 }
 
-impl fmt::Display for Score {
+impl fmt::Display for PointScore {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.number().fmt(formatter)
     }
 }
 
 /// Also reads a decimal comma, which spreadsheets write in many languages.
-impl FromStr for Score {
+impl FromStr for PointScore {
     type Err = ScoreError;
 
     fn from_str(text: &str) -> Result<Self, ScoreError> {
@@ -67,7 +67,7 @@ impl FromStr for Score {
 }
 
 /// Whole points are integers in JSON.
-impl Serialize for Score {
+impl Serialize for PointScore {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         if self.0.is_multiple_of(100) {
             serializer.serialize_u32(self.0 / 100)
@@ -77,7 +77,7 @@ impl Serialize for Score {
     }
 }
 
-impl<'de> Deserialize<'de> for Score {
+impl<'de> Deserialize<'de> for PointScore {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let number = ron::Value::deserialize(deserializer)?;
         let text = ron::to_string(&number).map_err(D::Error::custom)?;
@@ -88,35 +88,39 @@ impl<'de> Deserialize<'de> for Score {
 /// The exact points of a task. The fields of [`Task`] have only whole ones.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename = "Task")]
-pub struct Scale {
+pub struct GradingScale {
     /// The points of each goal.
     #[serde(deserialize_with = "scores")]
-    pub goals: Vec<Score>,
+    pub goals: Vec<PointScore>,
     /// The points of each question.
     #[serde(default, deserialize_with = "scores")]
-    pub questions: Vec<Score>,
+    pub questions: Vec<PointScore>,
 }
 
-impl Scale {
+impl GradingScale {
     /// Returns the scale of a task that was read from this text.
     pub fn of(task: &Task, text: &TaskText) -> Self {
         let read = |text| save::ron_options().from_str(&task.variant.fill(text)).ok();
         text.own_text().and_then(read).unwrap_or_else(|| Self {
-            goals: task.goals.iter().map(|it| Score::whole(it.points)).collect(),
-            questions: task.questions.iter().map(|it| Score::whole(it.points)).collect(),
+            goals: task.goals.iter().map(|it| PointScore::whole(it.points)).collect(),
+            questions: task
+                .questions
+                .iter()
+                .map(|it| PointScore::whole(it.points))
+                .collect(),
         })
     }
 }
 
 /// Reads only the points from a list of goals or questions.
-fn scores<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Score>, D::Error> {
+fn scores<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<PointScore>, D::Error> {
     #[derive(Deserialize)]
     struct Fields {
         #[serde(default)]
-        points: Option<Score>,
+        points: Option<PointScore>,
     }
 
-    struct Item(Option<Score>);
+    struct Item(Option<PointScore>);
 
     impl<'de> Deserialize<'de> for Item {
         fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -131,7 +135,7 @@ fn scores<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Score>, D::E
 
     let items = Vec::<Item>::deserialize(deserializer)?.into_iter();
     Ok(items
-        .map(|Item(points)| points.unwrap_or(Score::whole(1)))
+        .map(|Item(points)| points.unwrap_or(PointScore::whole(1)))
         .collect())
 }
 
@@ -148,10 +152,10 @@ mod tests {
             ("1.50", 150),
             ("65535", 6_553_500),
         ] {
-            assert_eq!(text.parse().ok(), Some(Score(hundredths)), "{text}");
+            assert_eq!(text.parse().ok(), Some(PointScore(hundredths)), "{text}");
         }
         for text in ["", ".", "-1", "1/2", "01. Mai", "1,000", "1e2", "65535.01"] {
-            assert!(text.parse::<Score>().is_err(), "{text}");
+            assert!(text.parse::<PointScore>().is_err(), "{text}");
         }
     }
 }

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::path::Path;
 
 use super::task::Task;
-use super::variant::{Spelling, placeholder_in};
+use super::variant::{NameSpelling, placeholder_in};
 use crate::included;
 use crate::save::document::{DocumentKind, path_named};
 use crate::save::revision::{Included, earlier};
@@ -114,10 +114,14 @@ impl TaskText {
     ///
     /// If the text is not a valid task.
     pub fn task(&self, student: Option<&str>) -> Result<Task, DocumentError> {
-        self.variant(student.map(|name| (name, Spelling::Any)), None)
+        self.variant(student.map(|name| (name, NameSpelling::Any)), None)
     }
 
-    fn variant(&self, student: Option<(&str, Spelling)>, key: Option<&str>) -> Result<Task, DocumentError> {
+    fn variant(
+        &self,
+        student: Option<(&str, NameSpelling)>,
+        key: Option<&str>,
+    ) -> Result<Task, DocumentError> {
         // The title of a revision never changes, so it is the key.
         let key = key.filter(|_| self.own_text().is_some());
         Task::parse_with(&self.text, &self.name, student, key)
@@ -157,13 +161,13 @@ impl TaskText {
         };
         // The releases drew variants from the name as it was typed.
         if solution.is_of_first_release() {
-            return spelled(Spelling::Typed);
+            return spelled(NameSpelling::Typed);
         }
-        let task = spelled(Spelling::Any)?;
+        let task = spelled(NameSpelling::Any)?;
         if task.is_start_of(solution) != Some(false) {
             return Ok(task);
         }
-        let typed = spelled(Spelling::Typed)?;
+        let typed = spelled(NameSpelling::Typed)?;
         Ok(if typed.is_start_of(solution) == Some(true) {
             typed
         } else {

@@ -18,16 +18,16 @@ use std::path::Path;
 use raft_consensus::types::VirtualTime;
 use raft_play_syntax::skip_blank;
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{HostKind, ImageError, TimedCommand, World};
 
-use super::permit::Attempt;
+use super::permit::AttemptedCommands;
 use super::{Grade, Question, SUBMISSION_BYTES_MAX, Task, TaskText, grade_while};
-use crate::language::{OrderError, TimedOrder, verb_in};
+use crate::language::{StoredCommandError, TimedStoredCommand, verb_in};
 use crate::rehearsal::Rehearsal;
 use crate::save::scalar::brief;
 use crate::save::script::written::WrittenScript;
-use crate::save::script::{Basis, FormatError, Script, ScriptError};
+use crate::save::script::{FormatError, Script, ScriptError, TaskBasis};
 use crate::save::text::read_text;
 use crate::save::{self, DocumentError, Fingerprint};
 
@@ -70,9 +70,9 @@ pub struct Solution {
     /// The commands and the answers.
     pub script: Script,
     /// `None` for scripts of earlier releases, and for those that a person wrote.
-    basis: Option<Basis>,
+    basis: Option<TaskBasis>,
     /// All commands, if some are typed. `script` lacks those until the task is known.
-    typed: Option<Vec<TimedOrder>>,
+    typed: Option<Vec<TimedStoredCommand>>,
 }
 
 impl Solution {
@@ -84,7 +84,7 @@ impl Solution {
             }
         }
         let values = task.variant.values();
-        let basis = Basis {
+        let basis = TaskBasis {
             program: env!("CARGO_PKG_VERSION").to_owned(),
             seed: task.variant.seed,
             state: state_of(task, &values),
@@ -236,7 +236,7 @@ impl Solution {
     }
 
     /// True if the student had this task. A teacher's handout can have another name than her own file.
-    fn is_of(&self, task: &Task, basis: &Basis) -> bool {
+    fn is_of(&self, task: &Task, basis: &TaskBasis) -> bool {
         let has_question = questions_of(task).iter().any(|own| basis.questions.contains(own));
         let is_renamed = task.revision.is_none() && (basis.goals == goals_of(task) || has_question);
         is_renamed || self.script.task.as_ref() == Some(&task.name)
@@ -246,7 +246,7 @@ impl Solution {
     fn grade_typed(
         &self,
         task: &Task,
-        orders: &[TimedOrder],
+        orders: &[TimedStoredCommand],
         goes_on: &mut dyn FnMut(VirtualTime) -> bool,
     ) -> Result<Grade, ImageError> {
         let rehearsal = Rehearsal::of(&task.start)?.named(task.variant.labels.names().clone());
@@ -264,7 +264,7 @@ impl Solution {
     }
 
     /// Says what a teacher's task asks for that it did not ask of the student.
-    fn other_demands(&self, task: &Task, basis: &Basis) -> Option<String> {
+    fn other_demands(&self, task: &Task, basis: &TaskBasis) -> Option<String> {
         let is_forbidden = |timed: &TimedCommand| task.permits(&timed.command).is_err();
         let (had, has) = (basis.questions.len(), task.questions.len());
         if task.revision.is_some() {
@@ -288,7 +288,8 @@ fn advice_for_plain_lines(text: &str) -> Option<FormatError> {
         return None;
     }
 
-    let is_command = |line: &str| verb_in(line.trim().trim_start_matches(':'), Played::key_value()).is_ok();
+    let is_command =
+        |line: &str| verb_in(line.trim().trim_start_matches(':'), MachineVtable::key_value()).is_ok();
     Some(FormatError::Syntax {
         line: text.lines().position(is_command)? + 1,
         column: 1,
@@ -303,25 +304,28 @@ fn advice_for_plain_lines(text: &str) -> Option<FormatError> {
 fn allowed_commands(
     task: &Task,
     rehearsal: Rehearsal,
-    orders: &[TimedOrder],
-) -> Result<(Vec<TimedCommand>, Vec<String>), OrderError> {
+    orders: &[TimedStoredCommand],
+) -> Result<(Vec<TimedCommand>, Vec<String>), StoredCommandError> {
     let mut faults = Vec::new();
-    let allowed = rehearsal.resolve_where(orders, |TimedOrder { at, order, .. }, commands, before| {
-        let attempt = Attempt {
-            verb: order.verb(),
-            commands,
-        };
-        let Some(refusal) = attempt.refusal(task).or_else(|| attempt.excess(task, before)) else {
-            return true;
-        };
-        faults.push(format!("the command at {at} was ignored: {refusal}"));
-        false
-    })?;
+    let allowed = rehearsal.resolve_where(
+        orders,
+        |TimedStoredCommand { at, stored, .. }, commands, before| {
+            let attempt = AttemptedCommands {
+                verb: stored.verb(),
+                commands,
+            };
+            let Some(refusal) = attempt.refusal(task).or_else(|| attempt.excess(task, before)) else {
+                return true;
+            };
+            faults.push(format!("the command at {at} was ignored: {refusal}"));
+            false
+        },
+    )?;
     Ok((allowed, faults))
 }
 
 /// Says why an answer may no longer stand at its question or its choice.
-fn misplaced_answer(task: &Task, answers: &[String], basis: &Basis) -> Option<String> {
+fn misplaced_answer(task: &Task, answers: &[String], basis: &TaskBasis) -> Option<String> {
     let pairs = || task.questions.iter().zip(answers);
     let is_gone = |(question, answer): &(&Question, &String)| {
         !question.choices.is_empty() && question.check(answer).is_err()
@@ -345,7 +349,7 @@ fn misplaced_answer(task: &Task, answers: &[String], basis: &Basis) -> Option<St
 }
 
 /// Says why the task does not start as it did for the student.
-fn other_start(task: &Task, basis: &Basis) -> Option<String> {
+fn other_start(task: &Task, basis: &TaskBasis) -> Option<String> {
     let values = task.variant.values();
     match basis
         .values

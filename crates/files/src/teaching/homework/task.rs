@@ -5,7 +5,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use raft_consensus::Rule;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{NODES_MAX, TRACE_VERSION};
 use ron::value::RawValue;
 use serde::de::{Error as _, IgnoredAny};
@@ -15,11 +15,11 @@ use super::goal::{Aim, Goal, WrittenGoal};
 use super::permit::every_action;
 use super::question::Question;
 use super::shipped::{KIND, TASKS};
-use super::variant::{Spelling, Variant, placeholder_in};
+use super::variant::{NameSpelling, Variant, placeholder_in};
 use crate::digest::digest;
-use crate::language::Naming;
+use crate::language::NameResolver;
 use crate::lesson::{CommandKind, Condition, NEEDS_SCENE, Step, StepFile};
-use crate::save::locate::Place;
+use crate::save::locate::SaveLocation;
 use crate::save::scalar::{List, Seconds, neutralised};
 use crate::save::script::Script;
 use crate::save::start_labels::StartLabels;
@@ -81,7 +81,8 @@ pub struct Task {
 /// The fields that are read before the placeholders are replaced.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-struct Head {
+#[serde(rename = "Head")]
+struct TaskHeader {
     version: Option<u64>,
     title: String,
     variants: BTreeMap<String, Vec<String>>,
@@ -101,7 +102,7 @@ struct TaskFile<'a> {
     #[serde(borrow)]
     start: &'a RawValue,
     #[serde(default)]
-    permit: Option<List<Permit, ITEMS_MAX>>,
+    permit: Option<List<TaskPermit, ITEMS_MAX>>,
     #[serde(default)]
     rules: List<Rule, ITEMS_MAX>,
     #[serde(default)]
@@ -113,9 +114,9 @@ struct TaskFile<'a> {
     questions: List<Question, ITEMS_MAX>,
 }
 
-struct Permit(CommandKind);
+struct TaskPermit(CommandKind);
 
-impl<'de> Deserialize<'de> for Permit {
+impl<'de> Deserialize<'de> for TaskPermit {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let word = String::deserialize(deserializer)?;
         word.parse().map(Self).map_err(D::Error::custom)
@@ -139,20 +140,20 @@ impl Task {
     ///
     /// Those of [`parse`](Self::parse).
     pub fn parse_for(text: &str, name: &str, student: Option<&str>) -> Result<Self, DocumentError> {
-        Self::parse_with(text, name, student.map(|name| (name, Spelling::Any)), None)
+        Self::parse_with(text, name, student.map(|name| (name, NameSpelling::Any)), None)
     }
 
     /// Like [`parse_for`](Self::parse_for). `key` selects the variant in place of the title.
     pub(super) fn parse_with(
         text: &str,
         name: &str,
-        student: Option<(&str, Spelling)>,
+        student: Option<(&str, NameSpelling)>,
         key: Option<&str>,
     ) -> Result<Self, DocumentError> {
-        let head = Head::of(text, name)?;
+        let header = TaskHeader::of(text, name)?;
         // A comment contains the title as the screen shows it.
-        let key = key.filter(|key| *key != neutralised(&head.title));
-        let variant = Variant::of(key.unwrap_or(&head.title), &head.variants, student);
+        let key = key.filter(|key| *key != neutralised(&header.title));
+        let variant = Variant::of(key.unwrap_or(&header.title), &header.variants, student);
         let variant = variant.map_err(|problem| problem_in(text, name, "variants", problem))?;
         let included = (TASKS.text(name) == Some(text)).then(|| TASKS.split(name));
         Ok(Self {
@@ -168,8 +169,8 @@ impl Task {
     ///
     /// Those of [`parse`](Self::parse).
     pub fn check(text: &str, name: &str) -> Result<(), DocumentError> {
-        let head = Head::of(text, name)?;
-        let variants = Variant::all(&head.variants);
+        let header = TaskHeader::of(text, name)?;
+        let variants = Variant::all(&header.variants);
         let variants = variants.map_err(|problem| problem_in(text, name, "variants", problem))?;
         let mut variants = variants.into_iter();
         variants.try_for_each(|variant| Self::filled(text, name, variant).map(drop))
@@ -180,7 +181,7 @@ impl Task {
     pub(super) fn with_values(&self, text: &str, values: &BTreeMap<String, String>) -> Option<Self> {
         let variant = self
             .variant
-            .with(values, &Head::of(text, &self.name).ok()?.variants)?;
+            .with(values, &TaskHeader::of(text, &self.name).ok()?.variants)?;
         let task = Self::filled(text, &self.name, variant).ok()?;
         Some(Self {
             name: self.name.clone(),
@@ -210,9 +211,9 @@ impl Task {
         variant.labels = StartLabels::of(&start);
         let (goals, notes) = file
             .goals_and_notes(&variant.labels)
-            .map_err(|(place, problem)| DocumentError::Part {
+            .map_err(|(location, problem)| DocumentError::Part {
                 name: name.to_owned(),
-                place: save::place_in(text, Some(place)),
+                place: save::place_in(text, Some(location)),
                 problem,
             })?;
 
@@ -233,7 +234,7 @@ impl Task {
             ..self.start.clone()
         };
         // The starting state was read from a text, so writing it can't fail.
-        let text = save::bare_text(&bare, u64::MAX, Played::key_value());
+        let text = save::bare_text(&bare, u64::MAX, MachineVtable::key_value());
         // Released solutions contain this hash, so it must follow neither the comment nor the version of
         // the trace.
         let text = text
@@ -385,32 +386,35 @@ fn not_a_task(text: &str, name: &str) -> Option<DocumentError> {
     Some(problem_in(text, name, field, problem.to_owned()))
 }
 
-impl Head {
+impl TaskHeader {
     /// Reads the head, and checks the version. Fails for every text that is not valid RON.
     fn of(text: &str, name: &str) -> Result<Self, DocumentError> {
-        let head: Self = task_part(text, name)?;
-        KIND.check_version(head.version, name)?;
-        Ok(head)
+        let header: Self = task_part(text, name)?;
+        KIND.check_version(header.version, name)?;
+        Ok(header)
     }
 }
 
 impl TaskFile<'_> {
     /// Reads the conditions with the names of the start, or returns the invalid element and the reason.
-    fn goals_and_notes(&self, labels: &StartLabels) -> Result<(Vec<Goal>, Vec<Step>), (Place, String)> {
+    fn goals_and_notes(
+        &self,
+        labels: &StartLabels,
+    ) -> Result<(Vec<Goal>, Vec<Step>), (SaveLocation, String)> {
         let mut goals = Vec::new();
         for (place, goal) in self.goals.iter().enumerate() {
             let goal = goal.for_start(labels);
-            goals.push(goal.map_err(|error| (Place::Element("goals", place), error.to_string()))?);
+            goals.push(goal.map_err(|error| (SaveLocation::Element("goals", place), error.to_string()))?);
         }
 
         let mut notes = Vec::new();
         for (place, mut note) in self.notes.iter().cloned().enumerate() {
-            let place = Place::Element("notes", place);
-            if let Err(error) = note.name_servers(Naming::in_file(labels.names())) {
-                return Err((place, error.to_string()));
+            let location = SaveLocation::Element("notes", place);
+            if let Err(error) = note.name_servers(NameResolver::in_file(labels.names())) {
+                return Err((location, error.to_string()));
             }
             if note.is_typed() {
-                return Err((place, NEEDS_SCENE.to_owned()));
+                return Err((location, NEEDS_SCENE.to_owned()));
             }
             notes.push(note.step.reworded(neutralised));
         }
@@ -428,7 +432,7 @@ impl TaskFile<'_> {
     ) -> Result<Task, (&'static str, String)> {
         let permit = self
             .permit
-            .map(|permit| permit.into_iter().map(|Permit(kind)| kind));
+            .map(|permit| permit.into_iter().map(|TaskPermit(kind)| kind));
         let permit: Option<Vec<CommandKind>> = permit.map(Iterator::collect);
         // Only an author who lists `join` expects more servers than those at the start.
         let founders = start.image.nodes.len() as u64;

@@ -31,7 +31,7 @@ pub struct Variant {
 
 /// The form of a name that selects a variant.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum Spelling {
+pub(super) enum NameSpelling {
     /// All names with the same [`plain_name`] have the same variant.
     Any,
     /// The exact letters.
@@ -59,12 +59,12 @@ impl Variant {
     pub(super) fn of(
         key: &str,
         variants: &BTreeMap<String, Vec<String>>,
-        student: Option<(&str, Spelling)>,
+        student: Option<(&str, NameSpelling)>,
     ) -> Result<Self, String> {
         let name = student.map(|(name, _)| name.trim().to_owned());
         let student = student.map(|(name, spelling)| match spelling {
-            Spelling::Any => plain_name(name),
-            Spelling::Typed => name.trim().to_owned(),
+            NameSpelling::Any => plain_name(name),
+            NameSpelling::Typed => name.trim().to_owned(),
         });
         let student = student.as_deref();
         let place = |name: &str, count: usize| {
@@ -193,7 +193,7 @@ mod tests {
             ("v".to_owned(), ["7", "8"].map(str::to_owned).to_vec()),
         ]);
         let of = |student: Option<&str>| {
-            Variant::of("A task", &variants, student.map(|name| (name, Spelling::Any))).unwrap()
+            Variant::of("A task", &variants, student.map(|name| (name, NameSpelling::Any))).unwrap()
         };
         assert_eq!(of(None).fill("S{n} has {v}, {other}"), "S1 has 7, {other}");
         assert_eq!(of(None).seed, None);

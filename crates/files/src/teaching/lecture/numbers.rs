@@ -14,7 +14,8 @@ use crate::save::{self, SCENES};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Numbers {
+#[serde(rename = "Numbers")]
+struct ReleasedSlideNumbers {
     /// For each revision of a scene, the numbers of its notes in their order: on the screen, and in a
     /// lecture.
     notes: BTreeMap<String, (Vec<usize>, Vec<usize>)>,
@@ -22,7 +23,7 @@ struct Numbers {
     scenes: BTreeMap<String, Vec<String>>,
 }
 
-impl Numbers {
+impl ReleasedSlideNumbers {
     fn included() -> Self {
         let numbers = save::ron_options().from_str(included!("assets/revisions/numbers.ron"));
         numbers.expect("a test reads the numbers")
@@ -68,7 +69,7 @@ fn position(numbers: &[usize], number: usize) -> usize {
 
 /// Returns the position of the note of a scene that has this number in a link. Both count from 1.
 pub fn note_position(scene: &str, number: usize) -> usize {
-    let numbers = Numbers::included();
+    let numbers = ReleasedSlideNumbers::included();
     let notes = numbers.notes.get(&SCENES.pinned(scene));
     notes.map_or(number, |(notes, _)| position(notes, number))
 }
@@ -77,12 +78,12 @@ impl Lecture {
     /// Returns the positions of the scene and the note that have these numbers in a link or after `--from`.
     /// All count from 1.
     pub fn position_of(&self, numbers: (usize, usize)) -> (usize, usize) {
-        Numbers::included().position_of(self, numbers)
+        ReleasedSlideNumbers::included().position_of(self, numbers)
     }
 
     /// The reverse of [`position_of`](Self::position_of).
     pub fn numbers_of(&self, position: (usize, usize)) -> (usize, usize) {
-        Numbers::included().numbers_of(self, position)
+        ReleasedSlideNumbers::included().numbers_of(self, position)
     }
 }
 
@@ -101,7 +102,7 @@ mod tests {
 
     #[test]
     fn each_protected_note_and_scene_has_a_number() {
-        let numbers = Numbers::included();
+        let numbers = ReleasedSlideNumbers::included();
         let mut missing = Vec::new();
         let protected = save::shipped_names().filter(|scene| is_protected(scene));
         for scene in protected.map(|scene| SCENES.pinned(scene)) {
@@ -133,7 +134,7 @@ mod tests {
 
     #[test]
     fn a_text_keeps_its_number_in_later_revisions() {
-        let numbers = Numbers::included().notes;
+        let numbers = ReleasedSlideNumbers::included().notes;
         for (scene, before) in &numbers {
             let today = SCENES.pinned(SCENES.split(scene).0);
             let numbered = |scene, (notes, shown): &(Vec<usize>, Vec<usize>)| {
@@ -158,7 +159,10 @@ mod tests {
 
     #[test]
     fn a_number_follows_its_scene_and_its_note() {
-        let (mut numbers, lecture) = (Numbers::included(), Lecture::listed("15-minutes").unwrap());
+        let (mut numbers, lecture) = (
+            ReleasedSlideNumbers::included(),
+            Lecture::listed("15-minutes").unwrap(),
+        );
         numbers.scenes.get_mut("15-minutes").unwrap().reverse();
         numbers
             .notes

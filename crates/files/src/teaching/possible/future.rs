@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use super::Effort;
+use super::SearchBudget;
 use super::log::{Entry, Log};
-use super::state::{Round, State, majority_for};
+use super::state::{State, TermRound, majority_for};
 
 /// The outcome that is asked for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Goal {
+pub(super) enum FutureGoal {
     /// The server at this position wins the next election.
     Leads(usize),
     /// A leader lacks the entry, and replaces it everywhere.
@@ -17,7 +17,7 @@ pub(super) enum Goal {
     Committed(Entry),
 }
 
-impl Goal {
+impl FutureGoal {
     /// True if the goal follows once this server wins with this log.
     pub(super) fn is_met_by(self, place: usize, log: &Log) -> bool {
         match self {
@@ -43,31 +43,35 @@ impl Goal {
 
 /// Logs, and the rounds that led to them.
 #[derive(Clone, Debug)]
-struct Path<'a> {
+struct SearchPath<'a> {
     /// The beginning.
     state: &'a State,
     logs: Vec<Log>,
-    rounds: Vec<Round>,
+    rounds: Vec<TermRound>,
 }
 
 /// A leader that can begin a round.
-struct Office {
+struct PossibleLeader {
     /// The round, in which no follower gets anything.
-    round: Round,
+    round: TermRound,
     /// The servers that accept its entries.
     followers: Vec<usize>,
 }
 
 /// Returns rounds that reach the goal, or else the number of elections that were searched completely.
-pub(super) fn search(state: &State, goal: Goal, effort: &mut Effort<'_>) -> Result<Vec<Round>, usize> {
-    let start = Path {
+pub(super) fn search(
+    state: &State,
+    goal: FutureGoal,
+    budget: &mut SearchBudget<'_>,
+) -> Result<Vec<TermRound>, usize> {
+    let start = SearchPath {
         state,
         logs: state.logs(),
         rounds: Vec::new(),
     };
     let mut in_office = state.those(|server| server.leads);
     in_office.sort_by_key(|place| state.servers[*place].term);
-    let office = |leader: usize, path: &Path<'_>| {
+    let possible_leader = |leader: usize, path: &SearchPath<'_>| {
         let term = state.servers[leader].term;
         let log = state.servers[leader].log.clone();
         let log = if log.last().term == term {
@@ -78,8 +82,8 @@ pub(super) fn search(state: &State, goal: Goal, effort: &mut Effort<'_>) -> Resu
         let mut followers =
             state.those(|server| server.term <= term && !(server.leads && server.term == term));
         followers.retain(|place| !state.is_absent(*place));
-        Office::new(
-            Round {
+        PossibleLeader::new(
+            TermRound {
                 term,
                 leader,
                 voters: Vec::new(),
@@ -91,7 +95,7 @@ pub(super) fn search(state: &State, goal: Goal, effort: &mut Effort<'_>) -> Resu
     };
     if let Some(round) = in_office
         .iter()
-        .find_map(|leader| office(*leader, &start).finishes(goal, state))
+        .find_map(|leader| possible_leader(*leader, &start).finishes(goal, state))
     {
         return Ok(vec![round]);
     }
@@ -101,31 +105,31 @@ pub(super) fn search(state: &State, goal: Goal, effort: &mut Effort<'_>) -> Resu
     }
     if let Some(rounds) = in_office
         .iter()
-        .find_map(|leader| start.prepare(&office(*leader, &start), goal, first))
+        .find_map(|leader| start.prepare(&possible_leader(*leader, &start), goal, first))
     {
         return Ok(rounds);
     }
-    if matches!(goal, Goal::Leads(_)) {
+    if matches!(goal, FutureGoal::Leads(_)) {
         return Err(1);
     }
     let lengths = goal.lengths(&start.logs);
     let mut seen = BTreeSet::new();
-    let two_more = |path: &Path<'_>, term: u64| {
+    let two_more = |path: &SearchPath<'_>, term: u64| {
         path.offices(term)
-            .find_map(|office| path.prepare(&office, goal, term + 1))
+            .find_map(|possible_leader| path.prepare(&possible_leader, goal, term + 1))
     };
     // Each level has all states after one more election. Two further ones need no search.
     let mut level = vec![start.clone()];
     for leader in in_office {
         let next = level
             .iter()
-            .flat_map(|path| path.successors(office(leader, path), &lengths));
-        let next: Vec<Path<'_>> = next.take_while(|path| effort.spend(path.logs.len())).collect();
+            .flat_map(|path| path.successors(possible_leader(leader, path), &lengths));
+        let next: Vec<SearchPath<'_>> = next.take_while(|path| budget.spend(path.logs.len())).collect();
         level.extend(next);
     }
     if let Some(rounds) = level
         .iter()
-        .take_while(|path| effort.spend(path.logs.len().pow(2)))
+        .take_while(|path| budget.spend(path.logs.len().pow(2)))
         .find_map(|path| two_more(path, first))
     {
         return Ok(rounds);
@@ -134,9 +138,9 @@ pub(super) fn search(state: &State, goal: Goal, effort: &mut Effort<'_>) -> Resu
         let mut next = Vec::new();
         let paths = level.iter().flat_map(|path| {
             path.offices(term)
-                .flat_map(|office| path.successors(office, &lengths))
+                .flat_map(|possible_leader| path.successors(possible_leader, &lengths))
         });
-        for path in paths.take_while(|path| effort.spend(path.logs.len().pow(2))) {
+        for path in paths.take_while(|path| budget.spend(path.logs.len().pow(2))) {
             // Servers with equal logs are interchangeable.
             let present = (0..path.logs.len()).filter(|place| !state.is_absent(*place));
             let mut logs: Vec<Log> = present.map(|place| path.logs[place].clone()).collect();
@@ -148,7 +152,7 @@ pub(super) fn search(state: &State, goal: Goal, effort: &mut Effort<'_>) -> Resu
                 next.push(path);
             }
         }
-        if !effort.spend(1) || next.is_empty() {
+        if !budget.spend(1) || next.is_empty() {
             return Err(searched);
         }
         level = next;
@@ -156,31 +160,33 @@ pub(super) fn search(state: &State, goal: Goal, effort: &mut Effort<'_>) -> Resu
     unreachable!("the effort ends before the terms do")
 }
 
-impl Office {
-    fn new(mut round: Round, followers: Vec<usize>) -> Self {
+impl PossibleLeader {
+    fn new(mut round: TermRound, followers: Vec<usize>) -> Self {
         round.after[round.leader] = round.log.clone();
         Self { round, followers }
     }
 
     /// Returns the round in which all followers get the whole log, if that reaches the goal.
-    fn finishes(self, goal: Goal, state: &State) -> Option<Round> {
+    fn finishes(self, goal: FutureGoal, state: &State) -> Option<TermRound> {
         let Self { mut round, followers } = self;
         for follower in &followers {
             round.after[*follower] = round.log.clone();
         }
         let is_met = match goal {
-            Goal::Leads(_) => false,
-            Goal::Lost(entry) => {
+            FutureGoal::Leads(_) => false,
+            FutureGoal::Lost(entry) => {
                 (0..round.after.len()).all(|place| state.is_absent(place) || !round.after[place].has(entry))
             }
-            Goal::Committed(entry) => round.log.has(entry) && 2 * (followers.len() + 1) > round.after.len(),
+            FutureGoal::Committed(entry) => {
+                round.log.has(entry) && 2 * (followers.len() + 1) > round.after.len()
+            }
         };
         is_met.then_some(round)
     }
 }
 
-impl Path<'_> {
-    fn with(&self, round: Round) -> Self {
+impl SearchPath<'_> {
+    fn with(&self, round: TermRound) -> Self {
         Self {
             state: self.state,
             logs: round.after.clone(),
@@ -189,7 +195,7 @@ impl Path<'_> {
     }
 
     /// Returns the servers that can win an election.
-    fn offices(&self, term: u64) -> impl Iterator<Item = Office> {
+    fn offices(&self, term: u64) -> impl Iterator<Item = PossibleLeader> {
         let count = self.logs.len();
         let present = (0..count).filter(|place| !self.state.is_absent(*place));
         present.clone().filter_map(move |leader| {
@@ -198,14 +204,14 @@ impl Path<'_> {
                 &self.state.voters_for(&self.logs[leader], &self.logs),
                 count,
             )?;
-            let round = Round {
+            let round = TermRound {
                 term,
                 leader,
                 voters,
                 log: self.logs[leader].clone().with(term, 1),
                 after: self.logs.clone(),
             };
-            Some(Office::new(
+            Some(PossibleLeader::new(
                 round,
                 present.clone().filter(|place| *place != leader).collect(),
             ))
@@ -213,26 +219,26 @@ impl Path<'_> {
     }
 
     /// Returns all rounds so far and one more, if one election reaches the goal.
-    fn elect(&self, goal: Goal, term: u64) -> Option<Vec<Round>> {
-        let office = self
+    fn elect(&self, goal: FutureGoal, term: u64) -> Option<Vec<TermRound>> {
+        let leader = self
             .offices(term)
-            .find(|office| goal.is_met_by(office.round.leader, &self.logs[office.round.leader]))?;
-        let round = if matches!(goal, Goal::Leads(_)) {
-            office.round
+            .find(|leader| goal.is_met_by(leader.round.leader, &self.logs[leader.round.leader]))?;
+        let round = if matches!(goal, FutureGoal::Leads(_)) {
+            leader.round
         } else {
-            office.finishes(goal, self.state)?
+            leader.finishes(goal, self.state)?
         };
         Some(self.with(round).rounds)
     }
 
     /// Lets a leader help some candidate, whose election then reaches the goal. The best help is to make
     /// the other logs as old as possible.
-    fn prepare(&self, office: &Office, goal: Goal, term: u64) -> Option<Vec<Round>> {
-        let Office { round, followers } = office;
+    fn prepare(&self, leader: &PossibleLeader, goal: FutureGoal, term: u64) -> Option<Vec<TermRound>> {
+        let PossibleLeader { round, followers } = leader;
         let mut candidates = (0..self.logs.len()).filter(|place| goal.is_met_by(*place, &self.logs[*place]));
         candidates.find_map(|candidate| {
             let mut round = round.clone();
-            if matches!(goal, Goal::Leads(_))
+            if matches!(goal, FutureGoal::Leads(_))
                 && followers.contains(&candidate)
                 && round.log.last() > self.logs[candidate].last()
             {
@@ -258,7 +264,7 @@ impl Path<'_> {
     /// Returns all ways in which a round can end.
     fn successors(
         &self,
-        Office { round, followers }: Office,
+        PossibleLeader { round, followers }: PossibleLeader,
         lengths: &BTreeSet<u64>,
     ) -> impl Iterator<Item = Self> {
         let options = |(place, log): (usize, &Log)| {
@@ -284,7 +290,7 @@ impl Path<'_> {
                 number /= logs.len();
                 log
             };
-            self.with(Round {
+            self.with(TermRound {
                 after: options.iter().map(choose).collect(),
                 ..round.clone()
             })

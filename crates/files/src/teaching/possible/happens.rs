@@ -2,54 +2,55 @@
 
 use std::collections::BTreeSet;
 
-use raft_simulator::playground::Snapshot;
+use raft_simulator::playground::ClusterView;
 
-use super::future::{self, Goal};
+use super::future::{self, FutureGoal};
 use super::log::Entry;
 use super::obstacle::committed_by;
-use super::play::{self, Recorder, Run};
-use super::present::{self, Present, Standing};
-use super::state::{Round, State};
+use super::play::{self, Run, RunRecorder};
+use super::present::{self, CommitStatus, PresentState};
+use super::state::{State, TermRound};
 use super::{
-    Answer, Effort, Question, STEPS_AT_ONCE, Verdict, elections, leaders, obstacle, proof, shown, world_of,
+    Answer, Question, STEPS_AT_ONCE, SearchBudget, Verdict, elections, leaders, obstacle, proof, shown,
+    world_of,
 };
 use crate::save::Save;
 
 /// The moment that a question is about.
-pub(super) struct Moment<'a> {
+pub(super) struct AskedMoment<'a> {
     pub(super) save: &'a Save,
-    pub(super) seen: &'a Snapshot,
-    pub(super) present: &'a Present,
+    pub(super) seen: &'a ClusterView,
+    pub(super) present: &'a PresentState,
 }
 
 /// A way to a goal.
-struct Plan {
+struct GoalPlan {
     /// The servers whose power fails at first.
     failing: Vec<usize>,
     /// The crashed servers that restart.
     needed: Vec<usize>,
-    rounds: Vec<Round>,
+    rounds: Vec<TermRound>,
 }
 
-impl Moment<'_> {
+impl AskedMoment<'_> {
     /// Answers a question about one server or one entry.
-    pub(super) fn answer(&self, question: Question, effort: &mut Effort<'_>) -> Result<Answer, String> {
+    pub(super) fn answer(&self, question: Question, budget: &mut SearchBudget<'_>) -> Result<Answer, String> {
         let state = &self.present.state;
         let (entry, goal) = match question {
             Question::LeadsNext(id) => {
                 let place = state.servers.iter().position(|server| server.id == id);
                 let voters = state.names(0..state.servers.len());
                 let place = place.ok_or_else(|| format!("{id} is not a voter. The voters are {voters}"))?;
-                return Ok(self.reach(Goal::Leads(place), effort));
+                return Ok(self.reach(FutureGoal::Leads(place), budget));
             }
-            Question::IsCommitted(entry) => return self.is_committed(entry, effort),
-            Question::Lost(entry) => (entry, Goal::Lost(entry)),
-            Question::Committed(entry) => (entry, Goal::Committed(entry)),
+            Question::IsCommitted(entry) => return self.is_committed(entry, budget),
+            Question::Lost(entry) => (entry, FutureGoal::Lost(entry)),
+            Question::Committed(entry) => (entry, FutureGoal::Committed(entry)),
             Question::Occurs | Question::All | Question::WhileDown(_) => unreachable!("`ask` answers these"),
         };
         let never = |reason| Ok(Answer::without_run(Verdict::Never, reason));
-        match (present::standing(self.seen, entry), goal) {
-            (Standing::Committed, Goal::Committed(_)) if obstacle(self.seen).is_none() => {
+        match (present::commit_status(self.seen, entry), goal) {
+            (CommitStatus::Committed, FutureGoal::Committed(_)) if obstacle(self.seen).is_none() => {
                 let steps = vec![(
                     format!("Nothing has to happen: {entry} is committed."),
                     self.seen.now,
@@ -63,14 +64,14 @@ impl Moment<'_> {
                 );
                 Ok(shown(&[], "It is committed already.".to_owned(), Some(run)))
             }
-            (Standing::Committed, Goal::Lost(_)) if present::floor(self.seen).index > 0 => never(format!(
-                "All later leaders have {entry}, because it is committed (§5.4.3)."
-            )),
-            (Standing::Replaced, Goal::Committed(_)) => never(format!(
+            (CommitStatus::Committed, FutureGoal::Lost(_)) if present::floor(self.seen).index > 0 => never(
+                format!("All later leaders have {entry}, because it is committed (§5.4.3)."),
+            ),
+            (CommitStatus::Replaced, FutureGoal::Committed(_)) => never(format!(
                 "A snapshot has another entry at index {}, and that one is committed (§5.4.3).",
                 entry.index
             )),
-            (Standing::Forgotten, _) => Ok(Answer::without_run(
+            (CommitStatus::Forgotten, _) => Ok(Answer::without_run(
                 Verdict::Unknown,
                 format!(
                     "A snapshot covers index {}, so an entry is committed there. But the snapshot does not say of which term.",
@@ -86,12 +87,12 @@ impl Moment<'_> {
                 let there: Vec<String> = there.iter().map(|entry| format!(" There is {entry}.")).collect();
                 Err(format!("No voter has {entry}.{}", there.concat()))
             }
-            _ => Ok(self.reach(goal, effort)),
+            _ => Ok(self.reach(goal, budget)),
         }
     }
 
-    fn is_committed(&self, entry: Entry, effort: &mut Effort<'_>) -> Result<Answer, String> {
-        let mut answer = self.answer(Question::Lost(entry), effort)?;
+    fn is_committed(&self, entry: Entry, budget: &mut SearchBudget<'_>) -> Result<Answer, String> {
+        let mut answer = self.answer(Question::Lost(entry), budget)?;
         let (verdict, first) = match answer.answer {
             Verdict::Never => (Verdict::Yes, "It can't be lost any more."),
             Verdict::Yes => (Verdict::No, "It can still be lost."),
@@ -101,31 +102,31 @@ impl Moment<'_> {
         Ok(answer)
     }
 
-    fn reach(&self, goal: Goal, effort: &mut Effort<'_>) -> Answer {
+    fn reach(&self, goal: FutureGoal, budget: &mut SearchBudget<'_>) -> Answer {
         let state = &self.present.state;
-        let is_gone = matches!(goal, Goal::Lost(entry) if is_gone(state, entry));
-        if let Some(reason) = proof::never(self.present, goal, effort).filter(|_| !is_gone) {
+        let is_gone = matches!(goal, FutureGoal::Lost(entry) if is_gone(state, entry));
+        if let Some(reason) = proof::never(self.present, goal, budget).filter(|_| !is_gone) {
             let may_be_committed =
                 |entry| committed_by(state, &state.leaders_logs(), entry, u64::MAX).is_some();
-            if state.stays_down && matches!(goal, Goal::Committed(entry) if may_be_committed(entry)) {
+            if state.stays_down && matches!(goal, FutureGoal::Committed(entry) if may_be_committed(entry)) {
                 let reason = format!("It may be committed already. If not, it never will be. {reason}");
                 return Answer::without_run(Verdict::Unknown, reason);
             }
             return Answer::without_run(Verdict::Never, reason);
         }
-        let plan = match self.plan(goal, effort) {
+        let plan = match self.plan(goal, budget) {
             Ok(plan) => plan,
             Err(elections) => return self.not_found(elections),
         };
-        let Plan {
+        let GoalPlan {
             failing,
             needed,
             rounds,
         } = &plan;
-        let needs_help = matches!(goal, Goal::Leads(_)) && (rounds.len() > 1 || !failing.is_empty());
+        let needs_help = matches!(goal, FutureGoal::Leads(_)) && (rounds.len() > 1 || !failing.is_empty());
         let lack = match goal {
-            Goal::Leads(place) if needs_help => lack_of_votes(state, place),
-            Goal::Leads(_) | Goal::Lost(_) | Goal::Committed(_) => None,
+            FutureGoal::Leads(place) if needs_help => lack_of_votes(state, place),
+            FutureGoal::Leads(_) | FutureGoal::Lost(_) | FutureGoal::Committed(_) => None,
         };
         let is_later = lack.is_some();
         let sentences = [
@@ -137,9 +138,9 @@ impl Moment<'_> {
             (!rounds.is_empty()).then(|| leaders(state, rounds)),
             match goal {
                 _ if rounds.is_empty() => None,
-                Goal::Leads(_) => None,
-                Goal::Lost(_) => Some("That leader lacks the entry, and replaces it.".to_owned()),
-                Goal::Committed(_) => {
+                FutureGoal::Leads(_) => None,
+                FutureGoal::Lost(_) => Some("That leader lacks the entry, and replaces it.".to_owned()),
+                FutureGoal::Committed(_) => {
                     Some("That leader has the entry, and gets its log to a majority.".to_owned())
                 }
             },
@@ -175,42 +176,42 @@ impl Moment<'_> {
     /// Returns the run if the simulator reaches the goal.
     fn play(
         &self,
-        Plan {
+        GoalPlan {
             failing,
             needed,
             rounds,
-        }: &Plan,
-        goal: Goal,
+        }: &GoalPlan,
+        goal: FutureGoal,
     ) -> Option<Run> {
         let state = &self.present.state;
-        let mut recorder = Recorder::new(world_of(self.save).ok()?, state, failing, needed)?;
+        let mut recorder = RunRecorder::new(world_of(self.save).ok()?, state, failing, needed)?;
         rounds.iter().try_for_each(|round| recorder.round(round))?;
-        if let Goal::Lost(entry) = goal {
+        if let FutureGoal::Lost(entry) = goal {
             recorder.reach_learners(entry)?;
         }
         recorder.finish(|seen| match goal {
-            Goal::Leads(place) => seen
+            FutureGoal::Leads(place) => seen
                 .leaders()
                 .first()
                 .is_some_and(|leader| leader.id == state.servers[place].id),
-            Goal::Lost(entry) => {
+            FutureGoal::Lost(entry) => {
                 let mut nodes = seen.nodes.iter().filter(|node| node.is_up() || !state.stays_down);
                 nodes.all(|node| !present::has(&node.log, entry))
                     && matches!(
-                        present::standing(seen, entry),
-                        Standing::Open | Standing::Replaced
+                        present::commit_status(seen, entry),
+                        CommitStatus::Open | CommitStatus::Replaced
                     )
             }
-            Goal::Committed(entry) => present::standing(seen, entry) == Standing::Committed,
+            FutureGoal::Committed(entry) => present::commit_status(seen, entry) == CommitStatus::Committed,
         })
     }
 
     /// Returns the plan with the fewest elections. Of equal ones, it prefers one without failures and restarts.
-    fn plan(&self, goal: Goal, effort: &mut Effort<'_>) -> Result<Plan, usize> {
+    fn plan(&self, goal: FutureGoal, budget: &mut SearchBudget<'_>) -> Result<GoalPlan, usize> {
         let state = &self.present.state;
         let briefly = |state: &State| match goal {
-            Goal::Lost(entry) if is_gone(state, entry) => Some(Vec::new()),
-            _ => future::search(state, goal, &mut Effort::new(STEPS_AT_ONCE, &mut || true)).ok(),
+            FutureGoal::Lost(entry) if is_gone(state, entry) => Some(Vec::new()),
+            _ => future::search(state, goal, &mut SearchBudget::new(STEPS_AT_ONCE, &mut || true)).ok(),
         };
         let (failing, weakened) = self.present.after_power_failure();
         let with_failure = (!failing.is_empty()).then(|| briefly(&weakened)).flatten();
@@ -220,17 +221,17 @@ impl Moment<'_> {
             }
             (Some(rounds), _) => (Vec::new(), state.clone(), rounds),
             (None, Some(other)) => (failing, weakened, other),
-            (None, None) => (Vec::new(), state.clone(), future::search(state, goal, effort)?),
+            (None, None) => (Vec::new(), state.clone(), future::search(state, goal, budget)?),
         };
         let takes_part = |place: &usize| {
             rounds.iter().any(|round| {
-                let has_all = round.after[*place] == round.log && !matches!(goal, Goal::Leads(_));
+                let has_all = round.after[*place] == round.log && !matches!(goal, FutureGoal::Leads(_));
                 round.voters.contains(place) || round.after[*place] != from.servers[*place].log || has_all
             })
         };
         let mut needed = from.those(|server| server.is_down && !from.stays_down);
         needed.retain(takes_part);
-        let keeps_entry = matches!(goal, Goal::Lost(entry) if needed.iter().any(|place| from.servers[*place].log.has(entry)));
+        let keeps_entry = matches!(goal, FutureGoal::Lost(entry) if needed.iter().any(|place| from.servers[*place].log.has(entry)));
         let running = (!needed.is_empty() && !keeps_entry).then(|| {
             briefly(&State {
                 stays_down: true,
@@ -242,12 +243,12 @@ impl Moment<'_> {
                 .flatten()
                 .filter(|other| elections(other) <= elections(&rounds))
             {
-                Some(rounds) => Plan {
+                Some(rounds) => GoalPlan {
                     failing,
                     needed: Vec::new(),
                     rounds,
                 },
-                None => Plan {
+                None => GoalPlan {
                     failing,
                     needed,
                     rounds,

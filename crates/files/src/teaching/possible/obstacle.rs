@@ -10,7 +10,7 @@ use super::state::{Server, State};
 const EXAMINED_TERMS: usize = 24;
 
 /// The logs of the leaders, by term.
-type Leaders = BTreeMap<u64, Log>;
+type LeaderLogs = BTreeMap<u64, Log>;
 
 /// Returns why Raft can't reach the state, or `None` if no condition says so.
 pub fn obstacle(state: &State) -> Option<String> {
@@ -26,7 +26,7 @@ pub fn obstacle(state: &State) -> Option<String> {
                     .find_map(|server| not_committed(state, &leaders, server))
             })
             .or_else(|| ahead_of_its_leader(state, &leaders))
-            .or_else(|| Elections::of(state, &leaders).too_few_votes())
+            .or_else(|| PastVoteCounter::of(state, &leaders).too_few_votes())
     })
 }
 
@@ -98,7 +98,7 @@ fn two_beginnings(state: &State) -> Option<String> {
     None
 }
 
-fn in_office(state: &State, leaders: &Leaders) -> Option<String> {
+fn in_office(state: &State, leaders: &LeaderLogs) -> Option<String> {
     state.servers.iter().filter(|server| server.leads).find_map(|Server { id, log, term, .. }| {
         let all = state.those(|other| other.leads && other.term == *term);
         if all.len() > 1 {
@@ -125,7 +125,7 @@ fn unasked_vote(state: &State) -> Option<String> {
 }
 
 /// A follower learns only from its leader what that leader has committed.
-fn ahead_of_its_leader(state: &State, leaders: &Leaders) -> Option<String> {
+fn ahead_of_its_leader(state: &State, leaders: &LeaderLogs) -> Option<String> {
     state.servers.iter().filter(|server| server.leads).find_map(|leader| {
         let mut ahead = state.servers.iter().filter(|server| server.term == leader.term && server.commit > leader.commit);
         ahead.find_map(|server| {
@@ -140,7 +140,7 @@ fn ahead_of_its_leader(state: &State, leaders: &Leaders) -> Option<String> {
     })
 }
 
-fn too_few_in_term(state: &State, leaders: &Leaders) -> Option<String> {
+fn too_few_in_term(state: &State, leaders: &LeaderLogs) -> Option<String> {
     let term = leaders
         .keys()
         .next_back()
@@ -153,7 +153,7 @@ fn too_few_in_term(state: &State, leaders: &Leaders) -> Option<String> {
 
 /// Returns the latest entry whose copies can have committed `entry`, up to a term. Such an entry stays on
 /// a majority for ever, and all later leaders have it (§5.4.2).
-pub(super) fn committed_by(state: &State, leaders: &Leaders, entry: Entry, latest: u64) -> Option<Entry> {
+pub(super) fn committed_by(state: &State, leaders: &LeaderLogs, entry: Entry, latest: u64) -> Option<Entry> {
     let later = leaders.range(..=latest).rev().filter(|(_, log)| log.has(entry));
     let mut own =
         later.filter_map(|(term, log)| log.at((log.before(*term).last().index + 1).max(entry.index)));
@@ -162,7 +162,7 @@ pub(super) fn committed_by(state: &State, leaders: &Leaders, entry: Entry, lates
     })
 }
 
-fn not_committed(state: &State, leaders: &Leaders, server: &Server) -> Option<String> {
+fn not_committed(state: &State, leaders: &LeaderLogs, server: &Server) -> Option<String> {
     let entry = server.log.at(server.commit)?;
     if committed_by(state, leaders, entry, server.term).is_some() {
         return None;
@@ -183,16 +183,16 @@ fn not_committed(state: &State, leaders: &Leaders, server: &Server) -> Option<St
 }
 
 /// Counts the votes that past candidates can have had.
-struct Elections<'a> {
+struct PastVoteCounter<'a> {
     state: &'a State,
-    leaders: &'a Leaders,
+    leaders: &'a LeaderLogs,
     /// For each server, the terms without entries whose leader can have sent it its log. Of several such
     /// terms in a row, only the first one is listed.
     traceless: Vec<Vec<u64>>,
 }
 
-impl<'a> Elections<'a> {
-    fn of(state: &'a State, leaders: &'a Leaders) -> Self {
+impl<'a> PastVoteCounter<'a> {
+    fn of(state: &'a State, leaders: &'a LeaderLogs) -> Self {
         let is_free = |term: &u64| !leaders.contains_key(term) && *term <= state.term_of_majority();
         let free: Vec<u64> = leaders.keys().map(|term| term + 1).filter(is_free).collect();
         let all = Self {

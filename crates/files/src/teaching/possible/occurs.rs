@@ -1,18 +1,18 @@
 //! "Can this state occur?"
 
 use raft_consensus::types::LogIndex;
-use raft_simulator::playground::{NodeView, RoleView, Snapshot};
+use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 
 use super::log::{Entry, Log};
-use super::play::Recorder;
-use super::repair::Syntax;
-use super::state::{Round, Server, State};
+use super::play::RunRecorder;
+use super::repair::StateSyntax;
+use super::state::{Server, State, TermRound};
 use super::{
-    Answer, Effort, Verdict, leaders, obstacle, past, plain_state, present, refutation, shown, world_of,
+    Answer, SearchBudget, Verdict, leaders, obstacle, past, plain_state, present, refutation, shown, world_of,
 };
 
 /// Answers for typed logs. If their terms were not given, the answer that exams expect comes first.
-pub(super) fn typed(state: &State, effort: &mut Effort<'_>) -> Answer {
+pub(super) fn typed(state: &State, budget: &mut SearchBudget<'_>) -> Answer {
     let differing = state
         .save()
         .ok()
@@ -21,7 +21,7 @@ pub(super) fn typed(state: &State, effort: &mut Effort<'_>) -> Answer {
         return Answer::without_run(Verdict::Never, reason);
     }
 
-    let answer = search(state, Syntax::Typed, effort);
+    let answer = search(state, StateSyntax::Typed, budget);
     match state
         .usual()
         .and_then(|usual| Some((usual.term(), obstacle::obstacle(&usual)?)))
@@ -47,27 +47,30 @@ pub(super) fn usual_objection(state: &State) -> Option<String> {
 }
 
 /// Answers for a moment of a cluster.
-pub(super) fn saved(seen: &Snapshot, effort: &mut Effort<'_>) -> Answer {
+pub(super) fn saved(seen: &ClusterView, budget: &mut SearchBudget<'_>) -> Answer {
     let state = match (plain_state(seen), present::differing(seen)) {
         (Ok(state), None) => state,
         (Ok(state), Some(reason)) => {
-            return Answer::without_run(Verdict::Never, refutation(&state, Syntax::Save).unwrap_or(reason));
+            return Answer::without_run(
+                Verdict::Never,
+                refutation(&state, StateSyntax::Save).unwrap_or(reason),
+            );
         }
         (Err(reason), _) => return Answer::without_run(Verdict::Unknown, reason),
     };
-    let mut answer = search(&state, Syntax::Save, effort);
+    let mut answer = search(&state, StateSyntax::Save, budget);
     if answer.answer == Verdict::Yes && !seen.messages.is_empty() {
         answer.reason += " The messages in flight are not part of the question.";
     }
     answer
 }
 
-fn search(state: &State, syntax: Syntax, effort: &mut Effort<'_>) -> Answer {
+fn search(state: &State, syntax: StateSyntax, budget: &mut SearchBudget<'_>) -> Answer {
     if let Some(reason) = refutation(state, syntax) {
         return Answer::without_run(Verdict::Never, reason);
     }
-    let Some(rounds) = past::history(state, effort) else {
-        let how_far = if effort.steps == 0 {
+    let Some(rounds) = past::history(state, budget) else {
+        let how_far = if budget.steps == 0 {
             "The search stopped before its end."
         } else {
             "No run with only the entries that still exist leads here. Other runs were not searched."
@@ -80,7 +83,7 @@ fn search(state: &State, syntax: Syntax, effort: &mut Effort<'_>) -> Answer {
     let commands = state.commands();
 
     // A no-op is the first entry of its term. If the logs have no room for it, the run does without.
-    let has_no_op = |round: &Round| {
+    let has_no_op = |round: &TermRound| {
         let first = Entry {
             term: round.term,
             index: round.log.before(round.term).last().index + 1,
@@ -95,7 +98,7 @@ fn search(state: &State, syntax: Syntax, effort: &mut Effort<'_>) -> Answer {
 
     let mut commits = Vec::new();
     let run = start.and_then(|start| {
-        let mut recorder = Recorder::new(world_of(&start).ok()?, state, &[], &[])?;
+        let mut recorder = RunRecorder::new(world_of(&start).ok()?, state, &[], &[])?;
         recorder.commands = commands;
         recorder.history(&rounds)?;
         let run = recorder.finish(|seen| {
@@ -123,7 +126,8 @@ fn search(state: &State, syntax: Syntax, effort: &mut Effort<'_>) -> Answer {
             "If no server is in a term after {last}, the state can't occur."
         ));
     }
-    let loses = |round: &Round| round.log.last().term == round.term && round.after[round.leader] != round.log;
+    let loses =
+        |round: &TermRound| round.log.last().term == round.term && round.after[round.leader] != round.log;
     if rounds.iter().any(loses) {
         sentences.push(
             "A leader loses entries that it has sent before its own disk had them (thesis §10.2.1)."
@@ -140,7 +144,7 @@ fn search(state: &State, syntax: Syntax, effort: &mut Effort<'_>) -> Answer {
 }
 
 /// True if a server of the run is as the question has it.
-fn is_reached(server: &Server, node: &NodeView, seen: &Snapshot) -> bool {
+fn is_reached(server: &Server, node: &NodeView, seen: &ClusterView) -> bool {
     let terms = node.log.iter().map(|(_, entry)| entry.term.number());
     server.log.terms().eq(terms)
         && (server.term, server.is_down) == (node.term.number(), !node.is_up())

@@ -7,17 +7,17 @@
 
 use std::collections::BTreeMap;
 
-use super::Effort;
+use super::SearchBudget;
 use super::log::{Entry, Log};
 use super::obstacle::committed_by;
-use super::state::{Round, State, majority_for};
+use super::state::{State, TermRound, majority_for};
 
 /// Maximum number of leaders that have left no entry.
 const TRACELESS_MAX: usize = 4;
 
 /// A chosen leader.
 #[derive(Clone, Debug)]
-struct Office {
+struct ChosenLeader {
     term: u64,
     leader: usize,
     /// Its log at the election.
@@ -26,7 +26,7 @@ struct Office {
     log: Log,
 }
 
-struct Search<'a> {
+struct PastSearch<'a> {
     state: &'a State,
     leaders: BTreeMap<u64, Log>,
     /// The entry whose copies have committed all that the servers call committed.
@@ -34,11 +34,11 @@ struct Search<'a> {
     /// True if a leader can lose entries that are not on its disk yet (thesis §10.2.1).
     loses_entries: bool,
     /// The leaders so far, earliest first.
-    offices: Vec<Office>,
+    chosen_leaders: Vec<ChosenLeader>,
 }
 
 /// Returns rounds that lead to the state, with as few leaders as it finds. The state has no obstacle.
-pub(super) fn history(state: &State, effort: &mut Effort<'_>) -> Option<Vec<Round>> {
+pub(super) fn history(state: &State, budget: &mut SearchBudget<'_>) -> Option<Vec<TermRound>> {
     let leaders = state.leaders_logs();
     let highest = state
         .servers
@@ -46,24 +46,29 @@ pub(super) fn history(state: &State, effort: &mut Effort<'_>) -> Option<Vec<Roun
         .filter_map(|server| Some((server.log.at(server.commit)?, server.term)))
         .max();
     let committed = highest.and_then(|(entry, term)| committed_by(state, &leaders, entry, term));
-    let mut search = Search {
+    let mut search = PastSearch {
         state,
         leaders,
         committed: committed.unwrap_or_default(),
         loses_entries: false,
-        offices: Vec::new(),
+        chosen_leaders: Vec::new(),
     };
     let attempts = (0..=TRACELESS_MAX).flat_map(|traceless| [(traceless, false), (traceless, true)]);
     attempts.into_iter().find_map(|(traceless, loses_entries)| {
         search.loses_entries = loses_entries;
-        search.before(state.term_of_majority() + 1, traceless, effort)
+        search.before(state.term_of_majority() + 1, traceless, budget)
     })
 }
 
-impl Search<'_> {
+impl PastSearch<'_> {
     /// Chooses the leaders of the terms before `end`. Exactly `traceless` of them leave no entry.
-    fn before(&mut self, end: u64, traceless: usize, effort: &mut Effort<'_>) -> Option<Vec<Round>> {
-        if !effort.spend(self.state.servers.len() * (self.offices.len() + 1)) {
+    fn before(
+        &mut self,
+        end: u64,
+        traceless: usize,
+        budget: &mut SearchBudget<'_>,
+    ) -> Option<Vec<TermRound>> {
+        if !budget.spend(self.state.servers.len() * (self.chosen_leaders.len() + 1)) {
             return None;
         }
         let (starts, rounds) = self.rounds()?;
@@ -86,17 +91,17 @@ impl Search<'_> {
             candidates.retain(|place| in_office.is_empty() || in_office.contains(place));
             candidates.sort_by_key(|place| starts[*place] != log);
             for leader in candidates {
-                self.offices.insert(
+                self.chosen_leaders.insert(
                     0,
-                    Office {
+                    ChosenLeader {
                         term,
                         leader,
                         before: log.before(term),
                         log: log.clone(),
                     },
                 );
-                let found = self.before(term, traceless, effort);
-                self.offices.remove(0);
+                let found = self.before(term, traceless, budget);
+                self.chosen_leaders.remove(0);
                 if found.is_some() {
                     return found;
                 }
@@ -107,13 +112,13 @@ impl Search<'_> {
 
     /// Returns the logs that the chosen leaders need at the beginning, and their rounds. Returns `None` if
     /// the choice is impossible. Earlier leaders never make it possible again.
-    fn rounds(&self) -> Option<(Vec<Log>, Vec<Round>)> {
+    fn rounds(&self) -> Option<(Vec<Log>, Vec<TermRound>)> {
         let count = self.state.servers.len();
         let lives: Vec<Vec<Log>> = (0..count).map(|place| self.life(place)).collect::<Option<_>>()?;
         let logs_at = |moment: usize| lives.iter().map(|life| life[moment].clone()).collect();
         let mut rounds = Vec::new();
-        for (moment, office) in self.offices.iter().enumerate() {
-            let id = self.state.servers[office.leader].id;
+        for (moment, chosen) in self.chosen_leaders.iter().enumerate() {
+            let id = self.state.servers[chosen.leader].id;
             let may_vote = |place: &usize| {
                 let server = &self.state.servers[*place];
                 let is_rival = server.id != id
@@ -121,26 +126,26 @@ impl Search<'_> {
                         .state
                         .servers
                         .iter()
-                        .any(|voter| voter.term == office.term && voter.vote == Some(server.id));
+                        .any(|voter| voter.term == chosen.term && voter.vote == Some(server.id));
                 let is_free = !is_rival
-                    && (server.term > office.term
-                        || server.term == office.term && server.vote.is_none_or(|vote| vote == id));
-                is_free && lives[*place][moment].last() <= office.before.last()
+                    && (server.term > chosen.term
+                        || server.term == chosen.term && server.vote.is_none_or(|vote| vote == id));
+                is_free && lives[*place][moment].last() <= chosen.before.last()
             };
             let supporters: Vec<usize> = (0..count).filter(may_vote).collect();
             let known = self
                 .state
-                .those(|server| server.term == office.term && server.vote == Some(id));
-            known.iter().chain([&office.leader]).all(may_vote).then_some(())?;
-            let mut voters = majority_for(office.leader, &supporters, count)?;
+                .those(|server| server.term == chosen.term && server.vote == Some(id));
+            known.iter().chain([&chosen.leader]).all(may_vote).then_some(())?;
+            let mut voters = majority_for(chosen.leader, &supporters, count)?;
             voters.extend(known);
             voters.sort_unstable();
             voters.dedup();
-            rounds.push(Round {
-                term: office.term,
-                leader: office.leader,
+            rounds.push(TermRound {
+                term: chosen.term,
+                leader: chosen.leader,
                 voters,
-                log: office.log.clone(),
+                log: chosen.log.clone(),
                 after: logs_at(moment + 1),
             });
         }
@@ -151,19 +156,19 @@ impl Search<'_> {
     fn life(&self, place: usize) -> Option<Vec<Log>> {
         let server = &self.state.servers[place];
         let own = self
-            .offices
+            .chosen_leaders
             .iter()
             .enumerate()
-            .filter(|(_, office)| office.leader == place);
+            .filter(|(_, chosen)| chosen.leader == place);
         let needs = own
-            .map(|(moment, office)| (moment, &office.before))
-            .chain([(self.offices.len(), &server.log)]);
+            .map(|(moment, chosen)| (moment, &chosen.before))
+            .chain([(self.chosen_leaders.len(), &server.log)]);
         let mut life: Vec<Log> = Vec::new();
         for (moment, needed) in needs {
-            let between = &self.offices[life.len()..moment];
-            let sends = |office: &Office| office.term <= server.term && office.log.begins_with(needed);
+            let between = &self.chosen_leaders[life.len()..moment];
+            let sends = |chosen: &ChosenLeader| chosen.term <= server.term && chosen.log.begins_with(needed);
             let sender = between.iter().rposition(sends);
-            let mut log = match life.len().checked_sub(1).map(|led| &self.offices[led]) {
+            let mut log = match life.len().checked_sub(1).map(|led| &self.chosen_leaders[led]) {
                 None if sender.is_some() => Log::default(),
                 None => needed.clone(),
                 Some(led) if !self.loses_entries => led.log.clone(),
@@ -175,11 +180,11 @@ impl Search<'_> {
                 Some(led) => led.before.clone(),
             };
             life.push(log.clone());
-            for (step, office) in between.iter().enumerate() {
+            for (step, chosen) in between.iter().enumerate() {
                 if Some(step) == sender && !log.begins_with(needed) {
                     log = needed.clone();
                 } else if sender.is_some_and(|sender| step < sender) {
-                    log = repaired(log, &office.log, needed);
+                    log = repaired(log, &chosen.log, needed);
                 }
                 life.push(log.clone());
             }
@@ -188,8 +193,8 @@ impl Search<'_> {
             }
         }
         // A majority gets the committed entry in its own term. All later leaders have it, so no vote changes.
-        let rounds = self.offices.iter().zip(&mut life[1..]);
-        for (_, log) in rounds.filter(|(office, _)| office.term >= self.committed.term) {
+        let rounds = self.chosen_leaders.iter().zip(&mut life[1..]);
+        for (_, log) in rounds.filter(|(chosen, _)| chosen.term >= self.committed.term) {
             if server.log.has(self.committed) && !log.has(self.committed) {
                 *log = server.log.up_to(self.committed.index);
             }

@@ -7,15 +7,15 @@ use raft_consensus::__private::is_plain_figure_2;
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{
-    Command, Condition, DiskFault, DiskSettings, LinkSettings, NodeView, RoleView, Settings, Snapshot, Span,
-    Switch, TimedCommand, World, node_names,
+    ClusterView, Command, Condition, DiskFault, DiskSettings, LinkSettings, NodeView, RoleView, Settings,
+    Span, Switch, TimedCommand, World, node_names,
 };
 
 use super::log::{Entry, Log};
 use super::present::{entry_of, has};
-use super::state::{Round, State};
+use super::state::{State, TermRound};
 use crate::lesson::Step;
-use crate::player::Player;
+use crate::player::CommandPlayer;
 
 /// Time after which messages have arrived and disks are synced.
 const CALM: Duration = Duration::from_millis(60);
@@ -46,7 +46,7 @@ impl Run {
 
 /// Gives commands to a world and records them. A method returns `None` if the world does something else
 /// than planned.
-pub(super) struct Recorder<'a> {
+pub(super) struct RunRecorder<'a> {
     world: World<KeyValue>,
     state: &'a State,
     /// The settings to restore at the end.
@@ -57,7 +57,7 @@ pub(super) struct Recorder<'a> {
     pub(super) commands: BTreeMap<Entry, String>,
 }
 
-impl<'a> Recorder<'a> {
+impl<'a> RunRecorder<'a> {
     /// Prepares a world in which nothing happens by itself, and describes that as the first step. The power
     /// of the servers at the positions `failing` fails, and the crashed ones in `needed` restart.
     pub(super) fn new(
@@ -174,10 +174,10 @@ impl<'a> Recorder<'a> {
     }
 
     /// Executes events until a condition is met.
-    fn until(&mut self, is_met: impl Fn(&Snapshot) -> bool) -> Option<()> {
+    fn until(&mut self, is_met: impl Fn(&ClusterView) -> bool) -> Option<()> {
         let mut is_over = is_met(&self.world.snapshot());
         if !is_over {
-            let mut player = Player::endless().stopping_at_violations(true);
+            let mut player = CommandPlayer::endless().stopping_at_violations(true);
             player.play_while(&mut self.world, |world, _| {
                 self.work += 1;
                 is_over = is_met(&world.snapshot());
@@ -248,7 +248,7 @@ impl<'a> Recorder<'a> {
     }
 
     /// Plays a round.
-    pub(super) fn round(&mut self, round: &Round) -> Option<()> {
+    pub(super) fn round(&mut self, round: &TermRound) -> Option<()> {
         let (id, term) = (self.state.servers[round.leader].id, round.term);
         let kept = &round.after[round.leader];
         let text = if round.voters.is_empty() {
@@ -292,7 +292,7 @@ impl<'a> Recorder<'a> {
         (self.last(id)? == kept.last()).then_some(())
     }
 
-    fn elect(&mut self, round: &Round) -> Option<String> {
+    fn elect(&mut self, round: &TermRound) -> Option<String> {
         let (id, term, voters) = (
             self.state.servers[round.leader].id,
             round.term,
@@ -334,7 +334,7 @@ impl<'a> Recorder<'a> {
     }
 
     /// Sends one entry after the other, and cuts each link when its follower has enough.
-    fn replicate(&mut self, round: &Round) -> Option<()> {
+    fn replicate(&mut self, round: &TermRound) -> Option<()> {
         let id = self.state.servers[round.leader].id;
         let mut waiting = Vec::new();
         for (place, (server, log)) in self.state.servers.iter().zip(&round.after).enumerate() {
@@ -370,7 +370,7 @@ impl<'a> Recorder<'a> {
             logs.iter().map(gets).collect::<Vec<_>>().join(", ")
         );
         self.connect(&waiting.iter().map(|(id, _)| *id).chain([id]).collect::<Vec<_>>())?;
-        let has = |seen: &Snapshot, (id, log): &(NodeId, &Log)| {
+        let has = |seen: &ClusterView, (id, log): &(NodeId, &Log)| {
             seen.node(*id)
                 .is_some_and(|node| entry_of(node.log.last_position()) == log.last())
         };
@@ -399,7 +399,7 @@ impl<'a> Recorder<'a> {
     }
 
     /// Plays the rounds, and the elections without a winner that the votes of the state need.
-    pub(super) fn history(&mut self, rounds: &[Round]) -> Option<()> {
+    pub(super) fn history(&mut self, rounds: &[TermRound]) -> Option<()> {
         let mut lost: BTreeMap<(u64, NodeId), Vec<NodeId>> = BTreeMap::new();
         for server in &self.state.servers {
             let round = rounds.iter().find(|round| round.term == server.term);
@@ -506,7 +506,7 @@ impl<'a> Recorder<'a> {
     }
 
     /// Returns the run if it is safe and its end meets the condition.
-    pub(super) fn finish(mut self, is_met: impl FnOnce(&Snapshot) -> bool) -> Option<Run> {
+    pub(super) fn finish(mut self, is_met: impl FnOnce(&ClusterView) -> bool) -> Option<Run> {
         let is_met = is_met(&self.world.snapshot()) && self.world.violations().is_empty();
         let Settings {
             election_timeout,
@@ -526,7 +526,7 @@ impl<'a> Recorder<'a> {
 }
 
 /// Describes what a run changes before its first election.
-fn preparations(seen: &Snapshot, restarted: &[NodeId]) -> Vec<String> {
+fn preparations(seen: &ClusterView, restarted: &[NodeId]) -> Vec<String> {
     let those = |is_it: fn(&NodeView) -> bool| -> Vec<NodeId> {
         seen.nodes
             .iter()

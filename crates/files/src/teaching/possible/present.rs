@@ -5,19 +5,19 @@ use std::sync::Arc;
 
 use raft_consensus::__private::{AnyRule, is_plain_figure_2};
 use raft_consensus::types::{ClientRequest, LogIndex, LogPosition, Message, NodeId};
-use raft_simulator::playground::{Condition, MessageView, NodeView, RoleView, Snapshot};
+use raft_simulator::playground::{ClusterView, Condition, MessageView, NodeView, RoleView};
 
 use super::log::{Entry, Log};
 use super::state::{Server, State};
 
 /// A moment of a run.
 #[derive(Clone, Debug)]
-pub(super) struct Present {
+pub(super) struct PresentState {
     pub(super) state: State,
     /// The term and the log that each voter has after a power failure.
     pub(super) disks: Vec<(u64, Log)>,
     /// Leaders in office, and entries in flight.
-    pub(super) senders: Vec<Sender>,
+    pub(super) senders: Vec<EntrySender>,
     /// Candidates that can still win with votes that were cast before the logs changed.
     pub(super) late: Vec<usize>,
     /// A voter whose disk can end up in a state that `disks` does not know.
@@ -28,7 +28,7 @@ pub(super) struct Present {
 
 /// A source of entries in a term that exists already.
 #[derive(Clone, Debug)]
-pub(super) struct Sender {
+pub(super) struct EntrySender {
     pub(super) term: u64,
     /// The sender's log, up to the last entry that it can send.
     pub(super) log: Log,
@@ -36,7 +36,7 @@ pub(super) struct Sender {
     pub(super) to: Option<usize>,
 }
 
-impl Present {
+impl PresentState {
     /// Returns a moment in which nothing is under way.
     pub(super) fn calm(state: State) -> Self {
         let disks = state
@@ -67,39 +67,39 @@ impl Present {
     }
 
     /// Reads a moment. `disks` is the same moment after a power failure of all servers.
-    pub(super) fn of(snapshot: &Snapshot, disks: &Snapshot, stays_down: bool) -> Result<Self, String> {
+    pub(super) fn of(cluster: &ClusterView, disks: &ClusterView, stays_down: bool) -> Result<Self, String> {
         let mut present = Self::calm(State {
             stays_down,
-            ..state_of(snapshot)?
+            ..state_of(cluster)?
         });
         let has_learners = |node: &NodeView| !node.log.configuration().learners.is_empty();
         let is_forwarded = |message: &MessageView| matches!(&message.envelope.message, Message::Forward(forward) if matches!(forward.request, ClientRequest::Reconfigure(_)));
-        present.can_change_voters = snapshot.settings.auto_promote && snapshot.nodes.iter().any(has_learners)
-            || snapshot.messages.iter().any(is_forwarded);
+        present.can_change_voters = cluster.settings.auto_promote && cluster.nodes.iter().any(has_learners)
+            || cluster.messages.iter().any(is_forwarded);
         // A crashed server can have voted before.
-        let misses_voters = stays_down && snapshot.nodes.iter().any(|node| !node.is_up());
+        let misses_voters = stays_down && cluster.nodes.iter().any(|node| !node.is_up());
         let ids: Vec<NodeId> = present.state.servers.iter().map(|server| server.id).collect();
         let place = |id| ids.iter().position(|known| *known == id);
-        for (node, disk) in snapshot.nodes.iter().zip(&disks.nodes) {
-            let (term, log) = (node.term.number(), log_of(&node.log, snapshot));
-            let is_late = has_old_vote(node, snapshot)
+        for (node, disk) in cluster.nodes.iter().zip(&disks.nodes) {
+            let (term, log) = (node.term.number(), log_of(&node.log, cluster));
+            let is_late = has_old_vote(node, cluster)
                 || misses_voters && matches!(node.role, RoleView::Candidate { .. });
             if is_late || matches!(node.role, RoleView::Leader { .. }) {
-                present.senders.push(Sender {
+                present.senders.push(EntrySender {
                     term,
                     log: log.with(term, 1),
                     to: None,
                 });
             }
             if let Some(place) = place(node.id) {
-                present.disks[place] = (disk.term.number(), log_of(&disk.log, snapshot));
+                present.disks[place] = (disk.term.number(), log_of(&disk.log, cluster));
                 present.late.extend(is_late.then_some(place));
                 present.unsettled = present.unsettled.or(((node.writes.len() > 1 || !node.is_up())
                     && disk.term != node.term)
                     .then_some(node.id));
             }
         }
-        let mut carried: Vec<_> = snapshot
+        let mut carried: Vec<_> = cluster
             .messages
             .iter()
             .filter_map(|message| {
@@ -136,10 +136,10 @@ impl Present {
                 .chain(present.senders.iter().map(|sender| &sender.log))
                 .find(|log| log.has(previous));
             let covered =
-                (previous.index < floor(snapshot).index).then(|| Log::default().with(0, previous.index));
+                (previous.index < floor(cluster).index).then(|| Log::default().with(0, previous.index));
             if let Some(log) = known.map(|log| log.up_to(previous.index)).or(covered) {
                 let log = terms.into_iter().fold(log, |log, term| log.with(term, 1));
-                present.senders.push(Sender {
+                present.senders.push(EntrySender {
                     term,
                     log,
                     to: Some(to),
@@ -151,15 +151,15 @@ impl Present {
 }
 
 /// True for a candidate that has, or can still get, the vote of a server that is in a later term by now.
-fn has_old_vote(node: &NodeView, snapshot: &Snapshot) -> bool {
+fn has_old_vote(node: &NodeView, cluster: &ClusterView) -> bool {
     let RoleView::Candidate { granted, .. } = &node.role else {
         return false;
     };
     let has_answered = |voter: &NodeView| {
-        let mut envelopes = snapshot.messages.iter().map(|message| &message.envelope);
+        let mut envelopes = cluster.messages.iter().map(|message| &message.envelope);
         envelopes.any(|sent| (sent.from, sent.to, sent.term) == (voter.id, node.id, node.term))
     };
-    let mut later = snapshot.nodes.iter().filter(|voter| voter.term > node.term);
+    let mut later = cluster.nodes.iter().filter(|voter| voter.term > node.term);
     later.any(|voter| granted.contains(&voter.id) || has_answered(voter) || !voter.writes.is_empty())
 }
 
@@ -171,8 +171,8 @@ pub(super) fn entry_of(position: LogPosition) -> Entry {
 }
 
 /// Returns the last entry of the latest snapshot. It is committed, with all entries before it.
-pub(super) fn floor(snapshot: &Snapshot) -> Entry {
-    snapshot
+pub(super) fn floor(cluster: &ClusterView) -> Entry {
+    cluster
         .nodes
         .iter()
         .map(|node| entry_of(node.log.base()))
@@ -188,7 +188,7 @@ pub(super) fn has(log: &raft_consensus::Log, entry: Entry) -> bool {
 
 /// Whether an entry is the committed one at its index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Standing {
+pub(super) enum CommitStatus {
     /// It is not committed, and no snapshot covers its index.
     Open,
     /// It is committed, whether its servers know that or not.
@@ -200,7 +200,7 @@ pub(super) enum Standing {
 }
 
 /// Finds out if an entry is committed. Terms never decrease, so two committed entries bound those between.
-pub(super) fn standing(seen: &Snapshot, entry: Entry) -> Standing {
+pub(super) fn commit_status(seen: &ClusterView, entry: Entry) -> CommitStatus {
     let bases: Vec<Entry> = seen.nodes.iter().map(|node| entry_of(node.log.base())).collect();
     let mut committed = bases.clone();
     for node in &seen.nodes {
@@ -220,20 +220,20 @@ pub(super) fn standing(seen: &Snapshot, entry: Entry) -> Standing {
     let after = committed.iter().filter(|known| known.index >= entry.index);
     let least = before.map(|known| known.term).max().unwrap_or(0).max(1);
     match after.map(|known| known.term).min() {
-        Some(most) if [least, most] == [entry.term; 2] => Standing::Committed,
+        Some(most) if [least, most] == [entry.term; 2] => CommitStatus::Committed,
         Some(most) if entry.index <= floor(seen).index => {
             if (least..=most).contains(&entry.term) {
-                Standing::Forgotten
+                CommitStatus::Forgotten
             } else {
-                Standing::Replaced
+                CommitStatus::Replaced
             }
         }
-        Some(_) | None => Standing::Open,
+        Some(_) | None => CommitStatus::Open,
     }
 }
 
 /// Says so if two servers have different contents in an entry with the same index and term.
-pub(super) fn differing(seen: &Snapshot) -> Option<String> {
+pub(super) fn differing(seen: &ClusterView) -> Option<String> {
     let mut first = BTreeMap::new();
     for node in &seen.nodes {
         for (index, entry) in node.log.iter() {
@@ -252,7 +252,7 @@ pub(super) fn differing(seen: &Snapshot) -> Option<String> {
 }
 
 /// Says which leader counts a copy that does not exist. Only a later leader can have removed one.
-fn unproved_match(seen: &Snapshot) -> Option<String> {
+fn unproved_match(seen: &ClusterView) -> Option<String> {
     seen.nodes
         .iter()
         .filter(|_| !seen.is_observed)
@@ -290,8 +290,8 @@ fn commands(log: &raft_consensus::Log) -> BTreeMap<Entry, String> {
 
 /// Returns the terms of a log. Snapshots forget terms, so the entries before the floor get the term 0.
 /// That makes a prefix look older than it is, which never helps a proof.
-fn log_of(log: &raft_consensus::Log, snapshot: &Snapshot) -> Log {
-    let floor = floor(snapshot);
+fn log_of(log: &raft_consensus::Log, cluster: &ClusterView) -> Log {
+    let floor = floor(cluster);
     let base = if has(log, floor) {
         floor
     } else {
@@ -305,23 +305,23 @@ fn log_of(log: &raft_consensus::Log, snapshot: &Snapshot) -> Log {
 }
 
 /// Returns the state of the voters, or what the search does not cover.
-pub(super) fn state_of(snapshot: &Snapshot) -> Result<State, String> {
-    if let Some(rule) = AnyRule::broken_in(snapshot.settings.rules).next() {
+pub(super) fn state_of(cluster: &ClusterView) -> Result<State, String> {
+    if let Some(rule) = AnyRule::broken_in(cluster.settings.rules).next() {
         return Err(format!(
             "The search covers only correct Raft, but the rule {rule} is broken."
         ));
     }
-    let voters: Vec<&NodeView> = snapshot
+    let voters: Vec<&NodeView> = cluster
         .nodes
         .iter()
-        .filter(|node| snapshot.place(node.id) == raft_simulator::playground::Place::Voter)
+        .filter(|node| cluster.place(node.id) == raft_simulator::playground::Place::Voter)
         .collect();
     let ids = voters.iter().map(|node| node.id).collect();
     let is_fixed = |node: &&NodeView| {
         let all = node.log.configurations();
         let settled = all
             .iter()
-            .rposition(|(index, _)| snapshot.is_committed(node, *index))
+            .rposition(|(index, _)| cluster.is_committed(node, *index))
             .unwrap_or(0);
         all[settled..]
             .iter()
@@ -341,20 +341,20 @@ pub(super) fn state_of(snapshot: &Snapshot) -> Result<State, String> {
         campaigns: matches!(node.role, RoleView::Candidate { .. }),
         is_down: node.condition == Condition::Down,
         commands: Arc::new(commands(&node.log)),
-        ..Server::new(node.id, log_of(&node.log, snapshot))
+        ..Server::new(node.id, log_of(&node.log, cluster))
     };
     Ok(State {
         servers: voters.iter().map(server).collect(),
-        is_figure_2: is_plain_figure_2(snapshot.settings.rules),
+        is_figure_2: is_plain_figure_2(cluster.settings.rules),
         ..State::default()
     })
 }
 
 /// True if the past of this moment is covered: no snapshots, and the founders are the only members.
-pub(super) fn has_plain_past(snapshot: &Snapshot) -> bool {
+pub(super) fn has_plain_past(cluster: &ClusterView) -> bool {
     let is_plain = |node: &NodeView| {
         let all = node.log.configurations();
-        node.log.base().index.number() == 0 && all.len() == 1 && all[0].1.voters.len() == snapshot.nodes.len()
+        node.log.base().index.number() == 0 && all.len() == 1 && all[0].1.voters.len() == cluster.nodes.len()
     };
-    snapshot.nodes.iter().all(is_plain)
+    cluster.nodes.iter().all(is_plain)
 }

@@ -8,18 +8,22 @@
 
 use std::collections::BTreeSet;
 
-use super::Effort;
-use super::future::Goal;
+use super::SearchBudget;
+use super::future::FutureGoal;
 use super::log::{Entry, Log};
-use super::present::{Present, Sender};
+use super::present::{EntrySender, PresentState};
 use super::state::State;
 
 /// Stands for all terms that do not exist yet.
 const LATER: u64 = u64::MAX;
 
 /// Returns why the goal is never reached, or `None` if that is not proved.
-pub(super) fn never(present: &Present, goal: Goal, effort: &mut Effort<'_>) -> Option<String> {
-    let Present {
+pub(super) fn never(
+    present: &PresentState,
+    goal: FutureGoal,
+    budget: &mut SearchBudget<'_>,
+) -> Option<String> {
+    let PresentState {
         state,
         disks,
         senders,
@@ -29,7 +33,7 @@ pub(super) fn never(present: &Present, goal: Goal, effort: &mut Effort<'_>) -> O
     } = present;
     let is_late_winner = |place: &usize| goal.is_met_by(*place, &state.servers[*place].log);
     // Without a majority, there is no election, but a leader in office can still replace entries.
-    let is_replaceable = matches!(goal, Goal::Lost(entry) if state.stays_down && senders.iter().any(|sender| !sender.log.has(entry)) && guard(state, entry).is_none());
+    let is_replaceable = matches!(goal, FutureGoal::Lost(entry) if state.stays_down && senders.iter().any(|sender| !sender.log.has(entry)) && guard(state, entry).is_none());
     if unsettled.is_some()
         || *can_change_voters
         || is_replaceable
@@ -71,10 +75,11 @@ pub(super) fn never(present: &Present, goal: Goal, effort: &mut Effort<'_>) -> O
     loop {
         let before = senders.len() + attainable.iter().map(BTreeSet::len).sum::<usize>();
         for (place, logs) in attainable.iter_mut().enumerate() {
-            let reaches =
-                |sender: &&Sender| sender.term >= disks[place].0 && sender.to.is_none_or(|to| to == place);
+            let reaches = |sender: &&EntrySender| {
+                sender.term >= disks[place].0 && sender.to.is_none_or(|to| to == place)
+            };
             for sender in senders.iter().filter(reaches) {
-                effort.spend(logs.len()).then_some(())?;
+                budget.spend(logs.len()).then_some(())?;
                 receive(logs, &sender.log, &lengths);
             }
         }
@@ -96,9 +101,11 @@ pub(super) fn never(present: &Present, goal: Goal, effort: &mut Effort<'_>) -> O
                 if goal.is_met_by(place, log) {
                     return None;
                 }
-                if !matches!(goal, Goal::Leads(_)) && log.last().term != LATER && leaders.insert(log.clone())
+                if !matches!(goal, FutureGoal::Leads(_))
+                    && log.last().term != LATER
+                    && leaders.insert(log.clone())
                 {
-                    senders.push(Sender {
+                    senders.push(EntrySender {
                         term: LATER,
                         log: log.clone().with(LATER, 1),
                         to: None,
@@ -125,8 +132,8 @@ fn receive(logs: &mut BTreeSet<Log>, sent: &Log, lengths: &BTreeSet<u64>) {
 }
 
 /// True if a leader in office has the entry, and can still get the acknowledgements of a majority.
-fn may_commit_in_office(present: &Present, goal: Goal) -> bool {
-    let Goal::Committed(entry) = goal else {
+fn may_commit_in_office(present: &PresentState, goal: FutureGoal) -> bool {
+    let FutureGoal::Committed(entry) = goal else {
         return false;
     };
     present
@@ -147,7 +154,7 @@ fn may_commit_in_office(present: &Present, goal: Goal) -> bool {
 }
 
 /// Words the proof.
-fn reason(state: &State, goal: Goal) -> String {
+fn reason(state: &State, goal: FutureGoal) -> String {
     let (all, majority) = (state.servers.len(), state.majority());
     let votes = |place: usize| {
         let log = &state.servers[place].log;
@@ -168,15 +175,17 @@ fn reason(state: &State, goal: Goal) -> String {
         if absent.len() == 1 { "is" } else { "are" },
     );
     match goal {
-        Goal::Leads(place) if absent.contains(&place) => format!("{} is down.", state.servers[place].id),
+        FutureGoal::Leads(place) if absent.contains(&place) => {
+            format!("{} is down.", state.servers[place].id)
+        }
         _ if all - absent.len() < majority => format!(
             "{down} {are} down. So only {} of {all} servers run, and an election or a commit needs {majority} (§5.2).",
             all - absent.len()
         ),
-        Goal::Committed(entry) if !absent.is_empty() => format!(
+        FutureGoal::Committed(entry) if !absent.is_empty() => format!(
             "Only a leader that has {entry} can commit it. No running server that has it gets {majority} votes without {down} (§5.4.1)."
         ),
-        Goal::Leads(place) if !absent.is_empty() => {
+        FutureGoal::Leads(place) if !absent.is_empty() => {
             let willing = state.voters_for(&state.servers[place].log, &state.logs());
             format!(
                 "Only {} would vote for {}, but it needs {majority} votes. {down} {are} down, and the others have more up-to-date logs (§5.4.1).",
@@ -184,7 +193,7 @@ fn reason(state: &State, goal: Goal) -> String {
                 state.servers[place].id
             )
         }
-        Goal::Leads(place) => {
+        FutureGoal::Leads(place) => {
             let (id, (count, ahead)) = (state.servers[place].id, votes(place));
             let is_calm = state.servers.iter().all(|server| !server.leads);
             let calm = if is_calm {
@@ -196,10 +205,10 @@ fn reason(state: &State, goal: Goal) -> String {
                 "{ahead} than {id}. So it gets at most {count} of {all} votes, and needs {majority} (§5.4.1).{calm}"
             )
         }
-        Goal::Lost(entry) if state.copies(entry) == all => {
+        FutureGoal::Lost(entry) if state.copies(entry) == all => {
             format!("All servers have {entry}. So every leader has it, and never replaces it (§5.3).")
         }
-        Goal::Lost(entry) => match guard(state, entry) {
+        FutureGoal::Lost(entry) => match guard(state, entry) {
             Some(guard) => {
                 let holders = state.names(state.those(|server| server.log.has(guard)));
                 let which = if guard == entry {
@@ -215,7 +224,7 @@ fn reason(state: &State, goal: Goal) -> String {
                 "No server without {entry} gets a majority of the votes, whatever other leaders repair before. So every leader has it (§5.4.1)."
             ),
         },
-        Goal::Committed(entry) => {
+        FutureGoal::Committed(entry) => {
             let holders = state.those(|server| server.log.has(entry));
             let best = holders
                 .iter()

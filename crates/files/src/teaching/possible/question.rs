@@ -9,7 +9,7 @@ use raft_consensus::types::NodeId;
 
 use super::log::Entry;
 use super::state::State;
-use crate::language::board::number_in;
+use crate::language::typed_logs::number_in;
 use crate::save::scalar::brief;
 
 const ASSUMPTION: &str = "if crashed servers stay down";
@@ -38,14 +38,14 @@ pub enum Question {
 
 /// The meaning of a typed question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Asked {
+pub struct ParsedQuestion {
     /// The question. It is for all answers if the text is not understood.
     pub question: Question,
     /// True if the text means this question.
     pub is_understood: bool,
 }
 
-impl Asked {
+impl ParsedQuestion {
     /// Tells the user why the answer is to another question.
     pub fn remark(self) -> Option<&'static str> {
         (!self.is_understood).then_some(
@@ -158,16 +158,16 @@ impl State {
     ///
     /// If it is no question.
     pub fn question(&self, text: &str) -> Result<Question, String> {
-        let asked = self.asked(text)?;
-        if asked.is_understood {
-            Ok(asked.question)
+        let parsed = self.asked(text)?;
+        if parsed.is_understood {
+            Ok(parsed.question)
         } else {
             Err(format!("`{}` is not a question. {EXAMPLES}", brief(text)))
         }
     }
 
     /// Like [`question`](Self::question), but a text that is not understood asks for all answers.
-    pub(super) fn asked(&self, text: &str) -> Result<Asked, String> {
+    pub(super) fn asked(&self, text: &str) -> Result<ParsedQuestion, String> {
         let lower = text
             .to_lowercase()
             .replace(['?', '.', ',', '"', '\'', '“', '”', '(', ')'], " ");
@@ -190,7 +190,7 @@ impl State {
         };
         let is_understood = question.is_some();
         let question = question.unwrap_or(Question::All);
-        Ok(Asked {
+        Ok(ParsedQuestion {
             question: if stays_down {
                 question.while_down()?
             } else {

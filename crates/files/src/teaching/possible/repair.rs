@@ -1,6 +1,6 @@
 //! Small changes that make a state possible.
 
-use super::Effort;
+use super::SearchBudget;
 use super::log::Log;
 use super::obstacle::obstacle;
 use super::past::history;
@@ -15,7 +15,7 @@ const LATER_TERMS: u64 = 4;
 
 /// How the user has written the state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Syntax {
+pub(super) enum StateSyntax {
     /// As a save: `term: 3`.
     Save,
     /// As typed logs: `t3`.
@@ -23,11 +23,11 @@ pub(super) enum Syntax {
 }
 
 /// Searches with limited work.
-struct Trials {
+struct LimitedSearches {
     steps: usize,
 }
 
-impl Trials {
+impl LimitedSearches {
     fn is_possible(&mut self, state: &State) -> bool {
         self.steps = self
             .steps
@@ -36,9 +36,9 @@ impl Trials {
             return false;
         }
         let mut goes_on = || true;
-        let mut effort = Effort::new(STEPS, &mut goes_on);
-        let is_possible = history(state, &mut effort).is_some();
-        self.steps = self.steps.saturating_sub(STEPS - effort.steps);
+        let mut budget = SearchBudget::new(STEPS, &mut goes_on);
+        let is_possible = history(state, &mut budget).is_some();
+        self.steps = self.steps.saturating_sub(STEPS - budget.steps);
         is_possible
     }
 
@@ -87,7 +87,9 @@ pub(super) fn with_fitting_terms(state: &State, is_open: &[bool]) -> State {
         }
         fitting
     };
-    let fitting = Trials { steps: STEPS_MAX }.raised(state, is_open).map(with_usual);
+    let fitting = LimitedSearches { steps: STEPS_MAX }
+        .raised(state, is_open)
+        .map(with_usual);
     fitting.unwrap_or_else(|| {
         let [lowest, high] = [0, LATER_TERMS].map(|later| raised_by(state, is_open, later));
         if obstacle(&high).is_some() { lowest } else { high }
@@ -95,8 +97,8 @@ pub(super) fn with_fitting_terms(state: &State, is_open: &[bool]) -> State {
 }
 
 /// Describes a small change that makes the state possible, or returns `None` if it finds none.
-pub(super) fn repair(state: &State, syntax: Syntax) -> Option<String> {
-    let mut trials = Trials { steps: STEPS_MAX };
+pub(super) fn repair(state: &State, syntax: StateSyntax) -> Option<String> {
+    let mut searches = LimitedSearches { steps: STEPS_MAX };
     let highest = state
         .servers
         .iter()
@@ -130,12 +132,12 @@ pub(super) fn repair(state: &State, syntax: Syntax) -> Option<String> {
         });
         let unraised = changed
             .iter()
-            .find(|changed| trials.is_possible(changed))
+            .find(|changed| searches.is_possible(changed))
             .cloned();
         unraised.or_else(|| {
             changed
                 .iter()
-                .find_map(|changed| trials.with_least_terms(changed))
+                .find_map(|changed| searches.with_least_terms(changed))
         })
     })?;
     Some(changes(state, &repaired, syntax))
@@ -154,10 +156,10 @@ fn shortened(state: &State, cut: Option<(usize, u64)>, commit: u64) -> State {
     shortened
 }
 
-fn changes(state: &State, repaired: &State, syntax: Syntax) -> String {
+fn changes(state: &State, repaired: &State, syntax: StateSyntax) -> String {
     let [term, commit] = match syntax {
-        Syntax::Save => ["term: ", "commit: "],
-        Syntax::Typed => ["t", "c"],
+        StateSyntax::Save => ["term: ", "commit: "],
+        StateSyntax::Typed => ["t", "c"],
     };
     let mut changes: Vec<(String, Vec<usize>)> = Vec::new();
     for (place, (old, new)) in state.servers.iter().zip(&repaired.servers).enumerate() {

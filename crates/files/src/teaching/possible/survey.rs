@@ -4,23 +4,23 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::happens::Moment;
+use super::happens::AskedMoment;
 use super::log::Entry;
 use super::state::State;
-use super::{Answer, Effort, Question, STEPS_MAX, Verdict};
+use super::{Answer, Question, STEPS_MAX, SearchBudget, Verdict};
 
 /// Work for each of the many questions.
 const STEPS: usize = STEPS_MAX / 20;
 
 /// The answers as data.
 #[derive(Clone, Debug, Serialize)]
-pub(crate) struct Survey {
-    servers: Vec<Candidate>,
-    entries: Vec<Stretch>,
+pub(crate) struct LogSurvey {
+    servers: Vec<SurveyedServer>,
+    entries: Vec<SurveyedEntries>,
 }
 
 #[derive(Clone, Debug, Serialize)]
-struct Candidate {
+struct SurveyedServer {
     server: String,
     /// The servers that would vote for it now.
     votes: Vec<String>,
@@ -29,17 +29,17 @@ struct Candidate {
 
 /// Consecutive entries of one term that have the same fate.
 #[derive(Clone, Debug, Serialize)]
-struct Stretch {
+struct SurveyedEntries {
     first: u64,
     last: u64,
     term: u64,
-    fate: Fate,
+    fate: SurveyedFate,
 }
 
 /// The future of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Fate {
+pub(crate) enum SurveyedFate {
     /// It can't be lost.
     Committed,
     /// It can be committed, and it can be lost.
@@ -51,7 +51,7 @@ pub(crate) enum Fate {
     Unknown,
 }
 
-impl Fate {
+impl SurveyedFate {
     /// Returns the fate of an entry from the answers if it can be lost, and if it can be committed.
     pub(crate) fn of(lost: Verdict, committed: Verdict) -> Self {
         match (lost, committed) {
@@ -74,10 +74,10 @@ impl Fate {
     }
 }
 
-impl Survey {
+impl LogSurvey {
     /// Uses the names of typed logs.
     pub(super) fn rename(&mut self, state: &State) {
-        for Candidate { server, votes, .. } in &mut self.servers {
+        for SurveyedServer { server, votes, .. } in &mut self.servers {
             for name in votes.iter_mut().chain([server]) {
                 *name = state.named(name);
             }
@@ -85,14 +85,14 @@ impl Survey {
     }
 }
 
-pub(super) fn of(moment: &Moment<'_>, effort: &mut Effort<'_>) -> Answer {
+pub(super) fn of(moment: &AskedMoment<'_>, budget: &mut SearchBudget<'_>) -> Answer {
     let state = &moment.present.state;
     let mut verdict = |question| {
-        let mut goes_on = || effort.steps > 0 && (effort.goes_on)();
-        let mut own = Effort::new(STEPS, &mut goes_on);
+        let mut goes_on = || budget.steps > 0 && (budget.goes_on)();
+        let mut own = SearchBudget::new(STEPS, &mut goes_on);
         let answer = moment.answer(question, &mut own);
         let spent = STEPS - own.steps;
-        effort.spend(spent);
+        budget.spend(spent);
         answer.map_or(Verdict::Unknown, |answer| answer.answer)
     };
     let (mut lines, mut servers) = (Vec::new(), Vec::new());
@@ -121,20 +121,20 @@ pub(super) fn of(moment: &Moment<'_>, effort: &mut Effort<'_>) -> Answer {
             .iter()
             .map(|voter| state.servers[*voter].id.to_string())
             .collect();
-        servers.push(Candidate {
+        servers.push(SurveyedServer {
             server: server.id.to_string(),
             votes: names,
             leads_next,
         });
     }
     let mut fate = |entry| {
-        Fate::of(
+        SurveyedFate::of(
             verdict(Question::Lost(entry)),
             verdict(Question::Committed(entry)),
         )
     };
     let entries = stretches(state, &mut fate);
-    for &Stretch {
+    for &SurveyedEntries {
         first,
         last,
         term,
@@ -142,7 +142,7 @@ pub(super) fn of(moment: &Moment<'_>, effort: &mut Effort<'_>) -> Answer {
     } in &entries
     {
         // Crashed servers can hide a rival, so an entry that only survives is not called committed.
-        let words = if state.stays_down && fate == Fate::Committed {
+        let words = if state.stays_down && fate == SurveyedFate::Committed {
             "can't be lost"
         } else {
             fate.words()
@@ -155,9 +155,11 @@ pub(super) fn of(moment: &Moment<'_>, effort: &mut Effort<'_>) -> Answer {
         lines.push(format!("{which} of term {term}: {words}."));
     }
     let is_complete = servers.iter().all(|server| server.leads_next != Verdict::Unknown)
-        && entries.iter().all(|stretch| stretch.fate != Fate::Unknown);
+        && entries
+            .iter()
+            .all(|surveyed_entries| surveyed_entries.fate != SurveyedFate::Unknown);
     Answer {
-        survey: Some(Survey { servers, entries }),
+        survey: Some(LogSurvey { servers, entries }),
         ..Answer::without_run(
             if is_complete {
                 Verdict::Yes
@@ -170,7 +172,7 @@ pub(super) fn of(moment: &Moment<'_>, effort: &mut Effort<'_>) -> Answer {
 }
 
 /// Divides the entries of each term. A later entry is never safer than an earlier one, so bisection is enough.
-fn stretches(state: &State, fate: &mut impl FnMut(Entry) -> Fate) -> Vec<Stretch> {
+fn stretches(state: &State, fate: &mut impl FnMut(Entry) -> SurveyedFate) -> Vec<SurveyedEntries> {
     let mut terms: BTreeMap<u64, (u64, u64)> = BTreeMap::new();
     for (first, last) in state
         .servers
@@ -194,7 +196,7 @@ fn stretches(state: &State, fate: &mut impl FnMut(Entry) -> Fate) -> Vec<Stretch
                     beyond = index;
                 }
             }
-            stretches.push(Stretch {
+            stretches.push(SurveyedEntries {
                 first,
                 last,
                 term,
@@ -203,6 +205,6 @@ fn stretches(state: &State, fate: &mut impl FnMut(Entry) -> Fate) -> Vec<Stretch
             first = last + 1;
         }
     }
-    stretches.sort_by_key(|stretch| (stretch.first, stretch.term));
+    stretches.sort_by_key(|entries| (entries.first, entries.term));
     stretches
 }

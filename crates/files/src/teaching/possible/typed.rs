@@ -1,13 +1,13 @@
 //! Functions on typed logs for the program and the screen. As methods of [`State`], they would be public.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 
 use super::log::Log;
-use super::question::Asked;
-use super::state::{Given, Server, State};
+use super::question::ParsedQuestion;
+use super::state::{GivenDetail, Server, State};
 use super::{Answer, Question, obstacle, unknown};
-use crate::language::board::Labels;
+use crate::language::typed_logs::LogLabels;
 use crate::save::Save;
 
 /// True for the logs of several servers. Their reader takes any word for a name, even one in a broken save.
@@ -22,21 +22,21 @@ pub fn is_logs(text: &str) -> bool {
 }
 
 /// Returns the labels of typed logs.
-pub fn labels_of(state: &State) -> Labels {
-    Labels {
+pub fn labels_of(state: &State) -> LogLabels {
+    LogLabels {
         unwritten: state.unwritten(),
         ..state.labels.clone()
     }
 }
 
 /// Returns a state with these labels.
-pub fn with_labels(state: State, labels: Labels) -> State {
+pub fn with_labels(state: State, labels: LogLabels) -> State {
     State { labels, ..state }
 }
 
 /// Returns a state whose answers use the usual names.
 pub fn without_names(mut state: State) -> State {
-    state.labels.names = Names::default();
+    state.labels.names = ServerNames::default();
     state
 }
 
@@ -55,7 +55,7 @@ pub fn remarks_on(state: &State) -> Vec<String> {
         )),
     };
     state
-        .doubts
+        .ambiguities
         .iter()
         .map(ToString::to_string)
         .chain(unwritten)
@@ -74,7 +74,7 @@ pub fn is_part_of_a_cluster(state: &State) -> bool {
     const SMALLEST_CLUSTER: u64 = 3;
 
     let missing = (state.servers.len() as u64 + 1..=SMALLEST_CLUSTER).map(|id| Server {
-        given: Given::Nothing,
+        given: GivenDetail::Nothing,
         ..Server::new(NodeId::new(id), Log::default())
     });
     let mut whole = state.clone();
@@ -93,7 +93,7 @@ pub fn screen_legend(state: &State) -> Option<String> {
         }
     };
 
-    let unknown = state.those(|server| server.given == Given::Nothing);
+    let unknown = state.those(|server| server.given == GivenDetail::Nothing);
     let parts: Vec<String> = unknown.into_iter().map(sentence).collect();
     (!parts.is_empty()).then(|| format!("{}.", parts.join(", ")))
 }
@@ -103,12 +103,12 @@ pub fn screen_legend(state: &State) -> Option<String> {
 /// # Errors
 ///
 /// If the parts of the question contradict each other, or if the state has no table of all answers.
-pub fn asked_of(state: &State, text: &str) -> Result<Asked, String> {
-    let asked = state.asked(text)?;
-    if state.has_unknown_log() && asked.question.plain() == Question::All {
+pub fn asked_of(state: &State, text: &str) -> Result<ParsedQuestion, String> {
+    let parsed = state.asked(text)?;
+    if state.has_unknown_log() && parsed.question.plain() == Question::All {
         state.question(text)?;
     }
-    Ok(asked)
+    Ok(parsed)
 }
 
 /// Returns an answer with the names of a state.
@@ -119,7 +119,7 @@ pub fn with_names(mut answer: Answer, state: &State) -> Answer {
 }
 
 /// Returns the scene of an answer, with these names in its notes.
-pub fn scene_of(answer: &Answer, question: Question, names: &Names) -> Option<Save> {
+pub fn scene_of(answer: &Answer, question: Question, names: &ServerNames) -> Option<Save> {
     let mut save = answer.save(question)?;
     save.title = save.title.map(|title| names.apply(&title));
     for note in &mut save.notes {

@@ -7,10 +7,10 @@ use raft_simulator::playground::node_names;
 
 use super::printed::sentence_of;
 use super::{Exercise, Item, Plan, TRIES, TRIES_MAX, candidate, rule_of_thumb};
-use crate::teaching::drill::kind::Kind;
+use crate::teaching::drill::kind::ExerciseKind;
 use crate::teaching::possible;
-use crate::teaching::possible::{Answer, Fate, Question, State, Verdict};
-use crate::teaching::without::{Harm, Level, Story};
+use crate::teaching::possible::{Answer, Question, State, SurveyedFate, Verdict};
+use crate::teaching::without::{Difficulty, Harm, Story};
 
 /// An assumption that the first printed questions lack.
 const LEASE: &str = " The leader answers reads with a lease.";
@@ -68,12 +68,12 @@ impl Form {
 }
 
 /// One try to make a question.
-struct Try<'a> {
+struct QuestionAttempt<'a> {
     random: &'a mut Random,
     plan: Plan,
     /// For a question of the form `Server`.
-    kind: Kind,
-    level: Level,
+    kind: ExerciseKind,
+    level: Difficulty,
     /// Selects the right answer. It is the same in all tries, so that no answer dominates.
     wanted: usize,
     /// True if a rule of thumb must give a wrong answer.
@@ -82,7 +82,7 @@ struct Try<'a> {
 
 pub(super) fn items(plan: Plan, forms: &[Form], count: usize) -> Vec<Item> {
     let mut items: Vec<Item> = Vec::new();
-    let mut kinds: Vec<Kind> = plan.kinds().collect();
+    let mut kinds: Vec<ExerciseKind> = plan.kinds().collect();
     if forms != [Form::Server] || count < kinds.len() {
         kinds = Random::new(plan.seed, u64::MAX / 2).shuffled(kinds);
     }
@@ -92,7 +92,7 @@ pub(super) fn items(plan: Plan, forms: &[Form], count: usize) -> Vec<Item> {
         let form = Random::new(plan.seed, u64::MAX - round).shuffled(forms.to_vec())[place % forms.len()];
         let level = plan
             .level
-            .unwrap_or([Level::Easy, Level::Medium, Level::Hard][place * 3 / count]);
+            .unwrap_or([Difficulty::Easy, Difficulty::Medium, Difficulty::Hard][place * 3 / count]);
         let random = &mut Random::new(plan.seed, place as u64);
         let wanted = random.one_of(&[0, 1, 2, 3, 4, 5]);
         let most = if matches!(form, Form::Without | Form::Server) {
@@ -101,15 +101,15 @@ pub(super) fn items(plan: Plan, forms: &[Form], count: usize) -> Vec<Item> {
             TRIES_MAX
         };
         let item = (0..most).find_map(|tries| {
-            let must_mislead = level != Level::Easy && tries < TRIES;
+            let must_mislead = level != Difficulty::Easy && tries < TRIES;
             // There are only a few rules at each level.
             let lacks_rules = form == Form::Without && tries >= TRIES;
             let level = if lacks_rules && plan.generator >= 3 {
-                random.one_of(&[Level::Easy, Level::Medium, Level::Hard])
+                random.one_of(&[Difficulty::Easy, Difficulty::Medium, Difficulty::Hard])
             } else {
                 level
             };
-            let item = Try {
+            let item = QuestionAttempt {
                 plan,
                 kind: kinds[place / forms.len() % kinds.len()],
                 random,
@@ -131,15 +131,15 @@ fn ask(state: &State, question: Question) -> Option<Answer> {
     possible::ask_of_logs(state, question, &mut || false).ok()
 }
 
-impl Try<'_> {
+impl QuestionAttempt<'_> {
     fn make(&mut self, form: Form) -> Option<Item> {
         let size = match self.level {
-            Level::Easy => (3, 3),
-            Level::Medium => (self.random.one_of(&[3, 5]), 4),
-            Level::Hard => (5, 5),
+            Difficulty::Easy => (3, 3),
+            Difficulty::Medium => (self.random.one_of(&[3, 5]), 4),
+            Difficulty::Hard => (5, 5),
         };
         // Above the easy level, only a count of votes shows that a state is impossible.
-        let counts_votes = form == Form::Occurs && self.level != Level::Easy && self.wanted % 2 == 1;
+        let counts_votes = form == Form::Occurs && self.level != Difficulty::Easy && self.wanted % 2 == 1;
         let kind = match form {
             Form::Server if self.plan.generator == 3 => {
                 return Some(Item::of_drill(self.kind.trap(self.random)));
@@ -240,7 +240,8 @@ impl Try<'_> {
             ask(&state, Question::Lost(entry))?,
             ask(&state, Question::Committed(entry))?,
         );
-        (Fate::of(lost.answer, committed.answer) == [Fate::Committed, Fate::Open, Fate::Doomed][right])
+        (SurveyedFate::of(lost.answer, committed.answer)
+            == [SurveyedFate::Committed, SurveyedFate::Open, SurveyedFate::Doomed][right])
             .then_some(())?;
         Some(Item {
             text: format!("What is true of {entry}?"),

@@ -32,7 +32,7 @@ pub struct Item {
     pub reason: String,
     /// For a question with yes and never, the answer with its run.
     pub answer: Option<Answer>,
-    pub(crate) drill: Option<Arc<drill::exercise::Exercise>>,
+    pub(crate) drill: Option<Arc<drill::exercise::DrillExercise>>,
 }
 
 impl From<Exercise> for Item {
@@ -57,30 +57,30 @@ impl From<Exercise> for Item {
 }
 
 /// Returns the exercise, if a question of a quiz is one.
-pub fn of_item(item: &Item) -> Option<&drill::exercise::Exercise> {
+pub fn of_item(item: &Item) -> Option<&drill::exercise::DrillExercise> {
     item.drill.as_deref()
 }
 
 /// Returns the exercise, if a step asks one.
-pub fn of_step(step: &CourseStep) -> Option<&drill::exercise::Exercise> {
+pub fn of_step(step: &CourseStep) -> Option<&drill::exercise::DrillExercise> {
     step.drill.as_deref()
 }
 
 impl Item {
-    pub(super) fn of_drill(exercise: drill::exercise::Exercise) -> Self {
+    pub(super) fn of_drill(exercise: drill::exercise::DrillExercise) -> Self {
         Self {
             text: exercise.text.clone(),
             logs: None,
             rule: None,
             choices: exercise
-                .offers
+                .choices
                 .iter()
-                .map(|offer| offer.value.to_string())
+                .map(|choice| choice.value.to_string())
                 .collect(),
             right: exercise
-                .offers
+                .choices
                 .iter()
-                .take_while(|offer| offer.mistake.is_some())
+                .take_while(|choice| choice.mistake.is_some())
                 .count(),
             reason: exercise.lesson.to_owned(),
             answer: None,

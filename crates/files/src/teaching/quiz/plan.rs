@@ -10,13 +10,13 @@ use super::forms::{self, Form};
 use super::{Item, exercises};
 use crate::save::scalar::brief;
 use crate::teaching::course::Course;
-use crate::teaching::drill::kind::Kind;
-use crate::teaching::without::Level;
+use crate::teaching::drill::kind::ExerciseKind;
+use crate::teaching::without::Difficulty;
 
-const LEVELS: [(Level, &str); 3] = [
-    (Level::Easy, "easy"),
-    (Level::Medium, "medium"),
-    (Level::Hard, "hard"),
+const LEVELS: [(Difficulty, &str); 3] = [
+    (Difficulty::Easy, "easy"),
+    (Difficulty::Medium, "medium"),
+    (Difficulty::Hard, "hard"),
 ];
 
 /// All that decides the questions of a quiz, besides their number.
@@ -25,11 +25,11 @@ pub struct Plan {
     pub(super) seed: u64,
     pub(super) generator: u8,
     /// `None` goes from easy to hard.
-    pub(super) level: Option<Level>,
+    pub(super) level: Option<Difficulty>,
     /// For each of [`Form::ALL`], true if it is chosen. If none is, all are used.
     forms: [bool; Form::ALL.len()],
     /// The same for the kinds of the form `Server`.
-    kinds: [bool; Kind::COUNT],
+    kinds: [bool; ExerciseKind::COUNT],
 }
 
 /// Returns a quiz of the latest generator.
@@ -41,7 +41,7 @@ pub fn latest_plan(seed: u64) -> Plan {
 }
 
 /// Returns a drill with the seed of a quiz. It has these kinds, or all if there are none.
-pub fn drill_plan(mut plan: Plan, kinds: &[Kind]) -> Plan {
+pub fn drill_plan(mut plan: Plan, kinds: &[ExerciseKind]) -> Plan {
     plan.generator = plan.generator.max(3);
     plan.kinds = Default::default();
     plan.forms = Form::ALL.map(|form| form == Form::Server);
@@ -109,7 +109,7 @@ impl Plan {
             if Form::ALL[place] == Form::Server {
                 self.generator = self.generator.max(3);
             }
-        } else if let Some(kind) = Kind::all().find(|kind| is_it(kind.name())) {
+        } else if let Some(kind) = ExerciseKind::all().find(|kind| is_it(kind.name())) {
             self.kinds[kind.0] = true;
             return self.with(Form::Server.name());
         } else {
@@ -122,8 +122,8 @@ impl Plan {
         Ok(self)
     }
 
-    pub(super) fn kinds(self) -> impl Iterator<Item = Kind> {
-        Kind::all().filter(move |kind| self.kinds[kind.0] || !self.kinds.contains(&true))
+    pub(super) fn kinds(self) -> impl Iterator<Item = ExerciseKind> {
+        ExerciseKind::all().filter(move |kind| self.kinds[kind.0] || !self.kinds.contains(&true))
     }
 
     fn chosen(self) -> impl Iterator<Item = Form> {
@@ -201,7 +201,11 @@ impl fmt::Display for Plan {
             .map(|(_, name)| *name);
         level
             .chain(self.chosen().map(Form::name))
-            .chain(Kind::all().filter(|kind| self.kinds[kind.0]).map(Kind::name))
+            .chain(
+                ExerciseKind::all()
+                    .filter(|kind| self.kinds[kind.0])
+                    .map(ExerciseKind::name),
+            )
             .try_for_each(|word| write!(formatter, "-{word}"))
     }
 }

@@ -9,7 +9,8 @@ use crate::{included, save};
 /// An entry of the glossary.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Definition {
+#[serde(rename = "Definition")]
+pub struct GlossaryEntry {
     /// Our name, followed by others for the same subject.
     pub names: Vec<String>,
     /// The meaning.
@@ -20,8 +21,8 @@ pub struct Definition {
 }
 
 /// Returns the entries, in alphabetical order.
-pub fn glossary() -> &'static [Definition] {
-    static ENTRIES: LazyLock<Vec<Definition>> = LazyLock::new(|| {
+pub fn glossary() -> &'static [GlossaryEntry] {
+    static ENTRIES: LazyLock<Vec<GlossaryEntry>> = LazyLock::new(|| {
         let entries = save::ron_options().from_str(included!("assets/glossary.ron"));
         entries.expect("a test reads the glossary")
     });

@@ -6,11 +6,11 @@ use raft_consensus::__private::AnyRule;
 use raft_simulator::check::Property;
 
 use super::terms::term_of;
-use super::{Article, Kind, glossary};
+use super::{ArticleKind, SearchArticle, glossary};
 use crate::save::{shelf, topic};
-use crate::teaching::course::level::Level;
+use crate::teaching::course::level::CourseLevel;
 use crate::teaching::course::{Chapter, Course, CourseStep, runs};
-use crate::teaching::lessons::{INCLUDED, transcript};
+use crate::teaching::slides::{INCLUDED, transcript};
 use crate::teaching::without::Story;
 use crate::teaching::without::any::rule_of;
 
@@ -38,7 +38,7 @@ const WORDS_LEAST: usize = 5;
 
 /// Something that plays a passage.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Place {
+pub enum SearchTarget {
     /// An included lecture, at the numbers of a part and its slide.
     Slide(&'static str, (usize, usize)),
     /// A step or a level of the course, as a link names it.
@@ -50,8 +50,8 @@ pub enum Place {
 }
 
 /// Returns all articles. The first call builds them, so the start of the program does not wait for that.
-pub fn material() -> &'static [Article] {
-    static ARTICLES: LazyLock<Vec<Article>> = LazyLock::new(|| {
+pub fn material() -> &'static [SearchArticle] {
+    static ARTICLES: LazyLock<Vec<SearchArticle>> = LazyLock::new(|| {
         let course = Course::included();
         let mut articles = Vec::new();
 
@@ -60,7 +60,7 @@ pub fn material() -> &'static [Article] {
         }
         articles.extend(definitions(&course, &articles));
         for chapter in &course.chapters {
-            match Level::of(chapter) {
+            match CourseLevel::of(chapter) {
                 Some(_) => articles.push(level(chapter)),
                 None => articles.push(lesson(chapter)),
             }
@@ -73,12 +73,12 @@ pub fn material() -> &'static [Article] {
 }
 
 /// Returns an article for each part of a lecture.
-fn lecture(name: &'static str, text: &str) -> Vec<Article> {
+fn lecture(name: &'static str, text: &str) -> Vec<SearchArticle> {
     let mut articles = Vec::new();
     for ((title, slides), part) in transcript(text).into_iter().zip(1..) {
-        let mut article = Article::new(Kind::Explanation, &title);
+        let mut article = SearchArticle::new(ArticleKind::Explanation, &title);
         for (slide, number) in slides.iter().zip(1..) {
-            let place = Place::Slide(name, (part, number));
+            let target = SearchTarget::Slide(name, (part, number));
             let mut paragraphs = slide.paragraphs.clone();
             if let Some(solution) = &slide.solution
                 && let Some(reason) = slides.get(number).and_then(|next| next.paragraphs.first())
@@ -87,9 +87,9 @@ fn lecture(name: &'static str, text: &str) -> Vec<Article> {
                 *question = format!("{question} {solution}. {reason}");
             }
 
-            add_prose(&mut article, &paragraphs.join("\n"), &place);
+            add_prose(&mut article, &paragraphs.join("\n"), &target);
             for row in &slide.rows {
-                article.say(vec![row.clone()], Some(place.clone()));
+                article.say(vec![row.clone()], Some(target.clone()));
             }
         }
         articles.push(article);
@@ -98,10 +98,15 @@ fn lecture(name: &'static str, text: &str) -> Vec<Article> {
 }
 
 /// Returns the articles of the glossary, of the course's other words, and of the guarantees.
-fn definitions(course: &Course, lectures: &[Article]) -> Vec<Article> {
+fn definitions(course: &Course, lectures: &[SearchArticle]) -> Vec<SearchArticle> {
     let mut articles = Vec::new();
-    let mut define = |title: &str, text: &str, place| {
-        articles.push(Article::single(Kind::Definition, title, text, place));
+    let mut define = |title: &str, text: &str, target| {
+        articles.push(SearchArticle::single(
+            ArticleKind::Definition,
+            title,
+            text,
+            target,
+        ));
     };
 
     let mut defined = Vec::new();
@@ -109,8 +114,8 @@ fn definitions(course: &Course, lectures: &[Article]) -> Vec<Article> {
         let part = lectures
             .iter()
             .find(|part| Some(&part.title) == entry.taught_in.as_ref());
-        let place = part.and_then(|part| part.passages.first()?.place.clone());
-        define(&entry.names.join(", "), &entry.means, place);
+        let target = part.and_then(|part| part.passages.first()?.target.clone());
+        define(&entry.names.join(", "), &entry.means, target);
         defined.extend(entry.names.iter().map(|name| term_of(name)));
     }
 
@@ -131,13 +136,13 @@ fn definitions(course: &Course, lectures: &[Article]) -> Vec<Article> {
     articles
 }
 
-fn slide_naming(name: &str, lectures: &[Article]) -> Option<Place> {
+fn slide_naming(name: &str, lectures: &[SearchArticle]) -> Option<SearchTarget> {
     let mut passages = lectures.iter().flat_map(|part| &part.passages);
     let first = passages.find(|passage| passage.sentences.iter().any(|sentence| sentence.contains(name)))?;
-    first.place.clone()
+    first.target.clone()
 }
 
-fn step_introducing(word: &str, course: &Course) -> Option<Place> {
+fn step_introducing(word: &str, course: &Course) -> Option<SearchTarget> {
     let introduces = |step: &&CourseStep| {
         runs(&words_of(step)).any(|(run, is_new)| is_new && term_of(run) == term_of(word))
     };
@@ -147,8 +152,8 @@ fn step_introducing(word: &str, course: &Course) -> Option<Place> {
     })
 }
 
-fn place_of(chapter: &Chapter, step: &CourseStep) -> Place {
-    Place::Course(format!("{}.{}", chapter.name, step.name))
+fn place_of(chapter: &Chapter, step: &CourseStep) -> SearchTarget {
+    SearchTarget::Course(format!("{}.{}", chapter.name, step.name))
 }
 
 /// Returns the text of a step, its right choice, and what it says afterwards.
@@ -160,8 +165,8 @@ fn words_of(step: &CourseStep) -> String {
     }
 }
 
-fn lesson(chapter: &Chapter) -> Article {
-    let mut article = Article::new(Kind::Explanation, &chapter.title);
+fn lesson(chapter: &Chapter) -> SearchArticle {
+    let mut article = SearchArticle::new(ArticleKind::Explanation, &chapter.title);
     for step in &chapter.steps {
         add_prose(
             &mut article,
@@ -173,21 +178,21 @@ fn lesson(chapter: &Chapter) -> Article {
 }
 
 /// The servers of a level break its rule, so its other texts are not true of Raft.
-fn level(chapter: &Chapter) -> Article {
+fn level(chapter: &Chapter) -> SearchArticle {
     let text = format!(
         "{}. In this level, you attack servers that lack this rule.",
         chapter.rule
     );
-    let place = Place::Course(chapter.name.clone());
+    let target = SearchTarget::Course(chapter.name.clone());
 
-    let mut article = Article::single(Kind::Explanation, &chapter.title, &text, Some(place));
+    let mut article = SearchArticle::single(ArticleKind::Explanation, &chapter.title, &text, Some(target));
     for step in &chapter.steps {
         article.mention(&words_of(step));
     }
     article
 }
 
-fn rule(story: &Story) -> Article {
+fn rule(story: &Story) -> SearchArticle {
     let rule = rule_of(story);
     let harm = story.harm.words();
     let text = format!(
@@ -196,15 +201,20 @@ fn rule(story: &Story) -> Article {
         rule.section()
     );
 
-    let mut article = Article::single(Kind::Explanation, rule.word(), &text, Some(Place::Without(rule)));
+    let mut article = SearchArticle::single(
+        ArticleKind::Explanation,
+        rule.word(),
+        &text,
+        Some(SearchTarget::Without(rule)),
+    );
     article.mention(&story.notes().join(" "));
     article
 }
 
-fn scene(name: &'static str) -> Option<Article> {
+fn scene(name: &'static str) -> Option<SearchArticle> {
     let save = shelf::shipped(name)?.ok()?;
     let about = topic::about(name)?;
-    let place = Place::Scene(name);
+    let target = SearchTarget::Scene(name);
 
     let mut summary = about.shows.to_owned();
     if save.image.settings.rules.broken().next().is_some() {
@@ -212,20 +222,20 @@ fn scene(name: &'static str) -> Option<Article> {
     }
 
     let title = save.title.as_deref().unwrap_or(name);
-    let mut article = Article::single(Kind::Explanation, title, &summary, Some(place.clone()));
+    let mut article = SearchArticle::single(ArticleKind::Explanation, title, &summary, Some(target.clone()));
     article.mention(about.topic);
     for note in &save.notes {
         article.mention(&note.text);
         article.mention(note.answer.as_deref().unwrap_or_default());
         if let Some(slide) = &note.lecture {
-            add_prose(&mut article, &slide.say.join(" "), &place);
+            add_prose(&mut article, &slide.say.join(" "), &target);
         }
     }
     Some(article)
 }
 
 /// Adds the statements of a text as one passage. Its open questions and directions only help to find them.
-fn add_prose(article: &mut Article, text: &str, place: &Place) {
+fn add_prose(article: &mut SearchArticle, text: &str, target: &SearchTarget) {
     let mut statements = Vec::new();
     let mut has_gap = false;
 
@@ -253,7 +263,7 @@ fn add_prose(article: &mut Article, text: &str, place: &Place) {
     }
 
     if !statements.is_empty() {
-        article.say(statements, Some(place.clone()));
+        article.say(statements, Some(target.clone()));
     }
 }
 
@@ -269,9 +279,9 @@ mod tests {
 
     #[test]
     fn a_definition_leads_to_the_heading_that_it_names() {
-        let heading_at = |place: &Place| {
-            let Place::Slide(lecture, (part, 1)) = place else {
-                panic!("{place:?}");
+        let heading_at = |target: &SearchTarget| {
+            let SearchTarget::Slide(lecture, (part, 1)) = target else {
+                panic!("{target:?}");
             };
             let (_, text) = INCLUDED.iter().find(|(name, _)| name == lecture).unwrap();
             transcript(text).remove(part - 1).0
@@ -279,10 +289,10 @@ mod tests {
 
         let definitions = material()
             .iter()
-            .filter(|article| matches!(article.kind, Kind::Definition));
+            .filter(|article| matches!(article.kind, ArticleKind::Definition));
         for (entry, article) in glossary().iter().zip(definitions) {
             assert_eq!(
-                article.passages[0].place.as_ref().map(heading_at),
+                article.passages[0].target.as_ref().map(heading_at),
                 entry.taught_in
             );
         }

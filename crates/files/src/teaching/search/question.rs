@@ -1,33 +1,33 @@
 //! The terms that a question wants, and their weights.
 
-use super::spelling::Spelling;
-use super::terms::{Terms, synonyms};
-use super::{Article, Name, real};
+use super::spelling::TypedWords;
+use super::terms::{TermCounts, synonyms};
+use super::{ArticleName, SearchArticle, real};
 
 /// The weight of two neighbouring words, besides their own.
 const PAIR: f64 = 0.2;
 
 /// A question, with the weights that its terms have among certain articles.
-pub(super) struct Question {
-    terms: Terms,
-    words: Vec<Wanted>,
-    pairs: Vec<Wanted>,
+pub(super) struct SearchQuery {
+    terms: TermCounts,
+    words: Vec<QueryTerm>,
+    pairs: Vec<QueryTerm>,
 }
 
 /// A word or a pair of the question.
-pub(super) struct Wanted {
+pub(super) struct QueryTerm {
     /// The terms that match it.
     forms: Vec<String>,
     pub(super) weight: f64,
 }
 
-impl Question {
-    pub(super) fn new(text: &str, articles: &[&Article]) -> Self {
-        let terms = Terms::of(text);
-        let spelling = Spelling::of(text);
+impl SearchQuery {
+    pub(super) fn new(text: &str, articles: &[&SearchArticle]) -> Self {
+        let terms = TermCounts::of(text);
+        let typed_words = TypedWords::of(text);
 
-        let word = |term| Wanted::new(spelling.forms_of(term, articles), 1.0, articles);
-        let pair = |term| Wanted::new(synonyms(term), PAIR, articles);
+        let word = |term| QueryTerm::new(typed_words.forms_of(term, articles), 1.0, articles);
+        let pair = |term| QueryTerm::new(synonyms(term), PAIR, articles);
         Self {
             words: terms.words().map(word).collect(),
             pairs: terms.pairs().map(pair).collect(),
@@ -35,15 +35,15 @@ impl Question {
         }
     }
 
-    pub(super) fn wanted(&self) -> impl Iterator<Item = &Wanted> {
+    pub(super) fn wanted(&self) -> impl Iterator<Item = &QueryTerm> {
         self.words.iter().chain(&self.pairs)
     }
 
     /// Returns the share of a name's words that it has. With `matchindex`, it has all of `match index`.
-    pub(super) fn share_of(&self, name: &Name) -> f64 {
+    pub(super) fn share_of(&self, name: &ArticleName) -> f64 {
         let has = |term: &str| {
             self.wanted()
-                .any(|wanted| wanted.forms.iter().any(|form| form == term))
+                .any(|query_term| query_term.forms.iter().any(|form| form == term))
         };
         if has(&name.whole) {
             return 1.0;
@@ -54,7 +54,7 @@ impl Question {
     }
 
     /// Returns the share of its words that an article has, by weight.
-    pub(super) fn share_in(&self, article: &Article) -> f64 {
+    pub(super) fn share_in(&self, article: &SearchArticle) -> f64 {
         if self.words.is_empty() {
             return 0.0;
         }
@@ -65,31 +65,33 @@ impl Question {
     }
 
     /// True if it has exactly the terms of one of the article's names.
-    pub(super) fn names(&self, article: &Article) -> bool {
+    pub(super) fn names(&self, article: &SearchArticle) -> bool {
         article.names.iter().any(|name| name.terms == self.terms)
     }
 }
 
-impl Wanted {
-    fn new(forms: Vec<String>, weight: f64, articles: &[&Article]) -> Self {
-        let mut wanted = Self { forms, weight };
-        let having = articles.iter().filter(|article| wanted.is_in_article(article));
+impl QueryTerm {
+    fn new(forms: Vec<String>, weight: f64, articles: &[&SearchArticle]) -> Self {
+        let mut query_term = Self { forms, weight };
+        let having = articles
+            .iter()
+            .filter(|article| query_term.is_in_article(article));
         let rarity = (real(articles.len() + 1) / (real(having.count()) + 0.5)).ln();
 
         // In so few texts, many words are rare only by chance. The root keeps them from deciding alone.
-        wanted.weight *= rarity.sqrt();
-        wanted
+        query_term.weight *= rarity.sqrt();
+        query_term
     }
 
-    pub(super) fn count_in(&self, terms: &Terms) -> usize {
+    pub(super) fn count_in(&self, terms: &TermCounts) -> usize {
         self.forms.iter().map(|form| terms.count(form)).sum()
     }
 
-    pub(super) fn is_in(&self, terms: &Terms) -> bool {
+    pub(super) fn is_in(&self, terms: &TermCounts) -> bool {
         self.count_in(terms) > 0
     }
 
-    fn is_in_article(&self, article: &Article) -> bool {
+    fn is_in_article(&self, article: &SearchArticle) -> bool {
         article.terms().any(|terms| self.is_in(terms))
     }
 }

@@ -3,9 +3,9 @@
 //! The formula is BM25 with weighted fields. It is multiplied by a factor for how much a passage explains,
 //! because a short sentence about S1 can have all words of a question, and still not answer it.
 
-use super::question::{Question, Wanted};
-use super::terms::Terms;
-use super::{Article, Kind, Passage, Place, real};
+use super::question::{QueryTerm, SearchQuery};
+use super::terms::TermCounts;
+use super::{ArticleKind, ArticlePassage, SearchArticle, SearchTarget, real};
 
 /// The number of occurrences that give a term half of its weight: k1 in BM25.
 const SATURATION: f64 = 1.5;
@@ -35,74 +35,75 @@ const CUTOFF: f64 = 0.1;
 const ANSWER_BYTES: usize = 360;
 
 /// The part of an article that fits a question.
-pub struct Answer<'a> {
+pub struct SearchHit<'a> {
     /// The article, by index.
     pub article: usize,
     /// Its best passage, or a part of that.
     pub text: String,
     /// The place of that passage.
-    pub place: Option<&'a Place>,
+    pub target: Option<&'a SearchTarget>,
 }
 
 /// Returns an answer from each article that fits a question, the best first.
-pub fn best<'a>(question: &str, articles: &[&'a Article]) -> impl Iterator<Item = Answer<'a>> + use<'a> {
-    let question = Question::new(question, articles);
+pub fn best<'a>(
+    question: &str,
+    articles: &[&'a SearchArticle],
+) -> impl Iterator<Item = SearchHit<'a>> + use<'a> {
+    let query = SearchQuery::new(question, articles);
 
     let mut found = Vec::new();
     for (index, article) in articles.iter().enumerate() {
         // Of equal passages, `max_by` takes the last.
         let passages = article.passages.iter().rev();
-        let scored = passages.map(|passage| (score(passage, article, &question), passage));
+        let scored = passages.map(|passage| (score(passage, article, &query), passage));
         if let Some((score, passage)) = scored.max_by(|one, other| one.0.total_cmp(&other.0)) {
-            found.push((score * factor(article, &question), index, passage));
+            found.push((score * factor(article, &query), index, passage));
         }
     }
     found.sort_by(|one, other| other.0.total_cmp(&one.0));
 
     let least = found.first().map_or(0.0, |(score, ..)| CUTOFF * score);
     found.retain(|(score, ..)| *score > least);
-    found.into_iter().map(move |(_, article, passage)| Answer {
+    found.into_iter().map(move |(_, article, passage)| SearchHit {
         article,
-        text: excerpt(&passage.sentences, &question),
-        place: passage.place.as_ref(),
+        text: excerpt(&passage.sentences, &query),
+        target: passage.target.as_ref(),
     })
 }
 
-fn score(passage: &Passage, article: &Article, question: &Question) -> f64 {
+fn score(passage: &ArticlePassage, article: &SearchArticle, query: &SearchQuery) -> f64 {
     let length = 1.0 - DILUTION + DILUTION * real(passage.terms.words().len()) / USUAL_WORDS;
-    let gain = |wanted: &Wanted| {
-        let mut occurrences = real(wanted.count_in(&passage.terms)) / length;
-        occurrences += IN_TITLE * fit_of_title(wanted, article, question);
-        if wanted.is_in(&article.mentioned) {
+    let gain = |query_term: &QueryTerm| {
+        let mut occurrences = real(query_term.count_in(&passage.terms)) / length;
+        occurrences += IN_TITLE * fit_of_title(query_term, article, query);
+        if query_term.is_in(&article.mentioned) {
             occurrences += MENTIONED;
         }
-        wanted.weight * occurrences / (occurrences + SATURATION)
+        query_term.weight * occurrences / (occurrences + SATURATION)
     };
 
     let explains = real(passage.general_bytes.min(EXPLAINING_BYTES)) / real(EXPLAINING_BYTES);
-    question.wanted().map(gain).sum::<f64>() * (EXAMPLE + (1.0 - EXAMPLE) * explains)
+    query.wanted().map(gain).sum::<f64>() * (EXAMPLE + (1.0 - EXAMPLE) * explains)
 }
 
 /// Returns 1 if a term is in a name that the question has whole, and much less for a part of one.
 /// A question about consensus is hardly about joint consensus.
-fn fit_of_title(wanted: &Wanted, article: &Article, question: &Question) -> f64 {
-    let names = article.names.iter().filter(|name| wanted.is_in(&name.terms));
-    names
-        .map(|name| question.share_of(name).powi(2))
-        .fold(0.0, f64::max)
+fn fit_of_title(query_term: &QueryTerm, article: &SearchArticle, query: &SearchQuery) -> f64 {
+    let names = article.names.iter().filter(|name| query_term.is_in(&name.terms));
+    names.map(|name| query.share_of(name).powi(2)).fold(0.0, f64::max)
 }
 
-fn factor(article: &Article, question: &Question) -> f64 {
-    let of_name = if question.names(article) { SAME_NAME } else { 1.0 };
+fn factor(article: &SearchArticle, query: &SearchQuery) -> f64 {
+    let of_name = if query.names(article) { SAME_NAME } else { 1.0 };
     match article.kind {
-        Kind::Definition => DEFINITION * of_name,
-        Kind::Explanation => of_name,
-        Kind::Control => STRAY_CONTROL + (CONTROL - STRAY_CONTROL) * question.share_in(article).powi(2),
+        ArticleKind::Definition => DEFINITION * of_name,
+        ArticleKind::Explanation => of_name,
+        ArticleKind::Control => STRAY_CONTROL + (CONTROL - STRAY_CONTROL) * query.share_in(article).powi(2),
     }
 }
 
 /// Returns the consecutive sentences that have most of the question. A gap could change what one refers to.
-fn excerpt(sentences: &[String], question: &Question) -> String {
+fn excerpt(sentences: &[String], query: &SearchQuery) -> String {
     let mut best = String::new();
     let mut best_weight = f64::NEG_INFINITY;
 
@@ -115,9 +116,9 @@ fn excerpt(sentences: &[String], question: &Question) -> String {
             text = format!("{text} {next}");
         }
 
-        let terms = Terms::of(&text);
-        let present = question.wanted().filter(|wanted| wanted.is_in(&terms));
-        let weight = present.map(|wanted| wanted.weight).sum();
+        let terms = TermCounts::of(&text);
+        let present = query.wanted().filter(|query_term| query_term.is_in(&terms));
+        let weight = present.map(|query_term| query_term.weight).sum();
         if weight > best_weight {
             best = text;
             best_weight = weight;

@@ -5,8 +5,8 @@ use std::ops::Range;
 
 use raft_play_syntax::nearest::nearest;
 
-use super::Article;
-use super::terms::{Terms, synonyms, term_of};
+use super::SearchArticle;
+use super::terms::{TermCounts, synonyms, term_of};
 
 /// The length from which an unknown term can be short for a word, like `ack` or `config`.
 const SHORTENED_FROM: usize = 3;
@@ -16,13 +16,13 @@ const REPAIRED: Range<usize> = 5..16;
 const MISTYPED_FROM: usize = 8;
 
 /// The words of a question as they were typed. A mistake can keep the stemmer from finding their endings.
-pub(super) struct Spelling {
+pub(super) struct TypedWords {
     by_term: BTreeMap<String, String>,
     /// The word that the user may still be typing.
     last: String,
 }
 
-impl Spelling {
+impl TypedWords {
     pub(super) fn of(text: &str) -> Self {
         let text = text.to_lowercase();
         let mut by_term = BTreeMap::new();
@@ -35,14 +35,14 @@ impl Spelling {
     }
 
     /// Returns the terms of the articles that match a term of the question.
-    pub(super) fn forms_of(&self, term: &str, articles: &[&Article]) -> Vec<String> {
+    pub(super) fn forms_of(&self, term: &str, articles: &[&SearchArticle]) -> Vec<String> {
         let texts = || articles.iter().flat_map(|article| article.terms());
         if texts().any(|terms| terms.count(term) > 0) {
             return synonyms(term);
         }
 
         let mut similar = BTreeSet::new();
-        let known = texts().flat_map(Terms::words);
+        let known = texts().flat_map(TermCounts::words);
         similar.extend(known.filter(|word| begin_alike(word, term, 1)));
 
         let is_last = term == term_of(&self.last);
@@ -115,8 +115,8 @@ mod tests {
 
     #[test]
     fn slips_are_repaired_but_other_words_stay() {
-        let article = Article::control("", "force the election of a leader, after a timeout");
-        let forms = |word: &str| Spelling::of(&format!("{word}?")).forms_of(&term_of(word), &[&article]);
+        let article = SearchArticle::control("", "force the election of a leader, after a timeout");
+        let forms = |word: &str| TypedWords::of(&format!("{word}?")).forms_of(&term_of(word), &[&article]);
 
         for (typed, meant) in [
             ("Elction", "election"),

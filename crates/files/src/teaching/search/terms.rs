@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 
 use rust_stemmers::{Algorithm, Stemmer};
 
-use super::{Definition, glossary};
+use super::{GlossaryEntry, glossary};
 
 /// Words that say nothing about the subject of a question. Rarity can't tell that, because our texts hardly
 /// use the words with which people ask.
@@ -26,12 +26,12 @@ const FILLERS: &str = "\
 
 /// The terms of a text, and how often it has each.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Terms {
+pub(super) struct TermCounts {
     words: BTreeMap<String, usize>,
     pairs: BTreeMap<String, usize>,
 }
 
-impl Terms {
+impl TermCounts {
     pub(super) fn of(text: &str) -> Self {
         let mut terms = Self::default();
         terms.add(text);
@@ -140,7 +140,7 @@ pub(super) fn term_of(name: &str) -> String {
 /// Returns a term, and the others that the glossary gives the same meaning.
 pub(super) fn synonyms(term: &str) -> Vec<String> {
     static ENTRIES: LazyLock<Vec<Vec<String>>> = LazyLock::new(|| {
-        let terms_of = |entry: &Definition| entry.names.iter().map(|name| term_of(name)).collect();
+        let terms_of = |entry: &GlossaryEntry| entry.names.iter().map(|name| term_of(name)).collect();
         glossary().iter().map(terms_of).collect()
     });
 
@@ -167,11 +167,11 @@ mod tests {
         ] {
             let term = term_of(spellings[0]);
             for spelling in spellings {
-                assert!(Terms::of(spelling).count(&term) > 0, "{spelling}");
+                assert!(TermCounts::of(spelling).count(&term) > 0, "{spelling}");
             }
         }
         assert_eq!(
-            Terms::of("They match. Index 3 is next.").count(&term_of("matchIndex")),
+            TermCounts::of("They match. Index 3 is next.").count(&term_of("matchIndex")),
             0
         );
     }

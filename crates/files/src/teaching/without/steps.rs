@@ -9,7 +9,7 @@ use crate::teaching::course::{Chapter, Choice, Course, CourseStep, Start, glossa
 
 /// The end of a story, as a place in [`Harm::choices`].
 #[derive(Clone, Copy)]
-enum End {
+enum StoryEnd {
     Works,
     Harm,
     Waits,
@@ -106,7 +106,7 @@ pub fn story_as_course(story: &Story) -> Result<Course, String> {
 }
 
 impl Story {
-    fn choices(&self, right: End) -> Vec<Choice> {
+    fn choices(&self, right: StoryEnd) -> Vec<Choice> {
         let choice = |(place, text): (usize, &&str)| {
             if place == right as usize {
                 Choice::Right((*text).to_owned())
@@ -139,7 +139,7 @@ impl Story {
                 self.actions[number - 1].text,
                 self.harm.question()
             ),
-            choices: self.choices(End::Harm),
+            choices: self.choices(StoryEnd::Harm),
             until,
             then: Some(self.result.clone()),
             breaks: Some(self.harm.sentence().to_owned()),
@@ -155,7 +155,11 @@ impl Story {
                 rule_of(self).sentence(),
                 self.harm.question()
             ),
-            choices: self.choices(if self.waits { End::Waits } else { End::Works }),
+            choices: self.choices(if self.waits {
+                StoryEnd::Waits
+            } else {
+                StoryEnd::Works
+            }),
             switches: true,
             commands: vec![Command::Keep(self.rule)],
             until,

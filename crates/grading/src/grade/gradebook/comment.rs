@@ -6,9 +6,9 @@ use std::sync::LazyLock;
 use html_escape::encode_text;
 use regex::Regex;
 
-use crate::grade::graded::Graded;
+use crate::grade::graded::GradedSolution;
 use crate::grade::line_of;
-use crate::grade::marks::Outcome;
+use crate::grade::marks::MarkOutcome;
 
 /// The points at the beginning of a comment. It is stored in gradebooks, so it must not change.
 static POINTS: LazyLock<Regex> = LazyLock::new(|| {
@@ -16,17 +16,17 @@ static POINTS: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// The comment of an earlier run.
-pub(super) struct Earlier {
+pub(super) struct EarlierComment {
     /// Its place in the cell. `None` if it has no brackets, and its end is unclear.
     pub(super) place: Option<Range<usize>>,
     /// The part of all points that it gives.
     pub(super) share: f64,
 }
 
-impl Earlier {
-    pub(super) fn find(cell: &str, graded: &Graded) -> Option<Self> {
+impl EarlierComment {
+    pub(super) fn find(cell: &str, graded: &GradedSolution) -> Option<Self> {
         // Release 0.1.4 wrote no brackets. Its comment is still known if it is the same as today.
-        let is_known = |graded: &Graded| {
+        let is_known = |graded: &GradedSolution| {
             let text = text_of(graded);
             let start = cell.find(&text).filter(|start| !cell[..*start].ends_with('['))?;
             Some(Self {
@@ -49,7 +49,7 @@ impl Earlier {
 }
 
 /// Returns the cell with the comment in place of the earlier one, or else after the teacher's words.
-pub(super) fn entered(cell: &str, graded: &Graded, earlier: Option<Range<usize>>) -> String {
+pub(super) fn entered(cell: &str, graded: &GradedSolution, earlier: Option<Range<usize>>) -> String {
     let comment = format!("[{}]", text_of(graded).replace('[', "(").replace(']', ")"));
     match earlier {
         Some(place) => format!("{}{comment}{}", &cell[..place.start], &cell[place.end..]),
@@ -59,7 +59,7 @@ pub(super) fn entered(cell: &str, graded: &Graded, earlier: Option<Range<usize>>
 }
 
 /// Tells the student the points and what was missed, in HTML. It never names the right answer.
-fn text_of(graded: &Graded) -> String {
+fn text_of(graded: &GradedSolution) -> String {
     let grade = &graded.grade;
     let mut parts = vec![graded.points().for_student()];
     parts.extend(
@@ -82,7 +82,7 @@ fn text_of(graded: &Graded) -> String {
                 marked.comment
             );
             parts.push(text.trim_end().to_owned());
-        } else if mark.outcome == Outcome::Failed {
+        } else if mark.outcome == MarkOutcome::Failed {
             parts.push(format!("Missed: {}", mark.name));
         }
     }

@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use super::comment::{self, Earlier};
-use super::{Columns, Gradebook, Maximum};
-use crate::grade::graded::{Graded, Row};
+use super::comment::{self, EarlierComment};
+use super::{Gradebook, GradebookColumns, MaximumLocation};
+use crate::grade::graded::{GradedSolution, SubmissionRow};
 use crate::grade::line_of;
-use crate::grade::roster::{Person, Signature};
+use crate::grade::roster::{NameMatch, RosterPerson};
 
 /// What the teacher must know after the grades are entered.
 #[derive(Default)]
-pub struct Filled {
+pub struct FillReport {
     pub remarks: Vec<String>,
     /// A sentence for each submission that has no place in the gradebook.
     pub lost: Vec<String>,
@@ -22,7 +22,7 @@ pub struct Filled {
 
 /// Why a cell stays as it was.
 #[derive(Debug, thiserror::Error)]
-enum Doubt<'a> {
+enum SkipReason<'a> {
     #[error("it is a solution of another task, or an edited copy")]
     OtherTask,
     #[error("it has the name of a classmate")]
@@ -46,22 +46,22 @@ enum Doubt<'a> {
 }
 
 /// A submission, and the people who get its grade.
-struct Claim<'a> {
-    row: &'a Row,
-    people: Vec<&'a Person>,
+struct GradeClaim<'a> {
+    row: &'a SubmissionRow,
+    people: Vec<&'a RosterPerson>,
 }
 
 impl Gradebook {
     /// Fills in the points, scaled to the maximum. With `only_final`, a grade waits for all its marks.
     /// With `replaces`, it also takes the place of a grade that may be the teacher's.
-    pub fn fill(&mut self, rows: &[Row], only_final: bool, replaces: bool) -> Filled {
-        let mut filled = Filled::default();
+    pub fn fill(&mut self, rows: &[SubmissionRow], only_final: bool, replaces: bool) -> FillReport {
+        let mut report = FillReport::default();
         let mut claims = Vec::new();
         for row in rows {
             match self.roster.find(row.owner.as_ref()) {
-                Ok(people) => claims.push(Claim { row, people }),
+                Ok(people) => claims.push(GradeClaim { row, people }),
                 Err(mismatch) => {
-                    filled
+                    report
                         .lost
                         .push(format!("{}: {mismatch}{}", line_of(&row.file), worth(row)));
                 }
@@ -69,7 +69,7 @@ impl Gradebook {
         }
 
         let mut claims_of_row = BTreeMap::<usize, usize>::new();
-        let mut by_author = BTreeMap::<_, Vec<&Claim<'_>>>::new();
+        let mut by_author = BTreeMap::<_, Vec<&GradeClaim<'_>>>::new();
         for claim in &claims {
             for person in &claim.people {
                 *claims_of_row.entry(person.row).or_default() += 1;
@@ -80,23 +80,23 @@ impl Gradebook {
         }
 
         let mut open = 0;
-        for claim @ Claim { row, people } in &claims {
+        for claim @ GradeClaim { row, people } in &claims {
             let graded = match &row.result {
                 Ok(graded) => graded,
                 Err(error) => {
-                    filled.leave(error);
+                    report.leave(error);
                     continue;
                 }
             };
             let namesakes = row.author.as_ref().map_or(&[][..], |author| &by_author[author]);
             let is_second = people.iter().any(|person| claims_of_row[&person.row] > 1);
-            let doubt = is_second
-                .then_some(Doubt::Second)
+            let reason = is_second
+                .then_some(SkipReason::Second)
                 .or_else(|| claim.doubt(graded, namesakes));
-            match doubt {
-                Some(Doubt::Unclear) if only_final => {}
-                Some(doubt) => {
-                    filled.leave(&format!("{}: {doubt}{}", row.file, worth(row)));
+            match reason {
+                Some(SkipReason::Unclear) if only_final => {}
+                Some(reason) => {
+                    report.leave(&format!("{}: {reason}{}", row.file, worth(row)));
                     continue;
                 }
                 None => {}
@@ -114,17 +114,17 @@ impl Gradebook {
                     &row.file,
                     graded,
                     replaces,
-                    &mut filled,
+                    &mut report,
                 );
             }
         }
 
-        filled.sum_up(self.roster.people.len() - claims_of_row.len(), open, only_final);
-        filled
+        report.sum_up(self.roster.people.len() - claims_of_row.len(), open, only_final);
+        report
     }
 }
 
-impl Filled {
+impl FillReport {
     fn leave(&mut self, reason: &str) {
         self.needs_person = true;
         self.remarks
@@ -157,19 +157,19 @@ impl Filled {
     }
 }
 
-impl<'a> Claim<'a> {
+impl<'a> GradeClaim<'a> {
     /// `namesakes` are the submissions with the same name in them.
-    fn doubt(&self, graded: &'a Graded, namesakes: &[&Self]) -> Option<Doubt<'a>> {
+    fn doubt(&self, graded: &'a GradedSolution, namesakes: &[&Self]) -> Option<SkipReason<'a>> {
         if graded.is_of_other_task {
-            return Some(Doubt::OtherTask);
+            return Some(SkipReason::OtherTask);
         }
         if graded.has_other_start {
-            return Some(Doubt::OtherStart);
+            return Some(SkipReason::OtherStart);
         }
-        match self.row.signature {
-            Signature::Classmate => return Some(Doubt::Classmate),
-            Signature::Stranger => return Some(Doubt::Stranger),
-            Signature::Own | Signature::Unknown => {}
+        match self.row.name_match {
+            NameMatch::Classmate => return Some(SkipReason::Classmate),
+            NameMatch::Stranger => return Some(SkipReason::Stranger),
+            NameMatch::Own | NameMatch::Unknown => {}
         }
 
         // Moodle 3 gives each member of a group a copy of its file.
@@ -179,7 +179,7 @@ impl<'a> Claim<'a> {
             .owner
             .as_ref()
             .is_some_and(|owner| own.group_of(owner).is_some());
-        let is_partner = |other: &Person| other.row == own.row || is_shared && other.group == own.group;
+        let is_partner = |other: &RosterPerson| other.row == own.row || is_shared && other.group == own.group;
         for Self { row, people } in namesakes {
             let is_equal = row
                 .result
@@ -188,10 +188,10 @@ impl<'a> Claim<'a> {
             if is_partner(people[0]) {
                 continue;
             }
-            if row.signature < self.row.signature {
-                return Some(Doubt::Classmate);
-            } else if row.signature == self.row.signature && is_equal {
-                return Some(Doubt::Copy(&row.file));
+            if row.name_match < self.row.name_match {
+                return Some(SkipReason::Classmate);
+            } else if row.name_match == self.row.name_match && is_equal {
+                return Some(SkipReason::Copy(&row.file));
             }
         }
 
@@ -199,24 +199,31 @@ impl<'a> Claim<'a> {
             .grade
             .unrepeatable
             .as_deref()
-            .map_or(Doubt::Unclear, Doubt::Unrepeatable);
+            .map_or(SkipReason::Unclear, SkipReason::Unrepeatable);
         graded.verdict().is_none().then_some(reason)
     }
 }
 
-impl Columns {
+impl GradebookColumns {
     /// Enters a grade into the cells of one student.
-    fn enter(&self, cells: &mut [String], file: &str, graded: &Graded, replaces: bool, filled: &mut Filled) {
+    fn enter(
+        &self,
+        cells: &mut [String],
+        file: &str,
+        graded: &GradedSolution,
+        replaces: bool,
+        report: &mut FillReport,
+    ) {
         let file = line_of(file);
         if self.lock.is_some_and(|place| cells[place].trim() == "No") {
-            return filled.leave(&format!("{file}: {}", Doubt::Locked));
+            return report.leave(&format!("{file}: {}", SkipReason::Locked));
         }
         let maximum = match &self.maximum {
-            Maximum::ForAll(maximum) => maximum,
-            Maximum::InColumn(place) => &cells[*place],
+            MaximumLocation::ForAll(maximum) => maximum,
+            MaximumLocation::InColumn(place) => &cells[*place],
         };
         let Some(most) = number(maximum).filter(|most| *most > 0.0) else {
-            return filled.lost.push(format!(
+            return report.lost.push(format!(
                 "{file}: the maximum `{}` is no number of points",
                 line_of(maximum)
             ));
@@ -228,7 +235,7 @@ impl Columns {
         // A grade is ours to replace if it has the points of our comment beside it.
         let earlier = self
             .feedback
-            .and_then(|place| Earlier::find(&cells[place], graded));
+            .and_then(|place| EarlierComment::find(&cells[place], graded));
         let given = line_of(cells[self.grade].trim());
         let is_ours = earlier
             .as_ref()
@@ -236,22 +243,22 @@ impl Columns {
         let differs = !["", "-"].contains(&&*given) && number(&given) != number(&grade);
         if differs && !is_ours && !replaces {
             // Without comments, as in Canvas, nothing tells the teacher's grade from an earlier one of ours.
-            filled.needs_person |= self.feedback.is_none();
+            report.needs_person |= self.feedback.is_none();
             let remark =
                 format!("kept the grade {given} of {file}. Empty its cell, or add --replace, to get {grade}");
-            return filled.remarks.push(remark);
+            return report.remarks.push(remark);
         }
         if earlier.as_ref().is_some_and(|own| own.place.is_none()) {
-            return filled.leave(&format!("{file}: {} (grade: {grade})", Doubt::OtherPoints));
+            return report.leave(&format!("{file}: {} (grade: {grade})", SkipReason::OtherPoints));
         }
 
         if differs {
-            filled
+            report
                 .remarks
                 .push(format!("changed the grade of {file} from {given} to {grade}"));
         }
         cells[self.grade] = grade;
-        filled.entered += 1;
+        report.entered += 1;
         if let Some(place) = self.feedback {
             cells[place] = comment::entered(&cells[place], graded, earlier.and_then(|own| own.place));
         }
@@ -264,7 +271,7 @@ fn number(text: &str) -> Option<f64> {
 }
 
 /// Tells the teacher the points of a solution that she may want to enter herself.
-fn worth(row: &Row) -> String {
+fn worth(row: &SubmissionRow) -> String {
     let graded = row.result.as_ref().ok().filter(|graded| !graded.is_of_other_task);
     graded
         .map(|graded| format!(" (points: {})", graded.points()))

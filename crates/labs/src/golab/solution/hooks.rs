@@ -5,7 +5,7 @@ use std::path::Path;
 
 use regex::Captures;
 
-use super::{MAKE, Solution, beside, package, pattern};
+use super::{GoSolution, MAKE, beside, package, pattern};
 use crate::golab::GoLabError;
 use crate::included;
 
@@ -44,7 +44,7 @@ const LOOP: &str = r"(?m)^([ \t]*for(?: [^{}\n]*)? ?\{)([ \t]*(?://.*|\})?\r?)$"
 /// The head of `Start`, if it still has one parameter and three results.
 const USUAL_START: &str = r"(?m)^(func \(\w+ \*Raft\)) Start(\([^,.)]*\) *\([^,)]*,[^,)]*,[^,)]*\))";
 
-impl Solution {
+impl GoSolution {
     fn named(&self, last: &str) -> Option<String> {
         self.packages
             .keys()

@@ -315,7 +315,7 @@ fn a_long_line_is_quoted_where_it_is_wrong() {
 
 /// Reads the answer of a program without a clock.
 fn answer_of(event: &ProgramEvent, line: &str, log: &mut ReportedLog) -> Result<ProgramAnswer, String> {
-    answer_at((event, None), line, log).map(|read| read.answer)
+    answer_at((event, None), line, log).map(|parsed| parsed.answer)
 }
 
 #[test]
@@ -335,7 +335,7 @@ fn only_a_program_with_a_clock_gets_the_time_and_names_one() {
         let state = r#"{"role": "leader", "currentTerm": 1, "votedFor": 1, "log": [], "commitIndex": 0}"#;
         let line = format!(r#"{{{fields}, "state": {state}}}"#);
         let read = answer_at((&propose, now), &line, &mut ReportedLog::default());
-        read.map(|read| read.clock.map(|clock| (clock.wake_at, clock.accepts_later)))
+        read.map(|parsed| parsed.clock.map(|clock| (clock.wake_at, clock.accepts_later)))
     };
     let later = r#""accepted": "later""#;
     assert_eq!(clock(now, later), Ok(Some((None, true))));

@@ -7,27 +7,27 @@ use std::collections::VecDeque;
 
 use raft_consensus::types::NodeId;
 
-use super::game::{MOVES_MAX, Move, Setup, Turn};
-use super::hint::Advice;
+use super::game::{LevelMove, LevelSetup, LevelTurn, MOVES_MAX};
+use super::hint::HintAdvice;
 use crate::cluster::session::{Playable, Session};
 use crate::state::course::Tool;
 
 #[derive(Clone, Debug)]
-pub(super) struct Attack {
-    pub(super) setup: Setup,
+pub(super) struct LevelAttempt {
+    pub(super) setup: LevelSetup,
     /// The turns that the screen has begun to show. The first one comes before the first move.
-    turns: Vec<Turn>,
+    turns: Vec<LevelTurn>,
     /// The turns that follow by themselves.
-    planned: VecDeque<Turn>,
-    pub(super) state: State,
+    planned: VecDeque<LevelTurn>,
+    pub(super) state: AttemptState,
     /// The number of lines in the Story before the first move.
     pub(super) prepared: usize,
     /// The last answer to a request for a hint.
-    pub(super) advice: Option<Advice>,
+    pub(super) advice: Option<HintAdvice>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum State {
+pub(super) enum AttemptState {
     /// The learner must act.
     Open,
     /// A turn runs.
@@ -38,41 +38,41 @@ pub(super) enum State {
     Lost,
 }
 
-impl Attack {
+impl LevelAttempt {
     /// Begins to play these moves. The session must have just opened the cluster of the level. The turn before
     /// the first move is skipped, unless `shows_first`.
     pub(super) fn begin<W: Playable>(
         session: &mut Session<W>,
-        setup: Setup,
-        moves: &[Move],
+        setup: LevelSetup,
+        moves: &[LevelMove],
         shows_first: bool,
     ) -> Self {
-        let mut attack = Self {
+        let mut attempt = Self {
             planned: setup.play(moves).into(),
             setup,
             turns: Vec::new(),
-            state: State::Running,
+            state: AttemptState::Running,
             prepared: 0,
             advice: None,
         };
-        attack.end_turn(session);
+        attempt.end_turn(session);
 
         if !shows_first {
-            session.finish_goal(attack.last().end.until);
+            session.finish_goal(attempt.last().end.until);
         }
-        attack.prepared = session.story().len();
+        attempt.prepared = session.story().len();
         if !shows_first {
-            attack.end_turn(session);
+            attempt.end_turn(session);
         }
-        attack
+        attempt
     }
 
     /// Returns the turn that runs, or else the one that has ended last.
-    pub(super) fn last(&self) -> &Turn {
+    pub(super) fn last(&self) -> &LevelTurn {
         self.turns.last().expect("a try begins with a turn")
     }
 
-    pub(super) fn made(&self) -> Vec<Move> {
+    pub(super) fn made(&self) -> Vec<LevelMove> {
         self.turns.iter().filter_map(|turn| turn.made).collect()
     }
 
@@ -82,13 +82,13 @@ impl Attack {
     /// # Errors
     ///
     /// Says why the move is impossible.
-    pub(super) fn choose(&self, tool: Tool, selected: NodeId) -> Result<Move, String> {
-        let chosen = Move::new(tool, selected);
+    pub(super) fn choose(&self, tool: Tool, selected: NodeId) -> Result<LevelMove, String> {
+        let chosen = LevelMove::new(tool, selected);
         self.setup.refusal(chosen, self.last()).map_or(Ok(chosen), Err)
     }
 
     /// Makes a move, and begins its turn.
-    pub(super) fn make<W: Playable>(&mut self, session: &mut Session<W>, next: Move) {
+    pub(super) fn make<W: Playable>(&mut self, session: &mut Session<W>, next: LevelMove) {
         let moves = [self.made(), vec![next]].concat();
         self.planned.extend(self.setup.play(&moves).pop());
         self.end_turn(session);
@@ -96,7 +96,7 @@ impl Attack {
 
     /// Goes to the end of all moves that are made or planned.
     pub(super) fn skip<W: Playable>(&mut self, session: &mut Session<W>) {
-        while self.state == State::Running {
+        while self.state == AttemptState::Running {
             session.finish_goal(self.last().end.until);
             self.end_turn(session);
         }
@@ -107,9 +107,9 @@ impl Attack {
         session.forget_goal();
         let Some(turn) = self.planned.pop_front() else {
             self.state = match self.last().harm {
-                Some(_) => State::Won,
-                None if self.made().len() >= MOVES_MAX => State::Lost,
-                None => State::Open,
+                Some(_) => AttemptState::Won,
+                None if self.made().len() >= MOVES_MAX => AttemptState::Lost,
+                None => AttemptState::Open,
             };
             return;
         };
@@ -127,7 +127,7 @@ impl Attack {
         session.aim_along(&turn.end);
 
         self.turns.push(turn);
-        self.state = State::Running;
+        self.state = AttemptState::Running;
     }
 
     /// For a replay: tells the moves that went to another server or had no effect, oldest first.
@@ -136,7 +136,7 @@ impl Attack {
             .turns
             .windows(2)
             .filter_map(|pair| Some((pair[1].made?, pair[1].meant, &pair[0].seen)));
-        moves.map(|(Move { tool, id }, meant, before)| match meant {
+        moves.map(|(LevelMove { tool, id }, meant, before)| match meant {
             Some(meant) => Some(format!("{meant} does not lead now, so your write goes to {id}.")),
             None => tool.obstacle(id, before),
         })

@@ -1,31 +1,31 @@
 //! Questions about one server and one message. The story of the tempting mistake can follow each.
 
-use raft_play_files::__private::drill::{Exercise, Kind, Meaning, of_step};
+use raft_play_files::__private::drill::{DrillExercise, ExerciseKind, FieldDefinition, of_step};
 use raft_play_files::__private::drill_plan;
 use raft_play_files::quiz::Plan;
 
-use super::{Learning, Phase, Subject};
-use crate::state::course::{Button, Drill, Panel, ParagraphKind};
+use super::{CourseActivity, CourseSubject, StepPhase};
+use crate::state::course::{Button, DrillPanel, Panel, ParagraphKind};
 use crate::state::opening::Opening;
 
-impl Learning {
-    pub(super) fn exercise(&self) -> Option<&Exercise> {
+impl CourseActivity {
+    pub(super) fn exercise(&self) -> Option<&DrillExercise> {
         of_step(self.step())
     }
 
     /// True in a story, also in one that follows an exercise.
     pub(super) fn is_story(&self) -> bool {
         let follows_exercise = self.playback.at.note > 0 && of_step(&self.chapter().steps[0]).is_some();
-        follows_exercise || matches!(self.subject, Subject::Story(_))
+        follows_exercise || matches!(self.subject, CourseSubject::Story(_))
     }
 
     /// Returns the names of Figure 2 in the first questions, in the order in which they appear.
-    pub(super) fn meanings(&self, questions: usize) -> Vec<Meaning> {
+    pub(super) fn meanings(&self, questions: usize) -> Vec<FieldDefinition> {
         let chapters = self.course().chapters.iter().take(questions);
         let exercises = chapters.filter_map(|chapter| of_step(&chapter.steps[0]));
 
         let mut meanings = Vec::new();
-        for meaning in exercises.flat_map(|exercise| exercise.case.meanings()) {
+        for meaning in exercises.flat_map(|exercise| exercise.case.definitions()) {
             if !meanings.contains(&meaning) {
                 meanings.push(meaning);
             }
@@ -34,7 +34,7 @@ impl Learning {
     }
 
     /// Returns the kinds whose first answer was wrong, or `None` if the quiz has other forms, too.
-    fn missed(&self) -> Option<Vec<Kind>> {
+    fn missed(&self) -> Option<Vec<ExerciseKind>> {
         let mut missed = Vec::new();
         for (place, chapter) in self.course().chapters.iter().enumerate() {
             let kind = of_step(&chapter.steps[0])?.kind;
@@ -50,21 +50,21 @@ impl Learning {
         Some(Opening::quiz(drill_plan(plan.next(), &self.missed()?)))
     }
 
-    pub(super) fn drill_panel(&self, exercise: &Exercise, mut panel: Panel) -> Panel {
-        let offers = &exercise.offers;
-        let is_answered = self.phase() != Phase::Predicting;
+    pub(super) fn drill_panel(&self, exercise: &DrillExercise, mut panel: Panel) -> Panel {
+        let choices = &exercise.choices;
+        let is_answered = self.phase() != StepPhase::Predicting;
         let (number, count) = panel.chapter;
         panel.title = format!("Question {number} of {count}");
         panel.buttons = vec![Button::new("w", "Words"), Button::new("x", "Leave")];
 
         let names = self.meanings(number).split_off(self.meanings(number - 1).len());
-        panel.drill = Some(Drill {
+        panel.drill = Some(DrillPanel {
             cards: exercise.case.cards(),
             question: exercise.text.clone(),
-            choices: offers.iter().map(|offer| offer.value.clone()).collect(),
-            right: offers
+            choices: choices.iter().map(|choice| choice.value.clone()).collect(),
+            right: choices
                 .iter()
-                .position(|offer| is_answered && offer.mistake.is_none()),
+                .position(|choice| is_answered && choice.mistake.is_none()),
             chosen: self.prediction,
             steps: if is_answered {
                 exercise.steps.clone()
@@ -80,7 +80,7 @@ impl Learning {
             return panel;
         }
 
-        let mistake = self.prediction.and_then(|place| offers[place].mistake);
+        let mistake = self.prediction.and_then(|place| choices[place].mistake);
         panel.paragraphs = vec![ParagraphKind::Text.with(mistake.unwrap_or(exercise.lesson))];
         if exercise.story.is_some() && mistake.is_none_or(|mistake| mistake == exercise.lesson) {
             panel.buttons.insert(0, Button::new("s", "See the harm"));

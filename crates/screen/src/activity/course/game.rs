@@ -8,20 +8,20 @@ use std::fmt;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, SerialNumber, SessionId, VirtualTime};
-use raft_play_files::__private::language::Run;
-use raft_play_files::__private::player::{Player, Stop};
-use raft_play_files::__private::{Level, Pause, Promise};
+use raft_play_files::__private::language::RunSegment;
+use raft_play_files::__private::player::{CommandPlayer, StopReason};
+use raft_play_files::__private::{CourseLevel, RaftGuarantee, TurnEnd};
 use raft_play_files::course::Chapter;
 use raft_server::machine::KeyValue;
 use raft_simulator::check::Property;
 use raft_simulator::playground::{
-    BarEnd, Checkpoint, ClientBar, ClientsView, Command, HostKind, NodeView, Record, Snapshot, World,
+    BarEnd, Checkpoint, ClientBar, ClientsView, ClusterView, Command, HostKind, NodeView, Record, World,
     WorldImage,
 };
 
 use super::super::context::highest_proposed;
-use super::harm::{self, Harm};
-use super::news::{Journal, Moment};
+use super::harm::{self, BrokenGuarantee};
+use super::turn_events::{GameMoment, TurnJournal};
 use crate::state::course::Tool;
 
 /// Enough for an election and its first entry.
@@ -35,7 +35,7 @@ const LETTERS: &str = "bcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
 /// A tool, and the server on which it is used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Move {
+pub(super) struct LevelMove {
     pub(super) tool: Tool,
     /// The first server if the tool needs none.
     pub(super) id: NodeId,
@@ -43,10 +43,10 @@ pub(super) struct Move {
 
 /// A level, with or without its rule.
 #[derive(Clone, Debug)]
-pub(super) struct Setup {
-    pub(super) level: Level,
+pub(super) struct LevelSetup {
+    pub(super) level: CourseLevel,
     /// One of the shortest solutions.
-    pub(super) solution: Vec<Move>,
+    pub(super) solution: Vec<LevelMove>,
     start: WorldImage,
     /// The commands before the first move.
     commands: Vec<Command>,
@@ -56,28 +56,28 @@ pub(super) struct Setup {
 
 /// A finished turn.
 #[derive(Clone, Debug)]
-pub(super) struct Turn {
+pub(super) struct LevelTurn {
     /// `None` before the first move, and in the ending of a replay.
-    pub(super) made: Option<Move>,
+    pub(super) made: Option<LevelMove>,
     /// In a replay: the server for which the move was meant, if the move went to another one.
     pub(super) meant: Option<NodeId>,
     /// The commands at its beginning.
     pub(super) commands: Vec<Command>,
     /// Its last moment.
-    pub(super) end: Run,
+    pub(super) end: RunSegment,
     /// The cluster at that moment.
-    pub(super) seen: Snapshot,
+    pub(super) seen: ClusterView,
     /// All requests so far.
     pub(super) requests: Vec<ClientBar>,
     /// The news of all moves so far.
-    pub(super) journal: Journal,
+    pub(super) journal: TurnJournal,
     /// True if it has ended early.
     pub(super) is_paused: bool,
-    pub(super) harm: Option<Harm>,
+    pub(super) harm: Option<BrokenGuarantee>,
 }
 
-pub(super) struct Game<'s> {
-    setup: &'s Setup,
+pub(super) struct LevelGame<'s> {
+    setup: &'s LevelSetup,
     world: World<KeyValue>,
     /// The highest value of `x` at the start.
     highest: u64,
@@ -85,7 +85,7 @@ pub(super) struct Game<'s> {
     records: Vec<Record>,
 }
 
-impl Move {
+impl LevelMove {
     pub(super) fn new(tool: Tool, id: NodeId) -> Self {
         let id = if tool.needs_server() { id } else { NodeId::new(1) };
         Self { tool, id }
@@ -102,7 +102,7 @@ impl Move {
     }
 }
 
-impl fmt::Display for Move {
+impl fmt::Display for LevelMove {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "“{}”", self.tool.button().label)?;
         if self.tool.needs_server() {
@@ -112,7 +112,7 @@ impl fmt::Display for Move {
     }
 }
 
-impl Setup {
+impl LevelSetup {
     /// Returns `None` if the chapter is no level.
     pub(super) fn of(chapter: &Chapter, has_rule: bool) -> Option<Self> {
         let [step, defence] = &chapter.steps[..] else {
@@ -122,11 +122,11 @@ impl Setup {
         let rule = defence.commands.iter().filter(|_| has_rule);
 
         Some(Self {
-            level: Level::of(chapter)?.clone(),
+            level: CourseLevel::of(chapter)?.clone(),
             solution: puzzle
                 .solution
                 .split_whitespace()
-                .filter_map(Move::parse)
+                .filter_map(LevelMove::parse)
                 .collect(),
             start: chapter.start_after(1 + usize::from(has_rule)).ok()?.image,
             commands: rule.chain(&step.commands).cloned().collect(),
@@ -142,9 +142,9 @@ impl Setup {
     }
 
     /// Returns why a move is impossible after a turn, or `None` if the learner can make it.
-    pub(super) fn refusal(&self, Move { tool, id }: Move, last: &Turn) -> Option<String> {
+    pub(super) fn refusal(&self, LevelMove { tool, id }: LevelMove, last: &LevelTurn) -> Option<String> {
         let has_just_written = last.is_paused && last.made.is_some_and(|made| made.tool == Tool::Write);
-        if tool == Tool::Write && self.level.promise == Promise::Once && has_just_written {
+        if tool == Tool::Write && self.level.promise == RaftGuarantee::Once && has_just_written {
             return Some("Your write has only just left, so it is too early to retry.".to_owned());
         }
 
@@ -160,9 +160,14 @@ impl Setup {
     }
 
     /// Returns all moves that are possible after a turn.
-    pub(super) fn moves_after(&self, last: &Turn) -> Vec<Move> {
-        let at_each_server = |tool| last.seen.nodes.iter().map(move |node| Move::new(tool, node.id));
-        let mut moves: Vec<Move> = self.tools().into_iter().flat_map(at_each_server).collect();
+    pub(super) fn moves_after(&self, last: &LevelTurn) -> Vec<LevelMove> {
+        let at_each_server = |tool| {
+            last.seen
+                .nodes
+                .iter()
+                .map(move |node| LevelMove::new(tool, node.id))
+        };
+        let mut moves: Vec<LevelMove> = self.tools().into_iter().flat_map(at_each_server).collect();
         moves.dedup();
         moves.retain(|made| self.refusal(*made, last).is_none());
         moves
@@ -170,12 +175,12 @@ impl Setup {
 
     /// Returns the turn before the first move, and that of each move. With the rule, one more turn follows, so
     /// that the learner sees that the harm does not come later either.
-    pub(super) fn play(&self, moves: &[Move]) -> Vec<Turn> {
-        let (mut game, first) = Game::begin(self);
+    pub(super) fn play(&self, moves: &[LevelMove]) -> Vec<LevelTurn> {
+        let (mut game, first) = LevelGame::begin(self);
         let mut turns = vec![first];
         for (place, &meant) in moves.iter().enumerate() {
             let made = self.redirected(meant, &turns[place].seen);
-            turns.push(Turn {
+            turns.push(LevelTurn {
                 meant: (made != meant).then_some(meant.id),
                 ..game.make(made, &turns[place])
             });
@@ -190,19 +195,19 @@ impl Setup {
     }
 
     /// With the rule, another server can lead. A client would then send its write there.
-    fn redirected(&self, meant: Move, seen: &Snapshot) -> Move {
+    fn redirected(&self, meant: LevelMove, seen: &ClusterView) -> LevelMove {
         let is_refused =
             self.has_rule && meant.tool == Tool::Write && meant.tool.obstacle(meant.id, seen).is_some();
         match seen.current_leader().filter(|_| is_refused) {
-            Some(&NodeView { id, .. }) => Move { id, ..meant },
+            Some(&NodeView { id, .. }) => LevelMove { id, ..meant },
             None => meant,
         }
     }
 }
 
-impl<'s> Game<'s> {
+impl<'s> LevelGame<'s> {
     /// Plays the turn before the first move, in which leaders find their followers.
-    pub(super) fn begin(setup: &'s Setup) -> (Self, Turn) {
+    pub(super) fn begin(setup: &'s LevelSetup) -> (Self, LevelTurn) {
         let world = World::restore(setup.start.clone(), HostKind::Inline, None);
         let mut world = world.expect("a test plays all levels");
         world.keep_calls().expect("no level has a workload");
@@ -222,21 +227,23 @@ impl<'s> Game<'s> {
     }
 
     /// Makes a move, and plays its turn. The cluster must be at the end of `last`.
-    pub(super) fn make(&mut self, made: Move, last: &Turn) -> Turn {
+    pub(super) fn make(&mut self, made: LevelMove, last: &LevelTurn) -> LevelTurn {
         self.records.clear();
         let commands = vec![self.command(made, last)];
         self.give(&commands);
 
         let end = self.after(self.setup.turn_ms);
-        let promise = self.setup.level.promise;
+        let guarantee = self.setup.level.promise;
         // The checks halt time at each harm that a later event could hide, except at a term's second leader.
         let leaders = self.world.leaders().count();
-        let is_harmed = |world: &mut World<KeyValue>| match promise {
-            Promise::OneLeader => {
+        let is_harmed = |world: &mut World<KeyValue>| match guarantee {
+            RaftGuarantee::OneLeader => {
                 world.is_halted() && world.snapshot().broken.contains(&Property::ElectionSafety.name())
             }
-            Promise::CompleteLeader if world.leaders().count() > leaders => shows_harm(promise, world),
-            _ => world.is_halted() && shows_harm(promise, world),
+            RaftGuarantee::CompleteLeader if world.leaders().count() > leaders => {
+                shows_harm(guarantee, world)
+            }
+            _ => world.is_halted() && shows_harm(guarantee, world),
         };
 
         let mut paused = None;
@@ -246,7 +253,7 @@ impl<'s> Game<'s> {
                 is_harmed(world) || occurrences(pause, world) > before
             }) {
                 self.run_for(milliseconds);
-                let turn = Turn {
+                let turn = LevelTurn {
                     is_paused: true,
                     ..self.finish(Some(made), commands.clone(), Some(last))
                 };
@@ -283,8 +290,8 @@ impl<'s> Game<'s> {
             .expect("this cluster has made it");
     }
 
-    fn command(&self, Move { tool, id }: Move, last: &Turn) -> Command {
-        if tool != Tool::Write || self.setup.level.promise != Promise::Once {
+    fn command(&self, LevelMove { tool, id }: LevelMove, last: &LevelTurn) -> Command {
+        if tool != Tool::Write || self.setup.level.promise != RaftGuarantee::Once {
             // A value that is lost from all logs must not be written again.
             let values = last.requests.iter().filter_map(harm::value_of);
             return tool.command(id, values.fold(self.highest, u64::max) + 1, &last.seen);
@@ -317,7 +324,8 @@ impl<'s> Game<'s> {
 
     /// Lets time pass, also after a violation. Returns true if `stops` has ended it early, after an event.
     fn run(&mut self, until: VirtualTime, mut stops: impl FnMut(&mut World<KeyValue>) -> bool) -> bool {
-        Player::through(until).play_while(&mut self.world, |world, _| !stops(world)) == Stop::Interrupted
+        CommandPlayer::through(until).play_while(&mut self.world, |world, _| !stops(world))
+            == StopReason::Interrupted
     }
 
     fn run_for(&mut self, milliseconds: u32) {
@@ -329,36 +337,41 @@ impl<'s> Game<'s> {
     }
 
     /// Ends the turn that follows `last`.
-    fn finish(&mut self, made: Option<Move>, commands: Vec<Command>, last: Option<&Turn>) -> Turn {
+    fn finish(
+        &mut self,
+        made: Option<LevelMove>,
+        commands: Vec<Command>,
+        last: Option<&LevelTurn>,
+    ) -> LevelTurn {
         let seen = self.world.snapshot();
         let requests = requests_of(&self.world);
         let mut records = Vec::new();
         self.world.drain_records_into(&mut records);
         self.records.extend(records);
 
-        let now = Moment {
+        let now = GameMoment {
             seen: &seen,
             requests: &requests,
         };
         let journal = last.map_or_else(
-            || Journal::of(&seen),
+            || TurnJournal::of(&seen),
             |last| {
-                let before = Moment {
+                let before = GameMoment {
                     seen: &last.seen,
                     requests: &last.requests,
                 };
                 last.journal.after(made.is_some(), &self.records, before, now)
             },
         );
-        Turn {
+        LevelTurn {
             made,
             meant: None,
             commands,
-            end: Run {
+            end: RunSegment {
                 until: seen.now,
                 events: self.world.carried_out(),
                 hash: seen.trace_hash,
-                ..Run::default()
+                ..RunSegment::default()
             },
             harm: harm::find(self.setup.level.promise, &seen, &requests, &journal),
             seen,
@@ -375,20 +388,20 @@ fn requests_of(world: &World<KeyValue>) -> Vec<ClientBar> {
 }
 
 /// True if the cluster alone shows the harm, without the news that led to it.
-fn shows_harm(promise: Promise, world: &mut World<KeyValue>) -> bool {
+fn shows_harm(guarantee: RaftGuarantee, world: &mut World<KeyValue>) -> bool {
     harm::find(
-        promise,
+        guarantee,
         &world.snapshot(),
         &requests_of(world),
-        &Journal::default(),
+        &TurnJournal::default(),
     )
     .is_some()
 }
 
 /// Returns a number that grows with each such event.
-fn occurrences(pause: Pause, world: &mut World<KeyValue>) -> u64 {
+fn occurrences(pause: TurnEnd, world: &mut World<KeyValue>) -> u64 {
     let seen = world.snapshot();
-    if pause == Pause::Win {
+    if pause == TurnEnd::Win {
         // A winner's term is higher than that of a leader that it displaces.
         return seen.leaders().iter().map(|leader| leader.term.number()).sum();
     }

@@ -6,32 +6,32 @@ use std::slice::from_ref;
 use std::time::Duration;
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::Promise;
-use raft_simulator::__private::explain::{Absence, Election, Outlook};
-use raft_simulator::playground::{BarEnd, ClientBar, NodeView, Place, Snapshot};
+use raft_play_files::__private::RaftGuarantee;
+use raft_simulator::__private::explain::{ClusterOutlook, ElectionAttempt, UnreachableReason};
+use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, Place};
 
-use super::game::{Move, Turn};
+use super::game::{LevelMove, LevelTurn};
 use super::harm::{self, connected_majority, is_majority};
-use super::news::{Arrival, Cargo, Fate, Journal, News};
-use super::report::Sentence;
-use super::wording::{Named, list, with_verb};
+use super::report::MarkedSentence;
+use super::turn_events::{CarriedData, CrashEffect, EntryArrival, TurnEvent, TurnJournal};
+use super::wording::{NamedLevelEntry, list, with_verb};
 use crate::describe::request;
 use crate::state::course::Tool;
 
 /// Returns the reason why a turn has not won.
-pub(super) fn of(promise: Promise, turn: &Turn) -> Sentence {
-    let reason = match promise {
-        Promise::KeepsWrites => kept_write(turn),
-        Promise::OneLeader => Sentence::new(single_leader(turn)),
-        Promise::CompleteLeader => complete_leader(turn),
-        Promise::SameEntries => same_entries(turn),
-        Promise::FreshReads => fresh_read(turn),
-        Promise::Once => single_write(turn),
-        Promise::Elects => Sentence::new(no_tie(turn)),
-        Promise::Answers => Sentence::new(no_stall(turn)),
-        Promise::HasRoom => Sentence::new(no_full_disk(turn)),
+pub(super) fn of(guarantee: RaftGuarantee, turn: &LevelTurn) -> MarkedSentence {
+    let reason = match guarantee {
+        RaftGuarantee::KeepsWrites => kept_write(turn),
+        RaftGuarantee::OneLeader => MarkedSentence::new(single_leader(turn)),
+        RaftGuarantee::CompleteLeader => complete_leader(turn),
+        RaftGuarantee::SameEntries => same_entries(turn),
+        RaftGuarantee::FreshReads => fresh_read(turn),
+        RaftGuarantee::Once => single_write(turn),
+        RaftGuarantee::Elects => MarkedSentence::new(no_tie(turn)),
+        RaftGuarantee::Answers => MarkedSentence::new(no_stall(turn)),
+        RaftGuarantee::HasRoom => MarkedSentence::new(no_full_disk(turn)),
     };
-    Sentence {
+    MarkedSentence {
         text: format!("Not yet: {}", reason.text),
         ..reason
     }
@@ -41,22 +41,22 @@ fn ids<'n>(nodes: impl IntoIterator<Item = &'n NodeView>) -> Vec<NodeId> {
     nodes.into_iter().map(|node| node.id).collect()
 }
 
-fn last_write(turn: &Turn) -> Option<&ClientBar> {
+fn last_write(turn: &LevelTurn) -> Option<&ClientBar> {
     turn.requests.iter().rfind(|bar| bar.way.is_none())
 }
 
-fn nothing_confirmed(turn: &Turn) -> Sentence {
-    Sentence::new(match last_write(turn) {
+fn nothing_confirmed(turn: &LevelTurn) -> MarkedSentence {
+    MarkedSentence::new(match last_write(turn) {
         Some(write) => format!("{} has not got “ok”, so nothing is promised.", write.words),
         None => "you have not written anything, so nothing is promised.".to_owned(),
     })
 }
 
-fn kept_write(turn: &Turn) -> Sentence {
+fn kept_write(turn: &LevelTurn) -> MarkedSentence {
     let seen = &turn.seen;
     let running: Vec<&NodeView> = seen.nodes.iter().filter(|node| node.is_up()).collect();
-    let holders = |entry: &Named| ids(running.iter().copied().filter(|node| entry.is_in(node)));
-    let writes: Vec<Named> = harm::confirmed_entries(&turn.journal).cloned().collect();
+    let holders = |entry: &NamedLevelEntry| ids(running.iter().copied().filter(|node| entry.is_in(node)));
+    let writes: Vec<NamedLevelEntry> = harm::confirmed_entries(&turn.journal).cloned().collect();
     let Some(write) = writes.iter().rev().min_by_key(|entry| holders(entry).len()) else {
         return nothing_confirmed(turn);
     };
@@ -66,7 +66,7 @@ fn kept_write(turn: &Turn) -> Sentence {
     let (holders, state) = match holders(write) {
         none if none.is_empty() && is_majority(&lacking, seen) => {
             let down = ids(lacking.iter().copied().filter(|node| !node.is_up()));
-            return Sentence::new(format!(
+            return MarkedSentence::new(format!(
                 "{} lack {write} and are a majority, but {} down.",
                 list(ids(lacking)),
                 with_verb(&down, "is", "are")
@@ -96,11 +96,11 @@ fn kept_write(turn: &Turn) -> Sentence {
         .or_else(|| outsiders(&holders, &lacking, seen))
         .or_else(|| last_copy(write, turn));
     let more = more.map(|text| format!(" {text}")).unwrap_or_default();
-    Sentence::new(state + &more).marking(&holders, from_ref(write))
+    MarkedSentence::new(state + &more).marking(&holders, from_ref(write))
 }
 
 /// Says so if the last move has made a server campaign that has the write.
-fn harmless_candidate(write: &Named, turn: &Turn) -> Option<String> {
+fn harmless_candidate(write: &NamedLevelEntry, turn: &LevelTurn) -> Option<String> {
     let id = turn.made.filter(|made| made.tool == Tool::Timer)?.id;
     let mut elections = turn.journal.elections();
     let has_campaigned = elections.any(|(number, own)| number == turn.journal.moves() && own.candidate == id);
@@ -110,12 +110,14 @@ fn harmless_candidate(write: &Named, turn: &Turn) -> Option<String> {
 
 /// Says why the servers that lack a write do not endanger it. It suggests nothing that needs a learner to
 /// lead.
-fn outsiders(holders: &[NodeId], lacking: &[&NodeView], seen: &Snapshot) -> Option<String> {
+fn outsiders(holders: &[NodeId], lacking: &[&NodeView], seen: &ClusterView) -> Option<String> {
     let can_lead = |id: &NodeId| {
         seen.node(*id)
             .is_some_and(|node| seen.place_in(*id, node) != Place::Learner)
     };
-    let can_win = lacking.iter().any(|node| !Outlook::of(seen).is_too_old(node));
+    let can_win = lacking
+        .iter()
+        .any(|node| !ClusterOutlook::of(seen).is_too_old(node));
     let mut lacking = ids(lacking.iter().copied());
     if seen.leaders().iter().any(|leader| lacking.contains(&leader.id)) {
         return None;
@@ -126,7 +128,7 @@ fn outsiders(holders: &[NodeId], lacking: &[&NodeView], seen: &Snapshot) -> Opti
         && !lacking.is_empty()
         && lacking
             .iter()
-            .all(|id| Outlook::of(seen).faults().is_cut(*only, *id))
+            .all(|id| ClusterOutlook::of(seen).faults().is_cut(*only, *id))
     {
         return Some(format!("A cut erases nothing, and {only} can pass it on later."));
     }
@@ -144,9 +146,9 @@ fn outsiders(holders: &[NodeId], lacking: &[&NodeView], seen: &Snapshot) -> Opti
 }
 
 /// Says why nothing has kept a write from the followers that got it last. The report tells the last move.
-fn last_copy(write: &Named, Turn { journal, seen, .. }: &Turn) -> Option<String> {
-    let (number, leader, followers) = journal.all().rev().find_map(|(number, news)| match news {
-        News::Copied {
+fn last_copy(write: &NamedLevelEntry, LevelTurn { journal, seen, .. }: &LevelTurn) -> Option<String> {
+    let (number, leader, followers) = journal.all().rev().find_map(|(number, event)| match event {
+        TurnEvent::Copied {
             leader,
             followers,
             entries,
@@ -154,14 +156,14 @@ fn last_copy(write: &Named, Turn { journal, seen, .. }: &Turn) -> Option<String>
         } if entries.contains(write) => Some((number, leader, followers)),
         _ => None,
     })?;
-    let missed = journal.all().find_map(|(own, news)| match news {
-        News::Missed { entry, servers } if own == number && entry == write => Some(&servers[..]),
+    let missed = journal.all().find_map(|(own, event)| match event {
+        TurnEvent::Missed { entry, servers } if own == number && entry == write => Some(&servers[..]),
         _ => None,
     });
 
     let cause = match missed {
-        Some([(id, Absence::Cut)]) => format!(", because only {id} was cut off"),
-        Some([(id, Absence::Down)]) => format!(", because only {id} was down"),
+        Some([(id, UnreachableReason::Cut)]) => format!(", because only {id} was cut off"),
+        Some([(id, UnreachableReason::Down)]) => format!(", because only {id} was down"),
         None if followers.len() + 1 == seen.nodes.len() && !seen.cut.is_empty() => {
             ", before the cut".to_owned()
         }
@@ -172,25 +174,26 @@ fn last_copy(write: &Named, Turn { journal, seen, .. }: &Turn) -> Option<String>
 }
 
 /// Returns the move in which a write has got its answer.
-fn confirmed_in(write: &Named, journal: &Journal) -> Option<usize> {
-    let is_answer =
-        |(_, news): &(usize, &News)| matches!(news, News::Confirmed { entry, .. } if entry == write);
+fn confirmed_in(write: &NamedLevelEntry, journal: &TurnJournal) -> Option<usize> {
+    let is_answer = |(_, event): &(usize, &TurnEvent)| matches!(event, TurnEvent::Confirmed { entry, .. } if entry == write);
     journal.all().find(is_answer).map(|(number, _)| number)
 }
 
 /// Says why a message that was stuck at the start has not deleted a write.
-fn stuck_message(write: &Named, turn: &Turn) -> Option<String> {
+fn stuck_message(write: &NamedLevelEntry, turn: &LevelTurn) -> Option<String> {
     if Tool::Deliver.obstacle(NodeId::new(1), &turn.seen).is_none() {
         return Some("The old message is still stuck.".to_owned());
     }
 
     let confirmed = confirmed_in(write, &turn.journal)?;
-    turn.journal.all().find_map(|(number, news)| match news {
-        News::Unstuck { loss: Some(_), .. } => Some(format!("The stuck message was lost in move {number}.")),
-        News::Unstuck { .. } if number < confirmed => {
+    turn.journal.all().find_map(|(number, event)| match event {
+        TurnEvent::Unstuck { loss: Some(_), .. } => {
+            Some(format!("The stuck message was lost in move {number}."))
+        }
+        TurnEvent::Unstuck { .. } if number < confirmed => {
             Some(format!("The stuck message arrived too early, in move {number}."))
         }
-        News::Unstuck { .. } if number == confirmed => {
+        TurnEvent::Unstuck { .. } if number == confirmed => {
             Some("The stuck message came too early: it found no later entry to delete.".to_owned())
         }
         _ => None,
@@ -198,32 +201,34 @@ fn stuck_message(write: &Named, turn: &Turn) -> Option<String> {
 }
 
 /// Says why a follower has a write although the learner has acted against that. The report tells the last move.
-fn origin(server: NodeId, write: &Named, journal: &Journal) -> Option<String> {
+fn origin(server: NodeId, write: &NamedLevelEntry, journal: &TurnJournal) -> Option<String> {
     let confirmed = confirmed_in(write, journal)?;
-    let (number, text) = journal.all().rev().find_map(|(number, news)| {
-        let text = match news {
-            News::Copied {
+    let (number, text) = journal.all().rev().find_map(|(number, event)| {
+        let text = match event {
+            TurnEvent::Copied {
                 leader,
                 followers,
                 entries,
                 how,
             } if followers.contains(&server) && entries.contains(write) => match how {
-                Arrival::Again => format!("{leader} sent it to {server} again in move {number}."),
+                EntryArrival::Again => format!("{leader} sent it to {server} again in move {number}."),
                 _ if number > confirmed => {
                     format!("{leader} sent it to {} in move {number}.", list(followers))
                 }
-                Arrival::Ordinary | Arrival::AfterStop => return None,
+                EntryArrival::Ordinary | EntryArrival::AfterStop => return None,
             },
-            News::Stopped {
+            TurnEvent::Stopped {
                 server: own,
-                cargo,
-                fate,
-            } if *own == server && cargo.entries().contains(write) => match fate {
-                Fate::SavedInTime => {
+                data,
+                effect,
+            } if *own == server && data.entries().contains(write) => match effect {
+                CrashEffect::SavedInTime => {
                     format!("{server} had saved it before its power failed in move {number}.")
                 }
-                Fate::SavedAfterCrash => format!("The crash in move {number} did not stop {server}'s disk."),
-                Fate::Erased => return None,
+                CrashEffect::SavedAfterCrash => {
+                    format!("The crash in move {number} did not stop {server}'s disk.")
+                }
+                CrashEffect::Erased => return None,
             },
             _ => return None,
         };
@@ -232,7 +237,7 @@ fn origin(server: NodeId, write: &Named, journal: &Journal) -> Option<String> {
     (number < journal.moves()).then_some(text)
 }
 
-fn single_leader(turn: &Turn) -> String {
+fn single_leader(turn: &LevelTurn) -> String {
     let mut wins = turn
         .journal
         .elections()
@@ -268,26 +273,26 @@ fn single_leader(turn: &Turn) -> String {
 }
 
 /// Says why a server still knows its vote for the winner, although it has stopped since.
-fn kept_vote(winner: NodeId, journal: &Journal) -> Option<String> {
-    let (number, server, fate) = journal.all().rev().find_map(|(number, news)| match news {
-        News::Stopped { server, cargo, fate } if *cargo == Cargo::Vote(winner) => {
-            Some((number, server, fate))
+fn kept_vote(winner: NodeId, journal: &TurnJournal) -> Option<String> {
+    let (number, server, effect) = journal.all().rev().find_map(|(number, event)| match event {
+        TurnEvent::Stopped { server, data, effect } if *data == CarriedData::Vote(winner) => {
+            Some((number, server, effect))
         }
         _ => None,
     })?;
-    match fate {
+    match effect {
         _ if number == journal.moves() => None,
-        Fate::SavedInTime => Some(format!(
+        CrashEffect::SavedInTime => Some(format!(
             "{server} had saved its vote before its power failed in move {number}."
         )),
-        Fate::SavedAfterCrash => Some(format!(
+        CrashEffect::SavedAfterCrash => Some(format!(
             "The crash in move {number} did not keep {server} from saving its vote."
         )),
-        Fate::Erased => None,
+        CrashEffect::Erased => None,
     }
 }
 
-fn complete_leader(turn: &Turn) -> Sentence {
+fn complete_leader(turn: &LevelTurn) -> MarkedSentence {
     let seen = &turn.seen;
     // A server that lacks only later entries has just been away, and is no threat.
     let oldest = harm::committed_entries(seen).into_iter().find_map(|entry| {
@@ -295,7 +300,7 @@ fn complete_leader(turn: &Turn) -> Sentence {
         Some((entry, first))
     });
     let Some((missing, first)) = oldest else {
-        return Sentence::new("every server has all committed entries.");
+        return MarkedSentence::new("every server has all committed entries.");
     };
 
     let lacking = ids(seen.nodes.iter().filter(|node| !missing.is_in(node)));
@@ -328,23 +333,23 @@ fn complete_leader(turn: &Turn) -> Sentence {
             first.id
         )
     };
-    Sentence::new(text).marking(&lacking, from_ref(&missing))
+    MarkedSentence::new(text).marking(&lacking, from_ref(&missing))
 }
 
-fn same_entries(turn: &Turn) -> Sentence {
+fn same_entries(turn: &LevelTurn) -> MarkedSentence {
     let seen = &turn.seen;
     let differences = harm::differences(seen);
-    let unmarked = |(node, entry): &(&NodeView, Named)| node.commit < entry.position.index;
+    let unmarked = |(node, entry): &(&NodeView, NamedLevelEntry)| node.commit < entry.position.index;
     let nearest = differences
         .iter()
         .min_by_key(|pair| pair.iter().filter(|own| unmarked(own)).count());
 
     let Some(pair @ [(one, own), (other, theirs)]) = nearest else {
-        let deleted = turn.journal.all().rev().find_map(|(number, news)| match news {
-            News::Deleted { leader, entries, .. } => Some((number, leader, entries.first()?)),
+        let deleted = turn.journal.all().rev().find_map(|(number, event)| match event {
+            TurnEvent::Deleted { leader, entries, .. } => Some((number, leader, entries.first()?)),
             _ => None,
         });
-        return Sentence::new(match deleted {
+        return MarkedSentence::new(match deleted {
             Some((number, leader, entry)) => format!(
                 "{leader}'s message in move {number} included index {}, so it overwrote {entry}. \
                  The missing check is only about the entry before those that are sent.",
@@ -360,10 +365,10 @@ fn same_entries(turn: &Turn) -> Sentence {
         "{} and {} differ at index {index}, but {} has not marked {entry} as committed.",
         one.id, other.id, node.id
     );
-    Sentence::new(text).marking(&[one.id, other.id], from_ref(theirs))
+    MarkedSentence::new(text).marking(&[one.id, other.id], from_ref(theirs))
 }
 
-fn fresh_read(turn: &Turn) -> Sentence {
+fn fresh_read(turn: &LevelTurn) -> MarkedSentence {
     let Some(write) = harm::confirmed_entries(&turn.journal).next_back() else {
         return nothing_confirmed(turn);
     };
@@ -373,11 +378,11 @@ fn fresh_read(turn: &Turn) -> Sentence {
             "{} leads without {write}, but no read has asked it since that “ok”.",
             old.id
         );
-        return Sentence::new(text).marking(&[old.id], from_ref(write));
+        return MarkedSentence::new(text).marking(&[old.id], from_ref(write));
     }
 
-    let deposed = turn.journal.all().rev().find_map(|(number, news)| match news {
-        News::GaveWay { leader, .. } => Some(format!(" {leader} stepped down in move {number}.")),
+    let deposed = turn.journal.all().rev().find_map(|(number, event)| match event {
+        TurnEvent::GaveWay { leader, .. } => Some(format!(" {leader} stepped down in move {number}.")),
         _ => None,
     });
     let leaders = ids(leaders);
@@ -386,16 +391,16 @@ fn fresh_read(turn: &Turn) -> Sentence {
         [only] => format!("only {only} leads, and it has {write}."),
         _ => format!("each leader has {write}."),
     };
-    Sentence::new(text + &deposed.unwrap_or_default()).marking(&leaders, from_ref(write))
+    MarkedSentence::new(text + &deposed.unwrap_or_default()).marking(&leaders, from_ref(write))
 }
 
-fn single_write(turn: &Turn) -> Sentence {
+fn single_write(turn: &LevelTurn) -> MarkedSentence {
     let Some(write) = last_write(turn) else {
-        return Sentence::new("you have not written anything.");
+        return MarkedSentence::new("you have not written anything.");
     };
     let name = request::sent(write).replace(" again", "");
-    let copies = |node: &NodeView| -> Vec<Named> {
-        Named::all_of(node)
+    let copies = |node: &NodeView| -> Vec<NamedLevelEntry> {
+        NamedLevelEntry::all_of(node)
             .filter(|entry| entry.to_string() == name)
             .collect()
     };
@@ -406,7 +411,7 @@ fn single_write(turn: &Turn) -> Sentence {
             "{}'s log has {name} more than once, but only committed entries count.",
             node.id
         );
-        return Sentence::new(text).marking(&[node.id], &copies(node));
+        return MarkedSentence::new(text).marking(&[node.id], &copies(node));
     }
     if matches!(write.end, BarEnd::Answered { .. }) {
         let is_retry = turn
@@ -421,36 +426,36 @@ fn single_write(turn: &Turn) -> Sentence {
         } else {
             ""
         };
-        return Sentence::new(format!(
+        return MarkedSentence::new(format!(
             "{name} has its answer, so the client never sends it again.{once}"
         ));
     }
 
     // The learner may have meant this write as a retry.
-    let answered = turn.journal.all().rev().find_map(|(number, news)| match news {
-        News::Confirmed { entry, .. } if number + 1 == turn.journal.moves() => Some((number, entry)),
+    let answered = turn.journal.all().rev().find_map(|(number, event)| match event {
+        TurnEvent::Confirmed { entry, .. } if number + 1 == turn.journal.moves() => Some((number, entry)),
         _ => None,
     });
     if let Some((number, entry)) = answered.filter(|_| turn.made.is_some_and(|made| made.tool == Tool::Write))
     {
-        return Sentence::new(format!(
+        return MarkedSentence::new(format!(
             "{entry} got its answer in move {number}, so {name} is a new write."
         ));
     }
 
     match seen.current_leader().map(|leader| (leader.id, copies(leader))) {
-        Some((id, own)) if own.is_empty() => Sentence::new(format!(
+        Some((id, own)) if own.is_empty() => MarkedSentence::new(format!(
             "{name} has no answer, but the leader {id} lacks it. Sent again, it would count once."
         )),
-        Some((id, own)) => Sentence::new(format!(
+        Some((id, own)) => MarkedSentence::new(format!(
             "the write {name} has no answer, and is in {id}'s log only once."
         ))
         .marking(&[id], &own),
-        None => Sentence::new(format!("{name} has no answer, but no leader can take it again.")),
+        None => MarkedSentence::new(format!("{name} has no answer, but no leader can take it again.")),
     }
 }
 
-fn no_tie(turn: &Turn) -> String {
+fn no_tie(turn: &LevelTurn) -> String {
     let seen = &turn.seen;
     let Some(group) = connected_majority(seen) else {
         return "a tie needs a majority of servers that are up and connected.".to_owned();
@@ -467,7 +472,7 @@ fn no_tie(turn: &Turn) -> String {
         );
     }
     let bystander = match turn.made {
-        Some(Move {
+        Some(LevelMove {
             tool: Tool::Crash | Tool::CutOff,
             id,
         }) => format!("{id} was not the leader. "),
@@ -477,19 +482,19 @@ fn no_tie(turn: &Turn) -> String {
 }
 
 /// Says why timers of the same length have not run out together, before an election of the last move.
-fn head_start(won: &Election, turn: &Turn) -> String {
+fn head_start(won: &ElectionAttempt, turn: &LevelTurn) -> String {
     let mut servers = won.supporters();
     servers.push(won.candidate);
     servers.sort();
 
     match turn.made.filter(|made| servers.contains(&made.id)) {
-        Some(Move {
+        Some(LevelMove {
             tool: Tool::Timer,
             id,
         }) if id == won.candidate => {
             format!("your move made only the timer of {id} run out.")
         }
-        Some(Move {
+        Some(LevelMove {
             tool: Tool::Restart,
             id,
         }) => {
@@ -504,7 +509,7 @@ fn head_start(won: &Election, turn: &Turn) -> String {
     }
 }
 
-fn no_stall(turn: &Turn) -> String {
+fn no_stall(turn: &LevelTurn) -> String {
     let seen = &turn.seen;
     let Some(group) = connected_majority(seen) else {
         return "no majority runs and is connected, so even correct servers must wait.".to_owned();
@@ -544,7 +549,7 @@ fn no_stall(turn: &Turn) -> String {
     }
 }
 
-fn no_full_disk(turn: &Turn) -> String {
+fn no_full_disk(turn: &LevelTurn) -> String {
     let seen = &turn.seen;
     let Some(full) = seen.nodes.iter().find(|node| harm::has_full_disk(node)) else {
         let smallest = seen.nodes.iter().find(|node| node.disk.room.is_some());
@@ -561,13 +566,13 @@ fn no_full_disk(turn: &Turn) -> String {
     let Some(leader) = seen.current_leader() else {
         return format!("{full}'s disk is full, but no server leads, so no write can wait.");
     };
-    let group = Outlook::of(seen).group(leader.id);
+    let group = ClusterOutlook::of(seen).group(leader.id);
     if is_majority(&group, seen) {
         format!(
             "{full}'s disk is full, but {} are a majority without it.",
             list(ids(group))
         )
-    } else if Outlook::of(seen).faults().is_cut(leader.id, full) {
+    } else if ClusterOutlook::of(seen).faults().is_cut(leader.id, full) {
         format!(
             "{full}'s disk is full, but a cut keeps {} from {full} anyway.",
             leader.id

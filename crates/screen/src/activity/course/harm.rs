@@ -4,30 +4,30 @@ use std::collections::BTreeSet;
 use std::slice::from_ref;
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::Promise;
-use raft_simulator::__private::explain::{Outlook, Reply};
+use raft_play_files::__private::RaftGuarantee;
+use raft_simulator::__private::explain::{ClusterOutlook, VoterDecision};
 use raft_simulator::check::Property;
-use raft_simulator::playground::{BarEnd, ClientBar, NodeView, RoleView, Snapshot};
+use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, RoleView};
 
-use super::news::{Journal, News};
-use super::report::Sentence;
-use super::wording::{Named, list};
+use super::report::MarkedSentence;
+use super::turn_events::{TurnEvent, TurnJournal};
+use super::wording::{NamedLevelEntry, list};
 use crate::describe::request;
 
 /// A broken promise.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Harm {
-    pub(super) sentence: Sentence,
+pub(super) struct BrokenGuarantee {
+    pub(super) sentence: MarkedSentence,
     /// The entry that it is about, if that is a single one.
-    pub(super) entry: Option<Named>,
+    pub(super) entry: Option<NamedLevelEntry>,
     /// The requests whose answers are wrong, as the picture names them, each with what is wrong.
     pub(super) wrong: Vec<(String, String)>,
 }
 
-impl Harm {
+impl BrokenGuarantee {
     fn new(text: impl Into<String>) -> Self {
         Self {
-            sentence: Sentence::new(text),
+            sentence: MarkedSentence::new(text),
             entry: None,
             wrong: Vec::new(),
         }
@@ -38,13 +38,13 @@ impl Harm {
         self
     }
 
-    fn marking(mut self, servers: &[NodeId], entries: &[Named]) -> Self {
+    fn marking(mut self, servers: &[NodeId], entries: &[NamedLevelEntry]) -> Self {
         self.sentence = self.sentence.marking(servers, entries);
         self
     }
 
     /// Marks an entry in the logs that have it, and its place in those of the servers that are `lacking` it.
-    fn about(self, entry: Option<&Named>, lacking: &[NodeId], seen: &Snapshot) -> Self {
+    fn about(self, entry: Option<&NamedLevelEntry>, lacking: &[NodeId], seen: &ClusterView) -> Self {
         let Some(entry) = entry else { return self };
         let holders = seen.nodes.iter().filter(|node| entry.is_in(node));
         let servers: Vec<NodeId> = holders
@@ -59,41 +59,41 @@ impl Harm {
 }
 
 /// A way to win a level: its words in the goal, and the test that ticks them.
-type Way = (
+type WinCondition = (
     &'static str,
-    fn(&Snapshot, &[ClientBar], &Journal) -> Option<Harm>,
+    fn(&ClusterView, &[ClientBar], &TurnJournal) -> Option<BrokenGuarantee>,
 );
 
-const fn ways(promise: Promise) -> &'static [Way] {
-    match promise {
-        Promise::KeepsWrites => &[
+const fn ways(guarantee: RaftGuarantee) -> &'static [WinCondition] {
+    match guarantee {
+        RaftGuarantee::KeepsWrites => &[
             ("A new leader lacks the write", lacked_by_leader),
             ("all running servers (2 or 3) lack it", lacked_by_all),
         ],
-        Promise::OneLeader => &[("Two servers win the same term", |seen, _, journal| {
+        RaftGuarantee::OneLeader => &[("Two servers win the same term", |seen, _, journal| {
             two_leaders(seen, journal)
         })],
-        Promise::CompleteLeader => &[(
+        RaftGuarantee::CompleteLeader => &[(
             "A server wins although it lacks a committed entry",
             |seen, _, _| incomplete_leader(seen),
         )],
-        Promise::SameEntries => &[(
+        RaftGuarantee::SameEntries => &[(
             "Two servers commit different entries at the same index",
             |seen, _, _| different_entries(seen),
         )],
-        Promise::FreshReads => &[("A write gets “ok”, and a later read misses it", old_read)],
-        Promise::Once => &[("x has the same letter twice", |seen, requests, _| {
+        RaftGuarantee::FreshReads => &[("A write gets “ok”, and a later read misses it", old_read)],
+        RaftGuarantee::Once => &[("x has the same letter twice", |seen, requests, _| {
             repeated_write(seen, requests)
         })],
-        Promise::Elects => &[(
+        RaftGuarantee::Elects => &[(
             "A majority is up and connected, but the vote always splits",
             |seen, _, _| endless_tie(seen),
         )],
-        Promise::Answers => &[(
+        RaftGuarantee::Answers => &[(
             "A majority is connected, but a write fails because their terms differ",
             stalled_write,
         )],
-        Promise::HasRoom => &[(
+        RaftGuarantee::HasRoom => &[(
             "A write waits for a server that has stopped because its disk is full",
             |seen, requests, _| write_behind_full_disk(seen, requests),
         )],
@@ -101,19 +101,19 @@ const fn ways(promise: Promise) -> &'static [Way] {
 }
 
 /// Says exactly when a promise is broken.
-pub(super) fn goal(promise: Promise) -> String {
-    let words: Vec<&str> = ways(promise).iter().map(|(words, _)| *words).collect();
+pub(super) fn goal(guarantee: RaftGuarantee) -> String {
+    let words: Vec<&str> = ways(guarantee).iter().map(|(words, _)| *words).collect();
     words.join(", or ")
 }
 
 /// Returns how the promise is broken, or `None` if it holds. `requests` are all of the run.
 pub(super) fn find(
-    promise: Promise,
-    seen: &Snapshot,
+    guarantee: RaftGuarantee,
+    seen: &ClusterView,
     requests: &[ClientBar],
-    journal: &Journal,
-) -> Option<Harm> {
-    ways(promise)
+    journal: &TurnJournal,
+) -> Option<BrokenGuarantee> {
+    ways(guarantee)
         .iter()
         .find_map(|(_, test)| test(seen, requests, journal))
 }
@@ -130,33 +130,33 @@ fn confirmed(requests: &[ClientBar]) -> impl Iterator<Item = &ClientBar> {
 }
 
 /// Returns the entries of the writes that have got their answers, oldest first.
-pub(super) fn confirmed_entries(journal: &Journal) -> impl DoubleEndedIterator<Item = &Named> {
-    journal.all().filter_map(|(_, news)| match news {
-        News::Confirmed { entry, .. } => Some(entry),
+pub(super) fn confirmed_entries(journal: &TurnJournal) -> impl DoubleEndedIterator<Item = &NamedLevelEntry> {
+    journal.all().filter_map(|(_, event)| match event {
+        TurnEvent::Confirmed { entry, .. } => Some(entry),
         _ => None,
     })
 }
 
 /// Returns the entry of a write, if a log still has it.
-fn entry_of(write: &ClientBar, seen: &Snapshot) -> Option<Named> {
-    let mut entries = seen.nodes.iter().flat_map(Named::all_of);
+fn entry_of(write: &ClientBar, seen: &ClusterView) -> Option<NamedLevelEntry> {
+    let mut entries = seen.nodes.iter().flat_map(NamedLevelEntry::all_of);
     entries.find(|entry| entry.to_string() == write.words)
 }
 
-pub(super) fn is_majority(servers: &[&NodeView], seen: &Snapshot) -> bool {
+pub(super) fn is_majority(servers: &[&NodeView], seen: &ClusterView) -> bool {
     2 * servers.len() > seen.nodes.len()
 }
 
 /// Returns the running servers that reach each other, if they are a majority.
-pub(super) fn connected_majority(seen: &Snapshot) -> Option<Vec<&NodeView>> {
-    let outlook = Outlook::of(seen);
+pub(super) fn connected_majority(seen: &ClusterView) -> Option<Vec<&NodeView>> {
+    let outlook = ClusterOutlook::of(seen);
     seen.nodes
         .iter()
         .map(|node| outlook.group(node.id))
         .find(|group| is_majority(group, seen))
 }
 
-fn two_leaders(seen: &Snapshot, journal: &Journal) -> Option<Harm> {
+fn two_leaders(seen: &ClusterView, journal: &TurnJournal) -> Option<BrokenGuarantee> {
     let wins: Vec<_> = journal
         .elections()
         .map(|(_, own)| own)
@@ -169,33 +169,35 @@ fn two_leaders(seen: &Snapshot, journal: &Journal) -> Option<Harm> {
         pairs.find(|(one, other)| one.term == other.term && one.candidate < other.candidate)?;
 
     let (leaders, term) = ([one.candidate, other.candidate], one.term);
-    let harm = Harm::new(format!(
+    let harm = BrokenGuarantee::new(format!(
         "One term has two leaders: {} both won term {term}.",
         list(leaders)
     ));
-    let first_entry = |id: &NodeId| Named::all_of(seen.node(*id)?).find(|entry| entry.position.term == term);
+    let first_entry =
+        |id: &NodeId| NamedLevelEntry::all_of(seen.node(*id)?).find(|entry| entry.position.term == term);
     let marked = leaders.iter().filter_map(|id| Some((*id, first_entry(id)?)));
     Some(marked.fold(harm, |harm, (id, entry)| harm.marking(&[id], &[entry])))
 }
 
 /// Returns the entries that any server has ever committed, in the order of their indices.
-pub(super) fn committed_entries(seen: &Snapshot) -> Vec<Named> {
-    let of_node =
-        |node| Named::all_of(node).filter(move |entry| seen.is_committed(node, entry.position.index));
-    let mut entries: Vec<Named> = seen.nodes.iter().flat_map(of_node).collect();
+pub(super) fn committed_entries(seen: &ClusterView) -> Vec<NamedLevelEntry> {
+    let of_node = |node| {
+        NamedLevelEntry::all_of(node).filter(move |entry| seen.is_committed(node, entry.position.index))
+    };
+    let mut entries: Vec<NamedLevelEntry> = seen.nodes.iter().flat_map(of_node).collect();
     entries.sort_by_key(|entry| (entry.position.index, entry.position.term));
     entries.dedup();
     entries
 }
 
 /// The checks compare only the first leader of a term with what is committed.
-fn incomplete_leader(seen: &Snapshot) -> Option<Harm> {
+fn incomplete_leader(seen: &ClusterView) -> Option<BrokenGuarantee> {
     let committed = committed_entries(seen);
     seen.leaders().into_iter().find_map(|leader| {
         // A leader may lack what is written after its election.
-        let is_missing = |entry: &&Named| entry.position.term < leader.term && !entry.is_in(leader);
+        let is_missing = |entry: &&NamedLevelEntry| entry.position.term < leader.term && !entry.is_in(leader);
         let entry = committed.iter().find(is_missing)?;
-        let harm = Harm::new(format!(
+        let harm = BrokenGuarantee::new(format!(
             "The new leader {} lacks the committed entry {entry}.",
             leader.id
         ));
@@ -204,12 +206,12 @@ fn incomplete_leader(seen: &Snapshot) -> Option<Harm> {
 }
 
 /// Returns each pair of servers with the different entries that they have at one index.
-pub(super) fn differences(seen: &Snapshot) -> Vec<[(&NodeView, Named); 2]> {
+pub(super) fn differences(seen: &ClusterView) -> Vec<[(&NodeView, NamedLevelEntry); 2]> {
     let mut pairs = Vec::new();
     for (place, one) in seen.nodes.iter().enumerate() {
         for other in &seen.nodes[place + 1..] {
-            let entries =
-                Named::all_of(one).filter_map(|own| Some((Named::at(other, own.position.index)?, own)));
+            let entries = NamedLevelEntry::all_of(one)
+                .filter_map(|own| Some((NamedLevelEntry::at(other, own.position.index)?, own)));
             let different = entries.filter(|(theirs, own)| own != theirs);
             pairs.extend(different.map(|(theirs, own)| [(one, own), (other, theirs)]));
         }
@@ -217,37 +219,46 @@ pub(super) fn differences(seen: &Snapshot) -> Vec<[(&NodeView, Named); 2]> {
     pairs
 }
 
-fn different_entries(seen: &Snapshot) -> Option<Harm> {
+fn different_entries(seen: &ClusterView) -> Option<BrokenGuarantee> {
     if !seen.broken.contains(&Property::StateMachineSafety.name()) {
         return None;
     }
 
     // A server that has crashed since has forgotten its marks, but not its entries.
-    let is_committed = |(node, entry): &(&NodeView, Named)| seen.is_committed(node, entry.position.index);
+    let is_committed =
+        |(node, entry): &(&NodeView, NamedLevelEntry)| seen.is_committed(node, entry.position.index);
     let pair = differences(seen)
         .into_iter()
         .find(|pair| pair.iter().all(is_committed));
     Some(match pair {
         Some([(one, own), (other, theirs)]) => {
             let (servers @ [one, other], index) = ([one.id, other.id], own.position.index);
-            Harm::new(format!(
+            BrokenGuarantee::new(format!(
                 "At index {index}, {one} has committed {own}, but {other} {theirs}."
             ))
             .marking(&servers, &[own])
         }
-        None => Harm::new("Two servers have committed different entries."),
+        None => BrokenGuarantee::new("Two servers have committed different entries."),
     })
 }
 
 /// A leader that another one has replaced may lack anything.
-fn lacked_by_leader(seen: &Snapshot, requests: &[ClientBar], journal: &Journal) -> Option<Harm> {
+fn lacked_by_leader(
+    seen: &ClusterView,
+    requests: &[ClientBar],
+    journal: &TurnJournal,
+) -> Option<BrokenGuarantee> {
     let leader = seen.current_leader()?;
     let loss = format!("the leader {} lacks it", leader.id);
     lacked_writes(&[leader], (&loss, "lost"), seen, requests, journal)
 }
 
 /// These levels have three servers, so two are a majority.
-fn lacked_by_all(seen: &Snapshot, requests: &[ClientBar], journal: &Journal) -> Option<Harm> {
+fn lacked_by_all(
+    seen: &ClusterView,
+    requests: &[ClientBar],
+    journal: &TurnJournal,
+) -> Option<BrokenGuarantee> {
     let running: Vec<&NodeView> = seen.nodes.iter().filter(|node| node.is_up()).collect();
     if running.len() < 2 {
         return None;
@@ -264,10 +275,10 @@ fn lacked_by_all(seen: &Snapshot, requests: &[ClientBar], journal: &Journal) -> 
 fn lacked_writes(
     servers: &[&NodeView],
     (loss, mark): (&str, &str),
-    seen: &Snapshot,
+    seen: &ClusterView,
     requests: &[ClientBar],
-    journal: &Journal,
-) -> Option<Harm> {
+    journal: &TurnJournal,
+) -> Option<BrokenGuarantee> {
     let is_lacked = |write: &&ClientBar| {
         let entries = servers.iter().flat_map(|node| node.log.iter());
         !entries
@@ -279,7 +290,7 @@ fn lacked_writes(
 
     let entry = confirmed_entries(journal).find(|entry| entry.to_string() == *words);
     let lacking: Vec<NodeId> = servers.iter().map(|node| node.id).collect();
-    let harm = Harm::new(format!("{words} got “ok”, but {loss}.")).about(entry, &lacking, seen);
+    let harm = BrokenGuarantee::new(format!("{words} got “ok”, but {loss}.")).about(entry, &lacking, seen);
     Some(
         writes
             .iter()
@@ -288,7 +299,7 @@ fn lacked_writes(
 }
 
 /// Each write has a higher value than all earlier ones.
-fn old_read(seen: &Snapshot, requests: &[ClientBar], journal: &Journal) -> Option<Harm> {
+fn old_read(seen: &ClusterView, requests: &[ClientBar], journal: &TurnJournal) -> Option<BrokenGuarantee> {
     let read = requests.last().filter(|bar| bar.way.is_some())?;
     let BarEnd::Answered { answer, .. } = &read.end else {
         return None;
@@ -300,7 +311,7 @@ fn old_read(seen: &Snapshot, requests: &[ClientBar], journal: &Journal) -> Optio
         return None;
     }
 
-    let harm = Harm::new(format!(
+    let harm = BrokenGuarantee::new(format!(
         "x={newest} got “ok”, but a later read says that x is {answer}."
     ));
     let entry = confirmed_entries(journal).next_back();
@@ -311,19 +322,22 @@ fn old_read(seen: &Snapshot, requests: &[ClientBar], journal: &Journal) -> Optio
 }
 
 /// Each write appends a letter of its own.
-fn repeated_write(seen: &Snapshot, requests: &[ClientBar]) -> Option<Harm> {
+fn repeated_write(seen: &ClusterView, requests: &[ClientBar]) -> Option<BrokenGuarantee> {
     let has_letter_twice = |value: &&String| value.chars().collect::<BTreeSet<_>>().len() < value.len();
     let (node, value) = seen.nodes.iter().find_map(|node| {
         let mut values = node.contents.iter().map(|(_, value)| value);
         Some((node, values.find(has_letter_twice)?))
     })?;
 
-    let writes: Vec<Named> = Named::all_of(node).filter(|entry| entry.has_effect).collect();
-    let copies =
-        |write: &Named| -> Vec<Named> { writes.iter().filter(|own| own.is_like(write)).cloned().collect() };
+    let writes: Vec<NamedLevelEntry> = NamedLevelEntry::all_of(node)
+        .filter(|entry| entry.has_effect)
+        .collect();
+    let copies = |write: &NamedLevelEntry| -> Vec<NamedLevelEntry> {
+        writes.iter().filter(|own| own.is_like(write)).cloned().collect()
+    };
     let twice = writes.iter().map(copies).find(|copies| copies.len() > 1)?;
 
-    let harm = Harm::new(format!("The write {} has counted twice: x is {value}.", twice[0]));
+    let harm = BrokenGuarantee::new(format!("The write {} has counted twice: x is {value}.", twice[0]));
     let shows_it = |bar: &&ClientBar| request::outcome(bar) == *value;
     let wrong = requests.iter().filter(shows_it);
     Some(wrong.fold(harm.marking(&[node.id], &twice), |harm, bar| {
@@ -336,7 +350,7 @@ pub(super) fn is_candidate(node: &NodeView) -> bool {
 }
 
 /// Candidates tie for ever if their timers are equally long, and run out before a request can arrive.
-fn endless_tie(seen: &Snapshot) -> Option<Harm> {
+fn endless_tie(seen: &ClusterView) -> Option<BrokenGuarantee> {
     let is_in_step = |one: &NodeView, other: &NodeView| {
         let Some((own, theirs)) = one.timer.zip(other.timer) else {
             return false;
@@ -354,22 +368,22 @@ fn endless_tie(seen: &Snapshot) -> Option<Harm> {
     let ties = |node: &&NodeView| group.iter().all(|other| is_in_step(node, other));
     let names = list(group.iter().map(|node| node.id));
     group.iter().any(ties).then(|| {
-        Harm::new(format!(
+        BrokenGuarantee::new(format!(
             "{names} tie in every election, so no server can ever win."
         ))
     })
 }
 
 /// Returns the connected majority if it has no leader, and one of its servers has ignored another's election.
-pub(super) fn failed_election<'s>(seen: &'s Snapshot, journal: &Journal) -> Option<Vec<&'s NodeView>> {
+pub(super) fn failed_election<'s>(seen: &'s ClusterView, journal: &TurnJournal) -> Option<Vec<&'s NodeView>> {
     let group = connected_majority(seen)?;
     let has = |id: NodeId| group.iter().any(|node| node.id == id);
     let is_ignored = journal.elections().any(|(_, election)| {
-        let mut ballots = election.ballots.iter();
+        let mut ballots = election.exchanges.iter();
         group
             .iter()
             .any(|node| node.id == election.candidate && is_candidate(node))
-            && ballots.any(|(id, ballot)| has(*id) && ballot.reply == Some(Reply::Ignored))
+            && ballots.any(|(id, exchange)| has(*id) && exchange.reply == Some(VoterDecision::Ignored))
     });
     (is_ignored && !seen.leaders().iter().any(|leader| has(leader.id))).then_some(group)
 }
@@ -381,13 +395,17 @@ pub(super) fn waiting_at(server: NodeId, requests: &[ClientBar]) -> Option<&Clie
 }
 
 /// The latest move was a whole turn ago, which is enough for a correct cluster.
-fn stalled_write(seen: &Snapshot, requests: &[ClientBar], journal: &Journal) -> Option<Harm> {
+fn stalled_write(
+    seen: &ClusterView,
+    requests: &[ClientBar],
+    journal: &TurnJournal,
+) -> Option<BrokenGuarantee> {
     if let Some(group) = failed_election(seen, journal) {
         let write = requests
             .last()
             .filter(|bar| !matches!(bar.end, BarEnd::Answered { .. }))?;
         let names = list(group.iter().map(|node| node.id));
-        let harm = Harm::new(format!(
+        let harm = BrokenGuarantee::new(format!(
             "{} gets no “ok”, and {names} can't elect a leader.",
             write.words
         ));
@@ -395,9 +413,9 @@ fn stalled_write(seen: &Snapshot, requests: &[ClientBar], journal: &Journal) -> 
     }
 
     let leader = *seen.leaders().first()?;
-    let write =
-        waiting_at(leader.id, requests).filter(|_| is_majority(&Outlook::of(seen).group(leader.id), seen))?;
-    let harm = Harm::new(format!(
+    let write = waiting_at(leader.id, requests)
+        .filter(|_| is_majority(&ClusterOutlook::of(seen).group(leader.id), seen))?;
+    let harm = BrokenGuarantee::new(format!(
         "{} gets no answer, though {} can reach a majority.",
         write.words, leader.id
     ));
@@ -409,20 +427,20 @@ pub(super) fn has_full_disk(node: &NodeView) -> bool {
 }
 
 /// A restart does not help: the server gets the rest of the log, and stops again.
-fn write_behind_full_disk(seen: &Snapshot, requests: &[ClientBar]) -> Option<Harm> {
+fn write_behind_full_disk(seen: &ClusterView, requests: &[ClientBar]) -> Option<BrokenGuarantee> {
     let leader = seen.current_leader()?;
     let write = waiting_at(leader.id, requests)?;
-    let is_reached = |node: &&NodeView| !Outlook::of(seen).faults().is_cut(leader.id, node.id);
+    let is_reached = |node: &&NodeView| !ClusterOutlook::of(seen).faults().is_cut(leader.id, node.id);
     let full = seen
         .nodes
         .iter()
         .filter(is_reached)
         .find(|node| has_full_disk(node))?;
 
-    let mut group = Outlook::of(seen).group(leader.id);
+    let mut group = ClusterOutlook::of(seen).group(leader.id);
     let lacks_majority = !is_majority(&group, seen);
     group.push(full);
-    let harm = Harm::new(format!(
+    let harm = BrokenGuarantee::new(format!(
         "{} gets no “ok”: it needs {}, whose disk is full.",
         write.words, full.id
     ));

@@ -9,9 +9,9 @@ use std::fmt::Write as _;
 use std::mem::discriminant;
 use std::rc::Rc;
 
-use raft_simulator::playground::{Checkpoint, NodeView, RoleView, Snapshot};
+use raft_simulator::playground::{Checkpoint, ClusterView, NodeView, RoleView};
 
-use super::game::{Game, MOVES_MAX, Move, Setup, Turn};
+use super::game::{LevelGame, LevelMove, LevelSetup, LevelTurn, MOVES_MAX};
 use super::harm::connected_majority;
 use super::{reason, report};
 use crate::state::course::Tool;
@@ -27,51 +27,51 @@ const DETOUR: usize = 3;
 
 /// The advice for a position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Hint {
-    Make(Move),
+pub(super) enum MoveHint {
+    Make(LevelMove),
     /// Take this number of moves back.
     Undo(usize),
 }
 
 /// An answer to a request for a hint.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Advice {
+pub(super) enum HintAdvice {
     /// The idea of the level, without a move.
     Idea,
     /// The next step, and its words with the reason.
-    Step(Hint, String),
+    Step(MoveHint, String),
 }
 
 /// The cluster after some moves.
-struct Position {
-    moves: Vec<Move>,
-    turn: Turn,
+struct GamePosition {
+    moves: Vec<LevelMove>,
+    turn: LevelTurn,
     checkpoint: Checkpoint,
 }
 
 /// A move that the search has not made yet.
-struct Try {
-    from: Rc<Position>,
-    made: Move,
+struct UntriedMove {
+    from: Rc<GamePosition>,
+    made: LevelMove,
     /// The place of the next tool in the solution. `None` before the first one.
     place: Option<usize>,
 }
 
-struct Search<'s> {
-    setup: &'s Setup,
+struct HintSearch<'s> {
+    setup: &'s LevelSetup,
     /// The cluster before the first move of the level.
-    start: &'s Snapshot,
+    start: &'s ClusterView,
     /// The number of moves before the search.
     begun: usize,
     /// The outlines of the positions so far, each with its place in the solution.
     known: BTreeSet<(Option<usize>, String)>,
     /// The cheapest ones come first. The tools of the solution cost nothing, and neither do repairs before them.
-    open: BTreeMap<usize, VecDeque<Try>>,
+    open: BTreeMap<usize, VecDeque<UntriedMove>>,
 }
 
-impl Hint {
+impl MoveHint {
     /// Returns the way from the moves that are made to a win.
-    pub(super) fn towards(win: &[Move], made: &[Move]) -> Self {
+    pub(super) fn towards(win: &[LevelMove], made: &[LevelMove]) -> Self {
         let shared = shared(win, made);
         match win.get(shared) {
             Some(next) if shared == made.len() => Self::Make(*next),
@@ -80,16 +80,16 @@ impl Hint {
     }
 }
 
-impl Advice {
+impl HintAdvice {
     /// Returns the next step from the moves that are made to a win.
-    pub(super) fn towards(setup: &Setup, win: &[Move], made: &[Move]) -> Self {
-        let (hint, promise) = (Hint::towards(win, made), setup.level.promise);
+    pub(super) fn towards(setup: &LevelSetup, win: &[LevelMove], made: &[LevelMove]) -> Self {
+        let (hint, promise) = (MoveHint::towards(win, made), setup.level.promise);
         let count = match hint {
-            Hint::Make(next) => {
+            MoveHint::Make(next) => {
                 let reason = reason::of(promise, next, &setup.play(win)[made.len()..]);
                 return Self::Step(hint, format!("Hint: use {next}. {reason}"));
             }
-            Hint::Undo(count) => count,
+            MoveHint::Undo(count) => count,
         };
 
         // The search has found a win before this move, and none after it.
@@ -111,14 +111,16 @@ impl Advice {
 }
 
 /// Returns a win that keeps as many of the moves as the search can. `known` is any win.
-pub(super) fn win_after(setup: &Setup, made: &[Move], known: &[Move]) -> Vec<Move> {
+pub(super) fn win_after(setup: &LevelSetup, made: &[LevelMove], known: &[LevelMove]) -> Vec<LevelMove> {
     if known.starts_with(made) {
         return known.to_vec();
     }
 
-    let (mut game, first) = Game::begin(setup);
+    let (mut game, first) = LevelGame::begin(setup);
     let start = first.seen.clone();
-    let mut positions: Vec<Position> = Position::of(&mut game, Vec::new(), first).into_iter().collect();
+    let mut positions: Vec<GamePosition> = GamePosition::of(&mut game, Vec::new(), first)
+        .into_iter()
+        .collect();
     for next in made {
         let next = positions.last().and_then(|last| last.after(*next, &mut game));
         positions.extend(next);
@@ -131,25 +133,26 @@ pub(super) fn win_after(setup: &Setup, made: &[Move], known: &[Move]) -> Vec<Mov
         .chain(EARLIER)
         .chain(std::iter::repeat(EARLIER[EARLIER.len() - 1]));
     let mut searches = better.zip(limits);
-    let win = searches.find_map(|(from, turns)| Search::begin(setup, &start, from).run(&mut game, turns));
+    let win = searches.find_map(|(from, turns)| HintSearch::begin(setup, &start, from).run(&mut game, turns));
     win.map_or_else(|| known.to_vec(), |win| shortened(setup, shared(&win, made), win))
 }
 
 /// Simplifies the moves after the first `kept` ones, because a hint could give no reason for a needless one.
-fn shortened(setup: &Setup, kept: usize, mut win: Vec<Move>) -> Vec<Move> {
-    let wins = |moves: &Vec<Move>| {
+fn shortened(setup: &LevelSetup, kept: usize, mut win: Vec<LevelMove>) -> Vec<LevelMove> {
+    let wins = |moves: &Vec<LevelMove>| {
         let turns = setup.play(moves);
-        let is_open =
-            |(made, before): (&Move, &Turn)| before.harm.is_none() && setup.refusal(*made, before).is_none();
+        let is_open = |(made, before): (&LevelMove, &LevelTurn)| {
+            before.harm.is_none() && setup.refusal(*made, before).is_none()
+        };
         moves.iter().zip(&turns).all(is_open) && turns[moves.len()].harm.is_some()
     };
 
     for place in (kept..win.len()).rev() {
-        let with = |instead: &[Move]| [&win[..place], instead, &win[place + 1..]].concat();
+        let with = |instead: &[LevelMove]| [&win[..place], instead, &win[place + 1..]].concat();
 
         // A cut ends the one before it. If only that matters, the move is to heal.
-        let Move { tool, id } = win[place];
-        let healing = (tool == Tool::CutOff).then(|| with(&[Move::new(Tool::Repair, id)]));
+        let LevelMove { tool, id } = win[place];
+        let healing = (tool == Tool::CutOff).then(|| with(&[LevelMove::new(Tool::Repair, id)]));
         if let Some(simpler) = [with(&[])].into_iter().chain(healing).find(wins) {
             win = simpler;
         }
@@ -157,15 +160,15 @@ fn shortened(setup: &Setup, kept: usize, mut win: Vec<Move>) -> Vec<Move> {
     win
 }
 
-fn shared(one: &[Move], other: &[Move]) -> usize {
+fn shared(one: &[LevelMove], other: &[LevelMove]) -> usize {
     one.iter()
         .zip(other)
         .take_while(|(one, other)| one == other)
         .count()
 }
 
-impl<'s> Search<'s> {
-    fn begin(setup: &'s Setup, start: &'s Snapshot, from: Position) -> Self {
+impl<'s> HintSearch<'s> {
+    fn begin(setup: &'s LevelSetup, start: &'s ClusterView, from: GamePosition) -> Self {
         let mut search = Self {
             setup,
             start,
@@ -178,7 +181,7 @@ impl<'s> Search<'s> {
     }
 
     /// Returns the moves of the first win.
-    fn run(mut self, game: &mut Game<'_>, turns: usize) -> Option<Vec<Move>> {
+    fn run(mut self, game: &mut LevelGame<'_>, turns: usize) -> Option<Vec<LevelMove>> {
         for _ in 0..turns {
             let mut cheapest = self.open.iter_mut();
             let (cost, next) = cheapest.find_map(|(cost, tries)| Some((*cost, tries.pop_front()?)))?;
@@ -193,7 +196,7 @@ impl<'s> Search<'s> {
     }
 
     /// Adds the moves after a position. `place` is that of the next tool in the solution.
-    fn reach(&mut self, position: Position, place: Option<usize>, cost: usize) {
+    fn reach(&mut self, position: GamePosition, place: Option<usize>, cost: usize) {
         let solution = &self.setup.solution;
         if position.moves.len() >= MOVES_MAX || !self.known.insert((place, position.outline())) {
             return;
@@ -219,7 +222,7 @@ impl<'s> Search<'s> {
                 self.open
                     .entry(cost + more)
                     .or_default()
-                    .push_back(Try { from, made, place });
+                    .push_back(UntriedMove { from, made, place });
             };
             let mut places = (0..solution.len()).filter(|own| solution[*own].tool == made.tool);
             match place {
@@ -242,12 +245,12 @@ impl<'s> Search<'s> {
     }
 }
 
-fn has_lone_server(seen: &Snapshot) -> bool {
+fn has_lone_server(seen: &ClusterView) -> bool {
     seen.partition.iter().any(|group| group.len() == 1)
 }
 
 /// True if a move makes a server or the network as it was at the start.
-fn is_repair(Move { tool, id }: Move, start: &Snapshot) -> bool {
+fn is_repair(LevelMove { tool, id }: LevelMove, start: &ClusterView) -> bool {
     match tool {
         Tool::Restart => start.node(id).is_some_and(NodeView::is_up),
         Tool::Repair => start.cut.is_empty(),
@@ -256,8 +259,8 @@ fn is_repair(Move { tool, id }: Move, start: &Snapshot) -> bool {
     }
 }
 
-impl Position {
-    fn of(game: &mut Game<'_>, moves: Vec<Move>, turn: Turn) -> Option<Self> {
+impl GamePosition {
+    fn of(game: &mut LevelGame<'_>, moves: Vec<LevelMove>, turn: LevelTurn) -> Option<Self> {
         Some(Self {
             moves,
             turn,
@@ -265,7 +268,7 @@ impl Position {
         })
     }
 
-    fn after(&self, next: Move, game: &mut Game<'_>) -> Option<Self> {
+    fn after(&self, next: LevelMove, game: &mut LevelGame<'_>) -> Option<Self> {
         game.return_to(&self.checkpoint);
         let turn = game.make(next, &self.turn);
         Self::of(game, [&self.moves[..], &[next]].concat(), turn)
@@ -273,7 +276,7 @@ impl Position {
 
     /// Returns the same text for positions that differ only in their times, or by a shift of all terms.
     fn outline(&self) -> String {
-        let Turn {
+        let LevelTurn {
             seen,
             requests,
             is_paused,

@@ -2,17 +2,17 @@
 
 use std::ops::Range;
 
-use raft_play_files::__private::{CourseLesson, Level};
+use raft_play_files::__private::{CourseLesson, CourseLevel};
 use raft_play_files::course::Chapter;
 
-use super::Learning;
-use crate::describe::beginner::Vocabulary;
+use super::CourseActivity;
+use crate::describe::beginner::LearnerVocabulary;
 use crate::state::course::List;
 
 const PAPER: &str = "https://raft.github.io/raft.pdf";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ListKind {
+pub(super) enum CourseListKind {
     Words,
     Map,
     /// The map, while it asks whether to forget the progress.
@@ -21,14 +21,14 @@ pub(super) enum ListKind {
 }
 
 /// A lesson or a level in the map.
-struct Row<'c> {
+struct CourseMapRow<'c> {
     title: &'c str,
     aim: &'c str,
     /// By index.
     chapters: Range<usize>,
 }
 
-impl Learning {
+impl CourseActivity {
     /// Returns the lesson that the learner is in.
     pub(super) fn lesson(&self) -> Option<&CourseLesson> {
         let mut lessons = CourseLesson::all(self.course()).iter();
@@ -44,17 +44,19 @@ impl Learning {
         }
     }
 
-    fn rows(&self) -> Vec<Row<'_>> {
-        let lessons = CourseLesson::all(self.course()).iter().map(|lesson| Row {
-            title: &lesson.title,
-            aim: &lesson.aim,
-            chapters: lesson.chapters.clone(),
-        });
+    fn rows(&self) -> Vec<CourseMapRow<'_>> {
+        let lessons = CourseLesson::all(self.course())
+            .iter()
+            .map(|lesson| CourseMapRow {
+                title: &lesson.title,
+                aim: &lesson.aim,
+                chapters: lesson.chapters.clone(),
+            });
         let chapters = self.course().chapters.iter().enumerate();
         let levels = chapters.filter_map(|(place, chapter)| {
-            Some(Row {
+            Some(CourseMapRow {
                 title: &chapter.title,
-                aim: Level::of(chapter)?.promise.aim(),
+                aim: CourseLevel::of(chapter)?.promise.aim(),
                 chapters: place..place + 1,
             })
         });
@@ -62,13 +64,13 @@ impl Learning {
     }
 
     /// Returns the chapter whose end finishes a row.
-    fn last_of(&self, row: &Row<'_>) -> &Chapter {
+    fn last_of(&self, row: &CourseMapRow<'_>) -> &Chapter {
         &self.course().chapters[row.chapters.end - 1]
     }
 
-    fn levels(&self) -> impl Iterator<Item = (&Chapter, &Level)> {
+    fn levels(&self) -> impl Iterator<Item = (&Chapter, &CourseLevel)> {
         let chapters = self.course().chapters.iter();
-        chapters.filter_map(|chapter| Some((chapter, Level::of(chapter)?)))
+        chapters.filter_map(|chapter| Some((chapter, CourseLevel::of(chapter)?)))
     }
 
     fn has_won(&self, chapter: &Chapter) -> bool {
@@ -103,17 +105,17 @@ impl Learning {
     pub(super) fn open_map_at_next(&mut self) {
         self.list = Some(
             self.next_row()
-                .map_or((ListKind::Rules, 0), |row| (ListKind::Map, row)),
+                .map_or((CourseListKind::Rules, 0), |row| (CourseListKind::Map, row)),
         );
     }
 
-    pub(super) fn shown_list(&self, knows: &Vocabulary) -> Option<List> {
+    pub(super) fn shown_list(&self, knows: &LearnerVocabulary) -> Option<List> {
         let (kind, chosen) = self.list?;
         let (title, legend, rows) = match kind {
-            ListKind::Words => ("Words".to_owned(), "", self.words(knows)),
-            ListKind::Map => ("Map".to_owned(), "✓ won · ★ in the fewest moves", self.map()),
-            ListKind::Reset => ("Forget all that you have won?".to_owned(), "", self.map()),
-            ListKind::Rules => {
+            CourseListKind::Words => ("Words".to_owned(), "", self.words(knows)),
+            CourseListKind::Map => ("Map".to_owned(), "✓ won · ★ in the fewest moves", self.map()),
+            CourseListKind::Reset => ("Forget all that you have won?".to_owned(), "", self.map()),
+            CourseListKind::Rules => {
                 let rows = self.rules();
                 let title = format!("Your rules: {} of {}", rows.len(), self.levels().count());
                 (
@@ -124,20 +126,20 @@ impl Learning {
             }
         };
 
-        let is_map = matches!(kind, ListKind::Map | ListKind::Reset);
+        let is_map = matches!(kind, CourseListKind::Map | CourseListKind::Reset);
         Some(List {
             has_chapters: is_map,
             rows,
             chosen,
             title,
             legend,
-            name: (kind == ListKind::Map)
+            name: (kind == CourseListKind::Map)
                 .then(|| self.course().chapters[self.chapter_of(chosen)].name.clone()),
-            link: (kind == ListKind::Rules).then_some(PAPER),
+            link: (kind == CourseListKind::Rules).then_some(PAPER),
         })
     }
 
-    fn words(&self, knows: &Vocabulary) -> Vec<(String, String)> {
+    fn words(&self, knows: &LearnerVocabulary) -> Vec<(String, String)> {
         let met = self
             .course()
             .words
@@ -159,7 +161,7 @@ impl Learning {
 
     fn map(&self) -> Vec<(String, String)> {
         let next = self.next_row();
-        let describe = |(place, row): (usize, &Row<'_>)| {
+        let describe = |(place, row): (usize, &CourseMapRow<'_>)| {
             let last = self.last_of(row);
             let sign = if self.progress.solved.contains(&last.name) {
                 '★'

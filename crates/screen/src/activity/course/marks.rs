@@ -1,48 +1,50 @@
 //! The entries at which a step of a lesson points.
 
 use raft_consensus::types::{LogIndex, NodeId};
-use raft_play_files::__private::{Focus, marks_decision};
-use raft_simulator::playground::{RoleView, Snapshot};
+use raft_play_files::__private::{LogFocus, marks_decision};
+use raft_simulator::playground::{ClusterView, RoleView};
 
-use super::{Learning, Phase};
+use super::{CourseActivity, StepPhase};
 use crate::cluster::story::Story;
-use crate::describe::deciding::{Deciding, Mark, Pointer};
+use crate::describe::decision::{ColumnPointer, DecisionDisplay, LogMark};
 
-impl Learning {
+impl CourseActivity {
     /// Returns the entries that the text is about, or at the end of the step those that have decided.
-    pub(super) fn marks(&self, snapshot: &Snapshot, story: &Story) -> Option<Deciding> {
-        let focus = Focus::of(self.step());
+    pub(super) fn marks(&self, cluster: &ClusterView, story: &Story) -> Option<DecisionDisplay> {
+        let focus = LogFocus::of(self.step());
         let entries = match self.phase() {
-            Phase::Done => {
+            StepPhase::Done => {
                 let mut lines = (0..story.len()).rev().filter(|_| marks_decision(self.step()));
-                return lines.find_map(|line| Deciding::at(line, snapshot, story));
+                return lines.find_map(|line| DecisionDisplay::at(line, cluster, story));
             }
             // A step can replace the marked entries.
-            Phase::Playing => &[][..],
-            Phase::Reading | Phase::Predicting | Phase::Acting(..) | Phase::Starting => &focus.entries,
+            StepPhase::Playing => &[][..],
+            StepPhase::Reading | StepPhase::Predicting | StepPhase::Acting(..) | StepPhase::Starting => {
+                &focus.entries
+            }
         };
 
-        let marks: Vec<Mark> = entries
+        let marks: Vec<LogMark> = entries
             .iter()
-            .map(|&(server, index)| Mark { server, index })
+            .map(|&(server, index)| LogMark { server, index })
             .collect();
         let pointer = focus.next_index.and_then(|follower| {
-            let index = next_index(follower, snapshot)?;
-            Some(Pointer::at_next_index(story.names().of(follower), index))
+            let index = next_index(follower, cluster)?;
+            Some(ColumnPointer::at_next_index(story.names().of(follower), index))
         });
 
         // No log is dimmed, because the learner must count the copies in all of them.
-        (!marks.is_empty() || pointer.is_some()).then(|| Deciding {
-            servers: snapshot.nodes.iter().map(|node| node.id).collect(),
+        (!marks.is_empty() || pointer.is_some()).then(|| DecisionDisplay {
+            servers: cluster.nodes.iter().map(|node| node.id).collect(),
             marks,
             pointer,
-            ..Deciding::default()
+            ..DecisionDisplay::default()
         })
     }
 }
 
-fn next_index(follower: NodeId, snapshot: &Snapshot) -> Option<LogIndex> {
-    let RoleView::Leader { peers, .. } = &snapshot.current_leader()?.role else {
+fn next_index(follower: NodeId, cluster: &ClusterView) -> Option<LogIndex> {
+    let RoleView::Leader { peers, .. } = &cluster.current_leader()?.role else {
         return None;
     };
     peers.get(&follower).map(|peer| peer.next)

@@ -7,50 +7,54 @@ use std::collections::BTreeSet;
 use raft_consensus::types::NodeId;
 use raft_play_files::course::CourseStep;
 
-use super::super::playback::Position;
-use super::attack::State;
-use super::lists::ListKind;
-use super::{Learning, Phase, Subject, tool_of};
-use crate::describe::beginner::Vocabulary;
+use super::super::playback::SlidePosition;
+use super::attack::AttemptState;
+use super::lists::CourseListKind;
+use super::{CourseActivity, CourseSubject, StepPhase, tool_of};
+use crate::describe::beginner::LearnerVocabulary;
 use crate::state::course::{Button, Panel, Paragraph, ParagraphKind, Tool};
 
 /// Returns the panel. `is_disturbed` is true if the learner has tried something else.
 pub(super) fn of(
-    learning: &Learning,
+    course: &CourseActivity,
     selected: Option<NodeId>,
     is_disturbed: bool,
     is_paused: bool,
 ) -> Panel {
-    let frame = frame(learning, is_paused);
-    if let Some(attack) = &learning.attack {
-        return level::of(learning, attack, selected, frame);
+    let frame = frame(course, is_paused);
+    if let Some(attempt) = &course.attempt {
+        return level::of(course, attempt, selected, frame);
     }
-    let panel = of_step(learning, selected, is_disturbed, frame);
-    match learning.exercise() {
-        Some(exercise) => learning.drill_panel(exercise, panel),
+    let panel = of_step(course, selected, is_disturbed, frame);
+    match course.exercise() {
+        Some(exercise) => course.drill_panel(exercise, panel),
         None => panel,
     }
 }
 
 /// Returns what is the same for levels and other steps.
-fn frame(learning: &Learning, is_paused: bool) -> Panel {
-    let at = learning.playback.at;
-    let course = learning.course();
-    let chapter = learning.chapter();
-    let is_quiz = course.quiz.is_some() && !learning.is_story();
+fn frame(course_activity: &CourseActivity, is_paused: bool) -> Panel {
+    let at = course_activity.playback.at;
+    let course = course_activity.course();
+    let chapter = course_activity.chapter();
+    let is_quiz = course.quiz.is_some() && !course_activity.is_story();
 
-    let words = if learning.is_story() {
+    let words = if course_activity.is_story() {
         course.words.iter().map(|word| word.name.clone()).collect()
     } else {
         course.known_at((at.scene, at.note), at.is_played)
     };
-    let knows = Vocabulary {
+    let knows = LearnerVocabulary {
         words,
         has_only_terms: is_quiz,
     };
 
-    let right = learning.score.values().filter(|is_right| **is_right).count();
-    let title = match learning.score.len() {
+    let right = course_activity
+        .score
+        .values()
+        .filter(|is_right| **is_right)
+        .count();
+    let title = match course_activity.score.len() {
         asked @ 1.. if is_quiz => format!("{} · {right} of {asked} right", chapter.title),
         _ => chapter.title.clone(),
     };
@@ -62,63 +66,63 @@ fn frame(learning: &Learning, is_paused: bool) -> Panel {
         quiz: course.quiz,
         chapter: (at.scene + 1, course.chapters.len()),
         step: (at.note + 1, if is_asking { 1 } else { chapter.steps.len() }),
-        buttons: buttons(learning, is_paused),
-        list: learning.shown_list(&knows),
+        buttons: buttons(course_activity, is_paused),
+        list: course_activity.shown_list(&knows),
         knows,
         ..Panel::default()
     }
 }
 
-fn of_step(learning: &Learning, selected: Option<NodeId>, is_disturbed: bool, frame: Panel) -> Panel {
-    let at = learning.playback.at;
-    let step = learning.step();
-    let phase = learning.phase();
+fn of_step(course: &CourseActivity, selected: Option<NodeId>, is_disturbed: bool, frame: Panel) -> Panel {
+    let at = course.playback.at;
+    let step = course.step();
+    let phase = course.phase();
     let next = if is_disturbed {
         Some("Return to the step")
     } else {
-        next(learning)
+        next(course)
     };
 
-    let mut paragraphs = paragraphs(learning);
+    let mut paragraphs = paragraphs(course);
     if is_disturbed {
         paragraphs = vec![
             ParagraphKind::Hint.with("You are trying something of your own. You can return at any time."),
         ];
     }
-    if learning.shows_hint {
+    if course.shows_hint {
         paragraphs.push(hint(step, phase, next, selected));
     }
 
-    let played = at.note + usize::from(at.is_played || phase == Phase::Playing);
-    let (earlier, future) = learning.chapter().steps.split_at(played);
+    let played = at.note + usize::from(at.is_played || phase == StepPhase::Playing);
+    let (earlier, future) = course.chapter().steps.split_at(played);
     let shown = earlier
         .last()
-        .filter(|_| !is_disturbed && phase != Phase::Playing);
-    let choices = step.choices.iter().filter(|_| phase == Phase::Predicting);
+        .filter(|_| !is_disturbed && phase != StepPhase::Playing);
+    let choices = step.choices.iter().filter(|_| phase == StepPhase::Predicting);
     let wanted = match phase {
-        Phase::Acting(tool, id) if !is_disturbed && (id.is_none() || id == selected) => {
+        StepPhase::Acting(tool, id) if !is_disturbed && (id.is_none() || id == selected) => {
             Some(tool.button().key)
         }
         _ => None,
     };
-    let is_acting = matches!(phase, Phase::Acting(..)) && !is_disturbed;
+    let is_acting = matches!(phase, StepPhase::Acting(..)) && !is_disturbed;
     let task = step.task.as_deref().filter(|_| is_acting);
-    let (heading, part) = match (learning.lesson(), learning.subject) {
+    let (heading, part) = match (course.lesson(), course.subject) {
         (Some(lesson), _) => {
             let part = at.scene + 1 - lesson.chapters.start;
             (lesson.title.as_str(), Some((part, lesson.chapters.len())))
         }
-        (None, Subject::Quiz(_)) if !learning.is_story() => ("Quiz", None),
+        (None, CourseSubject::Quiz(_)) if !course.is_story() => ("Quiz", None),
         (None, _) => ("What goes wrong", Some(frame.step)),
     };
 
     Panel {
         heading: heading.to_owned(),
         part,
-        lacks_rule: (frame.quiz.is_none() || learning.is_story()) && future.iter().any(|step| step.switches),
+        lacks_rule: (frame.quiz.is_none() || course.is_story()) && future.iter().any(|step| step.switches),
         paragraphs,
         choices: choices.map(|choice| choice.text().to_owned()).collect(),
-        tools: tools(learning).into_iter().map(Tool::button).collect(),
+        tools: tools(course).into_iter().map(Tool::button).collect(),
         wanted,
         task: task.map(|task| Button::new("s", task)),
         wrong: shown.map(|step| step.wrong.clone()).unwrap_or_default(),
@@ -128,64 +132,64 @@ fn of_step(learning: &Learning, selected: Option<NodeId>, is_disturbed: bool, fr
 }
 
 /// Returns the effect of `Enter`.
-fn next(learning: &Learning) -> Option<&str> {
-    let is_last = learning.is_last_chapter();
-    Some(match learning.phase() {
-        Phase::Predicting | Phase::Acting(..) => return None,
-        Phase::Starting => return learning.step().task.as_deref(),
-        Phase::Playing => "Skip",
-        Phase::Reading if learning.playback.is_to_play() => "Watch",
-        Phase::Reading | Phase::Done => match (learning.subject, learning.ends_chapter()) {
-            (Subject::Course | Subject::Story(_), false) => "Next",
-            (Subject::Course, true) if is_last => "To the map",
-            (Subject::Course, true) => "Next part: a new run",
-            (Subject::Story(_), true) if learning.lecture.is_some() => "Back to the lecture",
-            (Subject::Story(_), true) => "Open it in the playground",
-            (Subject::Quiz(_), false) if learning.is_story() => "Next",
-            (Subject::Quiz(_), false) => "See the run",
-            (Subject::Quiz(_), true) if is_last => "New questions",
-            (Subject::Quiz(_), true) => "Next question",
+fn next(course: &CourseActivity) -> Option<&str> {
+    let is_last = course.is_last_chapter();
+    Some(match course.phase() {
+        StepPhase::Predicting | StepPhase::Acting(..) => return None,
+        StepPhase::Starting => return course.step().task.as_deref(),
+        StepPhase::Playing => "Skip",
+        StepPhase::Reading if course.playback.is_to_play() => "Watch",
+        StepPhase::Reading | StepPhase::Done => match (course.subject, course.ends_chapter()) {
+            (CourseSubject::Course | CourseSubject::Story(_), false) => "Next",
+            (CourseSubject::Course, true) if is_last => "To the map",
+            (CourseSubject::Course, true) => "Next part: a new run",
+            (CourseSubject::Story(_), true) if course.lecture.is_some() => "Back to the lecture",
+            (CourseSubject::Story(_), true) => "Open it in the playground",
+            (CourseSubject::Quiz(_), false) if course.is_story() => "Next",
+            (CourseSubject::Quiz(_), false) => "See the run",
+            (CourseSubject::Quiz(_), true) if is_last => "New questions",
+            (CourseSubject::Quiz(_), true) => "Next question",
         },
     })
 }
 
-fn buttons(learning: &Learning, is_paused: bool) -> Vec<Button> {
-    let is_quiz = learning.course().quiz.is_some() && !learning.is_story();
-    let list = learning.list.map(|(kind, _)| kind);
-    let mut buttons = match &learning.attack {
-        _ if list == Some(ListKind::Reset) => {
+fn buttons(course: &CourseActivity, is_paused: bool) -> Vec<Button> {
+    let is_quiz = course.course().quiz.is_some() && !course.is_story();
+    let list = course.list.map(|(kind, _)| kind);
+    let mut buttons = match &course.attempt {
+        _ if list == Some(CourseListKind::Reset) => {
             return vec![Button::new("X", "Yes, reset"), Button::new("Esc", "No")];
         }
-        _ if list.is_some() && learning.is_course() => {
+        _ if list.is_some() && course.is_course() => {
             let others = [
                 ("R", "Rules"),
                 ("D", "Be the server"),
                 ("Q", "Quiz"),
                 ("T", "Homework"),
             ];
-            let reset = (list == Some(ListKind::Map)).then_some(("X", "Reset"));
+            let reset = (list == Some(CourseListKind::Map)).then_some(("X", "Reset"));
             others.into_iter().chain(reset).collect()
         }
-        Some(_) if learning.step().defends => vec![("b", "Back"), ("s", "Replay")],
-        Some(attack) if attack.state == State::Won => vec![("u", "Undo")],
-        Some(_) if learning.advised.is_some() => {
+        Some(_) if course.step().defends => vec![("b", "Back"), ("s", "Replay")],
+        Some(attempt) if attempt.state == AttemptState::Won => vec![("u", "Undo")],
+        Some(_) if course.advised.is_some() => {
             vec![("u", "Undo"), ("?", "Hint"), ("s", "Show me")]
         }
         Some(_) => vec![("u", "Undo"), ("?", "Hint")],
-        None if learning.is_playing() => {
+        None if course.is_playing() => {
             vec![("b", "Back"), ("t", if is_paused { "Go on" } else { "Pause" })]
         }
         None if is_quiz => vec![("b", "Back"), ("?", "Hint"), ("s", "Show me")],
-        None if learning.is_course() && learning.playback.at == Position::default() => Vec::new(),
-        None if learning.is_course() && learning.is_last_chapter() && learning.is_at_end() => {
+        None if course.is_course() && course.playback.at == SlidePosition::default() => Vec::new(),
+        None if course.is_course() && course.is_last_chapter() && course.is_at_end() => {
             vec![("b", "Back"), ("D", "Be the server")]
         }
         None => vec![("b", "Back")],
     };
 
     buttons.push(("w", "Words"));
-    buttons.extend(learning.is_course().then_some(("o", "Map")));
-    let is_aside = learning.is_story() && learning.course().quiz.is_some();
+    buttons.extend(course.is_course().then_some(("o", "Map")));
+    let is_aside = course.is_story() && course.course().quiz.is_some();
     buttons.push(("x", if is_aside { "Skip this" } else { "Leave" }));
     buttons
         .into_iter()
@@ -201,12 +205,15 @@ fn result(step: &CourseStep) -> Vec<Paragraph> {
         .collect()
 }
 
-fn paragraphs(learning: &Learning) -> Vec<Paragraph> {
-    let step = learning.step();
-    let phase = learning.phase();
-    if phase != Phase::Done {
+fn paragraphs(course: &CourseActivity) -> Vec<Paragraph> {
+    let step = course.step();
+    let phase = course.phase();
+    if phase != StepPhase::Done {
         let text = step.text.lines().map(|line| ParagraphKind::Text.with(line));
-        let task = step.task.iter().filter(|_| matches!(phase, Phase::Acting(..)));
+        let task = step
+            .task
+            .iter()
+            .filter(|_| matches!(phase, StepPhase::Acting(..)));
         return text
             .chain(task.map(|task| ParagraphKind::Task.with(format!("{task}."))))
             .collect();
@@ -214,44 +221,44 @@ fn paragraphs(learning: &Learning) -> Vec<Paragraph> {
 
     // In a lesson, the lines before the question give the rule, which the answer now explains.
     let asked = match step.text.rsplit_once('\n') {
-        Some((_, question)) if learning.is_course() => question,
+        Some((_, question)) if course.is_course() => question,
         _ => &step.text,
     };
     let question = (!step.choices.is_empty()).then(|| ParagraphKind::Hint.with(asked));
     question
         .into_iter()
-        .chain(verdict(learning))
+        .chain(verdict(course))
         .chain(result(step))
         .collect()
 }
 
 /// Says whether the prediction was right. In a lesson, the text after it names the answer.
-fn verdict(learning: &Learning) -> Option<Paragraph> {
-    let step = learning.step();
+fn verdict(course: &CourseActivity) -> Option<Paragraph> {
+    let step = course.step();
     let right = step
         .choices
         .iter()
         .find(|choice| choice.mistake().is_none())?
         .text();
-    let prediction = learning.prediction.and_then(|place| step.choices.get(place));
+    let prediction = course.prediction.and_then(|place| step.choices.get(place));
 
     let Some(prediction) = prediction else {
-        return (!learning.is_course()).then(|| ParagraphKind::Hint.with(format!("The answer: {right}.")));
+        return (!course.is_course()).then(|| ParagraphKind::Hint.with(format!("The answer: {right}.")));
     };
 
     let wrong = format!("Not quite: you said “{}”.", prediction.text());
     Some(match prediction.mistake() {
         None => ParagraphKind::Right.with(format!("Right: {right}.")),
-        Some(_) if learning.is_course() => ParagraphKind::Wrong.with(wrong),
+        Some(_) if course.is_course() => ParagraphKind::Wrong.with(wrong),
         Some("") => ParagraphKind::Wrong.with(format!("{wrong} The answer: {right}.")),
         Some(why) => ParagraphKind::Wrong.with(format!("{wrong} {why} The answer: {right}.")),
     })
 }
 
-fn hint(step: &CourseStep, phase: Phase, next: Option<&str>, selected: Option<NodeId>) -> Paragraph {
+fn hint(step: &CourseStep, phase: StepPhase, next: Option<&str>, selected: Option<NodeId>) -> Paragraph {
     let (for_keys, for_buttons) = match (phase, next) {
         (_, Some(next)) => (format!("Press Enter: {next}."), format!("Press “{next}”.")),
-        (Phase::Acting(tool, id), None) => {
+        (StepPhase::Acting(tool, id), None) => {
             let Button { key, label } = tool.button();
             match id.filter(|_| id != selected) {
                 Some(id) => (
@@ -276,12 +283,12 @@ fn hint(step: &CourseStep, phase: Phase, next: Option<&str>, selected: Option<No
 }
 
 /// Returns the tools of all steps so far. With a way to break something comes the way to repair it.
-fn tools(learning: &Learning) -> BTreeSet<Tool> {
-    let at = learning.playback.at;
-    let earlier = learning.course().chapters[..at.scene]
+fn tools(course: &CourseActivity) -> BTreeSet<Tool> {
+    let at = course.playback.at;
+    let earlier = course.course().chapters[..at.scene]
         .iter()
         .flat_map(|chapter| &chapter.steps);
-    let steps = earlier.chain(&learning.chapter().steps[..=at.note]);
+    let steps = earlier.chain(&course.chapter().steps[..=at.note]);
     let with_repair = |(tool, _)| match tool {
         Tool::Crash => [tool, Tool::Restart],
         Tool::CutOff => [tool, Tool::Repair],

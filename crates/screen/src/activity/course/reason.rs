@@ -1,37 +1,37 @@
 //! The reason for a move of a hint: what that move does in the win that the search has found.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::Promise;
-use raft_simulator::__private::explain::{Ballot, Election, Reply};
-use raft_simulator::playground::{NodeView, Snapshot};
+use raft_play_files::__private::RaftGuarantee;
+use raft_simulator::__private::explain::{ElectionAttempt, VoteExchange, VoterDecision};
+use raft_simulator::playground::{ClusterView, NodeView};
 
-use super::game::{Move, Turn};
+use super::game::{LevelMove, LevelTurn};
 use super::harm;
-use super::news::{Arrival, Cargo, Fate, News};
 use super::tools::has_rare_heartbeats;
-use super::wording::{self, Named, list, with_verb};
+use super::turn_events::{CarriedData, CrashEffect, EntryArrival, TurnEvent};
+use super::wording::{self, NamedLevelEntry, list, with_verb};
 use crate::describe::request;
 use crate::state::course::Tool;
 
 /// A move in a win.
-struct Step<'a> {
-    promise: Promise,
+struct WinningStep<'a> {
+    guarantee: RaftGuarantee,
     /// The server of the move.
     id: NodeId,
-    before: &'a Snapshot,
+    before: &'a ClusterView,
     /// The turn of the move.
-    turn: &'a Turn,
+    turn: &'a LevelTurn,
     /// The turns after it, up to the win.
-    later: &'a [Turn],
+    later: &'a [LevelTurn],
 }
 
 /// Explains a move. `turns` begins with the turn before it, and ends with the win.
-pub(super) fn of(promise: Promise, Move { tool, id }: Move, turns: &[Turn]) -> String {
+pub(super) fn of(guarantee: RaftGuarantee, LevelMove { tool, id }: LevelMove, turns: &[LevelTurn]) -> String {
     let [before, turn, later @ ..] = turns else {
         unreachable!("a win has a turn for each move, and one before them")
     };
-    let step = Step {
-        promise,
+    let step = WinningStep {
+        guarantee,
         id,
         before: &before.seen,
         turn,
@@ -48,21 +48,21 @@ pub(super) fn of(promise: Promise, Move { tool, id }: Move, turns: &[Turn]) -> S
     }
 }
 
-impl<'a> Step<'a> {
-    fn find<T>(&self, pick: impl FnMut(&'a News) -> Option<T>) -> Option<T> {
+impl<'a> WinningStep<'a> {
+    fn find<T>(&self, pick: impl FnMut(&'a TurnEvent) -> Option<T>) -> Option<T> {
         self.turn.journal.latest().iter().find_map(pick)
     }
 
-    fn end(&self) -> &'a Turn {
+    fn end(&self) -> &'a LevelTurn {
         self.later.last().unwrap_or(self.turn)
     }
 
     /// Returns the news of the later moves, until the server is the subject of a move of these kinds.
-    fn until(&self, tools: &'a [Tool]) -> impl Iterator<Item = &'a News> + use<'a> {
+    fn until(&self, tools: &'a [Tool]) -> impl Iterator<Item = &'a TurnEvent> + use<'a> {
         let id = self.id;
-        let goes_on = move |turn: &&Turn| {
+        let goes_on = move |turn: &&LevelTurn| {
             let ends =
-                |made: Move| tools.contains(&made.tool) && (made.id == id || !made.tool.needs_server());
+                |made: LevelMove| tools.contains(&made.tool) && (made.id == id || !made.tool.needs_server());
             !turn.made.is_some_and(ends)
         };
         self.later
@@ -71,12 +71,12 @@ impl<'a> Step<'a> {
             .flat_map(|turn| turn.journal.latest())
     }
 
-    fn leads(&self, seen: &Snapshot) -> bool {
+    fn leads(&self, seen: &ClusterView) -> bool {
         seen.leaders().iter().any(|leader| leader.id == self.id)
     }
 
     /// Returns the write that the win loses or misses, if it has got its answer by now.
-    fn promised(&self) -> Option<&'a Named> {
+    fn promised(&self) -> Option<&'a NamedLevelEntry> {
         let mut confirmed = harm::confirmed_entries(&self.turn.journal);
         confirmed.rfind(|entry| {
             self.end()
@@ -91,10 +91,17 @@ impl<'a> Step<'a> {
         let Some(node) = seen.node(id).filter(|_| self.leads(self.before)) else {
             return "No server of the majority can become its leader, so the write fails.".to_owned();
         };
-        let Some(entry) = Named::all_of(node).filter(|entry| entry.has_effect).last() else {
+        let Some(entry) = NamedLevelEntry::all_of(node)
+            .filter(|entry| entry.has_effect)
+            .last()
+        else {
             return format!("{id} takes it into its log.");
         };
-        if Named::all_of(node).filter(|own| own.is_like(&entry)).count() > 1 {
+        if NamedLevelEntry::all_of(node)
+            .filter(|own| own.is_like(&entry))
+            .count()
+            > 1
+        {
             return format!(
                 "The client has no answer, so it sends {entry} again. {id} has it already, and adds it once more."
             );
@@ -109,8 +116,8 @@ impl<'a> Step<'a> {
         };
         let lacking = ids(&|node| !entry.is_in(node));
         let saving = ids(&|node| entry.is_in(node) && node.durable < entry.position.index);
-        let missed = self.find(|news| match news {
-            News::Missed { servers, .. } => Some(list(wording::absences(servers))),
+        let missed = self.find(|event| match event {
+            TurnEvent::Missed { servers, .. } => Some(list(wording::absences(servers))),
             _ => None,
         });
 
@@ -142,31 +149,31 @@ impl<'a> Step<'a> {
     /// Explains a crash, a power failure or a cut.
     fn removal(&self, tool: Tool) -> String {
         let id = self.id;
-        let at_once = self.find(|news| match news {
-            News::Stopped {
-                cargo,
-                fate: Fate::Erased,
+        let at_once = self.find(|event| match event {
+            TurnEvent::Stopped {
+                data,
+                effect: CrashEffect::Erased,
                 ..
             } => Some(format!(
                 "{id} has not saved {} yet, so the power failure erases it.",
-                cargo.words("its")
+                data.words("its")
             )),
-            News::Lost {
+            TurnEvent::Lost {
                 to,
-                cargo: Cargo::Entries(entries),
+                data: CarriedData::Entries(entries),
                 ..
             } => Some(format!(
                 "That stops {} on its way. Otherwise, {to}'s log would be too new to vote for a rival.",
                 wording::entries(entries)
             )),
-            News::Ended { request, .. } if self.promise == Promise::Once => Some(format!(
+            TurnEvent::Ended { request, .. } if self.guarantee == RaftGuarantee::Once => Some(format!(
                 "The client then gets no answer to {}, and must send it again.",
                 request::sent(request)
             )),
             _ => None,
         });
-        let rejoined = self.find(|news| match news {
-            News::Rejoined { server } => Some(format!(
+        let rejoined = self.find(|event| match event {
+            TurnEvent::Rejoined { server } => Some(format!(
                 " Only one server can be cut off, so this reconnects {server}."
             )),
             _ => None,
@@ -193,7 +200,7 @@ impl<'a> Step<'a> {
 
         if let Some(write) = self
             .promised()
-            .filter(|write| self.promise == Promise::KeepsWrites && write.is_in(node))
+            .filter(|write| self.guarantee == RaftGuarantee::KeepsWrites && write.is_in(node))
         {
             return Some(match (tool, led) {
                 (Tool::Crash | Tool::CutPower, _) if self.later.is_empty() => {
@@ -207,39 +214,39 @@ impl<'a> Step<'a> {
             });
         }
 
-        match self.promise {
-            Promise::Elects if led => {
+        match self.guarantee {
+            RaftGuarantee::Elects if led => {
                 return Some(format!(
                     "Without {id}'s heartbeats, the timers that they started together run out together."
                 ));
             }
-            Promise::FreshReads if led && self.leads(&self.end().seen) => {
+            RaftGuarantee::FreshReads if led && self.leads(&self.end().seen) => {
                 return Some(format!(
                     "If another server is elected, {id} won't know, and will still act as the leader."
                 ));
             }
-            Promise::Answers if led => {
+            RaftGuarantee::Answers if led => {
                 return Some("The others must then elect a leader of their own.".to_owned());
             }
-            Promise::Answers | Promise::HasRoom => {
+            RaftGuarantee::Answers | RaftGuarantee::HasRoom => {
                 return Some(format!("Without {id}, a majority needs both other servers."));
             }
             _ => {}
         }
 
-        let missed = self.until(returns).find_map(|news| match news {
-            News::Missed { servers, entry } if servers.iter().any(|(own, _)| *own == id) => {
+        let missed = self.until(returns).find_map(|event| match event {
+            TurnEvent::Missed { servers, entry } if servers.iter().any(|(own, _)| *own == id) => {
                 Some(format!("{id} then misses a later write, {entry}."))
             }
-            News::Missed { servers, .. } if servers.len() + 1 == self.before.nodes.len() => {
+            TurnEvent::Missed { servers, .. } if servers.len() + 1 == self.before.nodes.len() => {
                 Some(format!("After that, a write at {id} won't reach any follower."))
             }
             _ => None,
         });
         missed.or_else(|| {
-            self.until(returns).find_map(|news| match news {
-                News::Election(own)
-                    if own.is_won && own.ballots.get(&id).and_then(Ballot::absence).is_some() =>
+            self.until(returns).find_map(|event| match event {
+                TurnEvent::Election(own)
+                    if own.is_won && own.exchanges.get(&id).and_then(VoteExchange::absence).is_some() =>
                 {
                     Some(format!(
                         "{id} then takes no part in the election that {} wins.",
@@ -255,19 +262,19 @@ impl<'a> Step<'a> {
         let id = self.id;
         let seen = &self.turn.seen;
         if self
-            .find(|news| matches!(news, News::DiskFull { .. }).then_some(()))
+            .find(|event| matches!(event, TurnEvent::DiskFull { .. }).then_some(()))
             .is_some()
         {
             return format!("The leader sends {id} every write ever made, until its disk is full.");
         }
-        if self.promise == Promise::Elects && self.before.current_leader().is_some() {
+        if self.guarantee == RaftGuarantee::Elects && self.before.current_leader().is_some() {
             return format!(
                 "Each heartbeat will then reset the timers of {id} and the other followers together."
             );
         }
 
-        let commit = self.find(|news| match news {
-            News::Confirmed {
+        let commit = self.find(|event| match event {
+            TurnEvent::Confirmed {
                 leader,
                 entry,
                 by: Some(by),
@@ -282,11 +289,11 @@ impl<'a> Step<'a> {
         let lacks = lacked.map(|write| format!("{id} lacks {write}, and "));
         let part = self
             .until(&[Tool::Crash, Tool::CutPower])
-            .find_map(|news| match news {
-                News::Election(own) if own.is_won && own.candidate == id => {
+            .find_map(|event| match event {
+                TurnEvent::Election(own) if own.is_won && own.candidate == id => {
                     Some("can become a candidate only if it is running.".to_owned())
                 }
-                News::Election(own) if own.is_won && own.supporters().contains(&id) => {
+                TurnEvent::Election(own) if own.is_won && own.supporters().contains(&id) => {
                     Some(format!("must be up to vote for {}.", own.candidate))
                 }
                 _ => None,
@@ -297,8 +304,8 @@ impl<'a> Step<'a> {
 
     fn election(&self) -> String {
         let id = self.id;
-        let own = self.find(|news| match news {
-            News::Election(own) if own.candidate == id => Some(own),
+        let own = self.find(|event| match event {
+            TurnEvent::Election(own) if own.candidate == id => Some(own),
             _ => None,
         });
         let Some(election) = own else {
@@ -309,14 +316,14 @@ impl<'a> Step<'a> {
             return format!("{id} wins term {term}{}", self.victory(election));
         }
 
-        let deposed = self.find(|news| match news {
-            News::GaveWay { leader, .. } => Some(leader),
+        let deposed = self.find(|event| match event {
+            TurnEvent::GaveWay { leader, .. } => Some(leader),
             _ => None,
         });
         if election
-            .ballots
+            .exchanges
             .values()
-            .any(|ballot| ballot.reply == Some(Reply::Ignored))
+            .any(|exchange| exchange.reply == Some(VoterDecision::Ignored))
         {
             format!("{id} will move on to term {term}. The others ignore that, and stay in their old term.")
         } else if let Some(leader) = deposed {
@@ -327,7 +334,7 @@ impl<'a> Step<'a> {
     }
 
     /// Ends the sentence about a won election with what it brings the attack.
-    fn victory(&self, election: &Election) -> String {
+    fn victory(&self, election: &ElectionAttempt) -> String {
         let (id, seen) = (self.id, &self.turn.seen);
         let supporters = list(election.supporters());
         let votes = if election.supporters().len() == 1 {
@@ -344,14 +351,14 @@ impl<'a> Step<'a> {
         let lacked = self.turn.harm.as_ref().and_then(|harm| harm.entry.as_ref());
         let unaware = seen.leaders().into_iter().find(|leader| leader.id != id);
 
-        match (self.promise, rival, lacked, unaware) {
-            (Promise::OneLeader, Some(rival), ..) => {
+        match (self.guarantee, rival, lacked, unaware) {
+            (RaftGuarantee::OneLeader, Some(rival), ..) => {
                 format!(
                     " too, because {supporters} votes again after its vote for {}.",
                     rival.candidate
                 )
             }
-            (Promise::OneLeader, None, ..)
+            (RaftGuarantee::OneLeader, None, ..)
                 if self
                     .end()
                     .journal
@@ -361,14 +368,16 @@ impl<'a> Step<'a> {
             {
                 format!(" with the {votes} of {supporters}, and time stops before its no-op arrives.")
             }
-            (Promise::OneLeader, ..) => ", and its messages bring other servers into that term.".to_owned(),
-            (Promise::KeepsWrites | Promise::CompleteLeader, _, Some(entry), _) => {
+            (RaftGuarantee::OneLeader, ..) => {
+                ", and its messages bring other servers into that term.".to_owned()
+            }
+            (RaftGuarantee::KeepsWrites | RaftGuarantee::CompleteLeader, _, Some(entry), _) => {
                 format!(" with the {votes} of {supporters}, although it lacks {entry}.")
             }
-            (Promise::SameEntries, ..) => {
+            (RaftGuarantee::SameEntries, ..) => {
                 ". It assumes that all logs are like its own, and sends only its no-op.".to_owned()
             }
-            (Promise::Once, ..) => ", so there is a leader that can take the write again.".to_owned(),
+            (RaftGuarantee::Once, ..) => ", so there is a leader that can take the write again.".to_owned(),
             (.., Some(old)) => format!(", and {} does not hear of it.", old.id),
             _ => ", so it can take writes and repair logs.".to_owned(),
         }
@@ -376,18 +385,18 @@ impl<'a> Step<'a> {
 
     /// Explains a move that lets messages arrive.
     fn delivery(&self, tool: Tool) -> String {
-        match self.promise {
-            Promise::SameEntries if self.later.is_empty() => {
+        match self.guarantee {
+            RaftGuarantee::SameEntries if self.later.is_empty() => {
                 return "The leader then reaches a server with a different entry, which marks it as committed without a check.".to_owned();
             }
-            Promise::Once if self.later.is_empty() => {
+            RaftGuarantee::Once if self.later.is_empty() => {
                 return "Both entries of the write then reach a majority, and are committed.".to_owned();
             }
             _ => {}
         }
 
-        let deletion = self.find(|news| match news {
-            News::Deleted {
+        let deletion = self.find(|event| match event {
+            TurnEvent::Deleted {
                 follower,
                 entries,
                 replacement: None,
@@ -398,12 +407,12 @@ impl<'a> Step<'a> {
             )),
             _ => None,
         });
-        let copy = self.find(|news| match news {
-            News::Copied {
+        let copy = self.find(|event| match event {
+            TurnEvent::Copied {
                 leader,
                 followers,
                 entries,
-                how: Arrival::Ordinary | Arrival::Again,
+                how: EntryArrival::Ordinary | EntryArrival::Again,
             } => Some(format!(
                 "{leader} can then send {} to {}.",
                 wording::entries(entries),

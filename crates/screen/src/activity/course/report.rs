@@ -5,16 +5,18 @@ mod tests;
 
 use raft_consensus::VoteRefusal;
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::Promise;
-use raft_simulator::__private::explain::{Absence, Ballot, Election, Outlook, Reply};
-use raft_simulator::playground::{BarEnd, ClientBar, NodeView, Snapshot, Whereabouts};
+use raft_play_files::__private::RaftGuarantee;
+use raft_simulator::__private::explain::{
+    ClusterOutlook, ElectionAttempt, UnreachableReason, VoteExchange, VoterDecision,
+};
+use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, Whereabouts};
 
-use super::game::{Move, Turn};
+use super::game::{LevelMove, LevelTurn};
 use super::harm;
-use super::news::{Arrival, Cargo, Fate, News};
 use super::tools::{has_rare_heartbeats, timers_stand_still};
-use super::wording::{self, Named, capital, list, with_verb};
-use crate::describe::deciding::Mark;
+use super::turn_events::{CarriedData, CrashEffect, EntryArrival, TurnEvent};
+use super::wording::{self, NamedLevelEntry, capital, list, with_verb};
+use crate::describe::decision::LogMark;
 use crate::describe::request;
 use crate::state::course::Tool;
 
@@ -23,14 +25,14 @@ const SENTENCES: usize = 3;
 
 /// A sentence, with the places in the logs that it is about.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Sentence {
+pub(super) struct MarkedSentence {
     pub(super) text: String,
-    pub(super) marks: Vec<Mark>,
+    pub(super) marks: Vec<LogMark>,
 }
 
 /// How much a sentence matters for the goal, most first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Weight {
+enum SentenceImportance {
     /// It decides the attack.
     Decisive,
     /// It tells what the learner can still do.
@@ -45,19 +47,19 @@ enum Weight {
 
 /// Something that has begun, and that the next move can still prevent.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Pending {
+pub(super) enum PreventableEvent {
     Saving {
         server: NodeId,
-        cargo: Cargo,
+        data: CarriedData,
     },
     Travelling {
         from: NodeId,
         to: Vec<NodeId>,
-        cargo: Cargo,
+        data: CarriedData,
     },
 }
 
-impl Sentence {
+impl MarkedSentence {
     pub(super) fn new(text: impl Into<String>) -> Self {
         Self {
             text: text.into(),
@@ -66,12 +68,12 @@ impl Sentence {
     }
 
     /// Marks the places of entries in the logs of servers, whether they have them or not.
-    pub(super) fn marking(mut self, servers: &[NodeId], entries: &[Named]) -> Self {
+    pub(super) fn marking(mut self, servers: &[NodeId], entries: &[NamedLevelEntry]) -> Self {
         // A long run is known by its ends, and the logs have no room for more.
         let ends = entries.first().into_iter().chain(entries.last());
         for index in ends.map(|entry| entry.position.index) {
             self.marks
-                .extend(servers.iter().map(|&server| Mark { server, index }));
+                .extend(servers.iter().map(|&server| LogMark { server, index }));
         }
         self
     }
@@ -89,25 +91,38 @@ impl Sentence {
 /// Tells the last move, in the order of its events. It leaves out the least important ones until the text
 /// `fits`. `is_open` is true if the learner makes the next move.
 pub(super) fn of(
-    promise: Promise,
-    made: Move,
-    turn: &Turn,
+    guarantee: RaftGuarantee,
+    made: LevelMove,
+    turn: &LevelTurn,
     is_open: bool,
     fits: impl Fn(&str) -> bool,
-) -> Sentence {
-    let mut told = weighed(promise, turn);
+) -> MarkedSentence {
+    let mut told = weighed(guarantee, turn);
     if is_open {
-        told.insert(0, (Weight::Filler, Sentence::new(effect(made, &turn.seen))));
-        told.extend(leaderless(made, &turn.seen).map(|sentence| (Weight::Minor, sentence)));
-        told.extend(unrepaired(turn).map(|sentence| (Weight::Major, sentence)));
-        told.extend(timing(promise, turn).map(|sentence| (Weight::Timing, sentence)));
+        told.insert(
+            0,
+            (
+                SentenceImportance::Filler,
+                MarkedSentence::new(effect(made, &turn.seen)),
+            ),
+        );
+        told.extend(leaderless(made, &turn.seen).map(|sentence| (SentenceImportance::Minor, sentence)));
+        told.extend(unrepaired(turn).map(|sentence| (SentenceImportance::Major, sentence)));
+        told.extend(timing(guarantee, turn).map(|sentence| (SentenceImportance::Timing, sentence)));
     }
 
-    let has_news = told.iter().any(|(weight, _)| *weight == Weight::Decisive);
-    let is_full = has_news || told.iter().filter(|(weight, _)| *weight < Weight::Filler).count() > 1;
-    told.retain(|(weight, _)| !is_full || *weight < Weight::Filler);
+    let has_news = told
+        .iter()
+        .any(|(importance, _)| *importance == SentenceImportance::Decisive);
+    let is_full = has_news
+        || told
+            .iter()
+            .filter(|(importance, _)| *importance < SentenceImportance::Filler)
+            .count()
+            > 1;
+    told.retain(|(importance, _)| !is_full || *importance < SentenceImportance::Filler);
     loop {
-        let report = Sentence::join(told.iter().map(|(_, sentence)| sentence.clone()));
+        let report = MarkedSentence::join(told.iter().map(|(_, sentence)| sentence.clone()));
         let least = (0..told.len()).max_by_key(|place| told[*place].0);
         match least {
             Some(place) if told.len() > SENTENCES || !fits(&report.text) => drop(told.remove(place)),
@@ -117,128 +132,130 @@ pub(super) fn of(
 }
 
 /// Returns the one thing that has mattered most in the last move.
-pub(super) fn gist(promise: Promise, made: Move, turn: &Turn) -> Sentence {
-    let most = weighed(promise, turn)
+pub(super) fn gist(guarantee: RaftGuarantee, made: LevelMove, turn: &LevelTurn) -> MarkedSentence {
+    let most = weighed(guarantee, turn)
         .into_iter()
-        .min_by_key(|(weight, _)| *weight);
+        .min_by_key(|(importance, _)| *importance);
     most.map_or_else(
-        || Sentence::new(effect(made, &turn.seen)),
+        || MarkedSentence::new(effect(made, &turn.seen)),
         |(_, sentence)| sentence,
     )
 }
 
-fn weighed(promise: Promise, turn: &Turn) -> Vec<(Weight, Sentence)> {
+fn weighed(guarantee: RaftGuarantee, turn: &LevelTurn) -> Vec<(SentenceImportance, MarkedSentence)> {
     let news = turn.journal.latest();
     // Timers that run out by themselves start many elections. Only the most complete one is reported.
     let elections = news.iter().filter_map(|own| match own {
-        News::Election(election) => Some(election),
+        TurnEvent::Election(election) => Some(election),
         _ => None,
     });
-    let is_decided = |ballot: &&Ballot| ballot.reply.is_some() || ballot.absence().is_some();
+    let is_decided = |exchange: &&VoteExchange| exchange.reply.is_some() || exchange.absence().is_some();
     let chosen = elections.max_by_key(|election| {
         (
             election.is_won,
-            election.ballots.values().filter(is_decided).count(),
+            election.exchanges.values().filter(is_decided).count(),
         )
     });
 
-    let is_replacement = |id: &NodeId, entries: &[Named]| {
+    let is_replacement = |id: &NodeId, entries: &[NamedLevelEntry]| {
         news.iter().any(|own| {
-            matches!(own, News::Deleted { follower, replacement: Some(entry), .. } if follower == id && entries.contains(entry))
+            matches!(own, TurnEvent::Deleted { follower, replacement: Some(entry), .. } if follower == id && entries.contains(entry))
         })
     };
-    let is_told = |own: &&News| match own {
-        News::Election(election) => Some(election) == chosen,
-        News::Lost { cargo, .. } => {
+    let is_told = |own: &&TurnEvent| match own {
+        TurnEvent::Election(election) => Some(election) == chosen,
+        TurnEvent::Lost { data, .. } => {
             news.iter()
-                .find(|other| matches!(other, News::Lost { cargo: same, .. } if same == cargo))
+                .find(|other| matches!(other, TurnEvent::Lost { data: same, .. } if same == data))
                 == Some(own)
         }
         // The sentence about a deletion tells what has arrived.
-        News::Copied {
+        TurnEvent::Copied {
             followers, entries, ..
         } => !followers.iter().all(|id| is_replacement(id, entries)),
         _ => true,
     };
 
     let told = news.iter().filter(is_told);
-    told.filter_map(|own| Some((weight(promise, own)?, sentence(own, turn))))
+    told.filter_map(|own| Some((weight(guarantee, own)?, sentence(own, turn))))
         .collect()
 }
 
 /// Returns `None` for news that has nothing to do with the goal.
-fn weight(promise: Promise, news: &News) -> Option<Weight> {
-    let is_about_votes = promise == Promise::OneLeader;
-    Some(match news {
-        News::Stopped { cargo, .. } | News::Saved { cargo, .. } => match (cargo, is_about_votes) {
-            (Cargo::Vote(_), false) => return None,
-            (Cargo::Entries(_), true) => Weight::Filler,
-            _ => Weight::Decisive,
+fn weight(guarantee: RaftGuarantee, event: &TurnEvent) -> Option<SentenceImportance> {
+    let is_about_votes = guarantee == RaftGuarantee::OneLeader;
+    Some(match event {
+        TurnEvent::Stopped { data, .. } | TurnEvent::Saved { data, .. } => match (data, is_about_votes) {
+            (CarriedData::Vote(_), false) => return None,
+            (CarriedData::Entries(_), true) => SentenceImportance::Filler,
+            _ => SentenceImportance::Decisive,
         },
-        News::Copied {
-            how: Arrival::Again | Arrival::AfterStop,
+        TurnEvent::Copied {
+            how: EntryArrival::Again | EntryArrival::AfterStop,
             ..
         }
-        | News::Deleted { .. }
-        | News::Unstuck { .. }
-        | News::DiskFull { .. }
-        | News::Election(_)
-        | News::Confirmed { .. } => Weight::Decisive,
-        News::Ended { request, .. } if request.way.is_some() => Weight::Decisive,
-        News::Copied { entries, .. } if !entries.iter().any(|entry| entry.has_effect) => Weight::Minor,
-        News::Lost {
-            cargo: Cargo::Confirmation(_),
+        | TurnEvent::Deleted { .. }
+        | TurnEvent::Unstuck { .. }
+        | TurnEvent::DiskFull { .. }
+        | TurnEvent::Election(_)
+        | TurnEvent::Confirmed { .. } => SentenceImportance::Decisive,
+        TurnEvent::Ended { request, .. } if request.way.is_some() => SentenceImportance::Decisive,
+        TurnEvent::Copied { entries, .. } if !entries.iter().any(|entry| entry.has_effect) => {
+            SentenceImportance::Minor
+        }
+        TurnEvent::Lost {
+            data: CarriedData::Confirmation(_),
             ..
-        } => Weight::Minor,
-        News::Copied { .. }
-        | News::Lost { .. }
-        | News::Missed { .. }
-        | News::Installed { .. }
-        | News::Ended { .. }
-        | News::GaveWay { .. }
-        | News::Rejoined { .. } => Weight::Major,
+        } => SentenceImportance::Minor,
+        TurnEvent::Copied { .. }
+        | TurnEvent::Lost { .. }
+        | TurnEvent::Missed { .. }
+        | TurnEvent::Installed { .. }
+        | TurnEvent::Ended { .. }
+        | TurnEvent::GaveWay { .. }
+        | TurnEvent::Rejoined { .. } => SentenceImportance::Major,
     })
 }
 
-fn sentence(news: &News, turn: &Turn) -> Sentence {
-    match news {
-        News::Copied {
+fn sentence(event: &TurnEvent, turn: &LevelTurn) -> MarkedSentence {
+    match event {
+        TurnEvent::Copied {
             leader,
             followers,
             entries,
             how,
         } => copied(*leader, followers, entries, *how),
-        News::Missed { entry, servers } => {
+        TurnEvent::Missed { entry, servers } => {
             let reasons = list(wording::absences(servers));
             let ids: Vec<NodeId> = servers.iter().map(|(id, _)| *id).collect();
             let subject = if ids.len() == 1 { "it" } else { "they" };
-            Sentence::new(format!("{reasons}, so {subject} missed {entry}."))
+            MarkedSentence::new(format!("{reasons}, so {subject} missed {entry}."))
                 .marking(&ids, std::slice::from_ref(entry))
         }
-        News::Unstuck { to, loss } => Sentence::new(match loss {
+        TurnEvent::Unstuck { to, loss } => MarkedSentence::new(match loss {
             Some(why) => format!(
                 "The stuck message is lost, because {}.",
                 wording::absences(&[(*to, *why)]).concat()
             ),
             None => format!("The stuck message has reached {to}."),
         }),
-        News::Lost { from, to, cargo, why } => {
-            let what = cargo.words(&format!("{from}'s"));
-            Sentence::new(if *why == Absence::Down {
+        TurnEvent::Lost { from, to, data, why } => {
+            let what = data.words(&format!("{from}'s"));
+            MarkedSentence::new(if *why == UnreachableReason::Down {
                 format!("{to} stopped before {what} arrived.")
             } else {
                 format!("The cut stopped {what} on its way to {to}.")
             })
-            .marking(&[*to], cargo.entries())
+            .marking(&[*to], data.entries())
         }
-        News::Deleted {
+        TurnEvent::Deleted {
             leader,
             follower,
             entries,
             replacement,
         } => {
             let deleted = wording::entries(entries);
-            Sentence::new(match replacement {
+            MarkedSentence::new(match replacement {
                 Some(entry) => {
                     format!("{leader} sent {entry} to {follower}, which deleted {deleted} for it.")
                 }
@@ -246,45 +263,52 @@ fn sentence(news: &News, turn: &Turn) -> Sentence {
             })
             .marking(&[*follower], entries)
         }
-        News::Installed { leader, follower } => {
-            Sentence::new(format!("{leader} sent {follower} a snapshot."))
+        TurnEvent::Installed { leader, follower } => {
+            MarkedSentence::new(format!("{leader} sent {follower} a snapshot."))
         }
-        News::Saved { server, cargo } => {
-            Sentence::new(format!("{server} has now saved {}.", cargo.words("its")))
-                .marking(&[*server], cargo.entries())
+        TurnEvent::Saved { server, data } => {
+            MarkedSentence::new(format!("{server} has now saved {}.", data.words("its")))
+                .marking(&[*server], data.entries())
         }
-        News::Stopped { server, cargo, fate } => {
-            let what = cargo.words("its");
-            Sentence::new(match fate {
-                Fate::Erased => format!("{server} had not saved {what}, so the power failure erased it."),
-                Fate::SavedInTime => format!("{server} had saved {what} before its power failed."),
-                Fate::SavedAfterCrash => {
+        TurnEvent::Stopped { server, data, effect } => {
+            let what = data.words("its");
+            MarkedSentence::new(match effect {
+                CrashEffect::Erased => {
+                    format!("{server} had not saved {what}, so the power failure erased it.")
+                }
+                CrashEffect::SavedInTime => format!("{server} had saved {what} before its power failed."),
+                CrashEffect::SavedAfterCrash => {
                     format!("A crash does not stop the disk, so {server} still saved {what}.")
                 }
             })
-            .marking(&[*server], cargo.entries())
+            .marking(&[*server], data.entries())
         }
-        News::DiskFull { server } => {
-            Sentence::new(format!("The log filled {server}'s disk, so {server} stopped."))
+        TurnEvent::DiskFull { server } => {
+            MarkedSentence::new(format!("The log filled {server}'s disk, so {server} stopped."))
         }
-        News::Confirmed { leader, entry, by } => confirmed(*leader, entry, by.as_deref(), turn),
-        News::Ended { server, request } => Sentence::new(ended(*server, request)),
-        News::Election(own) => election(own, turn),
-        News::GaveWay { leader, from, term } => Sentence::new(format!(
+        TurnEvent::Confirmed { leader, entry, by } => confirmed(*leader, entry, by.as_deref(), turn),
+        TurnEvent::Ended { server, request } => MarkedSentence::new(ended(*server, request)),
+        TurnEvent::Election(own) => election(own, turn),
+        TurnEvent::GaveWay { leader, from, term } => MarkedSentence::new(format!(
             "{leader} heard of term {term} from {from}, and stepped down."
         )),
-        News::Rejoined { server } => Sentence::new(format!(
+        TurnEvent::Rejoined { server } => MarkedSentence::new(format!(
             "Only one server can be cut off at a time, so {server} is connected again."
         )),
     }
 }
 
-fn confirmed(leader: NodeId, entry: &Named, by: Option<&[NodeId]>, turn: &Turn) -> Sentence {
+fn confirmed(
+    leader: NodeId,
+    entry: &NamedLevelEntry,
+    by: Option<&[NodeId]>,
+    turn: &LevelTurn,
+) -> MarkedSentence {
     // The answer to a numbered write is the new value of x.
     let is_numbered = turn.requests.iter().any(|bar| bar.serial.is_some());
     let answers = if is_numbered { "answered" } else { "said “ok”" };
 
-    Sentence::new(match by {
+    MarkedSentence::new(match by {
         None => format!("{leader} learned that {entry} is committed, and {answers}."),
         Some([]) => {
             format!("{leader} committed {entry} and {answers}, though no other server had confirmed it.")
@@ -300,16 +324,21 @@ fn confirmed(leader: NodeId, entry: &Named, by: Option<&[NodeId]>, turn: &Turn) 
     )
 }
 
-fn copied(leader: NodeId, followers: &[NodeId], entries: &[Named], how: Arrival) -> Sentence {
+fn copied(
+    leader: NodeId,
+    followers: &[NodeId],
+    entries: &[NamedLevelEntry],
+    how: EntryArrival,
+) -> MarkedSentence {
     let (what, receivers) = (wording::entries(entries), list(followers));
     let pronoun = if entries.len() == 1 { "it" } else { "them" };
-    Sentence::new(match how {
-        Arrival::Ordinary => format!("{leader} sent {what} to {receivers}."),
-        Arrival::Again => {
+    MarkedSentence::new(match how {
+        EntryArrival::Ordinary => format!("{leader} sent {what} to {receivers}."),
+        EntryArrival::Again => {
             let have = with_verb(followers, "has", "have");
             format!("{leader} sent {what} to {receivers} again, so {have} {pronoun} back.")
         }
-        Arrival::AfterStop => format!(
+        EntryArrival::AfterStop => format!(
             "{} had left {leader} before it stopped, and still reached {receivers}.",
             capital(&what)
         ),
@@ -329,12 +358,12 @@ fn ended(server: NodeId, bar: &ClientBar) -> String {
     }
 }
 
-fn election(election: &Election, Turn { journal, seen, .. }: &Turn) -> Sentence {
-    let Election { candidate, term, .. } = *election;
+fn election(election: &ElectionAttempt, LevelTurn { journal, seen, .. }: &LevelTurn) -> MarkedSentence {
+    let ElectionAttempt { candidate, term, .. } = *election;
     if election.is_won {
         let supporters = election.supporters();
         let votes = if supporters.len() == 1 { "vote" } else { "votes" };
-        return Sentence::new(format!(
+        return MarkedSentence::new(format!(
             "{candidate} won term {term} with the {votes} of {}.",
             list(supporters)
         ));
@@ -342,15 +371,15 @@ fn election(election: &Election, Turn { journal, seen, .. }: &Turn) -> Sentence 
 
     let mut marks = Vec::new();
     let absent = election
-        .ballots
+        .exchanges
         .iter()
-        .filter_map(|(id, ballot)| Some((*id, ballot.absence()?)));
+        .filter_map(|(id, exchange)| Some((*id, exchange.absence()?)));
     let mut reasons = wording::absences(&absent.collect::<Vec<_>>());
-    for (&voter, ballot) in &election.ballots {
-        let refusal = match ballot.reply {
-            None | Some(Reply::Granted) => continue,
-            Some(Reply::Ignored) => None,
-            Some(Reply::Refused(refusal)) => Some(refusal),
+    for (&voter, exchange) in &election.exchanges {
+        let refusal = match exchange.reply {
+            None | Some(VoterDecision::Granted) => continue,
+            Some(VoterDecision::Ignored) => None,
+            Some(VoterDecision::Refused(refusal)) => Some(refusal),
         };
         reasons.push(match refusal {
             Some(VoteRefusal::StaleTerm { .. } | VoteRefusal::Quiet(_)) => continue,
@@ -361,14 +390,16 @@ fn election(election: &Election, Turn { journal, seen, .. }: &Turn) -> Sentence 
             Some(VoteRefusal::AlreadyVoted { vote }) => format!("{voter} has voted for {vote}"),
             Some(VoteRefusal::LogBehind { own, .. }) => {
                 // A snapshot can have replaced the voter's last entry.
-                let last = seen.node(voter).and_then(|node| Named::at(node, own.index));
+                let last = seen
+                    .node(voter)
+                    .and_then(|node| NamedLevelEntry::at(node, own.index));
                 let Some(entry) = last.filter(|entry| entry.position == own) else {
                     reasons.push(format!("{voter}'s log is more up-to-date"));
                     continue;
                 };
 
                 let index = entry.position.index;
-                marks.push(Mark { server: voter, index });
+                marks.push(LogMark { server: voter, index });
                 match journal.overtaking(voter, candidate) {
                     Some((number, first)) if number < journal.moves() => {
                         format!("{voter}'s log is more up-to-date since it got {first} in move {number}")
@@ -388,11 +419,11 @@ fn election(election: &Election, Turn { journal, seen, .. }: &Turn) -> Sentence 
             reasons.join(", and ")
         )
     };
-    Sentence { text, marks }
+    MarkedSentence { text, marks }
 }
 
 /// Says what the move itself has done.
-fn effect(Move { tool, id }: Move, seen: &Snapshot) -> String {
+fn effect(LevelMove { tool, id }: LevelMove, seen: &ClusterView) -> String {
     let leads = seen.leaders().iter().any(|leader| leader.id == id);
     let is_up = seen.node(id).is_some_and(NodeView::is_up);
     match tool {
@@ -411,21 +442,21 @@ fn effect(Move { tool, id }: Move, seen: &Snapshot) -> String {
 }
 
 /// In the core, an election would follow by itself.
-fn leaderless(made: Move, seen: &Snapshot) -> Option<Sentence> {
+fn leaderless(made: LevelMove, seen: &ClusterView) -> Option<MarkedSentence> {
     let can_ask = |node: &NodeView| Tool::Timer.obstacle(node.id, seen).is_none();
     let waits = made.tool != Tool::Timer
         && seen.nodes.iter().any(can_ask)
         && seen.leaders().is_empty()
         && timers_stand_still(seen);
-    waits.then(|| Sentence::new("No server leads, and here only “Timer” starts an election."))
+    waits.then(|| MarkedSentence::new("No server leads, and here only “Timer” starts an election."))
 }
 
 /// In the core, the next heartbeat would show the leader what its followers lack.
-fn unrepaired(turn: &Turn) -> Option<Sentence> {
+fn unrepaired(turn: &LevelTurn) -> Option<MarkedSentence> {
     let seen = &turn.seen;
     let leader = seen.current_leader().filter(|_| has_rare_heartbeats(seen))?;
     let is_behind = |node: &&NodeView| {
-        Outlook::of(seen).absence(node.id, leader.id).is_none()
+        ClusterOutlook::of(seen).absence(node.id, leader.id).is_none()
             && node.log.last_position() != leader.log.last_position()
     };
     let behind: Vec<NodeId> = seen.nodes.iter().filter(is_behind).map(|node| node.id).collect();
@@ -434,7 +465,7 @@ fn unrepaired(turn: &Turn) -> Option<Sentence> {
     }
 
     let waiting = harm::waiting_at(leader.id, &turn.requests).map(|write| format!("{} waits: ", write.words));
-    Some(Sentence::new(format!(
+    Some(MarkedSentence::new(format!(
         "{}{} has not yet noticed what {}, because in this level its heartbeats are {} seconds apart.",
         waiting.unwrap_or_default(),
         leader.id,
@@ -444,24 +475,24 @@ fn unrepaired(turn: &Turn) -> Option<Sentence> {
 }
 
 /// Returns the writes to disks and the messages that are unfinished.
-pub(super) fn pending(promise: Promise, turn: &Turn) -> Vec<Pending> {
+pub(super) fn pending(guarantee: RaftGuarantee, turn: &LevelTurn) -> Vec<PreventableEvent> {
     let seen = &turn.seen;
     let mut pending = Vec::new();
     for node in seen.nodes.iter().filter(|node| node.is_up()) {
-        let cargo = if promise == Promise::OneLeader {
+        let data = if guarantee == RaftGuarantee::OneLeader {
             turn.journal
-                .effects
+                .finder
                 .unsaved_vote(node.id, seen.now)
-                .map(Cargo::Vote)
+                .map(CarriedData::Vote)
         } else {
-            let unsaved: Vec<Named> = Named::all_of(node)
+            let unsaved: Vec<NamedLevelEntry> = NamedLevelEntry::all_of(node)
                 .filter(|own| own.position.index > node.durable)
                 .collect();
-            (!unsaved.is_empty()).then_some(Cargo::Entries(unsaved))
+            (!unsaved.is_empty()).then_some(CarriedData::Entries(unsaved))
         };
-        pending.extend(cargo.map(|cargo| Pending::Saving {
+        pending.extend(data.map(|data| PreventableEvent::Saving {
             server: node.id,
-            cargo,
+            data,
         }));
     }
 
@@ -471,47 +502,47 @@ pub(super) fn pending(promise: Promise, turn: &Turn) -> Vec<Pending> {
         .filter(|own| own.whereabouts == Whereabouts::OnTheWire)
     {
         let (sender, receiver) = (message.envelope.from, message.envelope.to);
-        let Some(own) = Cargo::of(&message.envelope, seen)
-            .filter(|_| Outlook::of(seen).absence(receiver, sender).is_none())
+        let Some(own) = CarriedData::of(&message.envelope, seen)
+            .filter(|_| ClusterOutlook::of(seen).absence(receiver, sender).is_none())
         else {
             continue;
         };
         let alike = pending.iter_mut().find_map(|other| match other {
-            Pending::Travelling { from, to, cargo } if *from == sender && *cargo == own => Some(to),
+            PreventableEvent::Travelling { from, to, data } if *from == sender && *data == own => Some(to),
             _ => None,
         });
         match alike {
             Some(to) if to.contains(&receiver) => {}
             Some(to) => to.push(receiver),
-            None => pending.push(Pending::Travelling {
+            None => pending.push(PreventableEvent::Travelling {
                 from: sender,
                 to: vec![receiver],
-                cargo: own,
+                data: own,
             }),
         }
     }
     pending
 }
 
-fn timing(promise: Promise, turn: &Turn) -> Option<Sentence> {
-    let mut told = Sentence::default();
+fn timing(guarantee: RaftGuarantee, turn: &LevelTurn) -> Option<MarkedSentence> {
+    let mut told = MarkedSentence::default();
     let mut clauses = Vec::new();
     let mut confirmations = Vec::new();
-    for own in pending(promise, turn) {
+    for own in pending(guarantee, turn) {
         match own {
-            Pending::Saving { server, cargo } => {
-                clauses.push(format!("{server} has saved {}", cargo.words("its")));
-                told = told.marking(&[server], cargo.entries());
+            PreventableEvent::Saving { server, data } => {
+                clauses.push(format!("{server} has saved {}", data.words("its")));
+                told = told.marking(&[server], data.entries());
             }
-            Pending::Travelling {
+            PreventableEvent::Travelling {
                 to,
-                cargo: Cargo::Confirmation(entry),
+                data: CarriedData::Confirmation(entry),
                 ..
             } => confirmations.push(format!("{} hears that {entry} has arrived", list(to))),
-            Pending::Travelling { from, to, cargo } => {
-                let what = cargo.words(&format!("{from}'s"));
+            PreventableEvent::Travelling { from, to, data } => {
+                let what = data.words(&format!("{from}'s"));
                 clauses.push(format!("{} {what}", with_verb(&to, "gets", "get")));
-                told = told.marking(&to, cargo.entries());
+                told = told.marking(&to, data.entries());
             }
         }
     }

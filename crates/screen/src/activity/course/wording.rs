@@ -4,25 +4,25 @@ use std::collections::BTreeSet;
 use std::fmt::{self, Display};
 
 use raft_consensus::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
-use raft_simulator::__private::explain::Absence;
+use raft_simulator::__private::explain::UnreachableReason;
 use raft_simulator::playground::NodeView;
 
-use crate::describe::beginner::Vocabulary;
+use crate::describe::beginner::LearnerVocabulary;
 
 /// An entry, with the name that it has in the picture.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Named {
+pub(super) struct NamedLevelEntry {
     pub(super) position: LogPosition,
     /// False for an entry that is like a no-op.
     pub(super) has_effect: bool,
     name: String,
 }
 
-impl Named {
+impl NamedLevelEntry {
     pub(super) fn new(index: LogIndex, entry: &Entry) -> Self {
-        let knows = Vocabulary {
+        let knows = LearnerVocabulary {
             words: BTreeSet::from(["voter".to_owned()]),
-            ..Vocabulary::default()
+            ..LearnerVocabulary::default()
         };
         let shown = knows.entry(&entry.payload);
         let has_effect =
@@ -59,7 +59,7 @@ impl Named {
     }
 }
 
-impl Display for Named {
+impl Display for NamedLevelEntry {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.name.fmt(formatter)
     }
@@ -84,7 +84,7 @@ pub(super) fn with_verb(servers: &[impl Display], one: &str, several: &str) -> S
 }
 
 /// Lists a few entries, and counts many.
-pub(super) fn entries(entries: &[Named]) -> String {
+pub(super) fn entries(entries: &[NamedLevelEntry]) -> String {
     match entries {
         [_, _, _, ..] => match entries.iter().rfind(|entry| entry.has_effect) {
             Some(write) if entries.len() <= 4 => format!("{write} and {} more entries", entries.len() - 1),
@@ -102,14 +102,14 @@ pub(super) fn capital(clause: &str) -> String {
 }
 
 /// Returns a clause for each reason, with all servers that have it.
-pub(super) fn absences(servers: &[(NodeId, Absence)]) -> Vec<String> {
-    let clause = |alike: &[(NodeId, Absence)]| {
+pub(super) fn absences(servers: &[(NodeId, UnreachableReason)]) -> Vec<String> {
+    let clause = |alike: &[(NodeId, UnreachableReason)]| {
         let ids: Vec<NodeId> = alike.iter().map(|(id, _)| *id).collect();
         let are = with_verb(&ids, "is", "are");
         match alike[0].1 {
-            Absence::Down => format!("{are} down"),
-            Absence::Cut => format!("{are} out of reach"),
-            Absence::LaterTerm(term) => format!("{are} in the higher term {term}"),
+            UnreachableReason::Down => format!("{are} down"),
+            UnreachableReason::Cut => format!("{are} out of reach"),
+            UnreachableReason::LaterTerm(term) => format!("{are} in the higher term {term}"),
         }
     };
     servers

@@ -5,22 +5,22 @@
 
 use std::time::Duration;
 
-use raft_play_files::__private::lessons::{Finding, Part, Slide};
+use raft_play_files::__private::slides::{AuthorFinding, LecturePart, LectureSlide};
 
-use super::Lecturing;
-use crate::activity::context::Context;
-use crate::activity::playback::Position;
+use super::LectureActivity;
+use crate::activity::context::ActivityContext;
+use crate::activity::playback::SlidePosition;
 use crate::cluster::session::Playable;
 use crate::state::view::Host;
-use crate::store::files::Files;
-use crate::store::lesson::{LessonFile, Origin};
+use crate::store::files::ScreenFiles;
+use crate::store::lesson::{LessonOrigin, OpenLessonFile};
 
 /// Time between two reads.
 const INTERVAL: Duration = Duration::from_millis(200);
 
 /// The file of a lesson, as it was read last.
 #[derive(Clone, Debug)]
-pub(super) struct Editing {
+pub(super) struct WatchedLessonFile {
     name: String,
     /// The result of the last read.
     seen: Result<String, String>,
@@ -29,10 +29,10 @@ pub(super) struct Editing {
     since_read: Duration,
 }
 
-impl Editing {
+impl WatchedLessonFile {
     /// Returns `None` if the lesson has no file that can change.
-    pub(super) fn of(lesson: &LessonFile, host: Host) -> Option<Self> {
-        let (Origin::Name(name), Host::Terminal) = (&lesson.origin, host) else {
+    pub(super) fn of(lesson: &OpenLessonFile, host: Host) -> Option<Self> {
+        let (LessonOrigin::Name(name), Host::Terminal) = (&lesson.origin, host) else {
             return None;
         };
         Some(Self {
@@ -48,7 +48,7 @@ impl Editing {
     }
 
     /// Returns a new content once it has been read twice. An editor empties the file before it writes it.
-    fn change<W>(&mut self, files: &dyn Files<W>, wall: Duration) -> Option<Result<String, String>> {
+    fn change<W>(&mut self, files: &dyn ScreenFiles<W>, wall: Duration) -> Option<Result<String, String>> {
         self.since_read = self.since_read.saturating_add(wall);
         if self.since_read < INTERVAL {
             return None;
@@ -66,12 +66,12 @@ impl Editing {
     }
 }
 
-impl Lecturing {
+impl LectureActivity {
     /// Shows the slide that the author has changed. After a mistake, the last good version stays.
-    pub(super) fn follow_file<W: Playable>(&mut self, cx: &mut Context<'_, W>, wall: Duration) {
+    pub(super) fn follow_file<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, wall: Duration) {
         // Another cluster would close the dialog in which the user is typing.
-        let editing = self.editing.as_mut().filter(|_| cx.view.overlay.is_none());
-        let Some(text) = editing.and_then(|editing| editing.change(cx.files, wall)) else {
+        let watched_file = self.watched_file.as_mut().filter(|_| cx.view.overlay.is_none());
+        let Some(text) = watched_file.and_then(|watched_file| watched_file.change(cx.files, wall)) else {
             return;
         };
 
@@ -81,15 +81,19 @@ impl Lecturing {
         }
     }
 
-    fn replace_lesson<W: Playable>(&mut self, cx: &mut Context<'_, W>, text: String) -> Result<(), String> {
+    fn replace_lesson<W: Playable>(
+        &mut self,
+        cx: &mut ActivityContext<'_, W>,
+        text: String,
+    ) -> Result<(), String> {
         let Some(lesson) = self.lesson.clone() else {
             return Ok(());
         };
-        let talk = cx.files.talk_of(LessonFile { text, ..lesson })?;
+        let prepared = cx.files.talk_of(OpenLessonFile { text, ..lesson })?;
 
         let mut playback = self.playback.clone();
-        let change = first_change(&playback.scenes, &talk.parts);
-        (playback.source, playback.scenes) = (talk.lecture, talk.parts);
+        let change = first_change(&playback.scenes, &prepared.parts);
+        (playback.source, playback.scenes) = (prepared.lecture, prepared.parts);
         playback.at = within(&playback.scenes, change.unwrap_or(playback.at));
 
         // After a change of a block, its result is the news.
@@ -101,13 +105,15 @@ impl Lecturing {
         };
         playback.restore(cx, to)?;
 
-        (self.playback, self.lesson) = (playback, talk.lesson);
-        self.is_deck = talk.is_deck;
+        (self.playback, self.lesson) = (playback, prepared.lesson);
+        self.is_deck = prepared.is_deck;
         self.chosen = None;
         self.compose();
 
-        let known = std::mem::replace(&mut self.warnings, talk.warnings);
-        let count = |all: &[Finding], like: &Finding| all.iter().filter(|it| it.text == like.text).count();
+        let known = std::mem::replace(&mut self.warnings, prepared.warnings);
+        let count = |all: &[AuthorFinding], like: &AuthorFinding| {
+            all.iter().filter(|it| it.text == like.text).count()
+        };
         if let Some(new) = self
             .warnings
             .iter()
@@ -122,8 +128,8 @@ impl Lecturing {
 }
 
 /// Returns the first slide that differs. It counts as played if only its block or its answer does.
-fn first_change(old: &[Part], new: &[Part]) -> Option<Position> {
-    let texts = |part: &Part, note: usize| {
+fn first_change(old: &[LecturePart], new: &[LecturePart]) -> Option<SlidePosition> {
+    let texts = |part: &LecturePart, note: usize| {
         let slide = part.slides.get(note)?;
         let blocks = slide.blocks.clone().map(|blocks| part.blocks[blocks].to_vec());
         Some((
@@ -133,13 +139,13 @@ fn first_change(old: &[Part], new: &[Part]) -> Option<Position> {
             slide.view.clone(),
         ))
     };
-    let plays = |old: &Slide, new: &Slide| {
-        (&old.beginning, &old.run, &old.note.then) == (&new.beginning, &new.run, &new.note.then)
+    let plays = |old: &LectureSlide, new: &LectureSlide| {
+        (&old.setup, &old.run, &old.note.then) == (&new.setup, &new.run, &new.note.then)
     };
 
     (0..old.len().max(new.len())).find_map(|scene| {
         let at = |note, is_played| {
-            Some(Position {
+            Some(SlidePosition {
                 scene,
                 note,
                 is_played,
@@ -148,7 +154,7 @@ fn first_change(old: &[Part], new: &[Part]) -> Option<Position> {
         let (Some(old), Some(new)) = (old.get(scene), new.get(scene)) else {
             return at(0, false);
         };
-        if (&old.title, &old.beginning) != (&new.title, &new.beginning) {
+        if (&old.title, &old.setup) != (&new.title, &new.setup) {
             return at(0, false);
         }
 
@@ -168,9 +174,9 @@ fn first_change(old: &[Part], new: &[Part]) -> Option<Position> {
 }
 
 /// Returns the nearest position that exists.
-fn within(parts: &[Part], at: Position) -> Position {
+fn within(parts: &[LecturePart], at: SlidePosition) -> SlidePosition {
     let scene = at.scene.min(parts.len() - 1);
     let last = parts[scene].slides.len() - 1;
     let note = if scene < at.scene { last } else { at.note.min(last) };
-    Position { scene, note, ..at }
+    SlidePosition { scene, note, ..at }
 }

@@ -1,18 +1,18 @@
 //! Keeps the slide on the screen in step with the playback.
 
-use raft_play_files::__private::lessons::{Backdrop, Place};
+use raft_play_files::__private::slides::{ClusterVisibility, SlideAddress};
 use raft_play_files::lecture::Lecture;
 
-use super::Lecturing;
-use crate::activity::context::Context;
-use crate::activity::playback::Playback;
+use super::LectureActivity;
+use crate::activity::context::ActivityContext;
+use crate::activity::playback::ScenePlayback;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
-use crate::state::slide::{Chosen, ShownSlide, Slides};
+use crate::state::slide::{ChosenAnswer, LectureSlides, ShownSlide};
 use crate::state::view::Pace;
-use crate::store::open::lecture::Talk;
+use crate::store::open::lecture::PreparedLecture;
 
-impl Lecturing {
+impl LectureActivity {
     pub(crate) const fn shown(&self) -> &ShownSlide {
         &self.shown
     }
@@ -23,8 +23,8 @@ impl Lecturing {
     }
 
     /// Answers the open question, and plays its slide.
-    pub(crate) fn choose<W: Playable>(&mut self, cx: &mut Context<'_, W>, choice: usize) {
-        self.chosen = Some(Chosen {
+    pub(crate) fn choose<W: Playable>(&mut self, cx: &mut ActivityContext<'_, W>, choice: usize) {
+        self.chosen = Some(ChosenAnswer {
             at: self.playback.at,
             choice,
         });
@@ -41,7 +41,7 @@ impl Lecturing {
         self.shown = shown;
     }
 
-    pub(super) fn follow_playback<W: Playable>(&mut self, cx: &Context<'_, W>) {
+    pub(super) fn follow_playback<W: Playable>(&mut self, cx: &ActivityContext<'_, W>) {
         let at = self.playback.at;
         if self.shown.at != at {
             self.compose();
@@ -52,7 +52,7 @@ impl Lecturing {
         let has_acted = !is_playing && (cx.view.pace != Pace::Paused || self.playback.has_moved(cx));
         self.shown.is_touched = has_stopped_time || has_acted;
         if is_playing {
-            self.shown.backdrop = Backdrop::Shown;
+            self.shown.visibility = ClusterVisibility::Shown;
         }
 
         let slides = self.playback.slides(self.is_deck);
@@ -61,20 +61,20 @@ impl Lecturing {
     }
 }
 
-impl Playback<Lecture> {
-    fn slides(&self, is_deck: bool) -> Slides<'_> {
-        Slides {
+impl ScenePlayback<Lecture> {
+    fn slides(&self, is_deck: bool) -> LectureSlides<'_> {
+        LectureSlides {
             title: &self.source.title,
             parts: &self.scenes,
             is_deck,
         }
     }
 
-    fn shown(&self, is_deck: bool, chosen: Option<Chosen>) -> ShownSlide {
+    fn shown(&self, is_deck: bool, chosen: Option<ChosenAnswer>) -> ShownSlide {
         let slides = self.slides(is_deck);
         let label = |position| match self.numbers_of(position) {
             (part, _) if is_deck => part.to_string(),
-            numbers => Place::before(numbers).to_string(),
+            numbers => SlideAddress::before(numbers).to_string(),
         };
         let in_last_part = self.scenes.last().map_or(0, |part| part.slides.len());
 
@@ -89,14 +89,18 @@ impl Playback<Lecture> {
 
 /// Goes through a lecture without an audience. The screen must show the start of its first part.
 pub(crate) fn each_slide<W: Playable>(
-    cx: &mut Context<'_, W>,
-    talk: Talk,
-    mut visit: impl FnMut(&mut Context<'_, W>, ShownSlide, Place),
+    cx: &mut ActivityContext<'_, W>,
+    prepared: PreparedLecture,
+    mut visit: impl FnMut(&mut ActivityContext<'_, W>, ShownSlide, SlideAddress),
 ) {
-    let mut playback = Playback::begin(cx, talk.lecture, talk.parts, (0, 0));
+    let mut playback = ScenePlayback::begin(cx, prepared.lecture, prepared.parts, (0, 0));
     loop {
         let at = playback.at;
-        visit(cx, playback.shown(talk.is_deck, None), playback.place());
+        visit(
+            cx,
+            playback.shown(prepared.is_deck, None),
+            playback.slide_address(),
+        );
 
         playback.turn(cx, Step::Forward);
         if playback.is_playing() {

@@ -1,8 +1,8 @@
 //! A look at a result of the search, and the way back to the user's own run.
 
-use super::{Left, Trail};
-use crate::activity::Activity;
-use crate::activity::lecture::Lecturing;
+use super::{LeftScreen, OpeningHistory};
+use crate::activity::UserActivity;
+use crate::activity::lecture::LectureActivity;
 use crate::app::App;
 use crate::cluster::session::Playable;
 use crate::input::key::{KeyCode, KeyPress};
@@ -10,31 +10,34 @@ use crate::state::action::Action;
 
 /// The stage of a look at a result.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Look {
+pub(super) enum ResultVisit {
     Opening,
     Shown,
 }
 
-/// The part of the [`Trail`] that leads back from a result.
-pub(super) struct WayBack {
-    left: Vec<Left>,
+/// The part of the [`OpeningHistory`] that leads back from a result.
+pub(super) struct ReturnPath {
+    left: Vec<LeftScreen>,
     commands_of_slide: usize,
 }
 
-impl Left {
+impl LeftScreen {
     /// Returns the screen on which the first search began.
     pub(super) fn origin(&self) -> &Self {
-        let earlier = self.way_back.as_ref().and_then(|way_back| way_back.left.last());
+        let earlier = self
+            .return_path
+            .as_ref()
+            .and_then(|return_path| return_path.left.last());
         earlier.map_or(self, Self::origin)
     }
 }
 
-impl Trail {
+impl OpeningHistory {
     /// Makes the screen a result again, after the user has returned to it.
-    pub(super) fn resume_look(&mut self, way_back: WayBack) {
-        self.look = Some(Look::Shown);
-        self.left = way_back.left;
-        self.commands_of_slide = way_back.commands_of_slide;
+    pub(super) fn resume_look(&mut self, return_path: ReturnPath) {
+        self.visit = Some(ResultVisit::Shown);
+        self.left = return_path.left;
+        self.commands_of_slide = return_path.commands_of_slide;
     }
 }
 
@@ -43,33 +46,35 @@ impl<W: Playable> App<W> {
     /// each result that the user has changed.
     pub(in crate::app) fn look_up(&mut self, line: String) {
         let mut was_unchanged = self.only_looks();
-        if let (Activity::Course(learning) | Activity::Quiz(learning) | Activity::Story(learning), mut cx) =
-            self.parts()
+        if let (
+            UserActivity::Course(course) | UserActivity::Quiz(course) | UserActivity::Story(course),
+            mut cx,
+        ) = self.parts()
         {
-            was_unchanged &= learning.only_looks();
-            learning.finish_step(&mut cx);
+            was_unchanged &= course.only_looks();
+            course.finish_step(&mut cx);
         }
 
-        let look = self.trail.look.replace(Look::Opening);
-        let earlier = WayBack {
-            left: std::mem::take(&mut self.trail.left),
-            commands_of_slide: self.trail.commands_of_slide,
+        let visit = self.openings.visit.replace(ResultVisit::Opening);
+        let earlier = ReturnPath {
+            left: std::mem::take(&mut self.openings.left),
+            commands_of_slide: self.openings.commands_of_slide,
         };
         self.carry_out(Action::Words(line));
 
-        let Some(left) = self.trail.left.last_mut() else {
+        let Some(left) = self.openings.left.last_mut() else {
             // Nothing was opened.
-            self.trail.look = look;
-            self.trail.left = earlier.left;
+            self.openings.visit = visit;
+            self.openings.left = earlier.left;
             return;
         };
 
-        self.trail.look = Some(Look::Shown);
+        self.openings.visit = Some(ResultVisit::Shown);
         if was_unchanged {
-            self.trail.left = earlier.left;
+            self.openings.left = earlier.left;
             self.hold_own_lecture();
-        } else if look.is_some() {
-            left.way_back = Some(earlier);
+        } else if visit.is_some() {
+            left.return_path = Some(earlier);
         }
         if !self.view.toast.as_ref().is_some_and(|toast| toast.is_error) {
             self.tell_of_way_back();
@@ -79,12 +84,12 @@ impl<W: Playable> App<W> {
     /// Lets `u` return from a step of the course or a counterexample, as from any other result. Returns false
     /// if the key has its usual effect.
     pub(in crate::app) fn returns_from_step(&mut self, key: KeyPress) -> bool {
-        let (Activity::Course(learning) | Activity::Story(learning)) = &self.activity else {
+        let (UserActivity::Course(course) | UserActivity::Story(course)) = &self.activity else {
             return false;
         };
 
         let is_undo = self.view.overlay.is_none() && key == KeyPress::plain(KeyCode::Char('u'));
-        let returns = is_undo && self.trail.look.is_some() && learning.only_looks();
+        let returns = is_undo && self.openings.visit.is_some() && course.only_looks();
         if returns {
             self.return_to_left();
             self.follow_action();
@@ -93,13 +98,18 @@ impl<W: Playable> App<W> {
     }
 
     fn tell_of_way_back(&mut self) {
-        let goal = if self.trail.left.last().is_some_and(|left| left.is_in_data_folder) {
+        let goal = if self
+            .openings
+            .left
+            .last()
+            .is_some_and(|left| left.is_in_data_folder)
+        {
             "your data folder"
         } else {
             "where you were"
         };
         self.tell_keys(
-            format!("{} returns to {goal}", self.messages.way_to("undo")),
+            format!("{} returns to {goal}", self.toast_state.way_to("undo")),
             "Your browser's Back returns to where you were.",
         );
     }
@@ -107,7 +117,7 @@ impl<W: Playable> App<W> {
     /// Returns how a user who quits in a result reaches the earlier work. The result must be saved first,
     /// because that renames the other saves.
     pub(in crate::app) fn way_to_origin(&self) -> Option<String> {
-        let origin = self.trail.look.and(self.trail.left.last())?.origin();
+        let origin = self.openings.visit.and(self.openings.left.last())?.origin();
         let way = if origin.is_in_data_folder {
             "start again with the same --data-dir".to_owned()
         } else if let Some(lecture) = origin.activity.lecture() {
@@ -115,37 +125,37 @@ impl<W: Playable> App<W> {
         } else if let Some(position) = origin.activity.position() {
             position.command_line()?
         } else {
-            let name = self.keeping.keeper.slots.as_ref()?.find(origin.version?)?;
-            format!("{} --load {name}", self.played().program)
+            let name = self.autosave.saver.slots.as_ref()?.find(origin.version?)?;
+            format!("{} --load {name}", self.machine_vtable().program)
         };
         Some(way)
     }
 
     /// Ends the lecture of an earlier result. A lecture in which the first search began goes on.
     fn hold_own_lecture(&mut self) {
-        let Some(origin) = self.trail.left.last() else {
+        let Some(origin) = self.openings.left.last() else {
             return;
         };
 
-        if matches!(self.activity, Activity::Free(_)) {
+        if matches!(self.activity, UserActivity::Free(_)) {
             self.view.presents = origin.presents;
         }
-        self.hold_lecture(origin.activity.lecture().map(Lecturing::set_aside));
+        self.hold_lecture(origin.activity.lecture().map(LectureActivity::set_aside));
     }
 
     /// True if the user has changed nothing in what a search has opened.
     pub(super) fn only_looks(&self) -> bool {
-        self.trail.look.is_some() && self.session.work_done() == 0
+        self.openings.visit.is_some() && self.session.work_done() == 0
     }
 
     /// True if the user has undone all own commands in a result. At the prompt, a result is a command to type,
     /// so any scene or lecture can be one.
     pub(super) fn has_undone_look(&self) -> bool {
-        let is_typed =
-            self.messages.is_at_prompt && matches!(self.activity, Activity::Free(_) | Activity::Lecture(_));
-        let is_result = self.trail.look.is_some() || is_typed && !self.trail.left.is_empty();
+        let is_typed = self.toast_state.is_at_prompt
+            && matches!(self.activity, UserActivity::Free(_) | UserActivity::Lecture(_));
+        let is_result = self.openings.visit.is_some() || is_typed && !self.openings.left.is_empty();
 
         let (_, shown, _) = self.session.extent();
-        is_result && shown.commands <= self.trail.commands_of_slide
+        is_result && shown.commands <= self.openings.commands_of_slide
     }
 }

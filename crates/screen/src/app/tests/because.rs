@@ -1,7 +1,7 @@
 //! Explanations of things on the screen.
 
 use raft_consensus::types::{LogIndex, Message, NodeId};
-use raft_simulator::playground::{Choice, Snapshot};
+use raft_simulator::playground::{Choice, ClusterView};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 
@@ -38,8 +38,8 @@ fn line(keyboard: &Keyboard, because: &Because) -> String {
 
 /// Runs until a matching message is in flight. Returns the story line that caused it.
 fn sent_by(keyboard: &mut Keyboard, is_it: fn(&Message) -> bool) -> String {
-    let found = |snapshot: &Snapshot| {
-        let mut messages = snapshot.messages.iter();
+    let found = |cluster: &ClusterView| {
+        let mut messages = cluster.messages.iter();
         let found = messages.find(|message| is_it(&message.envelope.message));
         found.map(|message| message.id)
     };
@@ -147,10 +147,10 @@ fn a_second_click_explains() {
     keyboard.app.update(Action::Resize(Size { width, height }));
     let place_of = |keyboard: &Keyboard, wanted: Hit| {
         let area = ratatui::layout::Rect::new(0, 0, width, height);
-        let scene = keyboard.app.scene();
-        let found = area
-            .positions()
-            .find(|place| draw::hit_in(&crate::state::frame::Frame::plain(scene), area, *place) == wanted);
+        let input = keyboard.app.scene();
+        let found = area.positions().find(|place| {
+            draw::hit_in(&crate::state::frame::FrameInput::plain(input), area, *place) == wanted
+        });
         found.map(|place| Place {
             column: place.x,
             row: place.y,
@@ -175,23 +175,23 @@ fn a_second_click_explains() {
 #[test]
 fn where_no_line_tells_a_sentence_does() {
     let keyboard = Keyboard::new(3, 1);
-    let scene = keyboard.app.scene();
+    let input = keyboard.app.scene();
     let because = explain(
         Explainable::Vote(NodeId::new(2)),
-        scene.snapshot,
-        scene.story.names(),
-        scene.story,
+        input.snapshot,
+        input.story.names(),
+        input.story,
     )
     .expect("there is S2");
     assert!(matches!(&because.cause, Cause::Untold(sentence) if sentence.contains("has not voted")));
-    let gossip = crate::state::explanation::thing_of(scene.snapshot, Choice::Gossip(NodeId::new(1)));
+    let gossip = crate::state::explanation::thing_of(input.snapshot, Choice::Gossip(NodeId::new(1)));
     assert_eq!(gossip, Explainable::Node(NodeId::new(1)));
     assert!(
         explain(
             Explainable::Node(NodeId::new(9)),
-            scene.snapshot,
-            scene.story.names(),
-            scene.story
+            input.snapshot,
+            input.story.names(),
+            input.story
         )
         .is_err()
     );

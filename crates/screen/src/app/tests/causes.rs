@@ -6,18 +6,18 @@ use std::time::Duration;
 use raft_consensus::Event;
 use raft_consensus::types::{NodeId, Term, VirtualTime};
 use raft_server::machine::KeyValue;
-use raft_simulator::__private::explain::{Ask, Fact};
-use raft_simulator::__private::story::{EventKind, Outcome, Status};
+use raft_simulator::__private::explain::{RequestContent, StoryEvent};
+use raft_simulator::__private::story::{RequestStatus, RowContent, RowEventKind};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
-    HostKind, Record, Rewind as _, Settings, Snapshot, TimedCommand, TraceEvent, World, WorldOptions,
+    ClusterView, HostKind, Record, Rewind as _, Settings, TimedCommand, TraceEvent, World, WorldOptions,
 };
 
 use super::outcomes::actions::action;
-use crate::cluster::details::{Details as _, drain_told};
+use crate::cluster::details::{ClusterDetails as _, drain_told};
 use crate::cluster::session::Playable as _;
 use crate::cluster::story::Story;
-use crate::describe::why::Explanation;
+use crate::describe::why::RowExplanation;
 use crate::state::action::Action;
 use crate::testing::{Keyboard, fresh};
 
@@ -52,7 +52,7 @@ impl Run {
     }
 
     /// Plays the commands that are chosen by their times, and returns the Story and the last state.
-    fn story(&self, is_given: impl Fn(VirtualTime) -> bool, end: VirtualTime) -> (Story, Snapshot) {
+    fn story(&self, is_given: impl Fn(VirtualTime) -> bool, end: VirtualTime) -> (Story, ClusterView) {
         let mut world = fresh(self.nodes, self.seed);
         for timed in self.commands.iter().filter(|timed| is_given(timed.at)) {
             world.run_into(timed.at, timed.after);
@@ -63,7 +63,7 @@ impl Run {
 
         let mut story = Story::new();
         story.extend_told(drain_told(&mut world));
-        story.account = world.account();
+        story.trace_facts = world.trace_facts();
         (story, world.snapshot())
     }
 
@@ -90,31 +90,31 @@ impl Run {
 enum Trouble {
     Win(NodeId, Term),
     Fall(Option<NodeId>),
-    Lost(Ask),
-    Waits(Ask),
+    Lost(RequestContent),
+    Waits(RequestContent),
 }
 
 /// Returns the trouble of a row after `passed` lines.
 fn trouble_of(story: &Story, place: usize, passed: usize) -> Option<Trouble> {
     let row = &story.rows().all()[place];
-    let outcome = row.after(passed);
-    if let Some(winner) = outcome.winner() {
+    let content = row.after(passed);
+    if let Some(winner) = content.winner() {
         let has_had_leader = story.rows().all()[..place]
             .iter()
             .any(|row| row.latest().winner().is_some());
         return has_had_leader.then_some(Trouble::Win(winner.id, winner.term));
     }
-    if let Outcome::Event(EventKind::Deposed | EventKind::Failure, _) = outcome {
+    if let RowContent::Event(RowEventKind::Deposed | RowEventKind::Failure, _) = content {
         return Some(Trouble::Fall(row.head.node));
     }
 
-    let request = outcome
+    let request = content
         .requests()
         .last()
-        .filter(|own| matches!(own.ask, Ask::Write(_)))?;
+        .filter(|own| matches!(own.content, RequestContent::Write(_)))?;
     match request.status() {
-        Status::Doomed | Status::Lost => Some(Trouble::Lost(request.ask.clone())),
-        Status::Waits => Some(Trouble::Waits(request.ask.clone())),
+        RequestStatus::Doomed | RequestStatus::Lost => Some(Trouble::Lost(request.content.clone())),
+        RequestStatus::Waits => Some(Trouble::Waits(request.content.clone())),
         _ => None,
     }
 }
@@ -122,15 +122,18 @@ fn trouble_of(story: &Story, place: usize, passed: usize) -> Option<Trouble> {
 /// True if a story has the trouble. A server can fall several times, so that counts only after `since`.
 fn has(story: &Story, trouble: &Trouble, since: VirtualTime) -> bool {
     let rows = story.rows().all();
-    let status_of = |ask: &Ask| {
+    let status_of = |content: &RequestContent| {
         let mut requests = rows.iter().rev().flat_map(|row| row.latest().requests());
         requests
-            .find(|own| own.ask == *ask)
-            .map(raft_simulator::__private::story::Request::status)
+            .find(|own| own.content == *content)
+            .map(raft_simulator::__private::story::TrackedRequest::status)
     };
     match trouble {
-        Trouble::Lost(ask) => matches!(status_of(ask), Some(Status::Doomed | Status::Lost)),
-        Trouble::Waits(ask) => status_of(ask) == Some(Status::Waits),
+        Trouble::Lost(content) => matches!(
+            status_of(content),
+            Some(RequestStatus::Doomed | RequestStatus::Lost)
+        ),
+        Trouble::Waits(content) => status_of(content) == Some(RequestStatus::Waits),
         Trouble::Win(..) | Trouble::Fall(_) => (0..rows.len()).any(|place| {
             rows[place].place(story.len()).0.after(SLACK) >= since
                 && trouble_of(story, place, story.len()).as_ref() == Some(trouble)
@@ -138,24 +141,24 @@ fn has(story: &Story, trouble: &Trouble, since: VirtualTime) -> bool {
     }
 }
 
-fn assert_steps_are_real(story: &Story, explanation: &Explanation, trace: &[Record]) {
+fn assert_steps_are_real(story: &Story, explanation: &RowExplanation, trace: &[Record]) {
     let records = explanation.steps.iter().map(|step| {
         let line = &story[step.line];
         let record = &trace[usize::try_from(line.ordinal).unwrap()];
         assert_eq!((record.ordinal, record.at), (line.ordinal, line.at));
 
-        let is_same = match (&story.meaning(step.line).fact, &record.what) {
-            (Fact::Action(told), TraceEvent::Commanded(given)) => told == given,
-            (Fact::Won { term, .. }, TraceEvent::Node { event, .. }) => {
+        let is_same = match (&story.meaning(step.line).event, &record.what) {
+            (StoryEvent::Action(told), TraceEvent::Commanded(given)) => told == given,
+            (StoryEvent::Won { term, .. }, TraceEvent::Node { event, .. }) => {
                 matches!(event, Event::BecameLeader { tally, .. } if tally.term == *term)
             }
-            (Fact::Campaign { .. }, TraceEvent::Node { event, .. }) => {
+            (StoryEvent::Campaign { .. }, TraceEvent::Node { event, .. }) => {
                 matches!(
                     event,
                     Event::ElectionStarted { .. } | Event::PreVoteStarted { .. }
                 )
             }
-            (Fact::Action(_) | Fact::Won { .. } | Fact::Campaign { .. }, _) => false,
+            (StoryEvent::Action(_) | StoryEvent::Won { .. } | StoryEvent::Campaign { .. }, _) => false,
             _ => true,
         };
         assert!(is_same, "{step:?} {record:?}");
@@ -180,7 +183,7 @@ impl Tally {
         for (place, row) in rows.iter().enumerate() {
             assert_steps_are_real(
                 &story,
-                &Explanation::of(&story, place, story.len(), &story.outlook(&last)),
+                &RowExplanation::of(&story, place, story.len(), &story.outlook(&last)),
                 &trace,
             );
 
@@ -205,7 +208,7 @@ impl Tally {
             let now = then
                 .as_ref()
                 .map_or(story.outlook(&last), |(story, state)| story.outlook(state));
-            let explanation = Explanation::of(&story, place, passed, &now);
+            let explanation = RowExplanation::of(&story, place, passed, &now);
             assert_steps_are_real(&story, &explanation, &trace);
 
             let is_short = is_waiting && (at.since(row.head.at) < SLACK || explanation.row != place);
@@ -219,7 +222,7 @@ impl Tally {
         &mut self,
         run: &Run,
         story: &Story,
-        explanation: &Explanation,
+        explanation: &RowExplanation,
         (trouble, at): (Trouble, VirtualTime),
     ) {
         let show = |what: &str| {

@@ -21,8 +21,8 @@ fn act(keyboard: &mut Keyboard, command: Command) {
 }
 
 fn clients(keyboard: &Keyboard) -> ClientsView {
-    let scene = keyboard.app.scene();
-    scene.clients.expect("the tab is shown").clone()
+    let input = keyboard.app.scene();
+    input.clients.expect("the tab is shown").clone()
 }
 
 fn propose(to: Option<NodeId>, command: &str) -> Command {

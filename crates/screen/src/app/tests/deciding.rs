@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, LogPosition, Message, NodeId, Term};
-use raft_simulator::__private::explain::{Checked, Decision};
+use raft_simulator::__private::explain::{ConsistencyResult, ServerDecision};
 use raft_simulator::fuzz::Random;
-use raft_simulator::playground::{NodeView, RoleView, Snapshot};
+use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 
 use super::outcomes::actions;
-use crate::describe::deciding::{Deciding, Mark};
+use crate::describe::decision::{DecisionDisplay, LogMark};
 use crate::describe::prediction::acknowledged;
 use crate::draw::text::width;
 use crate::state::action::Action;
@@ -18,10 +18,10 @@ use crate::testing::Keyboard;
 
 /// A decision on the screen, with the moments before and after it.
 struct Step<'a> {
-    before: &'a Snapshot,
-    after: &'a Snapshot,
+    before: &'a ClusterView,
+    after: &'a ClusterView,
     id: NodeId,
-    deciding: Deciding,
+    decision_display: DecisionDisplay,
 }
 
 impl Step<'_> {
@@ -30,7 +30,11 @@ impl Step<'_> {
     }
 
     fn mark(&self, server: NodeId) -> Option<LogIndex> {
-        let mark = self.deciding.marks.iter().find(|mark| mark.server == server);
+        let mark = self
+            .decision_display
+            .marks
+            .iter()
+            .find(|mark| mark.server == server);
         mark.map(|mark| mark.index)
     }
 
@@ -39,7 +43,7 @@ impl Step<'_> {
     }
 
     fn is_refusal(&self) -> bool {
-        self.deciding
+        self.decision_display
             .comparison
             .as_ref()
             .is_some_and(|own| own.is_refusal)
@@ -54,40 +58,45 @@ impl Step<'_> {
     }
 
     /// Returns the name of the case, or `None` if too little of it can be seen.
-    fn check(&self, decision: &Decision) -> Option<&'static str> {
+    fn check(&self, decision: &ServerDecision) -> Option<&'static str> {
         match decision {
-            Decision::Check(check, checked) => self.check_append(check.leader, checked),
-            Decision::Vote { candidate, .. } => self.check_vote(*candidate),
-            Decision::VoteGiven { candidate, vote } => {
+            ServerDecision::Check(check, result) => self.check_append(check.leader, result),
+            ServerDecision::Vote { candidate, .. } => self.check_vote(*candidate),
+            ServerDecision::VoteGiven { candidate, vote } => {
                 assert!(self.node().vote == Some(*vote) && vote != candidate && self.is_refusal());
                 Some("vote given")
             }
-            Decision::StaleTerm { theirs, .. } => {
-                assert!(*theirs < self.node().term && self.is_refusal() && self.deciding.marks.is_empty());
+            ServerDecision::StaleTerm { theirs, .. } => {
+                assert!(
+                    *theirs < self.node().term && self.is_refusal() && self.decision_display.marks.is_empty()
+                );
                 Some("stale term")
             }
-            Decision::Retry { follower, next, .. } => {
+            ServerDecision::Retry { follower, next, .. } => {
                 let RoleView::Leader { peers, .. } = &self.node().role else {
                     panic!("only a leader retries");
                 };
-                let pointed = self.deciding.pointer.as_ref().unwrap().index;
+                let pointed = self.decision_display.pointer.as_ref().unwrap().index;
                 (*next >= self.node().log.first_index())
                     .then(|| assert_eq!(pointed, peers[follower].next))?;
                 Some("retry")
             }
-            Decision::Count { .. } => self.check_count(),
+            ServerDecision::Count { .. } => self.check_count(),
         }
     }
 
-    fn check_append(&self, leader: NodeId, checked: &Checked) -> Option<&'static str> {
+    fn check_append(&self, leader: NodeId, result: &ConsistencyResult) -> Option<&'static str> {
         let index = self
             .mark(leader)
             .filter(|index| *index >= self.node().log.base().index)?;
         assert_eq!(self.mark(self.id), Some(index));
-        assert_eq!(self.deciding.pointer.as_ref().unwrap().index, index.next());
+        assert_eq!(
+            self.decision_display.pointer.as_ref().unwrap().index,
+            index.next()
+        );
 
         let are_equal = self.term_at_mark(self.id) == self.term_at_mark(leader);
-        if matches!(checked, Checked::Saved(_)) {
+        if matches!(result, ConsistencyResult::Saved(_)) {
             return are_equal.then_some("saved");
         }
         assert_eq!(self.is_refusal(), !are_equal);
@@ -95,7 +104,10 @@ impl Step<'_> {
         let is_it = |message: &&Message| matches!(message, Message::AppendEntries(own) if own.previous.index == index);
         self.arrived_from(leader).iter().find(|message| is_it(message))?;
         let is_unchanged = self.before.node(self.id)?.log.last_position() == self.node().log.last_position();
-        assert_eq!(are_equal && is_unchanged, matches!(checked, Checked::Kept(_)));
+        assert_eq!(
+            are_equal && is_unchanged,
+            matches!(result, ConsistencyResult::Kept(_))
+        );
         Some(if are_equal { "accepted" } else { "refused" })
     }
 
@@ -112,7 +124,7 @@ impl Step<'_> {
     }
 
     fn check_count(&self) -> Option<&'static str> {
-        let (node, index) = (self.node(), self.deciding.pointer.as_ref().unwrap().index);
+        let (node, index) = (self.node(), self.decision_display.pointer.as_ref().unwrap().index);
         let voters = node.log.configuration().all_voters();
         if self.before.node(self.id)?.log.configuration() != node.log.configuration() {
             return None;
@@ -126,12 +138,12 @@ impl Step<'_> {
                 .node(**id)
                 .is_some_and(|own| own.log.term_at(index) == Some(term))
         };
-        let expected: Vec<Mark> = known
+        let expected: Vec<LogMark> = known
             .iter()
             .filter(has_it)
-            .map(|&server| Mark { server, index })
+            .map(|&server| LogMark { server, index })
             .collect();
-        assert_eq!(self.deciding.marks, expected);
+        assert_eq!(self.decision_display.marks, expected);
         assert!(known.len() > node.log.configuration().voters.len() / 2);
 
         assert_eq!(node.commit >= index, term == node.term);
@@ -166,22 +178,22 @@ fn marks_agree_with_the_decisions_of_seeded_runs() {
                 app.tick(Duration::from_millis(100));
             }
 
-            let scene = app.scene();
-            let Some(deciding) = scene.deciding() else {
+            let input = app.scene();
+            let Some(decision_display) = input.decision_display() else {
                 continue;
             };
             let line = app.session.here().unwrap();
             assert!(
-                deciding.sentences.iter().any(|text| width(text) <= 77),
-                "{deciding:?}"
+                decision_display.sentences.iter().any(|text| width(text) <= 77),
+                "{decision_display:?}"
             );
             let step = Step {
                 before: &before,
-                after: scene.snapshot,
-                id: scene.story[line].node.unwrap(),
-                deciding,
+                after: input.snapshot,
+                id: input.story[line].node.unwrap(),
+                decision_display,
             };
-            let decision = scene.story.meaning(line).decision.as_ref().unwrap();
+            let decision = input.story.meaning(line).decision.as_ref().unwrap();
             if let Some(case) = step.check(decision) {
                 *counts.entry(case).or_default() += 1;
             }

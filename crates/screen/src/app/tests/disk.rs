@@ -41,8 +41,8 @@ fn what_a_power_cut_would_take_is_what_it_takes() {
     insta::assert_snapshot!("disk_80x24", super::screen(&mut keyboard, 80, 24));
     insta::assert_snapshot!("disk_200x50", super::screen(&mut keyboard, 200, 50));
     keyboard.press("C");
-    let scene = keyboard.app.scene();
-    let node = scene.snapshot.node(lead).unwrap();
+    let input = keyboard.app.scene();
+    let node = input.snapshot.node(lead).unwrap();
     assert_eq!((node.log.last_index().number(), node.disk.unsynced), (1, 0));
     shows(
         &mut keyboard,

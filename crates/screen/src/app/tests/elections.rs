@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::NodeId;
-use raft_simulator::playground::{RoleView, Snapshot};
+use raft_simulator::playground::{ClusterView, RoleView};
 
 use super::knowledge::{card, cells, does};
 use super::screen;
@@ -76,8 +76,8 @@ fn candidates_list_their_voters_and_voters_name_their_candidate() {
     assert!(lists > 20 && votes > 20, "{lists} {votes}");
 }
 
-fn links_of_election(snapshot: &Snapshot) -> BTreeSet<(NodeId, NodeId)> {
-    let messages = snapshot.messages.iter().filter(|message| is_about_votes(message));
+fn links_of_election(cluster: &ClusterView) -> BTreeSet<(NodeId, NodeId)> {
+    let messages = cluster.messages.iter().filter(|message| is_about_votes(message));
     messages.map(link_of).collect()
 }
 
@@ -85,15 +85,15 @@ fn links_of_election(snapshot: &Snapshot) -> BTreeSet<(NodeId, NodeId)> {
 fn a_link_of_an_election_has_at_most_one_label() {
     let mut shared_links = 0;
     for_each_frame(|keyboard| {
-        let scene = keyboard.app.scene();
-        let groups = scene.groups();
+        let input = keyboard.app.scene();
+        let groups = input.groups();
         let yielding: BTreeSet<_> = groups
             .iter()
-            .flat_map(|group| scene.yielding(&group.servers))
+            .flat_map(|group| input.yielding(&group.servers))
             .collect();
-        for link in links_of_election(scene.snapshot) {
-            let mut messages = scene.messages();
-            messages.retain(|message| link_of(message) == link && !scene.is_dot(message));
+        for link in links_of_election(input.snapshot) {
+            let mut messages = input.messages();
+            messages.retain(|message| link_of(message) == link && !input.is_dot(message));
             shared_links += usize::from(messages.len() > 1);
 
             messages.retain(|message| !yielding.contains(&message.id));

@@ -40,11 +40,11 @@ fn an_opened_save_is_paused_and_has_its_notes_and_its_past() {
         .press("o")
         .type_in("min")
         .press("Enter");
-    let scene = keyboard.app.scene();
-    assert_eq!(scene.snapshot.trace_hash, then);
-    assert_eq!(scene.view.pace, Pace::Paused);
-    assert_eq!(scene.view.notes.steps, ["Look at it", "Run it"].map(Into::into));
-    assert_eq!(scene.view.title.as_deref(), Some("mine"));
+    let input = keyboard.app.scene();
+    assert_eq!(input.snapshot.trace_hash, then);
+    assert_eq!(input.view.pace, Pace::Paused);
+    assert_eq!(input.view.notes.steps, ["Look at it", "Run it"].map(Into::into));
+    assert_eq!(input.view.title.as_deref(), Some("mine"));
     assert_eq!(commands(&keyboard), given);
     keyboard.press("PgDn PgDn");
     assert_eq!(keyboard.app.scene().view.notes.current, 1);

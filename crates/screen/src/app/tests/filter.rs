@@ -16,9 +16,9 @@ fn screen(keyboard: &Keyboard, width: u16, height: u16) -> String {
 }
 
 fn here(keyboard: &Keyboard) -> Option<String> {
-    let scene = keyboard.app.scene();
-    let line = scene.journey.here(scene.story.len())?;
-    Some(scene.story[line].short.clone())
+    let input = keyboard.app.scene();
+    let line = input.journey.here(input.story.len())?;
+    Some(input.story[line].short.clone())
 }
 
 #[test]

@@ -29,7 +29,7 @@ fn each_step_shows_the_cluster_that_a_visit_finds() {
                     .session
                     .go_to_line(keyboard.app.view.explained().unwrap())
             );
-            let shown = keyboard.app.frame().scene;
+            let shown = keyboard.app.frame().pane_input;
             assert_eq!(
                 Fingerprint::of(shown.snapshot),
                 Fingerprint::of(visitor.app.scene().snapshot),
@@ -124,7 +124,7 @@ fn a_command_acts_at_the_present_and_ends_the_explanation() {
         .app
         .update(Action::Words("crash 1".to_owned()));
 
-    let shown = keyboard.app.frame().scene;
+    let shown = keyboard.app.frame().pane_input;
     assert!(shown.view.overlay.is_none() && shown.journey.branches.is_empty());
     assert_eq!(shown.snapshot.now, now);
 }

@@ -30,25 +30,24 @@ fn a_value_under_way() -> Keyboard {
 }
 
 fn has(keyboard: &Keyboard, wanted: impl Fn(&str) -> bool) -> bool {
-    let scene = keyboard.app.scene();
-    let labels =
-        scene.snapshot.messages.iter().map(|message| {
-            crate::describe::message::title(message, raft_simulator::__private::Names::usual())
-        });
+    let input = keyboard.app.scene();
+    let labels = input.snapshot.messages.iter().map(|message| {
+        crate::describe::message::title(message, raft_simulator::__private::ServerNames::usual())
+    });
     labels.into_iter().any(|label| wanted(&label))
 }
 
 fn chosen(keyboard: &Keyboard) -> Option<Choice> {
-    let scene = keyboard.app.scene();
-    match &scene.view.overlay {
-        Some(Overlay::Messages(hand)) => hand.chosen(&hand.rows(scene.snapshot)).map(|(_, choice)| choice),
+    let input = keyboard.app.scene();
+    match &input.view.overlay {
+        Some(Overlay::Messages(hand)) => hand.chosen(&hand.rows(input.snapshot)).map(|(_, choice)| choice),
         _ => None,
     }
 }
 
 fn whereabouts(keyboard: &Keyboard, choice: Choice) -> Option<Whereabouts> {
-    let scene = keyboard.app.scene();
-    crate::state::message_list::message_of(scene.snapshot, choice).map(|message| message.whereabouts)
+    let input = keyboard.app.scene();
+    crate::state::message_list::message_of(input.snapshot, choice).map(|message| message.whereabouts)
 }
 
 #[test]

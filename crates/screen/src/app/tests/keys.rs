@@ -120,10 +120,10 @@ fn assert_random_keys_do_no_harm(count: usize) {
         if place % 7 == 0 {
             keyboard.app.tick(Duration::from_millis(33));
         }
-        let scene = keyboard.app.scene();
-        longest = longest.max(scene.story.len());
-        assert!(scene.view.selected(scene.snapshot).is_some());
-        let _ = keymap::bar(&scene, 80);
+        let input = keyboard.app.scene();
+        longest = longest.max(input.story.len());
+        assert!(input.view.selected(input.snapshot).is_some());
+        let _ = keymap::bar(&input, 80);
         let _ = keyboard.app.rests_for();
         if place % 50 == 0 {
             // Try all sizes, including the smallest.
@@ -184,11 +184,11 @@ fn a_link_waits_for_the_second_digit_of_its_other_end() {
         .press("2 x 1 Enter x 2 p :")
         .type_in("cut 4-5")
         .press("Enter");
-    let snapshot = keyboard.app.scene().snapshot;
-    let cut = snapshot.cut.iter().map(|(from, to)| (from.number(), to.number()));
+    let cluster = keyboard.app.scene().snapshot;
+    let cut = cluster.cut.iter().map(|(from, to)| (from.number(), to.number()));
     let cut: Vec<_> = cut.filter(|(from, to)| from < to).collect();
     assert_eq!(cut, [(1, 3), (2, 3), (3, 12), (4, 5)]);
-    assert!(snapshot.partition.len() < 2);
+    assert!(cluster.partition.len() < 2);
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, NodeId};
-use raft_simulator::playground::{NodeView, Snapshot};
+use raft_simulator::playground::{ClusterView, NodeView};
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::buffer::Buffer;
@@ -178,9 +178,9 @@ fn a_new_server_does_not_know_that_it_was_added() {
 }
 
 /// Counts the voters of a leader that have its entry on disk: first the old ones, then the new ones.
-fn copies(leader: &NodeView, index: LogIndex, snapshot: &Snapshot) -> Vec<usize> {
+fn copies(leader: &NodeView, index: LogIndex, cluster: &ClusterView) -> Vec<usize> {
     let has_it = |id: &&NodeId| {
-        let node = snapshot.node(**id).unwrap();
+        let node = cluster.node(**id).unwrap();
         node.durable >= index && node.log.term_at(index) == leader.log.term_at(index)
     };
     let configuration = leader.log.configuration();
@@ -222,17 +222,17 @@ fn the_remark_and_the_row_below_the_logs_have_one_count_of_voters() {
             for selected in ["node 5", "node 4"] {
                 does(&mut keyboard, &[selected]);
                 let screen = screen(&mut keyboard, 200, 50);
-                let snapshot = keyboard.app.scene().snapshot;
-                let leader = snapshot.node(NodeId::new(5)).unwrap();
+                let cluster = keyboard.app.scene().snapshot;
+                let leader = cluster.node(NodeId::new(5)).unwrap();
                 let last = leader.log.last_index();
-                let node = snapshot
-                    .node(keyboard.app.view.selected(snapshot).unwrap())
+                let node = cluster
+                    .node(keyboard.app.view.selected(cluster).unwrap())
                     .unwrap();
                 if leader.commit.next() != last || node.log.last_index() != last {
                     continue;
                 }
 
-                let expected = copies(leader, last, snapshot);
+                let expected = copies(leader, last, cluster);
                 let labels: &[&str] = if expected.len() == 2 {
                     &["│ old: ", "│ new: "]
                 } else {
@@ -264,8 +264,10 @@ fn a_joint_configuration_is_committed_by_old_and_new_voters() {
     let mut keyboard = after(&["voters 1,2,5 force"]);
     let commits = (0..60).find_map(|_| {
         keyboard.app.update(Action::NextLine);
-        let deciding = keyboard.wait(1_000).app.scene().deciding()?;
-        deciding.sentences[0].contains("commits").then_some(deciding)
+        let decision_display = keyboard.wait(1_000).app.scene().decision_display()?;
+        decision_display.sentences[0]
+            .contains("commits")
+            .then_some(decision_display)
     });
     let pointer = commits.unwrap().pointer.unwrap().text;
     assert!(

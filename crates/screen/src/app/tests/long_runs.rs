@@ -1,6 +1,6 @@
 //! A long Story drops routine events, and keeps its actions and outcomes.
 
-use raft_simulator::__private::story::{LINES_MAX, Outcome, Row};
+use raft_simulator::__private::story::{LINES_MAX, RowContent, StoryRow};
 
 use super::reasons::typed;
 use super::screen;
@@ -15,7 +15,7 @@ fn rows(keyboard: &Keyboard) -> Vec<String> {
         .rows()
         .all()
         .iter()
-        .map(Row::text)
+        .map(StoryRow::text)
         .collect()
 }
 
@@ -29,7 +29,7 @@ fn type_lines(keyboard: &mut Keyboard, lines: &[&str]) {
 fn the_beginning_of_a_long_run_is_still_explained() {
     let mut keyboard = typed("crash 5; wait 1s; workload 50; wait 110s");
     let story = keyboard.app.scene().story;
-    assert!(story.len() <= LINES_MAX && story.chronicle().told() > 30_000);
+    assert!(story.len() <= LINES_MAX && story.history().told() > 30_000);
 
     let all = rows(&keyboard);
     assert_eq!(all[..3], ["S5 wins term 1", "You crash S5", "S4 wins term 2"]);
@@ -47,7 +47,7 @@ fn the_beginning_of_a_long_run_is_still_explained() {
 #[test]
 fn a_branch_can_begin_in_the_shortened_part() {
     let mut keyboard = typed("isolate 5; write 5 x=1; partition 1,2|3,4|5; timeout 30..60; wait 100s");
-    assert!(keyboard.app.scene().story.chronicle().summary().is_some());
+    assert!(keyboard.app.scene().story.history().summary().is_some());
     let main = rows(&keyboard);
 
     type_lines(
@@ -84,7 +84,7 @@ fn rows_that_do_not_fit_are_counted() {
             .rows()
             .all()
             .iter()
-            .any(|row| matches!(row.latest(), Outcome::Omitted(100..)))
+            .any(|row| matches!(row.latest(), RowContent::Omitted(100..)))
     );
     assert!(rows(&keyboard).iter().any(|row| row == "You crash S1"));
 

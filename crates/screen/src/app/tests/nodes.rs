@@ -9,9 +9,9 @@ fn a_crashed_leader_stays_selected_and_is_brought_back() {
     let mut keyboard = Keyboard::with_leader(5, 1);
     let first = leader(&keyboard);
     keyboard.press("c");
-    let scene = keyboard.app.scene();
-    assert_eq!(scene.snapshot.node(first).unwrap().condition, Condition::Down);
-    assert_eq!(scene.view.selected(scene.snapshot), Some(first));
+    let input = keyboard.app.scene();
+    assert_eq!(input.snapshot.node(first).unwrap().condition, Condition::Down);
+    assert_eq!(input.view.selected(input.snapshot), Some(first));
     keyboard.press("r f");
     let condition = |keyboard: &Keyboard| keyboard.app.scene().snapshot.node(first).unwrap().condition;
     assert_eq!(condition(&keyboard), Condition::Frozen);
@@ -37,8 +37,8 @@ fn a_stopped_server_answers_nobody() {
     for key in ["c", "C"] {
         let mut keyboard = Keyboard::with_leader(5, 1);
         keyboard.press("n").press(key);
-        let scene = keyboard.app.scene();
-        let lines: Vec<&str> = scene.story.iter().map(|line| line.long.as_str()).collect();
+        let input = keyboard.app.scene();
+        let lines: Vec<&str> = input.story.iter().map(|line| line.long.as_str()).collect();
         assert!(
             lines.iter().any(|line| line.contains("client gets no answer")),
             "{lines:?}"
@@ -65,12 +65,12 @@ fn numbers_on_one_screen_agree() {
     for _ in 0..100 {
         let screen = super::screen(&mut keyboard, 200, 50);
         // The inspector's answer can be wrapped, so it is read before that.
-        let scene = keyboard.app.scene();
+        let input = keyboard.app.scene();
         let label = screen
             .lines()
             .filter(|line| line.contains("x=1 has "))
             .map(str::to_owned);
-        let answers = crate::draw::inspector::node::answers(scene.snapshot.leaders()[0], &scene, "");
+        let answers = crate::draw::inspector::node::answers(input.snapshot.leaders()[0], &input, "");
         let texts: Vec<String> = label
             .chain(answers.into_iter().map(|(_, answer)| answer))
             .collect();

@@ -155,6 +155,6 @@ fn first_steps_end_when_a_rule_is_broken() {
 impl<W: Playable> App<W> {
     /// Replaces the notes, as if a save with these steps was opened.
     fn show_steps(&mut self, steps: Vec<Note>) {
-        (self.activity, self.view.notes) = (Activity::default(), with_steps(steps));
+        (self.activity, self.view.notes) = (UserActivity::default(), with_steps(steps));
     }
 }

@@ -7,15 +7,15 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use raft_consensus::types::{LogPosition, NodeId, ProposalId};
-use raft_simulator::__private::explain::{Answer, Ask, Lifeline, Standing};
-use raft_simulator::__private::story::{Chronicle, Outcome, Request, Status, text_of};
+use raft_simulator::__private::explain::{LifelineRole, LifelineState, RequestAnswer, RequestContent};
+use raft_simulator::__private::story::{RequestStatus, RowContent, StoryHistory, TrackedRequest, text_of};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
-    BarEnd, Command, Condition, NodeView, Rewind as _, RoleView, Snapshot, TimedCommand,
+    BarEnd, ClusterView, Command, Condition, NodeView, Rewind as _, RoleView, TimedCommand,
 };
 
 use crate::cluster::session::Playable as _;
-use crate::describe::signs::{Sign, Signs};
+use crate::describe::signs::{RowSigns, ServerSign};
 use crate::state::action::Action;
 use crate::testing::{Keyboard, Played, fresh};
 
@@ -41,37 +41,37 @@ fn random_commands(nodes: u64, seed: u64) -> Vec<TimedCommand> {
 #[derive(Clone, Debug, PartialEq)]
 struct Seen {
     text: String,
-    signs: BTreeMap<NodeId, Sign>,
-    lifelines: Vec<Lifeline>,
+    signs: BTreeMap<NodeId, ServerSign>,
+    lifelines: Vec<LifelineState>,
 }
 
-fn seen(chronicle: &Chronicle, passed: usize) -> Vec<Seen> {
+fn seen(history: &StoryHistory, passed: usize) -> Vec<Seen> {
     let seen = |row: usize| Seen {
-        text: text_of(&chronicle.rows().all()[row].sentences(passed)[0]),
-        signs: Signs::of(chronicle, row, passed).of_server,
-        lifelines: chronicle.lifelines(row, passed).to_vec(),
+        text: text_of(&history.rows().all()[row].sentences(passed)[0]),
+        signs: RowSigns::of(history, row, passed).of_server,
+        lifelines: history.lifelines(row, passed).to_vec(),
     };
-    (0..chronicle.begun(passed)).map(seen).collect()
+    (0..history.begun(passed)).map(seen).collect()
 }
 
-fn is_committed(entry: LogPosition, snapshot: &Snapshot) -> bool {
-    snapshot.committed.term_at(entry.index) == Some(entry.term)
+fn is_committed(entry: LogPosition, cluster: &ClusterView) -> bool {
+    cluster.committed.term_at(entry.index) == Some(entry.term)
 }
 
-fn has_copy(node: &NodeView, entry: LogPosition, snapshot: &Snapshot) -> bool {
+fn has_copy(node: &NodeView, entry: LogPosition, cluster: &ClusterView) -> bool {
     if entry.index < node.log.base().index {
-        return is_committed(entry, snapshot);
+        return is_committed(entry, cluster);
     }
     node.log.term_at(entry.index) == Some(entry.term)
 }
 
 /// Returns each running server, and its members if it leads. A change of these closes the rows.
-fn offices(snapshot: &Snapshot) -> Vec<(NodeId, Option<String>)> {
+fn offices(cluster: &ClusterView) -> Vec<(NodeId, Option<String>)> {
     let office = |node: &NodeView| {
         let leads = matches!(node.role, RoleView::Leader { .. });
         (node.id, leads.then(|| node.log.configuration().to_string()))
     };
-    snapshot
+    cluster
         .nodes
         .iter()
         .filter(|node| node.condition != Condition::Down)
@@ -82,9 +82,9 @@ fn offices(snapshot: &Snapshot) -> Vec<(NodeId, Option<String>)> {
 /// Reads the Story after each event of a run.
 struct Reader {
     world: Played,
-    chronicle: Chronicle,
+    history: StoryHistory,
     /// The rows after the last event.
-    rows: Vec<Outcome>,
+    rows: Vec<RowContent>,
     /// The first rows, which must never change.
     closed: Vec<Seen>,
     offices: Vec<(NodeId, Option<String>)>,
@@ -99,11 +99,11 @@ impl Reader {
             return;
         }
         for line in told {
-            self.chronicle.push(line);
+            self.history.push(line);
         }
 
-        let snapshot = self.world.snapshot();
-        let rows = self.chronicle.rows().all();
+        let cluster = self.world.snapshot();
+        let rows = self.history.rows().all();
         let is_new = |row: &usize| self.rows.get(*row) != Some(rows[*row].latest());
         let changed: Vec<usize> = (0..rows.len()).filter(is_new).collect();
         for &row in &changed {
@@ -112,13 +112,13 @@ impl Reader {
                 "a closed row has changed: {}",
                 rows[row].text()
             );
-            self.check_row(row, &snapshot);
+            self.check_row(row, &cluster);
         }
 
-        let offices = offices(&snapshot);
+        let offices = offices(&cluster);
         if is_fault || offices != self.offices {
             // The last row can be the one that tells the change.
-            let mut seen = seen(&self.chronicle, self.chronicle.lines().len());
+            let mut seen = seen(&self.history, self.history.lines().len());
             assert_eq!(seen[..self.closed.len()], self.closed);
             let is_continued =
                 changed.contains(&self.rows.len().wrapping_sub(1)) || rows.len() == self.rows.len();
@@ -127,75 +127,77 @@ impl Reader {
         }
         self.offices = offices;
 
-        self.rows.resize(rows.len(), Outcome::Results(Vec::new()));
+        self.rows.resize(rows.len(), RowContent::Results(Vec::new()));
         for row in changed {
             self.rows[row] = rows[row].latest().clone();
         }
-        self.check_nothing_is_untold(&snapshot);
+        self.check_nothing_is_untold(&cluster);
     }
 
     /// Checks a row that is new or has changed.
-    fn check_row(&self, row: usize, snapshot: &Snapshot) {
-        let passed = self.chronicle.lines().len();
-        let outcome = self.chronicle.rows().all()[row].latest();
-        let entry = outcome
+    fn check_row(&self, row: usize, cluster: &ClusterView) {
+        let passed = self.history.lines().len();
+        let content = self.history.rows().all()[row].latest();
+        let entry = content
             .requests()
             .last()
             .and_then(|request| request.entry.as_ref());
 
-        let lifelines = self.chronicle.lifelines(row, passed);
-        for (id, sign) in Signs::of(&self.chronicle, row, passed).of_server {
-            if sign == Sign::User {
+        let lifelines = self.history.lifelines(row, passed);
+        for (id, sign) in RowSigns::of(&self.history, row, passed).of_server {
+            if sign == ServerSign::User {
                 continue;
             }
-            let node = snapshot.node(id).unwrap();
+            let node = cluster.node(id).unwrap();
             let has_line = lifelines
                 .iter()
-                .any(|own| own.id == id && own.standing != Standing::Down);
-            assert_eq!(has_line, sign != Sign::Stop, "{id} {outcome:?}");
+                .any(|own| own.id == id && own.role != LifelineRole::Down);
+            assert_eq!(has_line, sign != ServerSign::Stop, "{id} {content:?}");
 
-            let is_true = match (sign, outcome.winner()) {
-                (Sign::Stop, _) => node.condition == Condition::Down,
+            let is_true = match (sign, content.winner()) {
+                (ServerSign::Stop, _) => node.condition == Condition::Down,
                 // The server has failed in this very step, which a later row tells.
                 _ if node.failure.is_some() => true,
-                (Sign::Win, Some(won)) => {
+                (ServerSign::Win, Some(won)) => {
                     node.term == won.term && matches!(node.role, RoleView::Leader { .. })
                 }
-                (Sign::Vote, Some(won)) => node.term > won.term || node.vote == Some(won.id),
-                (Sign::Commit, _) => node.commit >= entry.unwrap().position.index,
-                (Sign::Copy | Sign::OpenCopy, _) => has_copy(node, entry.unwrap().position, snapshot),
-                (Sign::Snapshot, _) => node.snapshot.is_some(),
+                (ServerSign::Vote, Some(won)) => node.term > won.term || node.vote == Some(won.id),
+                (ServerSign::Commit, _) => node.commit >= entry.unwrap().position.index,
+                (ServerSign::Copy | ServerSign::OpenCopy, _) => {
+                    has_copy(node, entry.unwrap().position, cluster)
+                }
+                (ServerSign::Snapshot, _) => node.snapshot.is_some(),
                 _ => node.condition != Condition::Down,
             };
-            assert!(is_true, "{id} {sign:?} {outcome:?}");
+            assert!(is_true, "{id} {sign:?} {content:?}");
         }
 
-        if let Outcome::Repair(repair) = outcome
+        if let RowContent::Repair(repair) = content
             && repair.is_done
         {
-            let follower = snapshot.node(repair.follower).unwrap();
+            let follower = cluster.node(repair.follower).unwrap();
             assert!(
-                snapshot
+                cluster
                     .leaders()
                     .iter()
                     .all(|leader| leader.id != follower.id && leader.term <= follower.term),
                 "{repair:?}"
             );
         }
-        for request in outcome.requests() {
-            self.check_request(request, snapshot);
+        for request in content.requests() {
+            self.check_request(request, cluster);
         }
     }
 
-    fn check_request(&self, request: &Request, snapshot: &Snapshot) {
-        if let (Ask::Write(name), Some(answer)) = (&request.ask, &request.answer) {
+    fn check_request(&self, request: &TrackedRequest, cluster: &ClusterView) {
+        if let (RequestContent::Write(name), Some(answer)) = (&request.content, &request.answer) {
             let bars = self.world.requests(usize::MAX);
             let bar = bars.iter().find(|bar| bar.words == *name).unwrap();
             let is_same = matches!(
                 (answer, &bar.end),
-                (Answer::Done(_), BarEnd::Answered { .. })
-                    | (Answer::Refused, BarEnd::Refused(_))
-                    | (Answer::Unknown, BarEnd::Unknown(_))
+                (RequestAnswer::Done(_), BarEnd::Answered { .. })
+                    | (RequestAnswer::Refused, BarEnd::Refused(_))
+                    | (RequestAnswer::Unknown, BarEnd::Unknown(_))
             );
             assert!(is_same, "{request:?} {bar:?}");
             assert!(
@@ -207,17 +209,17 @@ impl Reader {
         // While a server writes, its log in memory differs from that on its disk.
         let Some(entry) = &request.entry else { return };
         let LogPosition { index, term } = entry.position;
-        let owner = snapshot
+        let owner = cluster
             .nodes
             .iter()
             .find(|node| node.log.term_at(index) == Some(term));
-        let below_logs = owner.map(|owner| snapshot.holders(owner, index));
-        for node in snapshot
+        let below_logs = owner.map(|owner| cluster.holders(owner, index));
+        for node in cluster
             .nodes
             .iter()
             .filter(|node| node.is_up() && node.writes.is_empty())
         {
-            let has_copy = has_copy(node, entry.position, snapshot);
+            let has_copy = has_copy(node, entry.position, cluster);
             assert!(
                 below_logs
                     .as_ref()
@@ -235,11 +237,11 @@ impl Reader {
     }
 
     /// Checks that the last lifelines, and the last word about each leader and each write, hold now.
-    fn check_nothing_is_untold(&mut self, snapshot: &Snapshot) {
-        let last = &self.chronicle.rows().all().last().unwrap().lifelines;
-        let drawn = last.iter().filter(|own| own.standing != Standing::Down);
+    fn check_nothing_is_untold(&mut self, cluster: &ClusterView) {
+        let last = &self.history.rows().all().last().unwrap().lifelines;
+        let drawn = last.iter().filter(|own| own.role != LifelineRole::Down);
         let drawn: Vec<_> = drawn
-            .map(|own| (own.id, own.standing == Standing::Leader))
+            .map(|own| (own.id, own.role == LifelineRole::Leader))
             .collect();
         let real: Vec<_> = self
             .offices
@@ -248,8 +250,8 @@ impl Reader {
             .collect();
         assert_eq!(drawn, real);
 
-        for leader in snapshot.leaders() {
-            let wins = self.rows.iter().filter_map(Outcome::winner);
+        for leader in cluster.leaders() {
+            let wins = self.rows.iter().filter_map(RowContent::winner);
             assert_eq!(
                 wins.filter(|won| (won.id, won.term) == (leader.id, leader.term))
                     .count(),
@@ -257,10 +259,12 @@ impl Reader {
             );
         }
 
-        let requests = self.rows.iter().flat_map(Outcome::requests);
+        let requests = self.rows.iter().flat_map(RowContent::requests);
         let latest: BTreeMap<_, _> = requests.map(|request| (request.id, request)).collect();
 
-        let is_waiting = |own: &&&Request| matches!(own.ask, Ask::Read(..)) && own.status() == Status::Waits;
+        let is_waiting = |own: &&&TrackedRequest| {
+            matches!(own.content, RequestContent::Read(..)) && own.status() == RequestStatus::Waits
+        };
         let bars = self.world.requests(usize::MAX);
         let waiting = bars
             .iter()
@@ -271,17 +275,17 @@ impl Reader {
             let Some(entry) = &request.entry else { continue };
             let status = request.status();
             assert_eq!(
-                status == Status::Committed,
-                is_committed(entry.position, snapshot),
+                status == RequestStatus::Committed,
+                is_committed(entry.position, cluster),
                 "{request:?}"
             );
 
-            if matches!(status, Status::Doomed | Status::Lost) {
+            if matches!(status, RequestStatus::Doomed | RequestStatus::Lost) {
                 self.lost.insert(id);
             } else {
                 assert!(!self.lost.contains(&id), "a loss is final: {request:?}");
-                let is_decided = snapshot.committed.term_at(entry.position.index).is_some();
-                assert_eq!(is_decided, status == Status::Committed, "{request:?}");
+                let is_decided = cluster.committed.term_at(entry.position.index).is_some();
+                assert_eq!(is_decided, status == RequestStatus::Committed, "{request:?}");
             }
         }
     }
@@ -296,7 +300,7 @@ fn assert_runs_are_told_truly(seeds: impl Iterator<Item = u64>) {
         let mut reader = Reader {
             offices: offices(&world.snapshot()),
             world,
-            chronicle: Chronicle::default(),
+            history: StoryHistory::default(),
             rows: Vec::new(),
             closed: Vec::new(),
             lost: BTreeSet::new(),
@@ -308,8 +312,8 @@ fn assert_runs_are_told_truly(seeds: impl Iterator<Item = u64>) {
                 reader.read(false);
             }
             reader.world.run_into(at, after);
-            let passed = reader.chronicle.lines().len();
-            past.push((passed, seen(&reader.chronicle, passed)));
+            let passed = reader.history.lines().len();
+            past.push((passed, seen(&reader.history, passed)));
 
             let is_request = matches!(
                 command,
@@ -326,17 +330,21 @@ fn assert_runs_are_told_truly(seeds: impl Iterator<Item = u64>) {
         }
 
         for (passed, shown) in past {
-            assert_eq!(seen(&reader.chronicle, passed), shown, "the past keeps its rows");
+            assert_eq!(seen(&reader.history, passed), shown, "the past keeps its rows");
         }
         all.extend(reader.rows);
     }
 
     assert!(
         all.iter()
-            .any(|row| matches!(row, Outcome::Repair(own) if own.has_snapshot))
+            .any(|row| matches!(row, RowContent::Repair(own) if own.has_snapshot))
     );
-    for status in [Status::Committed, Status::Doomed, Status::Lost] {
-        let is_late = |row: &Outcome| matches!(row, Outcome::Results(own) if own[0].status() == status);
+    for status in [
+        RequestStatus::Committed,
+        RequestStatus::Doomed,
+        RequestStatus::Lost,
+    ] {
+        let is_late = |row: &RowContent| matches!(row, RowContent::Results(own) if own[0].status() == status);
         assert!(all.iter().any(is_late), "{status:?} must occur");
     }
 }

@@ -23,19 +23,19 @@ fn typed_into(mut keyboard: Keyboard, lines: &str) -> Keyboard {
 
 /// Returns the toast, the headline, the inspector's answers, the rows, and the chain of the latest one.
 fn all_texts(mut keyboard: Keyboard) -> String {
-    let scene = keyboard.app.scene();
-    let mut texts = vec![keyboard.toast().to_owned(), text_of(&scene.situation())];
-    for node in &scene.snapshot.nodes {
-        let answers = answers(node, &scene, "").into_iter();
+    let input = keyboard.app.scene();
+    let mut texts = vec![keyboard.toast().to_owned(), text_of(&input.situation())];
+    for node in &input.snapshot.nodes {
+        let answers = answers(node, &input, "").into_iter();
         texts.extend(answers.map(|(question, answer)| format!("{question} {answer}")));
     }
     texts.extend(
-        scene
+        input
             .story
             .rows()
             .all()
             .iter()
-            .map(raft_simulator::__private::story::Row::text),
+            .map(raft_simulator::__private::story::StoryRow::text),
     );
 
     keyboard.press("Enter");

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use raft_play_files::__private::lessons::INCLUDED;
-use raft_play_files::__private::search::{Place, glossary, material};
+use raft_play_files::__private::search::{SearchTarget, glossary, material};
+use raft_play_files::__private::slides::INCLUDED;
 use raft_play_files::course::Course;
 use raft_simulator::check::Property;
 
@@ -12,7 +12,7 @@ use crate::input::palette;
 use crate::state::action::{self, Action};
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
-use crate::state::search::{Link, SearchResult};
+use crate::state::search::{ResultLink, SearchResult};
 use crate::state::servers::Servers;
 use crate::store::lesson::read_shared;
 use crate::testing::Keyboard;
@@ -88,8 +88,8 @@ fn each_passage_is_at_its_place() {
 
     for article in material() {
         for passage in &article.passages {
-            match &passage.place {
-                Some(Place::Slide(name, (part, slide))) => {
+            match &passage.target {
+                Some(SearchTarget::Slide(name, (part, slide))) => {
                     let part = &lectures[name].parts[part - 1];
                     let note = &part.slides[slide - 1].note;
                     let answer = part.slides[slide - 1].answer.as_deref().unwrap_or_default();
@@ -104,8 +104,8 @@ fn each_passage_is_at_its_place() {
                         slides += 1;
                     }
                 }
-                Some(Place::Course(step)) => assert_eq!(course.find(step).err(), None),
-                Some(Place::Scene(_) | Place::Without(_)) | None => {}
+                Some(SearchTarget::Course(step)) => assert_eq!(course.find(step).err(), None),
+                Some(SearchTarget::Scene(_) | SearchTarget::Without(_)) | None => {}
             }
         }
     }
@@ -150,8 +150,8 @@ fn undo_returns_from_a_series_of_results() {
         assert_ne!(keyboard.app.scene().snapshot.trace_hash, hash);
     }
 
-    let scene = keyboard.press("u").app.scene();
-    assert_eq!((scene.snapshot.trace_hash, scene.view.presents), (hash, false));
+    let input = keyboard.press("u").app.scene();
+    assert_eq!((input.snapshot.trace_hash, input.view.presents), (hash, false));
 }
 
 #[test]
@@ -173,7 +173,7 @@ fn undo_returns_from_a_result_after_the_commands_given_there() {
 #[test]
 fn a_changed_result_keeps_the_way_to_the_data_folder() {
     let mut keyboard = Keyboard::with_leader(3, 1);
-    keyboard.app.trail.is_in_data_folder = true;
+    keyboard.app.openings.is_in_data_folder = true;
 
     for (question, keys) in [
         ("Minority leader", "Enter n"),
@@ -192,7 +192,7 @@ fn a_changed_result_keeps_the_way_to_the_data_folder() {
             .unwrap()
             .contains("start again with the same --data-dir")
     );
-    assert!(keyboard.press("u u u").app.trail.is_in_data_folder);
+    assert!(keyboard.press("u u u").app.openings.is_in_data_folder);
 }
 
 #[test]
@@ -256,7 +256,7 @@ fn the_course_has_the_search_with_its_own_keys() {
         assert!(
             found
                 .iter()
-                .all(|result| !matches!(result.link, Some(Link::Types(_))))
+                .all(|result| !matches!(result.link, Some(ResultLink::Types(_))))
         );
 
         keyboard.press("Esc").type_in("/what is a quorum").press("Enter");
@@ -366,7 +366,7 @@ fn real_servers_get_answers_that_open_nothing() {
     assert!(
         !found
             .iter()
-            .any(|result| matches!(result.link, Some(Link::Opens(_))))
+            .any(|result| matches!(result.link, Some(ResultLink::Opens(_))))
     );
 }
 

@@ -67,8 +67,8 @@ fn a_command_is_told_as_it_was_typed() {
 fn the_comma_reaches_each_event_of_a_row() {
     let mut keyboard = after(&["x=1"]);
     for _ in 0..12 {
-        let scene = keyboard.press(",").app.scene();
-        let line = scene.story[scene.journey.here(scene.story.len()).unwrap()].clone();
+        let input = keyboard.press(",").app.scene();
+        let line = input.story[input.journey.here(input.story.len()).unwrap()].clone();
         let rows = rows(&mut keyboard);
         let here = rows.iter().find(|row| row.starts_with('▸')).unwrap();
         assert!(

@@ -21,8 +21,8 @@ fn story(keyboard: &Keyboard) -> Vec<StoryLine> {
 }
 
 fn here(keyboard: &Keyboard) -> Option<usize> {
-    let scene = keyboard.app.scene();
-    scene.journey.here(scene.story.len())
+    let input = keyboard.app.scene();
+    input.journey.here(input.story.len())
 }
 
 fn say(keyboard: &mut Keyboard, words: &str) {
@@ -387,12 +387,12 @@ fn a_comparison_can_be_stopped_and_leaves_all_as_it_was() {
     say(&mut keyboard, "speed 100");
     keyboard.press("Space").wait(330).press("Space");
     let state = |keyboard: &Keyboard| {
-        let scene = keyboard.app.scene();
+        let input = keyboard.app.scene();
         (
-            scene.snapshot.trace_hash,
-            scene.snapshot.now,
-            scene.story.to_vec(),
-            scene.journey.branch,
+            input.snapshot.trace_hash,
+            input.snapshot.now,
+            input.story.to_vec(),
+            input.journey.branch,
         )
     };
     let before = state(&keyboard);

@@ -130,7 +130,7 @@ fn a_click_explains_a_row_and_another_shows_a_step() {
     click(&mut keyboard, "wins term 2");
     assert!(chain(&keyboard).contains("* You crash S5"));
     click(&mut keyboard, "times out");
-    assert!(text_of(&keyboard.app.frame().scene.situation()).ends_with("asks for votes."));
+    assert!(text_of(&keyboard.app.frame().pane_input.situation()).ends_with("asks for votes."));
 }
 
 #[test]

@@ -16,11 +16,11 @@ use raft_server::{JournalWrite, NodeState, Step, Summary};
 use raft_simulator::__private::explain::{
     keep_notation, plain_meaning, tell_command_with_meaning, tell_with_meanings,
 };
-use raft_simulator::__private::story::Told;
+use raft_simulator::__private::story::NarratedLine;
 use raft_simulator::check::{Ballot, Base, Checker, Fact, Found, Kept, Property};
 use raft_simulator::playground::{
-    Clock, Command, Condition, DiskView, Mark, Narrator, NodeView, PeerView, Record, RoleView, Settings,
-    Snapshot, SnapshotView, StoryLine, TraceEvent, Unknown, Weight, Why,
+    Clock, ClusterView, Command, Condition, DiskView, Mark, Narrator, NodeView, PeerView, Record, RoleView,
+    Settings, SnapshotView, StoryLine, TraceEvent, Unknown, Weight, Why,
 };
 
 use crate::cluster::session::Banner;
@@ -109,18 +109,18 @@ impl ObservedView {
         }
     }
 
-    pub(super) fn snapshot(&self) -> Snapshot {
-        let mut snapshot = self.snapshot_of_all();
+    pub(super) fn snapshot(&self) -> ClusterView {
+        let mut cluster = self.snapshot_of_all();
         // A server that was removed and does not run is not interesting any more.
-        if let Some(configuration) = snapshot.configuration().cloned() {
+        if let Some(configuration) = cluster.configuration().cloned() {
             let is_shown = |node: &NodeView| node.unreachable.is_none() || configuration.is_member(node.id);
-            snapshot.nodes.retain(is_shown);
+            cluster.nodes.retain(is_shown);
         }
-        snapshot
+        cluster
     }
 
-    fn snapshot_of_all(&self) -> Snapshot {
-        Snapshot {
+    fn snapshot_of_all(&self) -> ClusterView {
+        ClusterView {
             now: self.now,
             seed: 0,
             settings: Settings::default(),
@@ -144,15 +144,15 @@ impl ObservedView {
 
     /// True if every member of the cluster has reported its state, or can't be reached.
     pub(super) fn is_cluster_known(&self) -> bool {
-        let snapshot = self.snapshot_of_all();
-        snapshot.configuration().is_some_and(|configuration| {
+        let cluster = self.snapshot_of_all();
+        cluster.configuration().is_some_and(|configuration| {
             let members = configuration.members();
             members.iter().all(|id| self.nodes.contains_key(id))
         })
     }
 
     /// Moves time to the next observation, and returns the new lines of the story.
-    pub(super) fn apply(&mut self, observation: &Observation) -> Vec<Told> {
+    pub(super) fn apply(&mut self, observation: &Observation) -> Vec<NarratedLine> {
         let Observation { at, what } = observation;
         if *at > self.now {
             (self.now, self.carried_out) = (*at, 0);
@@ -200,7 +200,7 @@ impl ObservedView {
         lines
     }
 
-    fn tell(&mut self, what: TraceEvent) -> Vec<Told> {
+    fn tell(&mut self, what: TraceEvent) -> Vec<NarratedLine> {
         let (at, ordinal) = (self.now, self.place as u64);
         if self.is_printed {
             keep_notation(&mut self.narrator);
@@ -378,7 +378,7 @@ impl ObservedView {
     }
 
     /// Applies one step of a server. The facts have the order that the checker needs.
-    fn step(&mut self, id: NodeId, step: &Step, lines: &mut Vec<Told>) {
+    fn step(&mut self, id: NodeId, step: &Step, lines: &mut Vec<NarratedLine>) {
         let Some(node) = self.nodes.get_mut(&id) else {
             return;
         };

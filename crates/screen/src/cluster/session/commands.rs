@@ -1,7 +1,7 @@
 //! Gives commands to the cluster, records them, and repeats a recorded run.
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{Player, Stop};
+use raft_play_files::__private::player::{CommandPlayer, StopReason};
 use raft_simulator::playground::{Command, CommandError, PORTION, TimedCommand};
 
 use super::{Playable, REPLAY_MOST, Session};
@@ -28,7 +28,7 @@ impl<W: Playable> Session<W> {
     pub fn run_so_far(&self) -> Recording<'_> {
         Recording {
             commands: self.commands(),
-            until: self.snapshot.now,
+            until: self.cluster.now,
             events: self.carried_out(),
         }
     }
@@ -165,12 +165,12 @@ impl<W: Playable> Session<W> {
     /// Executes up to [`PORTION`] events, also after violations. Returns true if the moment is reached.
     pub(super) fn replay_portion(&mut self, at: VirtualTime, after: u32) -> bool {
         let mut left = PORTION;
-        let stop = self.play(&mut Player::to(at, after), |_| {
+        let stop = self.play(&mut CommandPlayer::to(at, after), |_| {
             left -= 1;
             left > 0
         });
         self.harvest();
-        stop != Stop::Interrupted
+        stop != StopReason::Interrupted
     }
 
     /// Returns a sentence about a scheduled command that the cluster has refused since the last call.

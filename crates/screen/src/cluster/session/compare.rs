@@ -4,7 +4,7 @@ use raft_consensus::types::VirtualTime;
 use raft_simulator::playground::{Branch, BranchId};
 
 use super::{Playable, Session};
-use crate::cluster::compare::{Compared, Comparison, Side};
+use crate::cluster::compare::{ComparedBranch, Comparison, Side};
 
 /// Number of requests that are kept of each branch.
 const REQUESTS: usize = 2;
@@ -36,15 +36,15 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns both branches of the last comparison.
-    pub(crate) fn compared(&self) -> &[Compared; 2] {
+    pub(crate) fn compared(&self) -> &[ComparedBranch; 2] {
         &self.compared
     }
 
-    fn so_far(&self) -> Compared {
+    fn so_far(&self) -> ComparedBranch {
         let mut story = self.story.clone();
         story.show_only(None);
         story.truncate(self.journey.passed(story.len()));
-        Compared {
+        ComparedBranch {
             story,
             requests: self.world.requests(REQUESTS),
         }
@@ -65,7 +65,7 @@ impl<W: Playable> Session<W> {
         }
         Some(Side {
             branch,
-            snapshot: self.snapshot.clone(),
+            snapshot: self.cluster.clone(),
             story: self.story.to_vec(),
         })
     }

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{Run, WAIT_MAX, time_of};
-use raft_play_files::__private::player::Player;
+use raft_play_files::__private::language::{RunSegment, WAIT_MAX, time_of};
+use raft_play_files::__private::player::CommandPlayer;
 use raft_play_files::lesson::Condition;
 
-use super::play::Running;
+use super::play::RunningSession;
 use super::{Playable, Session, Ticked};
 
 /// Maximum wall time of [`Session::finish_goal`].
@@ -40,12 +40,16 @@ impl<W: Playable> Session<W> {
     /// this time has passed. Must be called before the commands that lead to it, so that the current
     /// leader is known.
     pub fn aim_at(&mut self, condition: Option<Condition>, after: Duration) {
-        self.goal = Some(Player::for_note(condition, after, &mut Running(self)));
+        self.goal = Some(CommandPlayer::for_note(
+            condition,
+            after,
+            &mut RunningSession(self),
+        ));
     }
 
     /// Makes time follow a rehearsed run, and stop at its end. Gives the commands that are due now.
-    pub(crate) fn aim_along(&mut self, run: &Run) {
-        self.goal = Some(Player::to(run.until, run.events).after(run.commands.iter().cloned()));
+    pub(crate) fn aim_along(&mut self, run: &RunSegment) {
+        self.goal = Some(CommandPlayer::to(run.until, run.events).after(run.commands.iter().cloned()));
         self.run_while(self.world.now(), &|| true);
         self.harvest();
         self.look();
@@ -67,14 +71,14 @@ impl<W: Playable> Session<W> {
         let Some(mut player) = self.goal.take() else {
             return true;
         };
-        let is_met = player.check(&mut Running(self));
+        let is_met = player.check(&mut RunningSession(self));
         self.goal = Some(player);
         is_met
     }
 
     /// Returns true if there is a goal, and an event has met it. Does not check it again.
     pub(super) fn has_reached_goal(&self) -> bool {
-        self.goal.as_ref().is_some_and(Player::is_done)
+        self.goal.as_ref().is_some_and(CommandPlayer::is_done)
     }
 
     /// Returns the time of the goal while it is in the future. Time stops there, even without an event.
@@ -102,6 +106,6 @@ impl<W: Playable> Session<W> {
 
         self.harvest();
         self.look();
-        self.goal.as_ref().is_none_or(Player::is_done)
+        self.goal.as_ref().is_none_or(CommandPlayer::is_done)
     }
 }

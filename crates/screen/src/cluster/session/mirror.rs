@@ -6,7 +6,7 @@ use super::{Playable, Session};
 
 /// Which run the user's data folder follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Mirrored {
+pub(crate) enum MirrorTarget {
     /// The end of the branch in which the user acted last.
     Branch(BranchId),
     /// None, until the user acts.
@@ -17,21 +17,22 @@ pub(crate) enum Mirrored {
 
 impl<W: Playable> Session<W> {
     /// Returns what the data folder must follow if this run is opened again at this moment.
-    pub(crate) fn mirrored_again(&self) -> Mirrored {
-        match self.mirrored {
-            _ if self.is_mirrored() => Mirrored::Branch(BranchId::MAIN),
-            Mirrored::Never => Mirrored::Never,
-            Mirrored::Branch(_) | Mirrored::Waiting => Mirrored::Waiting,
+    pub(crate) fn mirrored_again(&self) -> MirrorTarget {
+        match self.mirror_target {
+            _ if self.is_mirrored() => MirrorTarget::Branch(BranchId::MAIN),
+            MirrorTarget::Never => MirrorTarget::Never,
+            MirrorTarget::Branch(_) | MirrorTarget::Waiting => MirrorTarget::Waiting,
         }
     }
 
-    pub(crate) fn mirror(&mut self, mirrored: Mirrored) {
-        self.mirrored = mirrored;
+    pub(crate) fn mirror(&mut self, mirror_target: MirrorTarget) {
+        self.mirror_target = mirror_target;
         self.look();
     }
 
     pub(crate) fn is_mirrored(&self) -> bool {
-        self.mirrored == Mirrored::Branch(self.timeline.branch().id()) && !self.timeline.is_past(&self.world)
+        self.mirror_target == MirrorTarget::Branch(self.timeline.branch().id())
+            && !self.timeline.is_past(&self.world)
     }
 
     /// Returns a number that grows with each command, bookmark, edit and answer of the user. It is 0 if
@@ -48,8 +49,8 @@ impl<W: Playable> Session<W> {
     /// Counts a change of the cluster by the user.
     pub(super) fn note_change(&mut self) {
         self.note_work();
-        if self.mirrored != Mirrored::Never {
-            self.mirrored = Mirrored::Branch(self.timeline.branch().id());
+        if self.mirror_target != MirrorTarget::Never {
+            self.mirror_target = MirrorTarget::Branch(self.timeline.branch().id());
         }
     }
 

@@ -9,7 +9,7 @@ use raft_play_files::save::{Fingerprint, Past};
 use raft_simulator::playground::{Branch, BranchId, HostKind, Moment};
 
 use super::run::WorkLimit;
-use super::{Mirrored, Playable, Session};
+use super::{MirrorTarget, Playable, Session};
 
 /// Maximum number of events in a branch of a save. Repeating them takes some minutes.
 const RECOVERED_MOST: u64 = 100_000_000;
@@ -78,13 +78,13 @@ impl<W: Playable> Session<W> {
     }
 
     /// Remembers the state at the end of a branch when the session leaves it. Must be called before the
-    /// snapshot is renewed.
+    /// view of the cluster is renewed.
     pub(super) fn note_end(&mut self) {
         let here = (self.timeline.branch().id(), self.timeline.here(&self.world));
         let (id, moment) = std::mem::replace(&mut self.snapshot_at, here);
         let was_end = |branch: &Branch<W::Checkpoint>| (branch.id(), branch.end()) == (id, moment);
         if (id, moment) != here && self.timeline.branches().iter().any(was_end) {
-            self.ends.insert(id, (moment, Fingerprint::of(&self.snapshot)));
+            self.ends.insert(id, (moment, Fingerprint::of(&self.cluster)));
         }
     }
 
@@ -102,7 +102,7 @@ impl<W: Playable> Session<W> {
 }
 
 /// A past that is being repeated, in parts, while the screen shows the stored state.
-pub(crate) struct Recovery<W: Playable> {
+pub(crate) struct PastRecovery<W: Playable> {
     session: Session<W>,
     past: Past,
     pose: Pose,
@@ -111,7 +111,7 @@ pub(crate) struct Recovery<W: Playable> {
     done: usize,
 }
 
-impl<W: Playable> Recovery<W> {
+impl<W: Playable> PastRecovery<W> {
     /// Begins with a cluster at the start of the past.
     pub(crate) fn new(mut start: W, past: Past, pose: Pose) -> Self {
         start.run_on(HostKind::Inline);
@@ -158,7 +158,7 @@ impl<W: Playable> Recovery<W> {
                 session.look();
                 if branch
                     .reached
-                    .is_some_and(|state| state != Fingerprint::of(&session.snapshot))
+                    .is_some_and(|state| state != Fingerprint::of(&session.cluster))
                 {
                     return Err(OTHER_RUN.to_owned());
                 }
@@ -206,11 +206,11 @@ impl<W: Playable> Recovery<W> {
         if stored.world.is_edit_of(&mut session.world) {
             return Err("the save was edited".to_owned());
         }
-        if Fingerprint::of(&stored.snapshot) != Fingerprint::of(&session.snapshot) {
+        if Fingerprint::of(&stored.cluster) != Fingerprint::of(&session.cluster) {
             return Err(OTHER_RUN.to_owned());
         }
         // A mistake of a user's state machine can depend on chance. The user opens this save to see it.
-        if stored.story.played().is_own() && stored.world.is_halted() && !session.world.is_halted() {
+        if stored.story.machine_vtable().is_own() && stored.world.is_halted() && !session.world.is_halted() {
             return Err("the mistake of your state machine does not occur in every run".to_owned());
         }
         session.travels.undoing = past.is_undone.then_some(past.shown.moment);
@@ -223,15 +223,15 @@ impl<W: Playable> Recovery<W> {
             .collect();
         session.take_left();
         session.work = stored.work;
-        let mirrored = match stored.mirrored {
-            Mirrored::Branch(_) => Mirrored::Branch(session.timeline.branch().id()),
+        let mirror_target = match stored.mirror_target {
+            MirrorTarget::Branch(_) => MirrorTarget::Branch(session.timeline.branch().id()),
             other => other,
         };
         session.world.run_on(stored.world.host());
         (session.end, session.journal) = (stored.end, stored.journal.take());
         let before = std::mem::replace(stored, session);
         stored.take_over(before);
-        stored.mirror(mirrored);
+        stored.mirror(mirror_target);
         Ok(past)
     }
 }

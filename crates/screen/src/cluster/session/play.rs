@@ -1,22 +1,28 @@
 //! Lets the player run a session, along its timeline.
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{Player, Simulation, Stop, is_step_over, watches};
+use raft_play_files::__private::player::{CommandPlayer, PlayerCluster, StopReason, is_step_over, watches};
 use raft_play_files::lesson::Guide;
-use raft_simulator::playground::{Command, CommandError, HostKind, Snapshot, TimedCommand};
+use raft_simulator::playground::{ClusterView, Command, CommandError, HostKind, TimedCommand};
 
 use super::{Playable, Session};
 
 /// A session as the player sees it. A command that the timeline knows already counts as an event.
-pub(super) struct Running<'a, W: Playable>(pub(super) &'a mut Session<W>);
+pub(super) struct RunningSession<'a, W: Playable>(pub(super) &'a mut Session<W>);
 
 impl<W: Playable> Session<W> {
     /// Plays as long as `goes_on` returns true. It is called after each step.
-    pub(super) fn play(&mut self, player: &mut Player, mut goes_on: impl FnMut(&mut Self) -> bool) -> Stop {
+    pub(super) fn play(
+        &mut self,
+        player: &mut CommandPlayer,
+        mut goes_on: impl FnMut(&mut Self) -> bool,
+    ) -> StopReason {
         loop {
-            match player.play_while(&mut Running(self), |Running(session), _| goes_on(session)) {
+            match player.play_while(&mut RunningSession(self), |RunningSession(session), _| {
+                goes_on(session)
+            }) {
                 // A lecture's command fails only if the lecturer has acted. The next `PgDn` restores the plan.
-                Stop::Refused(..) => {}
+                StopReason::Refused(..) => {}
                 stop => return stop,
             }
         }
@@ -48,7 +54,7 @@ impl<W: Playable> Session<W> {
     }
 }
 
-impl<W: Playable> Simulation for Running<'_, W> {
+impl<W: Playable> PlayerCluster for RunningSession<'_, W> {
     fn now(&self) -> VirtualTime {
         self.0.world.now()
     }
@@ -85,7 +91,7 @@ impl<W: Playable> Simulation for Running<'_, W> {
         self.0.world.go_on();
     }
 
-    fn snapshot(&mut self) -> Snapshot {
+    fn snapshot(&mut self) -> ClusterView {
         self.0.world.snapshot()
     }
 

@@ -3,10 +3,10 @@
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::save::Past;
 use raft_simulator::playground::{
-    ClientBar, ClientsView, Command, CommandError, DiskRecords, Rewind, Snapshot, StoryLine,
+    ClientBar, ClientsView, ClusterView, Command, CommandError, DiskRecords, Rewind, StoryLine,
 };
 
-use crate::cluster::details::Details;
+use crate::cluster::details::ClusterDetails;
 use crate::cluster::progress::Work;
 use crate::cluster::simulated::LostMessage;
 
@@ -24,7 +24,7 @@ pub trait Playable: Rewind + Sized {
 
     /// Returns the facts that only the clusters of raft-play know. This is no API.
     #[doc(hidden)]
-    fn __private_details(&mut self) -> Option<&mut dyn Details> {
+    fn __private_details(&mut self) -> Option<&mut dyn ClusterDetails> {
         None
     }
 
@@ -35,7 +35,7 @@ pub trait Playable: Rewind + Sized {
     }
 
     /// Returns the current state of the cluster.
-    fn snapshot(&mut self) -> Snapshot;
+    fn snapshot(&mut self) -> ClusterView;
 
     /// Returns the most recently lost messages, oldest first.
     fn lost(&self) -> &[LostMessage] {

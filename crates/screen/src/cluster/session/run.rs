@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{Player, Stop};
+use raft_play_files::__private::player::{CommandPlayer, StopReason};
 use raft_simulator::playground::Timeline;
 
-use super::{Live, Playable, Session};
+use super::{LiveState, Playable, Session};
 use crate::cluster::clock::Clock;
 use crate::cluster::speed::{self, Rate, Speed};
 
@@ -41,7 +41,7 @@ impl WorkLimit {
 
 /// A search for the next line of the story.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Search {
+pub(super) struct NextLineSearch {
     from: VirtualTime,
     wall: Duration,
 }
@@ -78,9 +78,9 @@ impl<W: Playable> Session<W> {
     }
 
     /// Shows the present of a real cluster, or plays its past until that has reached the present.
-    fn tick_live(&mut self, wall: Duration, speed: Speed, live: Live) -> Ticked {
+    fn tick_live(&mut self, wall: Duration, speed: Speed, live: LiveState) -> Ticked {
         self.leave_cursor();
-        let rate = speed::rate(speed, &self.snapshot).filter(|_| !live.follows);
+        let rate = speed::rate(speed, &self.cluster).filter(|_| !live.follows);
         let target = rate.map_or(live.known_until, |rate| {
             self.world
                 .now()
@@ -89,7 +89,7 @@ impl<W: Playable> Session<W> {
         });
         self.timeline.run_until(&mut self.world, target);
         let follows = target == live.known_until;
-        self.live = Some(Live { follows, ..live });
+        self.live = Some(LiveState { follows, ..live });
         self.harvest();
         if follows && self.world.forget_past() {
             self.timeline = Timeline::new(&mut self.world);
@@ -107,7 +107,7 @@ impl<W: Playable> Session<W> {
         let search = self.searching();
         search.wall += wall;
         let search = *search;
-        let rate = speed::rate(speed, &self.snapshot).unwrap_or(Rate::new(100, 1));
+        let rate = speed::rate(speed, &self.cluster).unwrap_or(Rate::new(100, 1));
         let target = self
             .world
             .now()
@@ -133,9 +133,9 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns the current search, or starts one.
-    fn searching(&mut self) -> &mut Search {
+    fn searching(&mut self) -> &mut NextLineSearch {
         let from = self.world.now();
-        self.search.get_or_insert(Search {
+        self.search.get_or_insert(NextLineSearch {
             from,
             wall: Duration::ZERO,
         })
@@ -166,7 +166,9 @@ impl<W: Playable> Session<W> {
         let has_time = WorkLimit::start(limit);
         let told = self.world.told();
 
-        let mut player = Player::endless().up_to(target).stopping_at_violations(true);
+        let mut player = CommandPlayer::endless()
+            .up_to(target)
+            .stopping_at_violations(true);
         let mut has_line = false;
         let mut events: u32 = 0;
         let stop = self.play(&mut player, |session| {
@@ -176,7 +178,7 @@ impl<W: Playable> Session<W> {
             !has_line && !is_late && !session.is_note_over
         });
 
-        if stop == Stop::Limit && self.is_alive() {
+        if stop == StopReason::Limit && self.is_alive() {
             self.timeline.run_until(&mut self.world, target);
         }
         if has_line || self.harvest() {
@@ -246,9 +248,9 @@ impl<W: Playable> Session<W> {
 
     fn rate_now(&mut self, speed: Speed) -> Option<Rate> {
         if speed == Speed::Auto {
-            self.snapshot = self.world.snapshot();
+            self.cluster = self.world.snapshot();
         }
-        speed::rate(speed, &self.snapshot)
+        speed::rate(speed, &self.cluster)
     }
 
     /// Runs until the rate can change. Returns the wall time that this corresponds to.
@@ -279,7 +281,7 @@ impl<W: Playable> Session<W> {
 
         let goal = self.goal.take();
         let has_goal = goal.is_some();
-        let player = goal.unwrap_or_else(Player::endless);
+        let player = goal.unwrap_or_else(CommandPlayer::endless);
         let mut player = player.up_to(limit).stopping_at_violations(true);
 
         let mut events: u32 = 0;
@@ -288,7 +290,7 @@ impl<W: Playable> Session<W> {
             let is_late = events.is_multiple_of(EVENTS_AT_ONCE) && !has_time();
             !is_late && !session.is_note_over
         });
-        if stop == Stop::Limit {
+        if stop == StopReason::Limit {
             self.timeline.run_until(&mut self.world, target);
         }
         self.goal = has_goal.then_some(player);

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{Player, Stop, usual_effect};
-use raft_simulator::playground::{NodeView, Place, RoleView, Snapshot, Whereabouts};
+use raft_play_files::__private::player::{CommandPlayer, StopReason, usual_effect};
+use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView, Whereabouts};
 
-use super::{Playable, Session, Waited};
+use super::{Playable, Session, WaitOutcome};
 use crate::cluster::details::details;
 use crate::cluster::speed::is_routine;
 
@@ -16,29 +16,29 @@ const SETTLING_MAX: Duration = Duration::from_secs(2);
 impl<W: Playable> Session<W> {
     /// Lets time run until something has happened, and a round of heartbeats has then passed without any
     /// news. Stops early at a violation, and when the current note is over.
-    pub(crate) fn settle(&mut self, follows_command: bool) -> Waited {
+    pub(crate) fn settle(&mut self, follows_command: bool) -> WaitOutcome {
         self.go_on();
         self.leave_undone();
         self.leave_cursor();
 
-        let waited = self.run_rounds(follows_command);
+        let outcome = self.run_rounds(follows_command);
         self.look();
-        waited
+        outcome
     }
 
-    fn run_rounds(&mut self, follows_command: bool) -> Waited {
-        let start = self.snapshot.now;
+    fn run_rounds(&mut self, follows_command: bool) -> WaitOutcome {
+        let start = self.cluster.now;
         let limit = self
             .end
             .into_iter()
             .fold(start.after(SETTLING_MAX), VirtualTime::min);
-        let settings = &self.snapshot.settings;
+        let settings = &self.cluster.settings;
         let round = settings.heartbeat + 2 * settings.link.latency.max();
 
         // The first round still gets messages from before the command. With CheckQuorum, a leader can need
         // two timeouts to notice a fault.
         let earliest = if settings.protections.check_quorum {
-            start.after(2 * usual_effect(&self.snapshot))
+            start.after(2 * usual_effect(&self.cluster))
         } else {
             start.after(round)
         };
@@ -49,12 +49,12 @@ impl<W: Playable> Session<W> {
         let rounds = std::iter::successors(Some(start), |from| Some(from.after(round)));
         for from in rounds.take_while(|from| *from < limit) {
             let told = self.world.told();
-            let mut player = Player::to(from.after(round).min(limit), 0).stopping_at_violations(true);
+            let mut player = CommandPlayer::to(from.after(round).min(limit), 0).stopping_at_violations(true);
             match self.play_past_side_effects(&mut player, |session| !session.is_note_over && has_time()) {
-                Stop::Violation => return Waited::Violation,
-                Stop::Interrupted if self.is_note_over => break,
-                Stop::Interrupted => return Waited::Stopped,
-                Stop::Goal | Stop::Limit | Stop::Refused(..) => {}
+                StopReason::Violation => return WaitOutcome::Violation,
+                StopReason::Interrupted if self.is_note_over => break,
+                StopReason::Interrupted => return WaitOutcome::Stopped,
+                StopReason::Goal | StopReason::Limit | StopReason::Refused(..) => {}
             }
 
             if self.world.told() > told {
@@ -63,7 +63,7 @@ impl<W: Playable> Session<W> {
                 break;
             }
         }
-        Waited::Met
+        WaitOutcome::Met
     }
 
     /// True if nothing is under way after the round that began at `from`.
@@ -73,26 +73,26 @@ impl<W: Playable> Session<W> {
             return false;
         }
 
-        let snapshot = self.world.snapshot();
-        let mut in_flight = snapshot
+        let cluster = self.world.snapshot();
+        let mut in_flight = cluster
             .messages
             .iter()
             .filter(|message| message.whereabouts == Whereabouts::OnTheWire);
-        let mut running = snapshot.nodes.iter().filter(|node| node.is_up());
+        let mut running = cluster.nodes.iter().filter(|node| node.is_up());
         let is_busy = |node: &NodeView| {
-            !node.writes.is_empty() || node.taking.is_some() || may_time_out(node, &snapshot, from, limit)
+            !node.writes.is_empty() || node.taking.is_some() || may_time_out(node, &cluster, from, limit)
         };
 
-        snapshot.settings.load.is_none()
-            && in_flight.all(|message| is_routine(message, &snapshot))
+        cluster.settings.load.is_none()
+            && in_flight.all(|message| is_routine(message, &cluster))
             && !running.any(is_busy)
     }
 }
 
 /// True if a server has heard no leader since `from`, and its election timer ends before `limit`.
-fn may_time_out(node: &NodeView, snapshot: &Snapshot, from: VirtualTime, limit: VirtualTime) -> bool {
+fn may_time_out(node: &NodeView, cluster: &ClusterView, from: VirtualTime, limit: VirtualTime) -> bool {
     let can_campaign =
-        !matches!(node.role, RoleView::Leader { .. }) && snapshot.place_in(node.id, node) == Place::Voter;
+        !matches!(node.role, RoleView::Leader { .. }) && cluster.place_in(node.id, node) == Place::Voter;
     can_campaign
         && node
             .timer

@@ -13,12 +13,12 @@ struct Clockwork {
     due: Vec<u64>,
     told: Vec<StoryLine>,
     lines: u64,
-    snapshot: Snapshot,
+    cluster: ClusterView,
 }
 
 impl Clockwork {
     fn new(due_micros: &[u64]) -> Self {
-        let snapshot = Keyboard::new(1, 1).app.scene().snapshot.clone();
+        let cluster = Keyboard::new(1, 1).app.scene().snapshot.clone();
         let mut due: Vec<u64> = due_micros.iter().map(|micros| micros * 1000).collect();
         due.reverse();
         Self {
@@ -26,7 +26,7 @@ impl Clockwork {
             due,
             told: Vec::new(),
             lines: 0,
-            snapshot,
+            cluster,
         }
     }
 }
@@ -105,11 +105,11 @@ impl Playable for Clockwork {
     fn drain_story(&mut self) -> Vec<StoryLine> {
         std::mem::take(&mut self.told)
     }
-    fn snapshot(&mut self) -> Snapshot {
+    fn snapshot(&mut self) -> ClusterView {
         let now = self.now;
-        Snapshot {
+        ClusterView {
             now,
-            ..self.snapshot.clone()
+            ..self.cluster.clone()
         }
     }
     fn clients(&self) -> ClientsView {

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_simulator::__private::story::{Chronicle, Told};
+use raft_simulator::__private::story::{NarratedLine, StoryHistory};
 use raft_simulator::playground::{BranchId, Moment, ReturnPoint, TimedCommand, Weight};
 
 use super::{Playable, Session};
-use crate::cluster::details::{Details, details};
+use crate::cluster::details::{ClusterDetails, details};
 use crate::cluster::position::{BranchRow, Journey, Past};
 
 /// The result of an undo.
@@ -33,13 +33,13 @@ pub(super) struct Bookmark {
 
 /// The history of a session, except for the current branch.
 #[derive(Debug, Default)]
-pub(super) struct Travels {
+pub(super) struct TravelHistory {
     /// The number of lines that the cluster had told before the session began.
     pub(super) untold: u64,
     /// The line of the story that the user went to, by index.
     cursor: Option<usize>,
     /// The stories of the other branches, from the point where each one begins.
-    tails: BTreeMap<BranchId, Tail>,
+    tails: BTreeMap<BranchId, BranchStory>,
     /// The position before the last undo. Cleared when time continues.
     pub(super) undoing: Option<Moment>,
     /// The positions that redo returns to, newest last.
@@ -52,7 +52,7 @@ pub(super) struct Travels {
 }
 
 /// The position and the redo history, saved while the session shows something else.
-pub(super) struct Aside {
+pub(super) struct SuspendedPosition {
     cursor: Option<usize>,
     undoing: Option<Moment>,
     undone: Vec<(BranchId, Moment)>,
@@ -60,15 +60,15 @@ pub(super) struct Aside {
 
 /// The story of a branch, from the point where it begins.
 #[derive(Debug, Default)]
-struct Tail {
+struct BranchStory {
     /// The number of lines before the first one, counted from the start of the run.
     from: u64,
-    lines: Vec<Told>,
+    lines: Vec<NarratedLine>,
     /// All lines before those, if the branch has shortened them itself.
-    summary: Option<Arc<Chronicle>>,
+    summary: Option<Arc<StoryHistory>>,
 }
 
-impl Travels {
+impl TravelHistory {
     pub(super) fn new(untold: u64) -> Self {
         Self {
             untold,
@@ -82,20 +82,20 @@ impl Travels {
     }
 
     /// Saves the position, to be restored by [`put_back`](Self::put_back).
-    pub(super) fn put_aside(&mut self) -> Aside {
-        Aside {
+    pub(super) fn put_aside(&mut self) -> SuspendedPosition {
+        SuspendedPosition {
             cursor: self.cursor,
             undoing: self.undoing,
             undone: std::mem::take(&mut self.undone),
         }
     }
 
-    pub(super) fn put_back(&mut self, aside: Aside) {
-        let Aside {
+    pub(super) fn put_back(&mut self, suspended: SuspendedPosition) {
+        let SuspendedPosition {
             cursor,
             undoing,
             undone,
-        } = aside;
+        } = suspended;
         (self.cursor, self.undoing, self.undone) = (cursor, undoing, undone);
     }
 }
@@ -114,7 +114,7 @@ impl<W: Playable> Session<W> {
     /// Returns how many of the first `told` lines of the cluster the story has.
     fn passed(&self, told: u64) -> usize {
         self.story
-            .chronicle()
+            .history()
             .passed(told.saturating_sub(self.travels.untold))
     }
 
@@ -122,17 +122,17 @@ impl<W: Playable> Session<W> {
     pub(super) fn look(&mut self) {
         // A live cluster is looked at in each frame, although the session has not moved.
         if self.snapshot_at != (self.timeline.branch().id(), self.timeline.here(&self.world)) {
-            self.glimpse = None;
+            self.moment_preview = None;
         }
 
         self.note_end();
         if self.is_mirrored() {
             self.world.resume_files();
         }
-        self.snapshot = self.world.snapshot();
-        self.story.account = details(&mut self.world).and_then(Details::account);
+        self.cluster = self.world.snapshot();
+        self.story.trace_facts = details(&mut self.world).and_then(ClusterDetails::trace_facts);
         self.own_disks = super::own_disks_of(&mut self.world);
-        self.machine = super::machine_facts_of(&mut self.world, &self.snapshot);
+        self.machine = super::machine_facts_of(&mut self.world, &self.cluster);
         self.disk = None;
         let clients_at = (self.timeline.branch().id(), self.world.clients_heard());
         if self.clients_at.replace(clients_at) != Some(clients_at) {
@@ -200,9 +200,9 @@ impl<W: Playable> Session<W> {
     /// Puts the cursor on the decision that a server has just answered, so that the logs mark its reason.
     pub(crate) fn point_at_answer(&mut self, server: Option<NodeId>) {
         // A server saves before it answers. An earlier decision than that is about another request.
-        let saving = self.snapshot.settings.disk.latency.max() * 2;
+        let saving = self.cluster.settings.disk.latency.max() * 2;
         let passed = (0..self.journey.passed(self.story.len())).rev();
-        let mut recent = passed.take_while(|line| self.snapshot.now.since(self.story[*line].at) <= saving);
+        let mut recent = passed.take_while(|line| self.cluster.now.since(self.story[*line].at) <= saving);
         let is_it =
             |line: &usize| self.story[*line].node == server && self.story.meaning(*line).decision.is_some();
 
@@ -215,7 +215,7 @@ impl<W: Playable> Session<W> {
 
     /// Goes to the moment after this line of the story. Returns false if it is no longer stored.
     pub fn go_to_line(&mut self, line: usize) -> bool {
-        let told = self.travels.untold + self.story.chronicle().number_of(line);
+        let told = self.travels.untold + self.story.history().number_of(line);
         let goal = self
             .story
             .get(line)
@@ -443,14 +443,14 @@ impl<W: Playable> Session<W> {
             self.put_story_aside(left);
             let from = told
                 .saturating_sub(self.travels.untold)
-                .min(self.story.chronicle().told());
-            self.story.rewrite(|chronicle| chronicle.truncate(from));
+                .min(self.story.history().told());
+            self.story.rewrite(|history| history.truncate(from));
 
             self.travels.tails.insert(
                 self.timeline.branch().id(),
-                Tail {
+                BranchStory {
                     from,
-                    ..Tail::default()
+                    ..BranchStory::default()
                 },
             );
             self.travels.tails.retain(|id, _| {
@@ -462,33 +462,33 @@ impl<W: Playable> Session<W> {
 
     /// Stores the story of a branch from the point where it begins.
     fn put_story_aside(&mut self, id: BranchId) {
-        let (chronicle, tail) = (self.story.chronicle(), self.travels.tails.entry(id).or_default());
-        if let Some(summary) = chronicle.summary().filter(|summary| summary.told() > tail.from) {
+        let (history, tail) = (self.story.history(), self.travels.tails.entry(id).or_default());
+        if let Some(summary) = history.summary().filter(|summary| summary.told() > tail.from) {
             (tail.from, tail.summary) = (summary.told(), Some(Arc::clone(summary)));
         }
-        tail.lines = self.story.told_from(chronicle.passed(tail.from));
+        tail.lines = self.story.told_from(history.passed(tail.from));
     }
 
     /// Restores the story of a branch from its own lines and those of the branches that it comes
     /// from.
     fn take_story_out(&mut self, id: BranchId) {
         let lineage = self.lineage(id);
-        let tails: Vec<&Tail> = lineage
+        let tails: Vec<&BranchStory> = lineage
             .iter()
             .rev()
             .filter_map(|id| self.travels.tails.get(id))
             .collect();
 
-        let mut story = Chronicle::default();
+        let mut story = StoryHistory::default();
         for (place, tail) in tails.iter().enumerate() {
             match &tail.summary {
-                Some(summary) => story = Chronicle::after(Arc::clone(summary)),
+                Some(summary) => story = StoryHistory::after(Arc::clone(summary)),
                 None => story.truncate(tail.from),
             }
             let end = tails.get(place + 1).map_or(u64::MAX, |next| next.from);
             story.extend((tail.from..end).zip(&tail.lines).map(|(_, told)| told.clone()));
         }
-        self.story.rewrite(|chronicle| *chronicle = story);
+        self.story.rewrite(|history| *history = story);
 
         if let Some(tail) = self.travels.tails.get_mut(&id) {
             tail.lines = Vec::new();

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
-use raft_play_files::__private::language::{Mishap, Wait, decider_of};
-use raft_play_files::__private::player::{Player, Stop, why_unmet};
+use raft_play_files::__private::language::{RehearsalError, WaitCommand, decider_of};
+use raft_play_files::__private::player::{CommandPlayer, StopReason, why_unmet};
 
 use super::{Playable, Session};
 
@@ -13,25 +13,25 @@ const WALL_MAX: Duration = Duration::from_secs(10);
 
 /// The end of a wait.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Waited {
+pub(crate) enum WaitOutcome {
     Met,
     Violation,
     /// The user has stopped it, or the computer is too slow for the rest.
     Stopped,
     /// The session is back where it was.
-    Unmet(Mishap),
+    Unmet(RehearsalError),
 }
 
 impl<W: Playable> Session<W> {
     /// Lets time run. Stops early at a violation. `leader` is the latest one, which may be down by now.
-    pub(crate) fn wait(&mut self, wait: &Wait, leader: Option<NodeId>) -> Waited {
+    pub(crate) fn wait(&mut self, wait: &WaitCommand, leader: Option<NodeId>) -> WaitOutcome {
         self.go_on();
         self.leave_undone();
         self.leave_cursor();
         let here = self.timeline.here(&self.world);
 
-        let leader = leader.and_then(|id| Some((self.snapshot.node(id)?.term, id)));
-        let mut player = Player::waiting(wait, leader, 0, here.at).stopping_at_violations(true);
+        let leader = leader.and_then(|id| Some((self.cluster.node(id)?.term, id)));
+        let mut player = CommandPlayer::waiting(wait, leader, 0, here.at).stopping_at_violations(true);
         if let Some(limit) = self.end.into_iter().chain(player.limit()).min() {
             player = player.up_to(limit);
         }
@@ -40,7 +40,7 @@ impl<W: Playable> Session<W> {
         // A time after the end of a task means its end.
         let end = self
             .end
-            .filter(|end| stop == Stop::Limit && player.time() > Some(*end));
+            .filter(|end| stop == StopReason::Limit && player.time() > Some(*end));
         if let Some(end) = end {
             self.timeline.run_until(&mut self.world, end);
         }
@@ -48,22 +48,22 @@ impl<W: Playable> Session<W> {
         self.look();
 
         let condition = match wait {
-            Wait::Until(condition) => Some(condition),
-            Wait::For(_) | Wait::Events(_) => None,
+            WaitCommand::Until(condition) => Some(condition),
+            WaitCommand::For(_) | WaitCommand::Events(_) => None,
         };
         match stop {
-            Stop::Violation => Waited::Violation,
-            Stop::Interrupted if !player.is_done() => Waited::Stopped,
-            Stop::Limit if end.is_none() => {
-                let mishap = why_unmet(condition, &self.snapshot, self.story.names());
+            StopReason::Violation => WaitOutcome::Violation,
+            StopReason::Interrupted if !player.is_done() => WaitOutcome::Stopped,
+            StopReason::Limit if end.is_none() => {
+                let error = why_unmet(condition, &self.cluster, self.story.names());
 
                 // A minute of heartbeats is of no use to the user.
                 self.go_to(here);
-                Waited::Unmet(mishap)
+                WaitOutcome::Unmet(error)
             }
-            Stop::Goal | Stop::Limit | Stop::Interrupted | Stop::Refused(..) => {
+            StopReason::Goal | StopReason::Limit | StopReason::Interrupted | StopReason::Refused(..) => {
                 self.point_at_answer(condition.and_then(decider_of));
-                Waited::Met
+                WaitOutcome::Met
             }
         }
     }
@@ -78,16 +78,16 @@ impl<W: Playable> Session<W> {
     /// If a rule is off, goes on after each violation that is not its first harm.
     pub(super) fn play_past_side_effects(
         &mut self,
-        player: &mut Player,
+        player: &mut CommandPlayer,
         mut goes_on: impl FnMut(&Self) -> bool,
-    ) -> Stop {
+    ) -> StopReason {
         let mut has_time = self.patience();
         loop {
             let stop = self.play(player, |session| {
                 session.harvest();
                 has_time() && goes_on(session)
             });
-            if stop != Stop::Violation || !self.pass_side_effect() {
+            if stop != StopReason::Violation || !self.pass_side_effect() {
                 return stop;
             }
         }

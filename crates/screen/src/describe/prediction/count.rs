@@ -4,25 +4,25 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{Configuration, NodeId, majority_of};
-use raft_simulator::playground::{NodeView, Snapshot};
+use raft_simulator::playground::{ClusterView, NodeView};
 use serde::Serialize;
 
 /// The number of voters in a set of servers, and the number needed for a majority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Count {
-    pub(crate) voters: Share,
-    pub(crate) outgoing: Option<Share>,
+    pub(crate) voters: QuorumCount,
+    pub(crate) outgoing: Option<QuorumCount>,
 }
 
 /// The count for one set of voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Share {
+pub(crate) struct QuorumCount {
     pub(crate) has: usize,
     pub(crate) needs: usize,
     pub(crate) of: usize,
 }
 
-impl Share {
+impl QuorumCount {
     fn of(electorate: &BTreeSet<NodeId>, nodes: &BTreeSet<NodeId>) -> Self {
         Self {
             has: electorate.intersection(nodes).count(),
@@ -38,11 +38,11 @@ impl Share {
 
 impl Count {
     /// Counts the voters among `nodes`, according to the latest configuration in the log of `by`.
-    pub fn of(nodes: &BTreeSet<NodeId>, by: &NodeView, snapshot: &Snapshot) -> Self {
-        let Some(configuration) = snapshot.configuration_of(by) else {
-            let all = snapshot.nodes.iter().map(|node| node.id).collect();
+    pub fn of(nodes: &BTreeSet<NodeId>, by: &NodeView, cluster: &ClusterView) -> Self {
+        let Some(configuration) = cluster.configuration_of(by) else {
+            let all = cluster.nodes.iter().map(|node| node.id).collect();
             return Self {
-                voters: Share::of(&all, nodes),
+                voters: QuorumCount::of(&all, nodes),
                 outgoing: None,
             };
         };
@@ -52,8 +52,11 @@ impl Count {
     /// Counts the voters of a configuration among `nodes`.
     pub(crate) fn within(configuration: &Configuration, nodes: &BTreeSet<NodeId>) -> Self {
         Self {
-            voters: Share::of(&configuration.voters, nodes),
-            outgoing: configuration.outgoing.as_ref().map(|old| Share::of(old, nodes)),
+            voters: QuorumCount::of(&configuration.voters, nodes),
+            outgoing: configuration
+                .outgoing
+                .as_ref()
+                .map(|old| QuorumCount::of(old, nodes)),
         }
     }
 
@@ -75,7 +78,7 @@ impl Count {
     /// Returns true if this is a majority. During joint consensus, both sets of voters need a
     /// majority.
     pub fn is_enough(&self) -> bool {
-        self.voters.is_enough() && self.outgoing.is_none_or(Share::is_enough)
+        self.voters.is_enough() && self.outgoing.is_none_or(QuorumCount::is_enough)
     }
 
     /// True if no voter is missing, also of the old ones.
@@ -83,7 +86,7 @@ impl Count {
         self.outgoing
             .iter()
             .chain([&self.voters])
-            .all(|share| share.has == share.of)
+            .all(|count| count.has == count.of)
     }
 
     /// Returns true during joint consensus.
@@ -93,7 +96,7 @@ impl Count {
 
     /// Formats the count as `2 of 5`, or as `4 of 5 old and 1 of 3 new` during joint consensus.
     pub(crate) fn of_all(&self) -> String {
-        let Share { has, of, .. } = self.voters;
+        let QuorumCount { has, of, .. } = self.voters;
         match self.outgoing {
             None => format!("{has} of {of}"),
             Some(old) => format!("{} of {} old and {has} of {of} new", old.has, old.of),
@@ -102,7 +105,7 @@ impl Count {
 
     /// Formats the count as `2/5`, or as `4 old, 1 new`.
     pub(crate) fn brief(&self) -> String {
-        let Share { has, of, .. } = self.voters;
+        let QuorumCount { has, of, .. } = self.voters;
         match self.outgoing {
             None => format!("{has}/{of}"),
             Some(old) => format!("{} old, {has} new", old.has),
@@ -137,16 +140,16 @@ mod tests {
     use super::*;
     use crate::testing::fixture::{ids, stable};
 
-    fn in_force(configuration: &Configuration) -> Snapshot {
-        let mut snapshot = stable(5);
-        for node in &mut snapshot.nodes {
+    fn in_force(configuration: &Configuration) -> ClusterView {
+        let mut cluster = stable(5);
+        for node in &mut cluster.nodes {
             let entry = Entry::configuration(Term::new(1), configuration.clone());
             node.log = Log::of(
                 Configuration::default(),
                 Entries::new(LogIndex::new(1), vec![entry]),
             );
         }
-        snapshot
+        cluster
     }
 
     #[test]
@@ -155,8 +158,8 @@ mod tests {
             learners: ids([4, 5]),
             ..Configuration::of_voters(ids([1, 2, 3]))
         };
-        let snapshot = in_force(&configuration);
-        let count = Count::of(&ids([1, 4, 5]), &snapshot.nodes[0], &snapshot);
+        let cluster = in_force(&configuration);
+        let count = Count::of(&ids([1, 4, 5]), &cluster.nodes[0], &cluster);
         assert_eq!(count.short(), "1/3");
         assert_eq!(count.full("vote", "votes"), "1 vote, needs 2");
         assert!(!count.is_enough());
@@ -166,10 +169,10 @@ mod tests {
     /// its own.
     #[test]
     fn every_node_counts_by_the_configuration_in_its_own_log() {
-        let mut snapshot = in_force(&Configuration::of_voters(ids([1, 2, 3, 4, 5])));
+        let mut cluster = in_force(&Configuration::of_voters(ids([1, 2, 3, 4, 5])));
         let smaller = in_force(&Configuration::of_voters(ids([1, 2, 3])));
-        snapshot.nodes[0].log = smaller.nodes[0].log.clone();
-        let counted = |node: usize| Count::of(&ids([1, 2]), &snapshot.nodes[node], &snapshot).short();
+        cluster.nodes[0].log = smaller.nodes[0].log.clone();
+        let counted = |node: usize| Count::of(&ids([1, 2]), &cluster.nodes[node], &cluster).short();
         assert_eq!((counted(0), counted(1)), ("2/3".to_owned(), "2/5".to_owned()));
     }
 
@@ -179,16 +182,16 @@ mod tests {
             outgoing: Some(ids([1, 2, 3])),
             ..Configuration::of_voters(ids([3, 4, 5]))
         };
-        let snapshot = in_force(&configuration());
+        let cluster = in_force(&configuration());
         for (nodes, short, enough) in [
             (ids([1, 2]), "2/3>0/3", false),
             (ids([3, 4, 5]), "1/3>3/3", false),
             (ids([1, 3, 4]), "2/3>2/3", true),
         ] {
-            let count = Count::of(&nodes, &snapshot.nodes[0], &snapshot);
+            let count = Count::of(&nodes, &cluster.nodes[0], &cluster);
             assert_eq!((count.short().as_str(), count.is_enough()), (short, enough));
         }
-        let count = Count::of(&ids([1, 3, 4]), &snapshot.nodes[0], &snapshot);
+        let count = Count::of(&ids([1, 3, 4]), &cluster.nodes[0], &cluster);
         assert_eq!(count.full("vote", "votes"), "2/3 of old, 2/3 of new");
     }
 }

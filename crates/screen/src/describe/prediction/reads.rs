@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use raft_consensus::Rule;
 use raft_consensus::types::{LogIndex, NodeId};
-use raft_simulator::__private::explain::Outlook;
-use raft_simulator::playground::{NodeView, RoleView, Snapshot};
+use raft_simulator::__private::explain::ClusterOutlook;
+use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 
 use super::Count;
 
@@ -46,38 +46,38 @@ pub enum Round {
 }
 
 /// Predicts how a running server would answer linearizable reads.
-pub fn reads(node: &NodeView, snapshot: &Snapshot) -> ReadOutlook {
+pub fn reads(node: &NodeView, cluster: &ClusterView) -> ReadOutlook {
     match &node.role {
         RoleView::Leader { lease_end, .. } => {
-            let left = lease_end.map(|end| end.since(snapshot.now));
+            let left = lease_end.map(|end| end.since(cluster.now));
             let own = node.log.term_at(node.commit) == Some(node.term);
             ReadOutlook::Here {
-                is_new: !own && snapshot.settings.rules.keeps(Rule::NoopBeforeReads),
-                round: round(node, snapshot),
+                is_new: !own && cluster.settings.rules.keeps(Rule::NoopBeforeReads),
+                round: round(node, cluster),
                 lease: left.filter(|left| !left.is_zero()),
                 entry: node.log.last_index().next(),
             }
         }
-        RoleView::Follower { leader } => elsewhere(*leader, snapshot),
-        RoleView::PreCandidate { .. } | RoleView::Candidate { .. } => elsewhere(None, snapshot),
+        RoleView::Follower { leader } => elsewhere(*leader, cluster),
+        RoleView::PreCandidate { .. } | RoleView::Candidate { .. } => elsewhere(None, cluster),
     }
 }
 
-fn elsewhere(leader: Option<NodeId>, snapshot: &Snapshot) -> ReadOutlook {
+fn elsewhere(leader: Option<NodeId>, cluster: &ClusterView) -> ReadOutlook {
     ReadOutlook::Elsewhere {
         leader,
-        is_passed_on: snapshot.settings.reroute,
+        is_passed_on: cluster.settings.reroute,
     }
 }
 
 /// Predicts which voters would confirm the leadership: those that are connected to the leader and
 /// know no later term.
-fn round(leader: &NodeView, snapshot: &Snapshot) -> Round {
-    if !snapshot.settings.rules.keeps(Rule::ReadIndexQuorum) {
+fn round(leader: &NodeView, cluster: &ClusterView) -> Round {
+    if !cluster.settings.rules.keeps(Rule::ReadIndexQuorum) {
         return Round::Unasked;
     }
-    let confirming = Outlook::of(snapshot).confirming(leader);
-    let count = Count::of(&confirming, leader, snapshot);
+    let confirming = ClusterOutlook::of(cluster).confirming(leader);
+    let count = Count::of(&confirming, leader, cluster);
     if count.is_enough() {
         Round::Confirmed(confirming)
     } else {
@@ -95,8 +95,8 @@ mod tests {
     use super::*;
     use crate::testing::fixture::{id, ids, minority_leader, stable};
 
-    fn at(number: u64, snapshot: &Snapshot) -> ReadOutlook {
-        reads(snapshot.node(id(number)).unwrap(), snapshot)
+    fn at(number: u64, cluster: &ClusterView) -> ReadOutlook {
+        reads(cluster.node(id(number)).unwrap(), cluster)
     }
 
     fn round_of(outlook: ReadOutlook) -> Round {
@@ -108,64 +108,64 @@ mod tests {
 
     #[test]
     fn a_leader_that_all_hear_is_confirmed_by_all() {
-        let snapshot = stable(5);
-        assert_eq!(round_of(at(1, &snapshot)), Round::Confirmed(ids([1, 2, 3, 4, 5])));
+        let cluster = stable(5);
+        assert_eq!(round_of(at(1, &cluster)), Round::Confirmed(ids([1, 2, 3, 4, 5])));
     }
 
     #[test]
     fn only_voters_confirm_a_leader() {
-        let mut snapshot = stable(5);
+        let mut cluster = stable(5);
         let configuration = Configuration {
             voters: ids([1, 2, 3, 4]),
             ..Configuration::default()
         };
-        let leader = &mut snapshot.nodes[0];
+        let leader = &mut cluster.nodes[0];
         let (base, entries) = (leader.log.base(), leader.log.iter());
         let entries: Vec<Entry> = entries.map(|(_, entry)| entry.clone()).collect();
         let entries = Entries::new(base.index.next(), entries);
         leader.log = Log::recovered(base, Arc::new(configuration), entries);
-        assert_eq!(round_of(at(1, &snapshot)), Round::Confirmed(ids([1, 2, 3, 4])));
+        assert_eq!(round_of(at(1, &cluster)), Round::Confirmed(ids([1, 2, 3, 4])));
     }
 
     #[test]
     fn a_stale_leader_is_confirmed_by_too_few_unless_the_rule_is_broken() {
-        let mut snapshot = minority_leader();
-        let Round::Unconfirmed(count) = round_of(at(1, &snapshot)) else {
+        let mut cluster = minority_leader();
+        let Round::Unconfirmed(count) = round_of(at(1, &cluster)) else {
             panic!("only S2 hears S1");
         };
         assert_eq!((count.has(), count.is_enough()), (2, false));
-        snapshot.settings.rules = snapshot.settings.rules.without(Rule::ReadIndexQuorum);
-        assert_eq!(round_of(at(1, &snapshot)), Round::Unasked);
+        cluster.settings.rules = cluster.settings.rules.without(Rule::ReadIndexQuorum);
+        assert_eq!(round_of(at(1, &cluster)), Round::Unasked);
     }
 
     #[test]
     fn who_knows_of_a_later_term_confirms_nothing() {
-        let mut snapshot = stable(3);
-        for node in &mut snapshot.nodes[1..] {
+        let mut cluster = stable(3);
+        for node in &mut cluster.nodes[1..] {
             node.term = node.term.next();
         }
-        assert!(matches!(round_of(at(1, &snapshot)), Round::Unconfirmed(_)));
+        assert!(matches!(round_of(at(1, &cluster)), Round::Unconfirmed(_)));
     }
 
     #[test]
     fn a_leader_that_has_committed_nothing_of_its_term_makes_reads_wait() {
-        let mut snapshot = stable(3);
-        let is_new = |snapshot: &Snapshot| match at(1, snapshot) {
+        let mut cluster = stable(3);
+        let is_new = |cluster: &ClusterView| match at(1, cluster) {
             ReadOutlook::Here { is_new, .. } => is_new,
             ReadOutlook::Elsewhere { .. } => panic!("it leads"),
         };
-        assert!(!is_new(&snapshot));
-        snapshot.nodes[0].term = snapshot.nodes[0].term.next();
-        assert!(is_new(&snapshot));
+        assert!(!is_new(&cluster));
+        cluster.nodes[0].term = cluster.nodes[0].term.next();
+        assert!(is_new(&cluster));
     }
 
     #[test]
     fn a_follower_refuses_or_passes_on() {
-        let mut snapshot = stable(3);
+        let mut cluster = stable(3);
         let leader = Some(id(1));
         let expected = |is_passed_on| ReadOutlook::Elsewhere { leader, is_passed_on };
-        assert_eq!(at(2, &snapshot), expected(false));
-        snapshot.settings.reroute = true;
-        assert_eq!(at(2, &snapshot), expected(true));
+        assert_eq!(at(2, &cluster), expected(false));
+        cluster.settings.reroute = true;
+        assert_eq!(at(2, &cluster), expected(true));
     }
 }

@@ -1,10 +1,10 @@
 //! Collects the steps of an explanation, by following the causes of lines.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::explain::{Fact, LineId, Purpose, Reason, list_of};
-use raft_simulator::__private::story::{Outcome, of_event, text_of};
+use raft_simulator::__private::explain::{AppendPurpose, EventReason, StoryEvent, StoryLineId, list_of};
+use raft_simulator::__private::story::{RowContent, of_event, text_of};
 
-use super::{ChainStep, without_section};
+use super::{CauseStep, without_section};
 use crate::cluster::story::Story;
 
 /// Maximum number of steps. More would not be read.
@@ -13,7 +13,7 @@ const STEPS_MAX: usize = 8;
 const DEPTH_MAX: usize = 4;
 
 /// The steps so far.
-pub(super) struct Chain<'a> {
+pub(super) struct CauseChain<'a> {
     pub(super) story: &'a Story,
     /// In the order in which they were found, each with its words if those are not the usual ones.
     found: Vec<(usize, Option<String>)>,
@@ -21,7 +21,7 @@ pub(super) struct Chain<'a> {
     blamed: Option<usize>,
 }
 
-impl<'a> Chain<'a> {
+impl<'a> CauseChain<'a> {
     pub(super) const fn new(story: &'a Story) -> Self {
         Self {
             story,
@@ -31,20 +31,20 @@ impl<'a> Chain<'a> {
     }
 
     /// Returns the line of a position in the trace.
-    pub(super) fn line(&self, ordinal: Option<LineId>) -> Option<usize> {
-        self.story.chronicle().line_of(ordinal?)
+    pub(super) fn line(&self, ordinal: Option<StoryLineId>) -> Option<usize> {
+        self.story.history().line_of(ordinal?)
     }
 
     fn is_command(&self, line: usize) -> bool {
         matches!(
-            self.story.meaning(line).fact,
-            Fact::Action(_) | Fact::Request { .. }
+            self.story.meaning(line).event,
+            StoryEvent::Action(_) | StoryEvent::Request { .. }
         )
     }
 
     /// Adds a step without its causes. Returns false if the chain has it. Commands of one row are one step.
     pub(super) fn add(&mut self, line: usize) -> bool {
-        let is_action = |line| matches!(self.story.meaning(line).fact, Fact::Action(_));
+        let is_action = |line| matches!(self.story.meaning(line).event, StoryEvent::Action(_));
         let is_same = |own: usize| {
             own == line
                 || (is_action(own) && is_action(line) && self.story.row_at(own) == self.story.row_at(line))
@@ -71,7 +71,7 @@ impl<'a> Chain<'a> {
     }
 
     /// Like [`follow`](Self::follow), for positions in the trace that are only causes of the outcome.
-    pub(super) fn follow_all(&mut self, ordinals: impl IntoIterator<Item = Option<LineId>>) {
+    pub(super) fn follow_all(&mut self, ordinals: impl IntoIterator<Item = Option<StoryLineId>>) {
         for ordinal in ordinals {
             if let Some(line) = self.line(ordinal) {
                 self.visit(line, 1);
@@ -100,7 +100,7 @@ impl<'a> Chain<'a> {
         let story = self.story;
         let causes = story.meaning(line).cause.after.iter();
         // The lines of a real server can share a position.
-        causes.filter_map(move |cause| story.chronicle().line_of(*cause).filter(|cause| *cause < line))
+        causes.filter_map(move |cause| story.history().line_of(*cause).filter(|cause| *cause < line))
     }
 
     fn visit(&mut self, line: usize, depth: usize) {
@@ -111,7 +111,7 @@ impl<'a> Chain<'a> {
         }
 
         // An election on the way to the outcome has an explanation of its own.
-        let is_other_win = depth > 0 && matches!(self.story.meaning(line).fact, Fact::Won { .. });
+        let is_other_win = depth > 0 && matches!(self.story.meaning(line).event, StoryEvent::Won { .. });
         if is_other_win || depth >= DEPTH_MAX {
             self.add_root(line);
         } else if is_new {
@@ -122,7 +122,7 @@ impl<'a> Chain<'a> {
     }
 
     /// Returns the steps in the order of time, and the blamed command. Without steps, `fallback` is one.
-    pub(super) fn finish(mut self, fallback: usize) -> (Vec<ChainStep>, Option<usize>) {
+    pub(super) fn finish(mut self, fallback: usize) -> (Vec<CauseStep>, Option<usize>) {
         if self.found.is_empty() {
             self.add(fallback);
         }
@@ -131,12 +131,12 @@ impl<'a> Chain<'a> {
         let mut found = std::mem::take(&mut self.found);
 
         // Commands and failed servers matter most, and among other causes those that were found first.
-        let matters = |line| self.is_command(line) || self.story.meaning(line).fact == Fact::Failed;
+        let matters = |line| self.is_command(line) || self.story.meaning(line).event == StoryEvent::Failed;
         found.sort_by_key(|(line, _)| (![last, self.blamed].contains(&Some(*line)), !matters(*line)));
         found.truncate(STEPS_MAX);
         found.sort_by_key(|(line, _)| *line);
 
-        let step = |(line, text): (usize, Option<String>)| ChainStep {
+        let step = |(line, text): (usize, Option<String>)| CauseStep {
             line,
             text: text.unwrap_or_else(|| self.words(line)),
             section: self.section(line).to_owned(),
@@ -151,25 +151,25 @@ impl<'a> Chain<'a> {
 
     fn words(&self, line: usize) -> String {
         let story = self.story;
-        let (meaning, names) = (story.meaning(line), story.names());
+        let (facts, names) = (story.meaning(line), story.names());
         let row = story
-            .chronicle()
+            .history()
             .row_of_line(line)
             .map(|row| &story.rows().all()[row]);
-        let own_row = row.filter(|row| matches!(row.latest(), Outcome::Actions(_)) || row.first == line);
+        let own_row = row.filter(|row| matches!(row.latest(), RowContent::Actions(_)) || row.first == line);
 
         if let Some(row) = own_row.filter(|_| self.is_command(line)) {
             return row.action();
         }
-        match (&meaning.fact, meaning.cause.reason.as_deref(), story[line].node) {
-            (_, Some(Reason::Timeout(timeout)), Some(own)) => timeout.words(own, names),
-            (_, Some(Reason::Refusal(reason)), Some(own)) => {
+        match (&facts.event, facts.cause.reason.as_deref(), story[line].node) {
+            (_, Some(EventReason::Timeout(timeout)), Some(own)) => timeout.words(own, names),
+            (_, Some(EventReason::Refusal(reason)), Some(own)) => {
                 format!("{} refuses, because {reason}", names.of(own))
             }
-            (_, Some(Reason::Violation(violation)), _) if violation.is_side_effect => {
+            (_, Some(EventReason::Violation(violation)), _) if violation.is_side_effect => {
                 violation.detail.clone()
             }
-            (Fact::Won { term, votes }, _, Some(own)) if votes.iter().any(|id| *id != own) => {
+            (StoryEvent::Won { term, votes }, _, Some(own)) if votes.iter().any(|id| *id != own) => {
                 let others: Vec<NodeId> = votes.iter().copied().filter(|id| *id != own).collect();
                 let voters = match others[..] {
                     [one] => format!("the vote of {}", names.of(one)),
@@ -180,9 +180,9 @@ impl<'a> Chain<'a> {
                 format!("{} wins term {term} with {voters}{besides}", names.of(own))
             }
             (
-                Fact::Appended {
+                StoryEvent::Appended {
                     entry,
-                    purpose: Purpose::Request(_),
+                    purpose: AppendPurpose::Request(_),
                     ..
                 },
                 _,
@@ -195,8 +195,8 @@ impl<'a> Chain<'a> {
                 )
             }
             // The name of the file would hide the reason.
-            (Fact::Failed, ..) => story[line].short.clone(),
-            _ => without_section(&text_of(&of_event(&story[line], meaning)[0])).to_owned(),
+            (StoryEvent::Failed, ..) => story[line].short.clone(),
+            _ => without_section(&text_of(&of_event(&story[line], facts)[0])).to_owned(),
         }
     }
 }

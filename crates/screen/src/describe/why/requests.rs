@@ -2,13 +2,13 @@
 
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::explain::{
-    Answer, Ask, Fact, FaultKind, Holdup, Lifeline, LineId, NamedEntry, Outlook, Standing, Wait, WaitKind,
-    list_of,
+    ClusterOutlook, FaultKind, LifelineRole, LifelineState, NamedEntry, ReplicationHoldup, RequestAnswer,
+    RequestContent, StoryEvent, StoryLineId, WaitReason, WaitReasonKind, list_of,
 };
-use raft_simulator::__private::story::{Outcome, Request, Row, Status, Winner};
+use raft_simulator::__private::story::{ElectionWinner, RequestStatus, RowContent, StoryRow, TrackedRequest};
 use raft_simulator::playground::Mark;
 
-use super::chain::Chain;
+use super::chain::CauseChain;
 use super::subject::{last_change, wins_before};
 
 /// The number of lines in which a lost message or a failed election is searched.
@@ -18,11 +18,11 @@ const SEARCHED: usize = 200;
 ///
 /// `now` is `None` if the screen shows another moment.
 pub(super) fn explain(
-    chain: &mut Chain<'_>,
-    row: &Row,
-    request: &Request,
+    chain: &mut CauseChain<'_>,
+    row: &StoryRow,
+    request: &TrackedRequest,
     passed: usize,
-    now: Option<&Outlook<'_>>,
+    now: Option<&ClusterOutlook<'_>>,
 ) -> Option<String> {
     let own_steps = [Some(request.lines.sent), request.lines.appended];
     for line in own_steps.map(|ordinal| chain.line(ordinal)).into_iter().flatten() {
@@ -31,17 +31,17 @@ pub(super) fn explain(
 
     let deciding = row.deciding_line(passed);
     match (request.status(), &request.entry) {
-        (Status::Waits, _) => return Some(wait(chain, request, passed, now)),
-        (Status::Committed | Status::Done, _) => succeed(chain, row, request, deciding),
-        (Status::Refused, _) => refuse(chain, row, request, deciding),
-        (Status::Doomed | Status::Lost, Some(entry)) => {
+        (RequestStatus::Waits, _) => return Some(wait(chain, request, passed, now)),
+        (RequestStatus::Committed | RequestStatus::Done, _) => succeed(chain, row, request, deciding),
+        (RequestStatus::Refused, _) => refuse(chain, row, request, deciding),
+        (RequestStatus::Doomed | RequestStatus::Lost, Some(entry)) => {
             lose(chain, request, entry, deciding);
-            let is_doomed = request.status() == Status::Doomed;
+            let is_doomed = request.status() == RequestStatus::Doomed;
             return is_doomed.then(|| "The log of the new leader lacks it, and will replace it.".to_owned());
         }
-        (Status::Unanswered | Status::Doomed | Status::Lost, _) => {
+        (RequestStatus::Unanswered | RequestStatus::Doomed | RequestStatus::Lost, _) => {
             give_up(chain, request, deciding, passed);
-            let is_lost = request.status() == Status::Lost;
+            let is_lost = request.status() == RequestStatus::Lost;
             return is_lost.then(|| "Its server stopped before it could store or send it.".to_owned());
         }
     }
@@ -49,31 +49,38 @@ pub(super) fn explain(
 }
 
 /// Returns the verdict.
-fn wait(chain: &mut Chain<'_>, request: &Request, passed: usize, now: Option<&Outlook<'_>>) -> String {
+fn wait(
+    chain: &mut CauseChain<'_>,
+    request: &TrackedRequest,
+    passed: usize,
+    now: Option<&ClusterOutlook<'_>>,
+) -> String {
     let story = chain.story;
     let wait = match now {
         Some(now) => now.wait(request),
-        None => Wait::at_line(request, story.meaning(passed - 1)),
+        None => WaitReason::at_line(request, story.meaning(passed - 1)),
     };
     let mut verdict = "It is pending.".to_owned();
-    if let Some(Wait { kind, causes }) = wait {
+    if let Some(WaitReason { kind, causes }) = wait {
         verdict = format!("It is pending, because {}.", kind.words(story.names()));
         chain.follow_all(causes.into_iter().map(Some));
         match kind {
             // It decides which servers are a majority.
-            WaitKind::OutOfReach(..) => {
+            WaitReasonKind::OutOfReach(..) => {
                 if request.members.as_ref().is_some_and(|members| members.is_joint()) {
                     verdict.push_str(" It needs a majority of the old voters and of the new ones.");
                 }
                 chain.follow_all([last_change(story, passed).map(|own| own.lines.sent)]);
             }
-            WaitKind::NoLeader => follow_fall(chain, request, passed),
-            WaitKind::NotInLog(_) | WaitKind::EarlierTerm(_) | WaitKind::HeldUp(_, Holdup::LaterTerm) => {
+            WaitReasonKind::NoLeader => follow_fall(chain, request, passed),
+            WaitReasonKind::NotInLog(_)
+            | WaitReasonKind::EarlierTerm(_)
+            | WaitReasonKind::HeldUp(_, ReplicationHoldup::LaterTerm) => {
                 let term = request.entry.as_ref().map(|entry| entry.position.term);
                 let win = wins_before(story, passed)
                     .next()
                     .filter(|(winner, _)| Some(winner.term) > term);
-                chain.follow_all([win.map(|(_, line)| LineId(story[line].ordinal))]);
+                chain.follow_all([win.map(|(_, line)| StoryLineId(story[line].ordinal))]);
             }
             _ => {}
         }
@@ -101,43 +108,45 @@ fn wait(chain: &mut Chain<'_>, request: &Request, passed: usize, now: Option<&Ou
 }
 
 /// Adds the end of the leader that has appended a request, and the obstacle of the elections since then.
-fn follow_fall(chain: &mut Chain<'_>, request: &Request, passed: usize) {
+fn follow_fall(chain: &mut CauseChain<'_>, request: &TrackedRequest, passed: usize) {
     let story = chain.story;
     let since = chain.line(request.lines.appended).unwrap_or(0).min(passed - 1);
 
     // Its leader has led without a break until it fell.
     let term = request.entry.as_ref().map(|entry| entry.position.term);
-    let leads = |own: &Lifeline| {
-        (Some(own.id), Some(own.term), own.standing) == (request.server(), term, Standing::Leader)
+    let leads = |own: &LifelineState| {
+        (Some(own.id), Some(own.term), own.role) == (request.server(), term, LifelineRole::Leader)
     };
-    let meanings = &story.chronicle().meanings()[since..passed];
-    let led = meanings.partition_point(|meaning| meaning.lifelines.iter().any(leads));
+    let meanings = &story.history().line_facts()[since..passed];
+    let led = meanings.partition_point(|facts| facts.lifelines.iter().any(leads));
     let fall = (1..meanings.len())
         .contains(&led)
-        .then(|| LineId(story[since + led].ordinal));
+        .then(|| StoryLineId(story[since + led].ordinal));
 
     let mut recent = meanings.iter().rev().take(SEARCHED);
-    chain.follow_all([fall, recent.find_map(|meaning| meaning.cause.timeout()?.obstacle)]);
+    chain.follow_all([fall, recent.find_map(|facts| facts.cause.timeout()?.obstacle)]);
 }
 
 /// Adds the fault that has lost the first message with a request, or with its entry, before a line.
-fn follow_loss(chain: &mut Chain<'_>, request: &Request, before: usize) {
+fn follow_loss(chain: &mut CauseChain<'_>, request: &TrackedRequest, before: usize) {
     let entry = request.entry.as_ref().map(|entry| entry.position);
-    let is_its = |fact: &Fact| match fact {
-        Fact::OfEntries(entries) => entry.is_some_and(|own| entries.term_at(own.index) == Some(own.term)),
-        fact => *fact == Fact::OfRequest(Some(request.id)),
+    let is_its = |event: &StoryEvent| match event {
+        StoryEvent::OfEntries(entries) => {
+            entry.is_some_and(|own| entries.term_at(own.index) == Some(own.term))
+        }
+        event => *event == StoryEvent::OfRequest(Some(request.id)),
     };
 
     let story = chain.story;
     let lines = (chain.line(Some(request.lines.sent)).unwrap_or(before)..before).take(SEARCHED);
     let mut own = lines
         .map(|line| story.meaning(line))
-        .filter(|own| is_its(&own.fact));
+        .filter(|own| is_its(&own.event));
     chain.follow_all([own.find_map(|own| own.cause.after.first().copied())]);
 }
 
 /// Adds the faults that have kept the leader of a request from a majority at a line.
-fn follow_obstacles(chain: &mut Chain<'_>, request: &Request, line: Option<usize>) {
+fn follow_obstacles(chain: &mut CauseChain<'_>, request: &TrackedRequest, line: Option<usize>) {
     let story = chain.story;
     let Some((line, server)) = line.zip(request.server()) else {
         return;
@@ -150,7 +159,7 @@ fn follow_obstacles(chain: &mut Chain<'_>, request: &Request, line: Option<usize
     }
 }
 
-fn succeed(chain: &mut Chain<'_>, row: &Row, request: &Request, deciding: usize) {
+fn succeed(chain: &mut CauseChain<'_>, row: &StoryRow, request: &TrackedRequest, deciding: usize) {
     let story = chain.story;
     let now = story.meaning(deciding);
 
@@ -168,26 +177,27 @@ fn succeed(chain: &mut Chain<'_>, row: &Row, request: &Request, deciding: usize)
     }
 
     // The step before the answer to a read tells how the leader has made sure.
-    let is_its = |line: &&usize| **line < deciding && story.meaning(**line).fact == Fact::OfRequest(None);
+    let is_its =
+        |line: &&usize| **line < deciding && story.meaning(**line).event == StoryEvent::OfRequest(None);
     if let Some(line) = row.lines.iter().rfind(is_its).filter(|_| request.entry.is_none()) {
         chain.add(*line);
     }
     chain.add(deciding);
 }
 
-fn refuse(chain: &mut Chain<'_>, row: &Row, request: &Request, deciding: usize) {
+fn refuse(chain: &mut CauseChain<'_>, row: &StoryRow, request: &TrackedRequest, deciding: usize) {
     let story = chain.story;
     let Some(answer) = chain.line(request.lines.answered) else {
         return;
     };
 
     // The line of the server's decision has the rule, and that of its answer has the cause.
-    let is_own_row = matches!(row.latest(), Outcome::Request(_));
+    let is_own_row = matches!(row.latest(), RowContent::Request(_));
     let is_decision = is_own_row && deciding != row.first && story[deciding].at == story[answer].at;
     if is_decision {
-        match (&request.refusal, &request.ask) {
+        match (&request.refusal, &request.content) {
             // That line also says how to force a change.
-            (None, _) | (_, Ask::Members(_)) => drop(chain.add(deciding)),
+            (None, _) | (_, RequestContent::Members(_)) => drop(chain.add(deciding)),
             (Some(reason), _) => chain.add_as(deciding, format!("It is refused, because {reason}")),
         }
         chain.follow_all(story.meaning(answer).cause.after.iter().copied().map(Some));
@@ -204,14 +214,14 @@ fn refuse(chain: &mut Chain<'_>, row: &Row, request: &Request, deciding: usize) 
     }
 }
 
-fn lose(chain: &mut Chain<'_>, request: &Request, entry: &NamedEntry, deciding: usize) {
+fn lose(chain: &mut CauseChain<'_>, request: &TrackedRequest, entry: &NamedEntry, deciding: usize) {
     let story = chain.story;
     let names = story.names();
     let decided = chain.line(request.lines.decided).unwrap_or(deciding);
     let appended = chain.line(request.lines.appended);
     let now = story.meaning(deciding);
 
-    let is_later = |(winner, _): &(&Winner, usize)| winner.term > entry.position.term;
+    let is_later = |(winner, _): &(&ElectionWinner, usize)| winner.term > entry.position.term;
     let wins: Vec<_> = wins_before(story, decided + 1).take_while(is_later).collect();
     if let Some(&(winner, line)) = wins.first() {
         let wins = format!("{} wins term {}", names.of(winner.id), winner.term);
@@ -231,7 +241,7 @@ fn lose(chain: &mut Chain<'_>, request: &Request, entry: &NamedEntry, deciding: 
     chain.add(deciding);
 
     // Only a broken rule loses a confirmed write.
-    if matches!(request.answer, Some(Answer::Done(_))) {
+    if matches!(request.answer, Some(RequestAnswer::Done(_))) {
         let rules = now
             .faults
             .on()
@@ -265,7 +275,7 @@ fn lose(chain: &mut Chain<'_>, request: &Request, entry: &NamedEntry, deciding: 
 }
 
 /// Adds the steps of a request whose server has neither appended it nor got an answer from the leader.
-fn give_up(chain: &mut Chain<'_>, request: &Request, deciding: usize, passed: usize) {
+fn give_up(chain: &mut CauseChain<'_>, request: &TrackedRequest, deciding: usize, passed: usize) {
     let story = chain.story;
     let (Some(server), Some(sent)) = (request.server(), chain.line(Some(request.lines.sent))) else {
         return;

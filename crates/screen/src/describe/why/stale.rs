@@ -1,23 +1,23 @@
 //! The steps to a read that has missed an acknowledged write.
 
 use raft_consensus::ReadWay;
-use raft_simulator::__private::explain::{Answer, Ask, Fact};
-use raft_simulator::__private::story::Request;
+use raft_simulator::__private::explain::{RequestAnswer, RequestContent, StoryEvent};
+use raft_simulator::__private::story::TrackedRequest;
 use raft_simulator::playground::Command;
 
-use super::chain::Chain;
+use super::chain::CauseChain;
 use super::subject::wins_before;
 
 /// Adds the steps before the violation in `deciding`. Returns `None` if its read has no row of its own.
-pub(super) fn explain(chain: &mut Chain<'_>, deciding: usize) -> Option<()> {
+pub(super) fn explain(chain: &mut CauseChain<'_>, deciding: usize) -> Option<()> {
     let story = chain.story;
-    let answered = |request: &Request| {
-        let line = story.chronicle().line_of(request.lines.answered?)?;
-        matches!(request.answer, Some(Answer::Done(_))).then_some(line)
+    let answered = |request: &TrackedRequest| {
+        let line = story.history().line_of(request.lines.answered?)?;
+        matches!(request.answer, Some(RequestAnswer::Done(_))).then_some(line)
     };
-    let requests = || story.chronicle().requests(deciding + 1);
+    let requests = || story.history().requests(deciding + 1);
 
-    let reads = requests().filter(|request| matches!(request.ask, Ask::Read(..)));
+    let reads = requests().filter(|request| matches!(request.content, RequestContent::Read(..)));
     let (answer, read) = reads
         .filter_map(|read| Some((answered(read)?, read)))
         .filter(|(line, _)| story[*line].at == story[deciding].at)
@@ -28,7 +28,7 @@ pub(super) fn explain(chain: &mut Chain<'_>, deciding: usize) -> Option<()> {
 
     // This line tells why the server has thought that it still leads.
     let is_its_check = |line: &usize| {
-        story[*line].node == Some(server) && story.meaning(*line).fact == Fact::OfRequest(None)
+        story[*line].node == Some(server) && story.meaning(*line).event == StoryEvent::OfRequest(None)
     };
     chain.add((sent..answer).rfind(is_its_check).unwrap_or(answer));
 
@@ -53,11 +53,11 @@ pub(super) fn explain(chain: &mut Chain<'_>, deciding: usize) -> Option<()> {
         chain.add(line);
     }
 
-    let drift = (0..sent).rev().find_map(|line| match story.meaning(line).fact {
-        Fact::Action(Command::Drift { node, ppm }) if node == server => Some((line, ppm)),
+    let drift = (0..sent).rev().find_map(|line| match story.meaning(line).event {
+        StoryEvent::Action(Command::Drift { node, ppm }) if node == server => Some((line, ppm)),
         _ => None,
     });
-    if let (Some((line, ..0)), Ask::Read(_, ReadWay::Lease)) = (drift, &read.ask) {
+    if let (Some((line, ..0)), RequestContent::Read(_, ReadWay::Lease)) = (drift, &read.content) {
         chain.add(line);
     }
     Some(())

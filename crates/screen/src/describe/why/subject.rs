@@ -1,7 +1,9 @@
 //! Chooses the row that the user most likely asks about.
 
-use raft_simulator::__private::explain::{Ask, Standing};
-use raft_simulator::__private::story::{EventKind, Outcome, Request, Row, Status, Winner};
+use raft_simulator::__private::explain::{LifelineRole, RequestContent};
+use raft_simulator::__private::story::{
+    ElectionWinner, RequestStatus, RowContent, RowEventKind, StoryRow, TrackedRequest,
+};
 
 use crate::cluster::story::{Step, Story};
 
@@ -15,16 +17,16 @@ pub(crate) fn stop_of(story: &Story, place: usize) -> usize {
 }
 
 /// Returns the winners among the first `passed` lines, each with its line. The latest is first.
-pub(crate) fn wins_before(story: &Story, passed: usize) -> impl Iterator<Item = (&Winner, usize)> {
-    let rows = story.rows().all()[..story.chronicle().begun(passed)].iter().rev();
+pub(crate) fn wins_before(story: &Story, passed: usize) -> impl Iterator<Item = (&ElectionWinner, usize)> {
+    let rows = story.rows().all()[..story.history().begun(passed)].iter().rev();
     rows.filter_map(move |row| Some((row.after(passed).winner()?, row.deciding_line(passed))))
 }
 
 /// Returns the latest change of the members that a leader has appended within `passed` lines.
-pub(super) fn last_change(story: &Story, passed: usize) -> Option<&Request> {
-    let rows = story.rows().all()[..story.chronicle().begun(passed)].iter().rev();
+pub(super) fn last_change(story: &Story, passed: usize) -> Option<&TrackedRequest> {
+    let rows = story.rows().all()[..story.history().begun(passed)].iter().rev();
     let mut requests = rows.flat_map(|row| row.after(passed).requests());
-    requests.find(|request| matches!(request.ask, Ask::Members(_)) && request.entry.is_some())
+    requests.find(|request| matches!(request.content, RequestContent::Members(_)) && request.entry.is_some())
 }
 
 /// Returns the last row about the same request after `passed` lines, or else the row itself.
@@ -40,15 +42,19 @@ pub(super) fn latest_word(story: &Story, place: usize, passed: usize) -> usize {
             .iter()
             .any(|own| own.id == request.id)
     };
-    (place..story.chronicle().begun(passed))
+    (place..story.history().begun(passed))
         .rfind(tells_of_it)
         .unwrap_or(place)
 }
 
-fn is_routine(outcome: &Outcome) -> bool {
-    match outcome {
-        Outcome::Repair(repair) => repair.is_done && !repair.has_snapshot && repair.deleted.named.is_empty(),
-        Outcome::Snapshots(_) | Outcome::Workload(_) | Outcome::Event(EventKind::NewServer(_), _) => true,
+fn is_routine(content: &RowContent) -> bool {
+    match content {
+        RowContent::Repair(repair) => {
+            repair.is_done && !repair.has_snapshot && repair.deleted.named.is_empty()
+        }
+        RowContent::Snapshots(_)
+        | RowContent::Workload(_)
+        | RowContent::Event(RowEventKind::NewServer(_), _) => true,
         _ => false,
     }
 }
@@ -57,20 +63,20 @@ fn is_routine(outcome: &Outcome) -> bool {
 /// refusal has its reason in its row, and elections that have failed are a part of the next win.
 pub(crate) fn is_notable(story: &Story, place: usize, passed: usize) -> bool {
     let rows = story.rows().all();
-    let is_election = |row: &Row| matches!(row.latest(), Outcome::Election(_));
-    let is_open = |request: &Request| {
+    let is_election = |row: &StoryRow| matches!(row.latest(), RowContent::Election(_));
+    let is_open = |request: &TrackedRequest| {
         !matches!(
             request.status(),
-            Status::Committed | Status::Done | Status::Refused
+            RequestStatus::Committed | RequestStatus::Done | RequestStatus::Refused
         )
     };
 
     match rows[place].after(passed) {
-        Outcome::Election(election) => {
+        RowContent::Election(election) => {
             election.winner.is_some() || !rows[place + 1..].iter().any(is_election)
         }
-        Outcome::Violation(_) | Outcome::Event(EventKind::Deposed, _) => true,
-        outcome => outcome.requests().iter().any(is_open) && latest_word(story, place, passed) == place,
+        RowContent::Violation(_) | RowContent::Event(RowEventKind::Deposed, _) => true,
+        content => content.requests().iter().any(is_open) && latest_word(story, place, passed) == place,
     }
 }
 
@@ -78,22 +84,22 @@ pub(crate) fn is_notable(story: &Story, place: usize, passed: usize) -> bool {
 /// is still stuck comes before it.
 pub(crate) fn latest(story: &Story, passed: usize) -> Option<usize> {
     let rows = story.rows().all();
-    let begun = story.chronicle().begun(passed);
+    let begun = story.history().begun(passed);
     let recent = || (0..begun).rev().take(SEARCHED);
     let last = recent().find(|place| !is_routine(rows[*place].after(passed)));
     let last = last.or(begun.checked_sub(1))?;
-    if !matches!(rows[last].latest(), Outcome::Actions(_)) {
+    if !matches!(rows[last].latest(), RowContent::Actions(_)) {
         return Some(last);
     }
 
     let waits = |place: &usize| {
         let mut requests = rows[*place].after(passed).requests().iter();
-        requests.any(|request| request.status() == Status::Waits)
+        requests.any(|request| request.status() == RequestStatus::Waits)
             && latest_word(story, *place, passed) == *place
     };
     let lifelines = &story.meaning(passed - 1).lifelines;
-    let has_leader = lifelines.iter().any(|own| own.standing == Standing::Leader);
-    let election = recent().find(|place| matches!(rows[*place].latest(), Outcome::Election(_)));
+    let has_leader = lifelines.iter().any(|own| own.role == LifelineRole::Leader);
+    let election = recent().find(|place| matches!(rows[*place].latest(), RowContent::Election(_)));
     let failing = election.filter(|place| !has_leader && rows[*place].after(passed).winner().is_none());
     Some(failing.or_else(|| recent().find(waits)).unwrap_or(last))
 }
@@ -101,8 +107,8 @@ pub(crate) fn latest(story: &Story, passed: usize) -> Option<usize> {
 /// Returns the last row about a violation after `passed` lines.
 pub(crate) fn violation(story: &Story, passed: usize) -> Option<usize> {
     let rows = story.rows().all();
-    let mut recent = (0..story.chronicle().begun(passed)).rev().take(SEARCHED);
-    recent.find(|place| matches!(rows[*place].latest(), Outcome::Violation(_)))
+    let mut recent = (0..story.history().begun(passed)).rev().take(SEARCHED);
+    recent.find(|place| matches!(rows[*place].latest(), RowContent::Violation(_)))
 }
 
 /// Returns the notable rows beyond one, the nearest first.
@@ -122,7 +128,7 @@ pub(crate) fn neighbours(
 /// Returns the rows that a line begins or decides, those that a user would ask about first.
 pub(crate) fn rows_of(story: &Story, line: usize) -> Vec<usize> {
     let rows = story.rows().all();
-    let near = (0..story.chronicle().begun(line + 1)).rev().take(SEARCHED);
+    let near = (0..story.history().begun(line + 1)).rev().take(SEARCHED);
     let mut found: Vec<usize> = near
         .filter(|place| rows[*place].first == line || stop_of(story, *place) == line)
         .collect();

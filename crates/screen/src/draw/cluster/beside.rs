@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use ratatui::layout::{Position, Rect};
 
-use super::seating::Island;
+use super::seating::GroupLayout;
 use crate::draw::text::width;
 
 /// The things around a card.
-pub(super) struct Surroundings<'a> {
-    pub(super) island: &'a Island,
+pub(super) struct CardSurroundings<'a> {
+    pub(super) island: &'a GroupLayout,
     pub(super) card: Rect,
     /// The cells of the card's links, whether they are drawn or not. So a text stays where it is.
     pub(super) links: &'a BTreeSet<Position>,
@@ -17,7 +17,7 @@ pub(super) struct Surroundings<'a> {
     pub(super) signs: &'a BTreeSet<Position>,
 }
 
-impl Surroundings<'_> {
+impl CardSurroundings<'_> {
     /// Chooses a form and its place. `has_name` is true if all forms but the last one name their server.
     pub(super) fn place<'f>(&self, forms: &'f [String], has_name: bool) -> Option<(Rect, &'f str)> {
         let mut choices = Vec::new();

@@ -11,14 +11,14 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::{Modifier, Style};
 
-use super::route::{self, Stop};
-use super::seating::Seating;
+use super::route::{self, RouteCell};
+use super::seating::ServerLayout;
 use crate::describe::request;
 use crate::draw::layout::{take_bottom, take_left, take_top};
 use crate::draw::text::{Pen, fit, width, wrap};
 use crate::draw::theme::{Theme, glyph};
 use crate::draw::{pane, status};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// The virtual time for the way between the client and a server.
 const TRAVEL: Duration = Duration::from_millis(12);
@@ -35,7 +35,7 @@ const SERVER_ROWS: u16 = 11;
 const SPACIOUS: u16 = 16;
 
 /// The place of the client.
-pub(super) struct Corner {
+pub(super) struct ClientCorner {
     card: Rect,
     /// For what the client does not know.
     verdicts: Rect,
@@ -43,7 +43,7 @@ pub(super) struct Corner {
     remark: Rect,
 }
 
-impl Corner {
+impl ClientCorner {
     /// Takes the place from an area. Returns `None` if the servers need all of it.
     pub(super) fn take(area: &mut Rect) -> Option<Self> {
         if area.width >= BESIDE_FROM && area.height >= 4 {
@@ -73,10 +73,16 @@ impl Corner {
     }
 
     /// Draws the verdicts on the requests, and then the remark.
-    pub(super) fn draw_texts(&self, scene: &Scene<'_>, has_remark: bool, theme: &Theme, buffer: &mut Buffer) {
+    pub(super) fn draw_texts(
+        &self,
+        input: &PaneInput<'_>,
+        has_remark: bool,
+        theme: &Theme,
+        buffer: &mut Buffer,
+    ) {
         let mut rest = self.verdicts;
-        for bar in scene.view.shown_requests() {
-            if let Some(verdict) = scene.verdict_on_request(bar) {
+        for bar in input.view.shown_requests() {
+            if let Some(verdict) = input.verdict_on_request(bar) {
                 write_whole(verdict.forms(), theme.verdict(), &mut rest, buffer);
             }
         }
@@ -84,20 +90,20 @@ impl Corner {
         if self.remark != self.verdicts {
             rest = self.remark;
         }
-        let remark = status::progress(scene).filter(|_| has_remark).unwrap_or_default();
+        let remark = status::progress(input).filter(|_| has_remark).unwrap_or_default();
         write_whole(&remark, theme.base, &mut rest, buffer);
     }
 
     /// Draws the client. Its link uses the cells that the servers and the texts leave, so they come first.
     pub(super) fn draw(
         &self,
-        scene: &Scene<'_>,
-        seating: &Seating,
+        input: &PaneInput<'_>,
+        layout: &ServerLayout,
         area: Rect,
         theme: &Theme,
         buffer: &mut Buffer,
     ) {
-        let requests = scene.view.shown_requests();
+        let requests = input.view.shown_requests();
         if requests.is_empty() {
             return;
         }
@@ -124,13 +130,13 @@ impl Corner {
         }
 
         if let Some(latest) = requests.last()
-            && let Some(seat) = request::receiver(latest).and_then(|id| seating.seat(id))
+            && let Some(seat) = request::receiver(latest).and_then(|id| layout.seat(id))
         {
             let is_card = |cell| {
-                self.card.contains(cell) || self.remark.contains(cell) || seating.node_at(cell).is_some()
+                self.card.contains(cell) || self.remark.contains(cell) || layout.node_at(cell).is_some()
             };
             let way = route::between([self.card, seat], area, is_card);
-            draw_link(latest, scene.snapshot.now, &way, area, theme, buffer);
+            draw_link(latest, input.snapshot.now, &way, area, theme, buffer);
         }
     }
 }
@@ -147,7 +153,7 @@ fn write_whole(forms: &[String], style: Style, area: &mut Rect, buffer: &mut Buf
 fn draw_link(
     bar: &ClientBar,
     now: VirtualTime,
-    way: &[Stop],
+    way: &[RouteCell],
     area: Rect,
     theme: &Theme,
     buffer: &mut Buffer,
@@ -174,7 +180,7 @@ fn draw_link(
     let mut label = Rect::ZERO;
     if let Some((at, text)) = message {
         let text = fit(&text, 8);
-        let mut stops: Vec<(usize, &Stop)> = way.iter().enumerate().collect();
+        let mut stops: Vec<(usize, &RouteCell)> = way.iter().enumerate().collect();
         stops.sort_by_key(|(place, _)| place.abs_diff(at));
 
         let mut places = stops
@@ -187,7 +193,7 @@ fn draw_link(
     }
 
     let style = theme.accent.remove_modifier(Modifier::BOLD);
-    for Stop { cell, .. } in way {
+    for RouteCell { cell, .. } in way {
         if is_free(buffer, *cell) && !label.contains(*cell) {
             Pen::new(buffer, Rect::new(cell.x, cell.y, 1, 1), 0).put(glyph::DOT, style);
         }

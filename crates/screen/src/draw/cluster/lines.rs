@@ -6,48 +6,48 @@ use raft_consensus::types::{NodeId, Term};
 use raft_simulator::playground::{NodeView, Place};
 use ratatui::style::{Modifier, Style};
 
-use super::seating::Island;
+use super::seating::GroupLayout;
 use crate::describe::election::{self, campaigns};
-use crate::describe::server::Standing;
+use crate::describe::server::ServerStatus;
 use crate::draw::theme::Theme;
-use crate::state::view::{Host, Scene};
+use crate::state::view::{Host, PaneInput};
 
 /// So many cut links are still easy to tell apart.
 const FEW_CUTS: usize = 4;
 
 /// A link, with the lower ID first. Both directions share its cells.
-pub(super) type Link = (NodeId, NodeId);
+pub(super) type UndirectedLink = (NodeId, NodeId);
 
-impl Island {
-    pub(super) fn has_link(&self, (one, other): Link) -> bool {
+impl GroupLayout {
+    pub(super) fn has_link(&self, (one, other): UndirectedLink) -> bool {
         self.group.servers.contains(&one) && self.group.servers.contains(&other)
     }
 }
 
 /// Returns the links that work in at least one direction, if at least half of the links of an undivided
 /// cluster are cut.
-pub(super) fn few_working_links(scene: &Scene<'_>) -> Option<Vec<Link>> {
-    let snapshot = scene.snapshot;
-    let ids = || snapshot.nodes.iter().map(|node| node.id);
+pub(super) fn few_working_links(input: &PaneInput<'_>) -> Option<Vec<UndirectedLink>> {
+    let cluster = input.snapshot;
+    let ids = || cluster.nodes.iter().map(|node| node.id);
     let links = ids().flat_map(|one| {
         ids()
             .filter(move |other| one < *other)
             .map(move |other| (one, other))
     });
-    let (cut, working): (Vec<Link>, Vec<Link>) = links.partition(|&(one, other)| {
-        snapshot.cut.contains(&(one, other)) && snapshot.cut.contains(&(other, one))
+    let (cut, working): (Vec<UndirectedLink>, Vec<UndirectedLink>) = links.partition(|&(one, other)| {
+        cluster.cut.contains(&(one, other)) && cluster.cut.contains(&(other, one))
     });
-    (cut.len() > FEW_CUTS && cut.len() >= working.len() && scene.groups().len() < 2).then_some(working)
+    (cut.len() > FEW_CUTS && cut.len() >= working.len() && input.groups().len() < 2).then_some(working)
 }
 
 /// True if lines are single dots. The font of the page has no Braille patterns.
-pub(super) fn is_plain(scene: &Scene<'_>, theme: &Theme) -> bool {
-    theme.is_ascii || scene.view.host == Host::Page
+pub(super) fn is_plain(input: &PaneInput<'_>, theme: &Theme) -> bool {
+    theme.is_ascii || input.view.host == Host::Page
 }
 
 /// Returns the style of an ordinary line. Single dots are faint enough.
-pub(super) fn faint(term: Term, scene: &Scene<'_>, theme: &Theme) -> Style {
-    if is_plain(scene, theme) {
+pub(super) fn faint(term: Term, input: &PaneInput<'_>, theme: &Theme) -> Style {
+    if is_plain(input, theme) {
         theme.term(term)
     } else {
         theme.term(term).add_modifier(Modifier::DIM)
@@ -55,8 +55,12 @@ pub(super) fn faint(term: Term, scene: &Scene<'_>, theme: &Theme) -> Style {
 }
 
 /// Returns the lines from each leader to its members, and from each candidate to its voters.
-pub(super) fn lines_of_roles(scene: &Scene<'_>, island: &Island, theme: &Theme) -> BTreeMap<Link, Style> {
-    let snapshot = scene.snapshot;
+pub(super) fn lines_of_roles(
+    input: &PaneInput<'_>,
+    island: &GroupLayout,
+    theme: &Theme,
+) -> BTreeMap<UndirectedLink, Style> {
+    let cluster = input.snapshot;
     let mut lines = BTreeMap::new();
     let mut join = |one: NodeId, other: NodeId, style| {
         if island.has_link((one, other)) {
@@ -66,18 +70,18 @@ pub(super) fn lines_of_roles(scene: &Scene<'_>, island: &Island, theme: &Theme) 
 
     // A beginner takes the lines for cables, so a candidate of the course has all of them.
     let joins_all = |node: &&NodeView| {
-        Standing::of(node, snapshot).is_active() && (scene.view.course.is_some() || !campaigns(node))
+        ServerStatus::of(node, cluster).is_active() && (input.view.course.is_some() || !campaigns(node))
     };
-    for node in snapshot.nodes.iter().filter(joins_all) {
-        let is_member = |id| snapshot.place_in(id, node) != Place::Outsider;
-        let others = snapshot.nodes.iter();
+    for node in cluster.nodes.iter().filter(joins_all) {
+        let is_member = |id| cluster.place_in(id, node) != Place::Outsider;
+        let others = cluster.nodes.iter();
         for other in others.filter(|other| other.id != node.id && other.is_up() && is_member(other.id)) {
-            join(node.id, other.id, faint(node.term, scene, theme));
+            join(node.id, other.id, faint(node.term, input, theme));
         }
     }
 
-    for vote in election::votes(snapshot) {
-        let term = snapshot.node(vote.candidate).map(|node| node.term);
+    for vote in election::votes(cluster) {
+        let term = cluster.node(vote.candidate).map(|node| node.term);
         let style = theme.term(term.unwrap_or_default());
         join(vote.voter, vote.candidate, style.add_modifier(Modifier::BOLD));
     }

@@ -5,9 +5,9 @@ use raft_consensus::types::NodeId;
 use ratatui::layout::{Position, Rect, Size};
 
 use super::card;
-use crate::describe::groups::Group;
+use crate::describe::groups::PartitionGroup;
 use crate::draw::pane;
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// The sizes of cards with a frame, largest first.
 const CARDS: [Size; 5] = [
@@ -31,13 +31,13 @@ const LARGE_GAP: Size = Size::new(8, 2);
 const ROOM: Size = Size::new(38, 11);
 
 /// The places of all servers.
-pub(in crate::draw) struct Seating {
-    pub(super) islands: Vec<Island>,
+pub(in crate::draw) struct ServerLayout {
+    pub(super) islands: Vec<GroupLayout>,
 }
 
 /// The places of one group.
-pub(super) struct Island {
-    pub(super) group: Group,
+pub(super) struct GroupLayout {
+    pub(super) group: PartitionGroup,
     /// `None` if there is no partition.
     pub(super) frame: Option<Rect>,
     /// The area for cards and links.
@@ -45,10 +45,10 @@ pub(super) struct Island {
     pub(super) seats: Vec<(NodeId, Rect)>,
 }
 
-impl Seating {
+impl ServerLayout {
     /// Chooses the largest cards that fit. Returns `None` if not even the smallest ones do.
-    pub(in crate::draw) fn of(scene: &Scene<'_>, area: Rect) -> Option<Self> {
-        let groups = scene.groups();
+    pub(in crate::draw) fn of(input: &PaneInput<'_>, area: Rect) -> Option<Self> {
+        let groups = input.groups();
         let counts: Vec<u16> = groups.iter().map(|group| count(group.servers.len())).collect();
         // Smaller cards are better than a column of three, in which a link passes behind a card.
         let cards = match (area.width, area.height) {
@@ -61,14 +61,14 @@ impl Seating {
             .chain(with_columns(1))
             .chain([(LINE, 2), (LINE, 1)]);
         let mut choices = choices.flat_map(|(size, least)| {
-            let widened = card::sizes(scene, size).into_iter();
+            let widened = card::sizes(input, size).into_iter();
             widened.map(move |card| (card, least))
         });
         let places = choices.find_map(|(card, least)| match counts[..] {
             [all] => Some(vec![(None, area, arrange(all, card, area)?)]),
             _ => (1..=counts.len()).find_map(|bands| islands(&counts, (bands, least), card, area)),
         })?;
-        let island = |(group, (frame, inner, cards)): (Group, Places)| Island {
+        let island = |(group, (frame, inner, cards)): (PartitionGroup, GroupAreas)| GroupLayout {
             seats: group.servers.iter().copied().zip(cards).collect(),
             group,
             frame,
@@ -105,7 +105,7 @@ impl Seating {
 }
 
 /// The frame of an island, the area inside, and its cards.
-type Places = (Option<Rect>, Rect, Vec<Rect>);
+type GroupAreas = (Option<Rect>, Rect, Vec<Rect>);
 
 fn count(length: usize) -> u16 {
     u16::try_from(length).unwrap_or(u16::MAX)
@@ -113,7 +113,7 @@ fn count(length: usize) -> u16 {
 
 /// Places islands of these sizes next to each other, in `bands` rows of islands. Three or more
 /// cards get at least `least` columns.
-fn islands(counts: &[u16], (bands, least): (usize, u16), card: Size, area: Rect) -> Option<Vec<Places>> {
+fn islands(counts: &[u16], (bands, least): (usize, u16), card: Size, area: Rect) -> Option<Vec<GroupAreas>> {
     let bands: Vec<&[u16]> = counts.chunks(counts.len().div_ceil(bands)).collect();
     let height = area.height / count(bands.len());
     let rows = (height.checked_sub(2 + card.height)? / (card.height + GAP.height)) + 1;
@@ -157,14 +157,14 @@ fn arrange(cards: u16, card: Size, area: Rect) -> Option<Vec<Rect>> {
         Size::new(margined.width, if is_low { area.height } else { margined.height }),
         area.as_size(),
     ];
-    let place = |size: Size, corners: &[Corner]| {
+    let place = |size: Size, corners: &[RelativePosition]| {
         let free = Size::new(
             size.width.checked_sub(card.width)?,
             size.height.checked_sub(card.height)?,
         );
         let x = area.x + area.width.checked_sub(size.width)? / 2;
         let y = area.y + area.height.checked_sub(size.height)? / 2;
-        let seat = |corner: &Corner| {
+        let seat = |corner: &RelativePosition| {
             let position = (
                 x + share(free.width, corner.across, WHOLE),
                 y + share(free.height, corner.down, WHOLE),
@@ -202,20 +202,20 @@ fn are_apart(seats: &[Rect]) -> bool {
     seats.iter().enumerate().all(is_apart)
 }
 
-/// The right or the lower edge of an area, for a [`Corner`].
+/// The right or the lower edge of an area, for a [`RelativePosition`].
 const WHOLE: u16 = 1000;
 
 /// A position in an area, from 0 to [`WHOLE`].
-struct Corner {
+struct RelativePosition {
     across: u16,
     down: u16,
 }
 
 /// Returns the corners of a regular polygon that fills the area. The first one is at the top.
-fn ring(cards: u16) -> Vec<Corner> {
+fn ring(cards: u16) -> Vec<RelativePosition> {
     let angles = (0..cards).map(|place| std::f64::consts::TAU * f64::from(place) / f64::from(cards));
     let (across, down): (Vec<f64>, Vec<f64>) = angles.map(|angle| (angle.sin(), -angle.cos())).unzip();
-    let corner = |(across, down)| Corner { across, down };
+    let corner = |(across, down)| RelativePosition { across, down };
     stretched(&across).zip(stretched(&down)).map(corner).collect()
 }
 
@@ -233,7 +233,7 @@ fn stretched(values: &[f64]) -> impl Iterator<Item = u16> {
 }
 
 /// Returns rows of cards. Upper rows are the shorter ones, and every second row runs backwards.
-fn in_rows(cards: u16, rows: u16) -> Vec<Corner> {
+fn in_rows(cards: u16, rows: u16) -> Vec<RelativePosition> {
     let along = |place: u16, places: u16| {
         if places > 1 {
             share(WHOLE, place, places - 1)
@@ -246,7 +246,7 @@ fn in_rows(cards: u16, rows: u16) -> Vec<Corner> {
         let length = (cards + row) / rows;
         // A shorter row is centred.
         let across = move |place: u16| along(2 * place + widest - length, 2 * widest - 1);
-        (0..length).map(move |place| Corner {
+        (0..length).map(move |place| RelativePosition {
             across: across(if row.is_multiple_of(2) {
                 place
             } else {

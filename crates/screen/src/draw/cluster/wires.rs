@@ -10,14 +10,16 @@ use ratatui::layout::{Position, Rect};
 use ratatui::style::{Modifier, Style};
 
 use super::beside;
-use super::lines::{Link, faint, few_working_links, is_plain, lines_of_roles};
-use super::route::{self, Stop};
-use super::seating::Island;
-use crate::describe::election::{Contest, Part, Tally, campaigns, is_about_votes, link_of};
-use crate::describe::faults::{Fault, Site};
+use super::lines::{UndirectedLink, faint, few_working_links, is_plain, lines_of_roles};
+use super::route::{self, RouteCell};
+use super::seating::GroupLayout;
+use crate::describe::election::{
+    ElectionContest, ElectionMessageRole, VoteTally, campaigns, is_about_votes, link_of,
+};
+use crate::describe::faults::{FaultLabel, FaultSite};
 use crate::draw::text::{Pen, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::{Motion, Scene};
+use crate::state::view::{Motion, PaneInput};
 
 /// Position of messages if motion is reduced, in thousandths of their way.
 const STANDS_AT: u64 = 700;
@@ -26,23 +28,29 @@ const STANDS_AT: u64 = 700;
 const TRAIL: usize = 5;
 
 /// The free cells of an island.
-struct Wires<'a> {
-    island: &'a Island,
-    routes: BTreeMap<Link, Vec<Stop>>,
+struct WireCanvas<'a> {
+    island: &'a GroupLayout,
+    routes: BTreeMap<UndirectedLink, Vec<RouteCell>>,
     /// The cells of the signs that are drawn.
     signs: BTreeSet<Position>,
     /// The cells behind the messages whose links are not drawn.
-    trails: Vec<(Stop, Style)>,
+    trails: Vec<(RouteCell, Style)>,
     /// The rows by which a sign may stand above a link that is too short for it.
     rise: u16,
     buffer: &'a mut Buffer,
 }
 
-pub(super) fn draw(scene: &Scene<'_>, island: &Island, faults: &[Fault], theme: &Theme, buffer: &mut Buffer) {
-    let snapshot = scene.snapshot;
+pub(super) fn draw(
+    input: &PaneInput<'_>,
+    island: &GroupLayout,
+    faults: &[FaultLabel],
+    theme: &Theme,
+    buffer: &mut Buffer,
+) {
+    let cluster = input.snapshot;
     let is_here = |from, to| island.has_link((from, to));
-    let is_course = scene.view.course.is_some();
-    let mut wires = Wires {
+    let is_course = input.view.course.is_some();
+    let mut wires = WireCanvas {
         island,
         routes: BTreeMap::new(),
         signs: BTreeSet::new(),
@@ -51,11 +59,11 @@ pub(super) fn draw(scene: &Scene<'_>, island: &Island, faults: &[Fault], theme: 
         rise: if is_course { 2 } else { 0 },
         buffer,
     };
-    wires.put_beside_cards(scene, theme);
+    wires.put_beside_cards(input, theme);
 
-    let mut lines = lines_of_roles(scene, island, theme);
-    let mut cuts = scene.cut_links();
-    let working = few_working_links(scene);
+    let mut lines = lines_of_roles(input, island, theme);
+    let mut cuts = input.cut_links();
+    let working = few_working_links(input);
     let shows_working = working.is_some();
     if let Some(working) = working {
         // Each line then means that a link works.
@@ -63,23 +71,23 @@ pub(super) fn draw(scene: &Scene<'_>, island: &Island, faults: &[Fault], theme: 
         lines = working.into_iter().map(|link| (link, theme.good)).collect();
     }
 
-    let mut messages = scene.messages();
+    let mut messages = input.messages();
     messages.retain(|message| island.has_link(link_of(message)));
     // The requests of several candidates would join all servers, and hide the lines of the votes.
-    let is_contested = scene.contest(&island.group.servers) != Contest::None;
+    let is_contested = input.contest(&island.group.servers) != ElectionContest::None;
     if is_contested && !shows_working {
         // A line that passes behind a card would look like a vote of that server.
         lines.retain(|link, _| route::is_unbroken(&wires.way(link.0, link.1)));
     }
     let has_line = |message: &MessageView| {
         let (from, to) = link_of(message);
-        let is_open = |ends| !snapshot.cut.contains(&ends);
-        let is_left_out = is_contested && is_about_votes(message) && !scene.is_chosen(message);
+        let is_open = |ends| !cluster.cut.contains(&ends);
+        let is_left_out = is_contested && is_about_votes(message) && !input.is_chosen(message);
         !is_left_out && (!shows_working || is_open((from, to)) || is_open((to, from)))
     };
     for message in messages.iter().rev().filter(|message| has_line(message)) {
-        let style = faint(message.envelope.term, scene, theme);
-        if scene.is_chosen(message) {
+        let style = faint(message.envelope.term, input, theme);
+        if input.is_chosen(message) {
             lines.insert(link_of(message), theme.accent);
         } else if is_about_votes(message) {
             lines.entry(link_of(message)).or_insert(style);
@@ -100,16 +108,16 @@ pub(super) fn draw(scene: &Scene<'_>, island: &Island, faults: &[Fault], theme: 
     }
     // In an election, the one label of a link is that of its message. The header still names the fault.
     let of_election = messages.iter().filter(|message| is_about_votes(message));
-    let busy: BTreeSet<Link> = of_election.map(|message| link_of(message)).collect();
+    let busy: BTreeSet<UndirectedLink> = of_election.map(|message| link_of(message)).collect();
     wires.put_faults(faults, &mut lines, &busy, theme);
 
-    wires.put_messages(scene, &messages, &lines, is_contested, theme);
-    wires.draw_lines(&lines, is_plain(scene, theme));
+    wires.put_messages(input, &messages, &lines, is_contested, theme);
+    wires.draw_lines(&lines, is_plain(input, theme));
 }
 
 /// How much a message says.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Look {
+enum MessageDetail {
     /// Its content and its direction.
     Label,
     /// The same after the name of its sender, for a request of one of several candidates.
@@ -121,18 +129,18 @@ enum Look {
 }
 
 /// Returns the share of its way at which a message is drawn, in thousandths.
-fn share_of(message: &MessageView, scene: &Scene<'_>, theme: &Theme) -> u64 {
+fn share_of(message: &MessageView, input: &PaneInput<'_>, theme: &Theme) -> u64 {
     match theme.motion {
         Motion::Smooth => {
             let mut drawn = message.clone();
-            drawn.sent = scene.departure(message);
-            drawn.travelled_permille(scene.snapshot.now)
+            drawn.sent = input.departure(message);
+            drawn.travelled_permille(input.snapshot.now)
         }
         Motion::Reduced => STANDS_AT,
     }
 }
 
-impl Wires<'_> {
+impl WireCanvas<'_> {
     fn is_card(&self, cell: Position) -> bool {
         self.island.seats.iter().any(|(_, card)| card.contains(cell))
     }
@@ -159,7 +167,7 @@ impl Wires<'_> {
     }
 
     /// Returns the cells from one server to another.
-    fn way(&mut self, from: NodeId, to: NodeId) -> Vec<Stop> {
+    fn way(&mut self, from: NodeId, to: NodeId) -> Vec<RouteCell> {
         let link = (from.min(to), from.max(to));
         if !self.routes.contains_key(&link) {
             let ends = [self.card(link.0), self.card(link.1)];
@@ -174,20 +182,20 @@ impl Wires<'_> {
     }
 
     /// Writes the verdicts, and the votes of each candidate whose card is too small for them.
-    fn put_beside_cards(&mut self, scene: &Scene<'_>, theme: &Theme) {
+    fn put_beside_cards(&mut self, input: &PaneInput<'_>, theme: &Theme) {
         for &(id, card) in &self.island.seats {
-            let Some(node) = scene.snapshot.node(id) else {
+            let Some(node) = input.snapshot.node(id) else {
                 continue;
             };
-            for verdict in scene.verdicts(node) {
+            for verdict in input.verdicts(node) {
                 self.put_beside(id, verdict.forms(), true, theme.verdict());
             }
 
             if card.height == 1
                 && campaigns(node)
-                && let Some(tally) = Tally::of(node, scene.snapshot)
+                && let Some(tally) = VoteTally::of(node, input.snapshot)
             {
-                let forms = tally.lists(scene.story.names());
+                let forms = tally.lists(input.story.names());
                 let style = theme.term(node.term).add_modifier(Modifier::BOLD);
                 self.put_beside(id, &forms, false, style);
             }
@@ -200,7 +208,7 @@ impl Wires<'_> {
         let ways = others.flat_map(|(other, _)| self.way(id, *other));
         let links: BTreeSet<Position> = ways.map(|stop| stop.cell).collect();
 
-        let surroundings = beside::Surroundings {
+        let surroundings = beside::CardSurroundings {
             island: self.island,
             card: self.card(id),
             links: &links,
@@ -214,13 +222,13 @@ impl Wires<'_> {
 
     fn put_messages(
         &mut self,
-        scene: &Scene<'_>,
+        input: &PaneInput<'_>,
         messages: &[&MessageView],
-        lines: &BTreeMap<Link, Style>,
+        lines: &BTreeMap<UndirectedLink, Style>,
         is_contested: bool,
         theme: &Theme,
     ) {
-        let yielding = scene.yielding(&self.island.group.servers);
+        let yielding = input.yielding(&self.island.group.servers);
         let mut labelled = BTreeSet::new();
         for message in messages {
             let yields = yielding.contains(&message.id);
@@ -229,25 +237,30 @@ impl Wires<'_> {
             }
 
             // A broadcast has one label, and the other copies are only arrows. A beginner can't know that.
-            let is_first = !yields && labelled.insert((message.envelope.from, scene.carried(message)));
-            let look = match Part::of(message) {
-                _ if yields => Look::Arrow,
-                _ if !(is_first || scene.is_chosen(message) || scene.view.course.is_some()) => Look::Brief,
-                Part::Request if is_contested => Look::Signed,
-                Part::Request | Part::Vote | Part::Refusal | Part::Other => Look::Label,
+            let is_first = !yields && labelled.insert((message.envelope.from, input.carried(message)));
+            let detail = match ElectionMessageRole::of(message) {
+                _ if yields => MessageDetail::Arrow,
+                _ if !(is_first || input.is_chosen(message) || input.view.course.is_some()) => {
+                    MessageDetail::Brief
+                }
+                ElectionMessageRole::Request if is_contested => MessageDetail::Signed,
+                ElectionMessageRole::Request
+                | ElectionMessageRole::Vote
+                | ElectionMessageRole::Refusal
+                | ElectionMessageRole::Other => MessageDetail::Label,
             };
-            self.put_message(scene, message, look, theme);
+            self.put_message(input, message, detail, theme);
 
             if is_contested && !lines.contains_key(&link_of(message)) {
-                self.add_trail(scene, message, theme);
+                self.add_trail(input, message, theme);
             }
         }
     }
 
-    fn add_trail(&mut self, scene: &Scene<'_>, message: &MessageView, theme: &Theme) {
+    fn add_trail(&mut self, input: &PaneInput<'_>, message: &MessageView, theme: &Theme) {
         let way = self.way(message.envelope.from, message.envelope.to);
-        let at = place(&way, share_of(message, scene, theme));
-        let style = faint(message.envelope.term, scene, theme);
+        let at = place(&way, share_of(message, input, theme));
+        let style = faint(message.envelope.term, input, theme);
         let behind = way.into_iter().take(at).skip(at.saturating_sub(TRAIL));
         self.trails.extend(behind.map(|stop| (stop, style)));
     }
@@ -255,22 +268,22 @@ impl Wires<'_> {
     /// Names the faults of links that are not `busy`. A fault of all links is written on the longest one.
     fn put_faults(
         &mut self,
-        faults: &[Fault],
-        lines: &mut BTreeMap<Link, Style>,
-        busy: &BTreeSet<Link>,
+        faults: &[FaultLabel],
+        lines: &mut BTreeMap<UndirectedLink, Style>,
+        busy: &BTreeSet<UndirectedLink>,
         theme: &Theme,
     ) {
         let servers = &self.island.group.servers;
         for fault in faults {
             let link = match fault.site {
-                Site::Link(from, to) if servers.contains(&from) && servers.contains(&to) => {
+                FaultSite::Link(from, to) if servers.contains(&from) && servers.contains(&to) => {
                     Some((from.min(to), from.max(to)))
                 }
-                Site::AllLinks => lines
+                FaultSite::AllLinks => lines
                     .keys()
                     .copied()
                     .max_by_key(|link| self.way(link.0, link.1).len()),
-                Site::Link(..) | Site::AllDisks | Site::Server(_) => None,
+                FaultSite::Link(..) | FaultSite::AllDisks | FaultSite::Server(_) => None,
             };
 
             if let Some(link) = link.filter(|link| !busy.contains(link)) {
@@ -281,12 +294,18 @@ impl Wires<'_> {
         }
     }
 
-    fn put_message(&mut self, scene: &Scene<'_>, message: &MessageView, look: Look, theme: &Theme) {
+    fn put_message(
+        &mut self,
+        input: &PaneInput<'_>,
+        message: &MessageView,
+        detail: MessageDetail,
+        theme: &Theme,
+    ) {
         let envelope = &message.envelope;
         let way = self.way(envelope.from, envelope.to);
-        let share = share_of(message, scene, theme);
-        let is_chosen = scene.is_chosen(message);
-        if scene.is_dot(message) {
+        let share = share_of(message, input, theme);
+        let is_chosen = input.is_chosen(message);
+        if input.is_dot(message) {
             let is_answer = envelope.message.result().is_some();
             let dot = if is_answer {
                 glyph::HEARTBEAT_ANSWER
@@ -307,9 +326,9 @@ impl Wires<'_> {
             };
             return self.put(only, share, &[dot.to_string()], style);
         }
-        let text = scene.carried(message);
+        let text = input.carried(message);
         let arrow = self.arrow(envelope.from, envelope.to, ['▸', '◂', '▾', '▴']);
-        if look == Look::Arrow {
+        if detail == MessageDetail::Arrow {
             return self.put(&way, share, &[arrow.to_string()], theme.term(envelope.term));
         }
 
@@ -318,13 +337,13 @@ impl Wires<'_> {
             _ => [format!(" {text} {arrow}"), format!("{text}{arrow}")],
         };
         let mut forms = Vec::new();
-        if look == Look::Signed {
+        if detail == MessageDetail::Signed {
             forms.extend(pointed(&format!(
                 "{}: {text}",
-                scene.story.names().of(envelope.from)
+                input.story.names().of(envelope.from)
             )));
         }
-        if look != Look::Brief {
+        if detail != MessageDetail::Brief {
             let is_response = envelope.message.result().is_some();
             forms.extend(pointed(&text).into_iter().skip(usize::from(is_response)));
         }
@@ -336,7 +355,7 @@ impl Wires<'_> {
 
         let style = if is_chosen {
             theme.chosen
-        } else if Part::of(message) == Part::Refusal {
+        } else if ElectionMessageRole::of(message) == ElectionMessageRole::Refusal {
             // Only the votes decide, so a refusal must not stand out like one.
             theme.term(envelope.term)
         } else {
@@ -346,9 +365,9 @@ impl Wires<'_> {
     }
 
     /// Draws the first form of a sign that fits, as near as possible to its share of the way.
-    fn put(&mut self, way: &[Stop], share: u64, forms: &[String], style: Style) {
+    fn put(&mut self, way: &[RouteCell], share: u64, forms: &[String], style: Style) {
         let at = place(way, share);
-        let mut stops: Vec<(usize, &Stop)> = way.iter().enumerate().collect();
+        let mut stops: Vec<(usize, &RouteCell)> = way.iter().enumerate().collect();
         stops.sort_by_key(|(place, _)| place.abs_diff(at));
         for form in forms {
             let columns = width(form);
@@ -372,14 +391,14 @@ impl Wires<'_> {
         }
     }
 
-    fn draw_lines(&mut self, lines: &BTreeMap<Link, Style>, is_plain: bool) {
+    fn draw_lines(&mut self, lines: &BTreeMap<UndirectedLink, Style>, is_plain: bool) {
         let mut cells: BTreeMap<Position, (u8, Style)> = BTreeMap::new();
         for (&(from, to), &style) in lines {
-            for Stop { cell, dots } in self.way(from, to) {
+            for RouteCell { cell, dots } in self.way(from, to) {
                 cells.entry(cell).or_insert((0, style)).0 |= dots;
             }
         }
-        for &(Stop { cell, dots }, style) in &self.trails {
+        for &(RouteCell { cell, dots }, style) in &self.trails {
             cells.entry(cell).or_insert((dots, style));
         }
         for (cell, (dots, style)) in cells.into_iter().filter(|(cell, _)| !self.signs.contains(cell)) {
@@ -391,7 +410,7 @@ impl Wires<'_> {
 }
 
 /// Returns the stop at a share of a way, in thousandths.
-fn place(way: &[Stop], share: u64) -> usize {
+fn place(way: &[RouteCell], share: u64) -> usize {
     let share = usize::try_from(share.min(1000)).unwrap_or(1000);
     (way.len().saturating_sub(1) * share + 500) / 1000
 }

@@ -1,7 +1,7 @@
 //! A server and a message, the question about them, and Figure 2 after the answer.
 
 use raft_consensus::types::Term;
-use raft_play_files::__private::drill::{Card, Shown};
+use raft_play_files::__private::drill::{CardValue, DrillCard};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
@@ -9,7 +9,7 @@ use crate::draw::layout::take_top;
 use crate::draw::pane;
 use crate::draw::text::{Pen, wrap};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::course::{Drill, Paragraph, ParagraphKind};
+use crate::state::course::{DrillPanel, Paragraph, ParagraphKind};
 
 /// Width of the names in a card.
 const NAMES: u16 = 14;
@@ -24,15 +24,15 @@ const MEANINGS: usize = 27;
 /// Height from which there are blank rows between the parts.
 const AIRY: u16 = 26;
 
-struct Parts {
+struct DrillAreas {
     cards: Rect,
     /// The question, and a row for each choice.
     question: Rect,
     figure: Rect,
 }
 
-impl Parts {
-    fn of(drill: &Drill, mut area: Rect) -> Self {
+impl DrillAreas {
+    fn of(drill: &DrillPanel, mut area: Rect) -> Self {
         let gap = u16::from(area.height >= AIRY);
         take_top(&mut area, gap);
         // The log has a row for its indices.
@@ -53,17 +53,23 @@ fn rows(count: usize) -> u16 {
 }
 
 /// Returns the number of the choice at a position.
-pub(super) fn choice_at(drill: &Drill, area: Rect, place: Position) -> Option<u16> {
-    let question = Parts::of(drill, area).question;
+pub(super) fn choice_at(drill: &DrillPanel, area: Rect, place: Position) -> Option<u16> {
+    let question = DrillAreas::of(drill, area).question;
     (question.contains(place) && place.y > question.y).then(|| place.y - question.y)
 }
 
-pub(super) fn draw(drill: &Drill, paragraphs: &[Paragraph], theme: &Theme, area: Rect, buffer: &mut Buffer) {
-    let Parts {
+pub(super) fn draw(
+    drill: &DrillPanel,
+    paragraphs: &[Paragraph],
+    theme: &Theme,
+    area: Rect,
+    buffer: &mut Buffer,
+) {
+    let DrillAreas {
         cards,
         question,
         figure,
-    } = Parts::of(drill, area);
+    } = DrillAreas::of(drill, area);
     let width = cards.width.saturating_sub(ARROW) / 2;
     for (card, x) in drill.cards.iter().zip([cards.x, cards.right() - width]) {
         draw_card(card, theme, Rect { x, width, ..cards }, buffer);
@@ -96,12 +102,12 @@ pub(super) fn draw(drill: &Drill, paragraphs: &[Paragraph], theme: &Theme, area:
     draw_figure(drill, paragraphs, theme, figure, buffer);
 }
 
-fn draw_card(card: &Card, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+fn draw_card(card: &DrillCard, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     pane::draw(&card.title, "", theme, area, buffer);
     let inner = pane::box_inner(area);
     let mut row = 0;
     for field in &card.fields {
-        if let Shown::Entries {
+        if let CardValue::Entries {
             terms,
             commit: Some(_),
         } = &field.value
@@ -119,8 +125,8 @@ fn draw_card(card: &Card, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     }
 }
 
-fn draw_value(value: &Shown, theme: &Theme, pen: &mut Pen<'_>) {
-    let Shown::Entries { terms, commit } = value else {
+fn draw_value(value: &CardValue, theme: &Theme, pen: &mut Pen<'_>) {
+    let CardValue::Entries { terms, commit } = value else {
         pen.write(&value.to_string(), theme.base);
         return;
     };
@@ -134,7 +140,13 @@ fn draw_value(value: &Shown, theme: &Theme, pen: &mut Pen<'_>) {
     }
 }
 
-fn draw_figure(drill: &Drill, paragraphs: &[Paragraph], theme: &Theme, mut area: Rect, buffer: &mut Buffer) {
+fn draw_figure(
+    drill: &DrillPanel,
+    paragraphs: &[Paragraph],
+    theme: &Theme,
+    mut area: Rect,
+    buffer: &mut Buffer,
+) {
     let room = area.width.saturating_sub(4);
     let mut lines = Vec::new();
     for (number, step) in (1..).zip(&drill.steps) {

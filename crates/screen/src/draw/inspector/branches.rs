@@ -7,10 +7,10 @@ use ratatui::layout::Rect;
 use super::super::text::{Pen, wrap};
 use crate::cluster::position::BranchRow;
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
-pub fn draw(scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
-    let journey = scene.journey;
+pub fn draw(input: &PaneInput<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
+    let journey = input.journey;
     if journey.branches.is_empty() {
         let hint =
             "There is one branch. Go back (\u{2191}, < or u) and do something else to begin another one.";

@@ -3,7 +3,7 @@
 
 use raft_consensus::ReadWay;
 use raft_consensus::types::VirtualTime;
-use raft_simulator::__private::{Names, detail_with_names};
+use raft_simulator::__private::{ServerNames, detail_with_names};
 use raft_simulator::check::Property;
 use raft_simulator::playground::{BarEnd, ClientBar, ClientLane, ClientsVerdict, ClientsView};
 use ratatui::buffer::Buffer;
@@ -13,7 +13,7 @@ use unicode_width::UnicodeWidthChar;
 
 use super::super::text::{Pen, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// Width of a client's name.
 const NAME: u16 = 22;
@@ -25,11 +25,11 @@ const ROWS_FOR_WORDS: u16 = 9;
 const HINT: &str = "No requests yet. n proposes a value, :read x reads, w starts a workload.";
 
 /// Draws the verdict, the lanes, the time scale, and descriptions of the latest requests.
-pub fn draw(scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
-    let Some(clients) = scene.clients else {
+pub fn draw(input: &PaneInput<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
+    let Some(clients) = input.clients else {
         return;
     };
-    let (mark, forms, style) = verdict(clients, scene, theme);
+    let (mark, forms, style) = verdict(clients, input, theme);
     // Choose the longest form that fits, or else the shortest.
     let fits = |form: &&String| width(form) + 3 <= inner.width;
     let words = forms
@@ -47,7 +47,7 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) 
     let left = inner.height.saturating_sub(1);
     let for_lanes = if left >= ROWS_FOR_WORDS { left / 2 } else { left };
     let lanes = latest(&clients.lanes, usize::from(for_lanes));
-    let scale = Scale::of(&lanes, scene.snapshot.now, inner.width.saturating_sub(NAME));
+    let scale = TimeScale::of(&lanes, input.snapshot.now, inner.width.saturating_sub(NAME));
     let mut row = 1;
     for lane in &lanes {
         draw_lane(lane, scale, theme, &mut Pen::new(buffer, inner, row));
@@ -61,7 +61,7 @@ pub fn draw(scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) 
         let (_, style) = looks(bar, theme);
         let mut pen = Pen::new(buffer, inner, row);
         pen.write(&format!(" {:>8} s  ", bar.called), theme.faint);
-        pen.prose(&in_words(lane, bar, scene.story.names()), style, theme);
+        pen.prose(&in_words(lane, bar, input.story.names()), style, theme);
     }
 }
 
@@ -79,7 +79,7 @@ pub(in crate::draw) fn requests(clients: &ClientsView) -> Vec<(&ClientLane, &Cli
 /// Returns the results of both checks, in several lengths, longest first.
 pub(in crate::draw) fn verdict(
     clients: &ClientsView,
-    scene: &Scene<'_>,
+    input: &PaneInput<'_>,
     theme: &Theme,
 ) -> (char, Vec<String>, Style) {
     let calls = match (clients.calls, clients.unknown) {
@@ -87,11 +87,11 @@ pub(in crate::draw) fn verdict(
         (calls, 0) => format!("{calls} requests"),
         (calls, open) => format!("{calls} requests, {open} without an answer"),
     };
-    let load = scene.snapshot.settings.load;
+    let load = input.snapshot.settings.load;
     let calls = load.map_or(calls.clone(), |load| {
         format!("{calls}; {} a second", load.per_second)
     });
-    let with_names = |seen: &str| detail_with_names(Property::ClientsSeeOneLog, seen, scene.story.names());
+    let with_names = |seen: &str| detail_with_names(Property::ClientsSeeOneLog, seen, input.story.names());
     match (&clients.verdict, clients.witness.as_deref().map(with_names)) {
         (ClientsVerdict::NotKept(reason), None) => (glyph::DOT, vec![reason.clone()], theme.warn),
         (ClientsVerdict::Nothing, None) => (glyph::DOT, vec![HINT.to_owned()], theme.base),
@@ -119,7 +119,7 @@ pub(in crate::draw) fn verdict(
             ],
             theme.good,
         ),
-        (ClientsVerdict::Undecided, None) if scene.story.played().is_own() => (
+        (ClientsVerdict::Undecided, None) if input.story.machine_vtable().is_own() => (
             glyph::CHECK,
             vec![format!("all answers agree with the log   ({calls})")],
             theme.good,
@@ -149,7 +149,7 @@ fn latest(lanes: &[ClientLane], most: usize) -> Vec<&ClientLane> {
 
 /// The time scale of the bars.
 #[derive(Clone, Copy, Debug)]
-struct Scale {
+struct TimeScale {
     start: VirtualTime,
     /// The length in nanoseconds. At least 1.
     span: u64,
@@ -157,7 +157,7 @@ struct Scale {
     columns: u16,
 }
 
-impl Scale {
+impl TimeScale {
     /// Creates a scale that starts shortly before the latest requests. It ends now, or with the
     /// last response if no request is waiting.
     fn of(lanes: &[&ClientLane], now: VirtualTime, columns: u16) -> Self {
@@ -200,7 +200,7 @@ fn round_up(nanos: u64) -> u64 {
     }
 }
 
-fn draw_lane(lane: &ClientLane, scale: Scale, theme: &Theme, pen: &mut Pen<'_>) {
+fn draw_lane(lane: &ClientLane, scale: TimeScale, theme: &Theme, pen: &mut Pen<'_>) {
     let name = name(lane);
     pen.skip(1).write(&name, theme.accent);
     pen.skip((NAME - 1).saturating_sub(width(&name)));
@@ -226,7 +226,7 @@ fn name(lane: &ClientLane) -> String {
 }
 
 /// Draws a bar: `[#1 x=1━━━ok]`. Without a response, the bar has no end.
-fn draw_bar(bar: &ClientBar, scale: Scale, theme: &Theme, cells: &mut [(char, Style)]) {
+fn draw_bar(bar: &ClientBar, scale: TimeScale, theme: &Theme, cells: &mut [(char, Style)]) {
     let (fill, style) = looks(bar, theme);
     let from = scale.column(bar.called);
     let to = match bar.end {
@@ -292,14 +292,14 @@ fn label(bar: &ClientBar) -> String {
         .map_or_else(|| bar.words.clone(), |serial| format!("{serial} {}", bar.words))
 }
 
-fn draw_times(scale: Scale, theme: &Theme, pen: &mut Pen<'_>) {
+fn draw_times(scale: TimeScale, theme: &Theme, pen: &mut Pen<'_>) {
     let [start, end] = [scale.start, scale.end].map(|at| format!("{at} s"));
     pen.skip(NAME).write(&start, theme.faint);
     pen.align_right(width(&end)).write(&end, theme.faint);
 }
 
 /// Describes a request: `Client 2 sends x=1 to S3. Answer at 12.430 s: ok`.
-pub(in crate::draw) fn in_words(lane: &ClientLane, bar: &ClientBar, names: &Names) -> String {
+pub(in crate::draw) fn in_words(lane: &ClientLane, bar: &ClientBar, names: &ServerNames) -> String {
     let who = match lane.session {
         Some(session) => format!("Session {}", session.number()),
         None => format!("Client {}", lane.number),

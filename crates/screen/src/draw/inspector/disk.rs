@@ -7,14 +7,14 @@ use std::cmp::Ordering;
 
 use raft_consensus::Rule;
 use raft_consensus::types::LogIndex;
-use raft_simulator::playground::{Condition, NodeView, Snapshot};
+use raft_simulator::playground::{ClusterView, Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::super::text::{Pen, width};
 use super::node::short;
 use crate::draw::theme::Theme;
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// Width of the questions.
 const QUESTION: u16 = 34;
@@ -26,12 +26,12 @@ const ANSWERS: u16 = 92;
 const ROWS_FOR_RECORDS: u16 = 5;
 
 /// The areas of the answers and the records.
-struct Places {
+struct DiskTabAreas {
     answers: Rect,
     records: Rect,
 }
 
-impl Places {
+impl DiskTabAreas {
     /// Divides the area. `needed` rows are always reserved for answers.
     fn of(inner: Rect, needed: u16) -> Self {
         let mut answers = inner;
@@ -53,10 +53,10 @@ impl Places {
 }
 
 /// Returns questions about a disk, with their answers.
-pub(in crate::draw) fn answers(node: &NodeView, snapshot: &Snapshot) -> Vec<(&'static str, String)> {
+pub(in crate::draw) fn answers(node: &NodeView, cluster: &ClusterView) -> Vec<(&'static str, String)> {
     let mut answers = vec![
         ("What would a power failure lose?", at_risk(node)),
-        ("What is being written?", under_way(node, snapshot)),
+        ("What is being written?", under_way(node, cluster)),
         ("What is on the disk?", contents(node)),
     ];
     // If there is not enough room for all answers, errors are more important.
@@ -66,27 +66,27 @@ pub(in crate::draw) fn answers(node: &NodeView, snapshot: &Snapshot) -> Vec<(&'s
 }
 
 /// Draws the answers, and the records next to them or below.
-pub fn draw(scene: &Scene<'_>, node: &NodeView, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
-    let places = Places::of(inner, needed_answers(node));
+pub fn draw(input: &PaneInput<'_>, node: &NodeView, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
+    let areas = DiskTabAreas::of(inner, needed_answers(node));
 
-    let answers = answers(node, scene.snapshot);
-    for (row, (question, answer)) in (0..places.answers.height).zip(&answers) {
-        let mut pen = Pen::new(buffer, places.answers, row);
+    let answers = answers(node, input.snapshot);
+    for (row, (question, answer)) in (0..areas.answers.height).zip(&answers) {
+        let mut pen = Pen::new(buffer, areas.answers, row);
         pen.skip(1).write(question, theme.accent);
         let gap = QUESTION.saturating_sub(width(question)).max(1);
         pen.skip(gap).prose(answer, theme.base, theme);
     }
-    if let Some(found) = scene.disk.filter(|found| found.node == node.id) {
-        records::draw(scene, found, theme, places.records, buffer);
+    if let Some(found) = input.disk.filter(|found| found.node == node.id) {
+        records::draw(input, found, theme, areas.records, buffer);
     }
 }
 
 /// Returns the first and the last visible disk record.
-pub fn writes_in_view(scene: &Scene<'_>, inner: Rect) -> Option<(u64, u64)> {
-    let found = scene.disk?;
-    let node = scene.snapshot.node(found.node)?;
-    let places = Places::of(inner, needed_answers(node));
-    records::writes_in_view(found, scene.view.disk_scroll, places.records)
+pub fn writes_in_view(input: &PaneInput<'_>, inner: Rect) -> Option<(u64, u64)> {
+    let found = input.disk?;
+    let node = input.snapshot.node(found.node)?;
+    let areas = DiskTabAreas::of(inner, needed_answers(node));
+    records::writes_in_view(found, input.view.disk_scroll, areas.records)
 }
 
 fn is_ill(node: &NodeView) -> bool {
@@ -115,16 +115,16 @@ fn at_risk(node: &NodeView) -> String {
     }
 }
 
-fn under_way(node: &NodeView, snapshot: &Snapshot) -> String {
+fn under_way(node: &NodeView, cluster: &ClusterView) -> String {
     if node.condition == Condition::Down {
         return "nothing: the server is down".to_owned();
     }
     let writes = node.writes.iter().map(|(sequence, done)| {
-        let left = short(done.since(snapshot.now));
+        let left = short(done.since(cluster.now));
         format!("write {} ends in {left}", sequence.number())
     });
     let writes: Vec<String> = writes.collect();
-    let rules = snapshot.settings.rules;
+    let rules = cluster.settings.rules;
     let waits = [
         Rule::PersistVoteBeforeAnswering,
         Rule::PersistEntriesBeforeAcknowledging,

@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId};
 use raft_play_files::lesson::Step;
-use raft_simulator::__private::Names;
-use raft_simulator::__private::explain::{FaultKind, Outlook, is_delayed, list_of};
-use raft_simulator::playground::{Condition, LinkSettings, NodeView, Place, RoleView, Snapshot, Unknown};
+use raft_simulator::__private::ServerNames;
+use raft_simulator::__private::explain::{ClusterOutlook, FaultKind, is_delayed, list_of};
+use raft_simulator::playground::{ClusterView, Condition, LinkSettings, NodeView, Place, RoleView, Unknown};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
@@ -18,7 +18,7 @@ use crate::describe::prediction::{self, ReadOutlook, Round};
 use crate::draw::label::NameColumn;
 use crate::draw::text::fill;
 use crate::draw::theme::Theme;
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// Width of the questions.
 const QUESTION: u16 = 31;
@@ -35,17 +35,23 @@ const GAP: &str = "   ";
 
 /// Draws the facts about a server and as many answers as fit. Uses additional rows for long
 /// answers. Returns the number of answers that are left out.
-pub fn draw(node: &NodeView, scene: &Scene<'_>, theme: &Theme, inner: Rect, buffer: &mut Buffer) -> usize {
+pub fn draw(
+    node: &NodeView,
+    input: &PaneInput<'_>,
+    theme: &Theme,
+    inner: Rect,
+    buffer: &mut Buffer,
+) -> usize {
     let facts = fill(
-        &facts(node, scene.story.names(), scene.view.notes.hide_answer()),
+        &facts(node, input.story.names(), input.view.notes.hide_answer()),
         GAP,
         inner.width.saturating_sub(2),
     );
-    let answers = answers(node, scene, "PgDn shows the answer");
+    let answers = answers(node, input, "PgDn shows the answer");
     if inner.width < BESIDE_FROM {
         return draw_narrow(&facts, &answers, theme, inner, buffer);
     }
-    let questions = QUESTION + NameColumn::of(scene, u16::MAX).name.saturating_sub(SHORT_NAME);
+    let questions = QUESTION + NameColumn::of(input, u16::MAX).name.saturating_sub(SHORT_NAME);
     let room = inner.width.saturating_sub(questions + 2);
     let answers: Vec<(String, Vec<String>)> = answers
         .into_iter()
@@ -79,7 +85,7 @@ pub fn draw(node: &NodeView, scene: &Scene<'_>, theme: &Theme, inner: Rect, buff
 /// Like [`draw`], with each answer below its question.
 fn draw_narrow(
     facts: &[String],
-    answers: &[Answer],
+    answers: &[QuestionAndAnswer],
     theme: &Theme,
     inner: Rect,
     buffer: &mut Buffer,
@@ -113,12 +119,12 @@ fn in_rows(lines: &[String], gap: &str, spare: &mut usize) -> Vec<String> {
 
 /// Returns questions about a server, with their answers. While the notes ask for a prediction, the
 /// answers that would give it away are left out. `reveal` says how the user sees the note's answer.
-pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<Answer> {
-    let snapshot = scene.snapshot;
-    let (notes, outlook) = (&scene.view.notes, scene.outlook());
-    let names = scene.story.names();
+pub(crate) fn answers(node: &NodeView, input: &PaneInput<'_>, reveal: &str) -> Vec<QuestionAndAnswer> {
+    let cluster = input.snapshot;
+    let (notes, outlook) = (&input.view.notes, input.outlook());
+    let names = input.story.names();
 
-    if snapshot.is_observed {
+    if cluster.is_observed {
         // The other answers need the messages, the timers and the state machine.
         let reached = node.unreachable.as_ref().map(|reason| {
             let answer = format!("no: {reason}. This is its last known state");
@@ -143,8 +149,8 @@ pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<A
         return vec![("What is unknown?".to_owned(), answer)];
     }
     // While the servers gossip, the question about addresses is more important.
-    let routes = where_others_are(node, snapshot, names);
-    let (routes, later_routes) = if snapshot.settings.gossip {
+    let routes = where_others_are(node, cluster, names);
+    let (routes, later_routes) = if cluster.settings.gossip {
         (routes, None)
     } else {
         (None, routes)
@@ -169,10 +175,10 @@ pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<A
         routes,
         sessions,
         can_win.map(predicted),
-        Some(what_is_read(node, scene)),
+        Some(what_is_read(node, input)),
         later_can_win.map(predicted),
         Some(what_it_hears(node, &outlook, names)),
-        Some(what_runs(node, snapshot)),
+        Some(what_runs(node, cluster)),
         later_routes,
     ];
     answers.into_iter().flatten().collect()
@@ -180,7 +186,7 @@ pub(crate) fn answers(node: &NodeView, scene: &Scene<'_>, reveal: &str) -> Vec<A
 
 /// Returns the state of a server. While a note hides its answer (`hides_commits`), it leaves out what is
 /// committed.
-fn facts(node: &NodeView, names: &Names, hides_commits: bool) -> Vec<String> {
+fn facts(node: &NodeView, names: &ServerNames, hides_commits: bool) -> Vec<String> {
     let vote = node.vote.map_or_else(
         || "no vote yet".to_owned(),
         |vote| format!("voted for {}", names.of(vote)),
@@ -232,7 +238,7 @@ fn facts(node: &NodeView, names: &Names, hides_commits: bool) -> Vec<String> {
 }
 
 /// A question and its answer.
-pub(crate) type Answer = (String, String);
+pub(crate) type QuestionAndAnswer = (String, String);
 
 /// Formats a duration: tenths of milliseconds below 10 ms, whole seconds from 10 s.
 pub(super) fn short(duration: Duration) -> String {
@@ -244,7 +250,7 @@ pub(super) fn short(duration: Duration) -> String {
     }
 }
 
-fn what_is_read(node: &NodeView, scene: &Scene<'_>) -> Answer {
+fn what_is_read(node: &NodeView, input: &PaneInput<'_>) -> QuestionAndAnswer {
     let question = "What would a read return?".to_owned();
     if node.condition == Condition::Down {
         return (question, "nothing: the server is down".to_owned());
@@ -263,15 +269,15 @@ fn what_is_read(node: &NodeView, scene: &Scene<'_>) -> Answer {
     } else {
         pairs.join(" ")
     };
-    let is_own = scene.story.played().is_own();
+    let is_own = input.story.machine_vtable().is_own();
     let contents = fit(&contents, if is_own { LOCAL_OWN } else { LOCAL });
-    let others = other_reads(node, scene.snapshot, scene.story.names());
+    let others = other_reads(node, input.snapshot, input.story.names());
     (question, format!("its own state is {contents}. {others}"))
 }
 
 /// Describes how the server would answer linearizable reads.
-fn other_reads(node: &NodeView, snapshot: &Snapshot, names: &Names) -> String {
-    let (is_new, round, lease, entry) = match prediction::reads(node, snapshot) {
+fn other_reads(node: &NodeView, cluster: &ClusterView, names: &ServerNames) -> String {
+    let (is_new, round, lease, entry) = match prediction::reads(node, cluster) {
         ReadOutlook::Elsewhere { leader, is_passed_on } => {
             return match (leader.map(|id| names.of(id)), is_passed_on) {
                 (Some(leader), true) => format!("Other reads go to {leader}"),
@@ -288,7 +294,7 @@ fn other_reads(node: &NodeView, snapshot: &Snapshot, names: &Names) -> String {
     };
     let lease = match lease {
         Some(left) => format!("With its lease, it answers at once for another {}", short(left)),
-        None if snapshot.settings.protections.lease => {
+        None if cluster.settings.protections.lease => {
             "It has no lease now, and uses ReadIndex instead".to_owned()
         }
         None => "Leases are off".to_owned(),
@@ -320,7 +326,7 @@ fn other_reads(node: &NodeView, snapshot: &Snapshot, names: &Names) -> String {
 }
 
 /// Lists the client sessions with their stored answers. Returns `None` if there are none.
-fn which_sessions(node: &NodeView) -> Option<Answer> {
+fn which_sessions(node: &NodeView) -> Option<QuestionAndAnswer> {
     let now = node.sessions.time();
     let sessions = node.sessions.iter().map(|(id, session)| {
         let kept: Vec<String> = session
@@ -343,14 +349,18 @@ fn which_sessions(node: &NodeView) -> Option<Answer> {
 
 /// Describes the known addresses. Returns `None` if gossip is off and all known addresses are
 /// correct.
-fn where_others_are(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Option<Answer> {
-    let others = || snapshot.nodes.iter().filter(|other| other.id != node.id);
+fn where_others_are(
+    node: &NodeView,
+    cluster: &ClusterView,
+    names: &ServerNames,
+) -> Option<QuestionAndAnswer> {
+    let others = || cluster.nodes.iter().filter(|other| other.id != node.id);
     let is_right = |other: &NodeView| node.routes.address_of(other.id) == Some(&other.routes.own().address);
     let has_a_table = node.routes.id() == node.id;
-    if !has_a_table || (!snapshot.settings.gossip && others().all(is_right)) {
+    if !has_a_table || (!cluster.settings.gossip && others().all(is_right)) {
         return None;
     }
-    let now = node.clock.at(snapshot.now);
+    let now = node.clock.at(cluster.now);
     let routes = others().map(|other| match node.routes.known().get(&other.id) {
         None => format!("none for {}", names.of(other.id)),
         Some(known) => {
@@ -368,8 +378,8 @@ fn where_others_are(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Opti
     Some(("Which addresses does it know?".to_owned(), routes.join(", ")))
 }
 
-fn what_it_hears(node: &NodeView, outlook: &Outlook<'_>, names: &Names) -> Answer {
-    let snapshot = outlook.snapshot;
+fn what_it_hears(node: &NodeView, outlook: &ClusterOutlook<'_>, names: &ServerNames) -> QuestionAndAnswer {
+    let cluster = outlook.cluster;
     let question = "Are its links working?".to_owned();
     match node.condition {
         Condition::Up => {}
@@ -377,7 +387,7 @@ fn what_it_hears(node: &NodeView, outlook: &Outlook<'_>, names: &Names) -> Answe
         Condition::Down => return (question, "no: it is down".to_owned()),
     }
     let others = || {
-        snapshot
+        cluster
             .nodes
             .iter()
             .map(|other| other.id)
@@ -387,9 +397,9 @@ fn what_it_hears(node: &NodeView, outlook: &Outlook<'_>, names: &Names) -> Answe
         let mut faults = outlook.faults().blocking(from, to);
         faults.any(|own| !matches!(own.kind, FaultKind::Down(_) | FaultKind::Frozen(_)))
     };
-    let loses = |other| snapshot.link(node.id, other).loss_ppm + snapshot.link(other, node.id).loss_ppm > 0;
+    let loses = |other| cluster.link(node.id, other).loss_ppm + cluster.link(other, node.id).loss_ppm > 0;
     let is_slow = |other| {
-        let both = [snapshot.link(node.id, other), snapshot.link(other, node.id)];
+        let both = [cluster.link(node.id, other), cluster.link(other, node.id)];
         both.iter()
             .any(|link| is_delayed(link.latency, LinkSettings::default().latency))
     };
@@ -421,9 +431,9 @@ fn what_it_hears(node: &NodeView, outlook: &Outlook<'_>, names: &Names) -> Answe
     (question, answer)
 }
 
-fn what_runs(node: &NodeView, snapshot: &Snapshot) -> Answer {
+fn what_runs(node: &NodeView, cluster: &ClusterView) -> QuestionAndAnswer {
     let timer = node.timer.map(|timer| {
-        let left = short(timer.deadline.since(snapshot.now));
+        let left = short(timer.deadline.since(cluster.now));
         match node.role {
             RoleView::Leader { .. } => format!("sends heartbeats in {left}"),
             RoleView::PreCandidate { .. } => {
@@ -438,7 +448,7 @@ fn what_runs(node: &NodeView, snapshot: &Snapshot) -> Answer {
                     short(timer.duration)
                 )
             }
-            RoleView::Follower { .. } if snapshot.place_in(node.id, node) != Place::Voter => {
+            RoleView::Follower { .. } if cluster.place_in(node.id, node) != Place::Voter => {
                 "it is not a voter, so it starts no election".to_owned()
             }
             RoleView::Follower { .. } => {
@@ -447,7 +457,7 @@ fn what_runs(node: &NodeView, snapshot: &Snapshot) -> Answer {
         }
     });
     let done = node.writes.iter().map(|&(_, done)| done).max();
-    let write = done.map(|done| format!("its disk is busy for {}", short(done.since(snapshot.now))));
+    let write = done.map(|done| format!("its disk is busy for {}", short(done.since(cluster.now))));
     let percent = node.clock.drift_ppm.unsigned_abs() / 10_000;
     let clock = match node.clock.drift_ppm {
         0 => None,
@@ -458,7 +468,7 @@ fn what_runs(node: &NodeView, snapshot: &Snapshot) -> Answer {
     let taking = finished.map(|(index, done)| {
         format!(
             "completes its snapshot up to {index} in {}",
-            short(done.since(snapshot.now))
+            short(done.since(cluster.now))
         )
     });
     let parts: Vec<String> = [clock, timer, write, taking].into_iter().flatten().collect();

@@ -4,26 +4,26 @@ use ratatui::layout::{Rect, Size};
 
 use super::{Layout, TOP_ROWS, take_top};
 use crate::draw::logs::table;
-use crate::draw::why::{self, Place};
-use crate::state::frame::Frame;
-use crate::state::view::{Pane, Scene, Selection, Tab, View};
+use crate::draw::why::{self, ExplanationPosition};
+use crate::state::frame::FrameInput;
+use crate::state::view::{Pane, PaneInput, Selection, Tab, View};
 
 /// The smallest screen on which the Story has room for a whole chain.
 const CHAIN_FROM: Size = Size::new(100, 30);
 
 impl Layout {
     /// Divides `rest` between the explanation and the picture.
-    pub(super) fn explaining(self, frame: &Frame<'_>, screen: Rect, rest: Rect) -> Self {
+    pub(super) fn explaining(self, frame: &FrameInput<'_>, screen: Rect, rest: Rect) -> Self {
         let view = View {
             selection: Selection::Leader,
             tab: Tab::Node,
             assignment: None,
-            zoom: frame.scene.view.zoom.filter(|pane| *pane != Pane::Inspector),
-            ..frame.scene.view.clone()
+            zoom: frame.pane_input.view.zoom.filter(|pane| *pane != Pane::Inspector),
+            ..frame.pane_input.view.clone()
         };
-        let scene = &Scene {
+        let input = &PaneInput {
             view: &view,
-            ..frame.scene
+            ..frame.pane_input
         };
 
         // Returns the rows at the top, the pane of the Story, and the layout of the picture.
@@ -31,36 +31,36 @@ impl Layout {
             let mut layout = self;
             let mut rest = rest;
             let top = take_top(&mut rest, rows);
-            if scene.story.played().is_own() {
-                layout.place_state(scene, frame.sides(), screen, &mut rest);
+            if input.story.machine_vtable().is_own() {
+                layout.place_state(input, frame.sides(), screen, &mut rest);
             }
 
             match rest.height {
                 ..3 => {}
                 _ if has_story || self.is_large || view.zoom.is_some() => {
-                    layout.place_panes(scene, screen, rest);
+                    layout.place_panes(input, screen, rest);
                 }
                 // Logs in two blocks above cards of one line would be hard to read.
-                rows if rows < table::rows(scene, 1) + 2 + TOP_ROWS => layout.logs = Some(rest),
-                _ => layout.place_without_story(scene, screen, rest),
+                rows if rows < table::rows(input, 1) + 2 + TOP_ROWS => layout.logs = Some(rest),
+                _ => layout.place_without_story(input, screen, rest),
             }
             (top, layout.story.take(), layout)
         };
 
         let (caption, story, usual) = below(1, true);
-        let in_story = |place| Self {
+        let in_story = |position| Self {
             caption: Some(caption),
-            why: Some(place),
+            why: Some(position),
             ..usual
         };
 
         let Some(explanation) = frame.explanation else {
             if let Some(pane) = story.filter(|pane| why::rows_of_single(frame, pane.width) <= pane.height) {
-                return in_story(Place::Single(pane));
+                return in_story(ExplanationPosition::Single(pane));
             }
             let (top, _, layout) = below(why::rows_of_single(frame, rest.width), false);
             return Self {
-                why: Some(Place::Single(top)),
+                why: Some(ExplanationPosition::Single(top)),
                 ..layout
             };
         };
@@ -69,12 +69,12 @@ impl Layout {
         if let Some(pane) = story.filter(|pane| pane.height > TOP_ROWS)
             && (is_roomy || view.zoom.is_some())
         {
-            return in_story(Place::Chain(pane));
+            return in_story(ExplanationPosition::Chain(pane));
         }
 
         let with_step = |has_pane| {
             below(
-                why::rows_of_step(scene, explanation, has_pane, rest.width),
+                why::rows_of_step(input, explanation, has_pane, rest.width),
                 has_pane,
             )
         };
@@ -85,7 +85,7 @@ impl Layout {
             _ => with_step(false),
         };
         Self {
-            why: Some(Place::Step { headline, pane }),
+            why: Some(ExplanationPosition::Step { headline, pane }),
             ..layout
         }
     }

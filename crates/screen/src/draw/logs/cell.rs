@@ -6,16 +6,16 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
-use super::columns::Measures;
-use super::fold::Span;
+use super::columns::CellWidths;
+use super::fold::IndexSpan;
 use super::table::reach;
 use crate::describe::content;
 use crate::draw::text::{Pen, fit, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// The entries of one server in one column.
-pub(super) struct Cell {
+pub(super) struct LogCell {
     /// The term of its entries. `None` if they have several, or are compacted.
     term: Option<Term>,
     /// The term as it is written. Empty if it is not shown.
@@ -25,13 +25,13 @@ pub(super) struct Cell {
     short: Option<String>,
     pub(super) sign: Option<char>,
     pub(super) is_committed: bool,
-    /// True if it is filled in any case, see [`Scene::is_figure`].
+    /// True if it is filled in any case, see [`PaneInput::is_figure`].
     pub(super) is_figure: bool,
 }
 
-impl Cell {
+impl LogCell {
     /// Returns `None` if the log ends before the column.
-    pub(super) fn of(scene: &Scene<'_>, node: &NodeView, span: Span) -> Option<Self> {
+    pub(super) fn of(input: &PaneInput<'_>, node: &NodeView, span: IndexSpan) -> Option<Self> {
         let (first, last) = (
             LogIndex::new(span.first),
             LogIndex::new(span.last).min(node.log.last_index()),
@@ -39,8 +39,8 @@ impl Cell {
         if last < first || node.unknown.log {
             return None;
         }
-        let knows = scene.view.vocabulary();
-        let is_committed = scene.commit(node).is_some_and(|commit| last <= commit);
+        let knows = input.view.vocabulary();
+        let is_committed = input.commit(node).is_some_and(|commit| last <= commit);
         let Some(entry) = node.log.entry(last) else {
             // A real server can have reported only the end of its log.
             let is_compacted = node.snapshot.is_some_and(|snapshot| snapshot.last.index >= last);
@@ -65,22 +65,22 @@ impl Cell {
             });
         };
         // Without colours, the mark of the commit index says the same as the checks.
-        let is_figure = scene.is_figure() && Theme::of(scene.view).has_colours();
+        let is_figure = input.is_figure() && Theme::of(input.view).has_colours();
         let term = Some(entry.term).filter(|term| node.log.term_at(first) == Some(*term));
-        let model = scene
+        let model = input
             .snapshot
             .current_leader()
             .and_then(|leader| leader.log.term_at(last));
         let (value, short) = match knows {
             // A beginner reads `×2` as a write.
-            _ if span.is_folded() && scene.is_level() => (glyph::ELLIPSIS.to_string(), None),
+            _ if span.is_folded() && input.is_level() => (glyph::ELLIPSIS.to_string(), None),
             _ if span.is_folded() => (
                 format!("×{}", last.number() - first.number() + 1),
                 Some(glyph::ELLIPSIS.to_string()),
             ),
             Some(knows) => (knows.entry(&entry.payload), None),
-            None if scene.is_board() && entry.payload == Payload::Noop => (String::new(), None),
-            None => (content::in_log(&node.log, last, entry, scene.story), None),
+            None if input.is_board() && entry.payload == Payload::Noop => (String::new(), None),
+            None => (content::in_log(&node.log, last, entry, input.story), None),
         };
         let short = short.or_else(|| match &entry.payload {
             Payload::Noop => Some(glyph::DOT.to_string()),
@@ -101,7 +101,7 @@ impl Cell {
             short,
             sign: match knows {
                 Some(_) => is_committed.then_some(glyph::CHECK),
-                None if model.is_some_and(|model| model != entry.term) && !scene.view.notes.ask() => {
+                None if model.is_some_and(|model| model != entry.term) && !input.view.notes.ask() => {
                     Some(glyph::CONFLICT)
                 }
                 None if last > node.durable => Some(glyph::PENDING),
@@ -124,40 +124,43 @@ impl Cell {
     }
 
     /// Fills an area with the cell: the term, a divider, the command, and the sign.
-    pub(super) fn draw(&self, measures: Measures, look: Look<'_>, area: Rect, buffer: &mut Buffer) {
-        let Look {
+    pub(super) fn draw(
+        &self,
+        widths: CellWidths,
+        cell_style: CellStyle<'_>,
+        area: Rect,
+        buffer: &mut Buffer,
+    ) {
+        let CellStyle {
             style,
             divider,
             theme,
-        } = look;
+        } = cell_style;
         buffer.set_style(area, style);
         let inner = Rect {
-            x: area.x + measures.margin,
-            width: area.width.saturating_sub(measures.margin),
+            x: area.x + widths.margin,
+            width: area.width.saturating_sub(widths.margin),
             ..area
         };
-        let number = if measures.number > 0 { &self.number[..] } else { "" };
+        let number = if widths.number > 0 { &self.number[..] } else { "" };
         let bold = style.add_modifier(Modifier::BOLD);
         // Without colours, bold means committed.
         Pen::new(buffer, inner, 0).write(number, if theme.has_colours() { bold } else { style });
 
         let mut pen = Pen::new(buffer, inner, 0);
-        let short = self
-            .short
-            .as_ref()
-            .filter(|_| width(&self.value) > measures.value);
-        let value = fit(short.unwrap_or(&self.value), measures.value);
+        let short = self.short.as_ref().filter(|_| width(&self.value) > widths.value);
+        let value = fit(short.unwrap_or(&self.value), widths.value);
         if number.is_empty() {
             pen.write(&value, style);
         } else if !value.is_empty() {
-            pen.skip(measures.number).put(divider, style).write(&value, style);
+            pen.skip(widths.number).put(divider, style).write(&value, style);
         }
 
-        let Some(sign) = self.sign.filter(|_| measures.width > 1) else {
+        let Some(sign) = self.sign.filter(|_| widths.width > 1) else {
             return;
         };
         // In a wide column, a check at the edge would seem to belong to the next entry.
-        if sign == glyph::CHECK && pen.left() > 0 && measures.value > 0 {
+        if sign == glyph::CHECK && pen.left() > 0 && widths.value > 0 {
             pen.put(sign, style);
             return;
         }
@@ -171,14 +174,14 @@ impl Cell {
             _ => style.patch(theme.strong),
         };
         Pen::new(buffer, inner, 0)
-            .skip((measures.content() + 1).min(inner.width.saturating_sub(1)))
+            .skip((widths.content() + 1).min(inner.width.saturating_sub(1)))
             .put(sign, ink);
     }
 }
 
 /// How a cell is drawn.
 #[derive(Clone, Copy)]
-pub(super) struct Look<'t> {
+pub(super) struct CellStyle<'t> {
     pub(super) style: Style,
     /// The character between the term and the command.
     pub(super) divider: char,
@@ -186,8 +189,8 @@ pub(super) struct Look<'t> {
 }
 
 /// Returns the character between the term and the command.
-pub(super) fn divider(scene: &Scene<'_>, theme: &Theme) -> char {
-    if scene.view.course.is_some() {
+pub(super) fn divider(input: &PaneInput<'_>, theme: &Theme) -> char {
+    if input.view.course.is_some() {
         // The course writes `t2`, which needs no divider.
         ' '
     } else if theme.has_colours() {

@@ -6,12 +6,12 @@ use std::collections::BTreeMap;
 
 use raft_consensus::types::LogIndex;
 
-use super::cell::Cell;
-use super::fold::{Landmarks, Span};
-use super::heading::Heading;
+use super::cell::LogCell;
+use super::fold::{ImportantIndices, IndexSpan};
+use super::heading::RowHeadingLayout;
 use crate::draw::text::width;
 use crate::draw::theme::glyph;
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// The most columns that are added to the margins of a cell.
 const PADDING_MAX: u16 = 6;
@@ -22,7 +22,7 @@ const SEARCHED_MAX: usize = 600;
 
 /// The widths of the parts of a column's cells.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Measures {
+pub(super) struct CellWidths {
     pub(super) margin: u16,
     pub(super) number: u16,
     pub(super) value: u16,
@@ -30,35 +30,35 @@ pub(super) struct Measures {
     pub(super) width: u16,
 }
 
-impl Measures {
+impl CellWidths {
     /// Returns the width of the term and the command, with the divider between them.
     pub(super) fn content(self) -> u16 {
         self.number + u16::from(self.number > 0 && self.value > 0) + self.value
     }
 }
 
-pub(super) struct Column {
-    pub(super) span: Span,
+pub(super) struct LogColumn {
+    pub(super) span: IndexSpan,
     pub(super) label: String,
     /// Its distance from the left edge of a lane.
     pub(super) offset: u16,
-    pub(super) measures: Measures,
+    pub(super) widths: CellWidths,
 }
 
 /// Chooses the columns.
-struct Columns<'s, 'a> {
-    scene: &'s Scene<'a>,
-    heading: &'s Heading,
+struct ColumnPlanner<'s, 'a> {
+    pane_input: &'s PaneInput<'a>,
+    heading: &'s RowHeadingLayout,
     room: u16,
     /// The number of rows from one lane to the next. Higher cells are wider, too.
     pitch: u16,
     /// The content of each span that was measured.
-    widest: RefCell<BTreeMap<(u64, u64), Widest>>,
+    widest: RefCell<BTreeMap<(u64, u64), WidestCellParts>>,
 }
 
 /// The widest parts of the cells of a column.
 #[derive(Clone, Copy, Default)]
-struct Widest {
+struct WidestCellParts {
     number: u16,
     value: u16,
     has_conflict: bool,
@@ -66,7 +66,7 @@ struct Widest {
 
 /// How much a cell says.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Detail {
+enum CellDetail {
     /// The term, and a value of up to this width.
     Value(u16),
     /// Only the value. In the course, it matters more than the term.
@@ -77,20 +77,25 @@ enum Detail {
 }
 
 /// Returns the columns for lanes of this width.
-pub(super) fn choose(scene: &Scene<'_>, heading: &Heading, lane: u16, pitch: u16) -> Vec<Column> {
-    let columns = Columns {
-        scene,
+pub(super) fn choose(
+    input: &PaneInput<'_>,
+    heading: &RowHeadingLayout,
+    lane: u16,
+    pitch: u16,
+) -> Vec<LogColumn> {
+    let planner = ColumnPlanner {
+        pane_input: input,
         heading,
         room: lane.saturating_sub(heading.width() + heading.trailing()),
         pitch,
         widest: RefCell::default(),
     };
-    columns.choose()
+    planner.choose()
 }
 
 /// Returns the index of the last command. The entries with the time would soon push it into a fold.
-fn last_command(scene: &Scene<'_>) -> Option<LogIndex> {
-    let log = &scene.snapshot.reference()?.log;
+fn last_command(input: &PaneInput<'_>) -> Option<LogIndex> {
+    let log = &input.snapshot.reference()?.log;
     let mut indices = (1..=log.last_index().number())
         .rev()
         .take(SEARCHED_MAX)
@@ -102,60 +107,63 @@ fn last_command(scene: &Scene<'_>) -> Option<LogIndex> {
 }
 
 /// True if a log has changes of the members or sessions. A few letters of their names would say nothing.
-pub(super) fn has_words(scene: &Scene<'_>) -> bool {
-    let mut nodes = scene.snapshot.nodes.iter();
-    nodes.any(|node| node.log.configurations().len() > 1) || has_sessions(scene)
+pub(super) fn has_words(input: &PaneInput<'_>) -> bool {
+    let mut nodes = input.snapshot.nodes.iter();
+    nodes.any(|node| node.log.configurations().len() > 1) || has_sessions(input)
 }
 
-fn has_sessions(scene: &Scene<'_>) -> bool {
-    scene
+fn has_sessions(input: &PaneInput<'_>) -> bool {
+    input
         .snapshot
         .nodes
         .iter()
         .any(|node| node.sessions.iter().next().is_some())
 }
 
-impl Columns<'_, '_> {
+impl ColumnPlanner<'_, '_> {
     /// Shows all entries if they fit. Otherwise it folds, and makes cells narrower before it hides a
     /// landmark.
-    fn choose(&self) -> Vec<Column> {
-        use Detail::{Bare, Term, Tight, Value};
-        let (scene, is_course) = (self.scene, self.scene.view.course.is_some());
-        let asked = scene
+    fn choose(&self) -> Vec<LogColumn> {
+        use CellDetail::{Bare, Term, Tight, Value};
+        let (input, is_course) = (self.pane_input, self.pane_input.view.course.is_some());
+        let asked = input
             .view
             .explained()
-            .and_then(|line| scene.story.get(line)?.why.index);
-        let deciding = scene.deciding().unwrap_or_default();
-        let is_own = scene.story.played().is_own();
-        let last_command = (is_own || (!is_course && has_sessions(scene)))
-            .then(|| last_command(scene))
+            .and_then(|line| input.story.get(line)?.why.index);
+        let decision_display = input.decision_display().unwrap_or_default();
+        let is_own = input.story.machine_vtable().is_own();
+        let last_command = (is_own || (!is_course && has_sessions(input)))
+            .then(|| last_command(input))
             .flatten();
-        let pointed = asked.into_iter().chain(deciding.indices()).chain(last_command);
-        let landmarks =
-            Landmarks::of(&scene.snapshot.nodes, |node| scene.commit(node), pointed).after(scene.unwritten());
-        let fits = |detail| move |spans: &[Span]| self.width(spans, detail) <= u32::from(self.room);
-        if let Some(first) = scene.view.log_scroll {
-            let first = first.max(landmarks.compacted).clamp(1, landmarks.last.max(1));
-            let mut spans: Vec<Span> = (first..=landmarks.last)
+        let pointed = asked
+            .into_iter()
+            .chain(decision_display.indices())
+            .chain(last_command);
+        let important = ImportantIndices::of(&input.snapshot.nodes, |node| input.commit(node), pointed)
+            .after(input.unwritten());
+        let fits = |detail| move |spans: &[IndexSpan]| self.width(spans, detail) <= u32::from(self.room);
+        if let Some(first) = input.view.log_scroll {
+            let first = first.max(important.compacted).clamp(1, important.last.max(1));
+            let mut spans: Vec<IndexSpan> = (first..=important.last)
                 .take(usize::from(self.room / 3))
-                .map(Span::one)
+                .map(IndexSpan::one)
                 .collect();
             while spans.len() > 1 && !fits(Value(8))(&spans) {
                 spans.pop();
             }
             return self.place(&spans, Value(8));
         }
-        if let Some(columns) = self.choose_with_typed(&landmarks) {
+        if let Some(columns) = self.choose_with_typed(&important) {
             return columns;
         }
-        if let Some(spans) = landmarks.unfolded(self.room / 3) {
-            let details: &[Detail] = match spans.len() {
+        if let Some(spans) = important.unfolded(self.room / 3) {
+            let details: &[CellDetail] = match spans.len() {
                 _ if is_course => &[Value(16), Bare],
                 // The first letters of a user's commands are often equal, so a fold is better.
                 _ if is_own => &[Value(16), Value(12)],
-                _ if has_words(scene) => &[Value(16), Value(10)],
+                _ if has_words(input) => &[Value(16), Value(10)],
                 // An audience can't unfold anything, and a fold can hide a whole term.
-                _ if scene.view.presents => &[Value(16), Value(8), Value(5), Value(3), Term],
+                _ if input.view.presents => &[Value(16), Value(8), Value(5), Value(3), Term],
                 ..=6 => &[Value(16), Value(8), Value(5), Value(3)],
                 _ => &[Value(16), Value(8), Value(5)],
             };
@@ -166,48 +174,49 @@ impl Columns<'_, '_> {
         let narrow = if is_course {
             Bare
         } else {
-            Value(if has_words(scene) { 7 } else { 5 })
+            Value(if has_words(input) { 7 } else { 5 })
         };
         let detail = [Value(12), Value(8), narrow, Term]
             .into_iter()
-            .find(|detail| landmarks.fit(fits(*detail)))
+            .find(|detail| important.fit(fits(*detail)))
             .unwrap_or(Tight);
-        self.place(&landmarks.folded(fits(detail)), detail)
+        self.place(&important.folded(fits(detail)), detail)
     }
 
     /// Gives each entry that an author has typed its own column, and folds only later ones. Returns `None` if
     /// no entry is typed, or if not even the narrowest cells fit.
-    fn choose_with_typed(&self, landmarks: &Landmarks) -> Option<Vec<Column>> {
-        use Detail::{Term, Tight, Value};
-        if !self.scene.is_about_logs() {
+    fn choose_with_typed(&self, important: &ImportantIndices) -> Option<Vec<LogColumn>> {
+        use CellDetail::{Term, Tight, Value};
+        if !self.pane_input.is_about_logs() {
             return None;
         }
 
-        let landmarks = landmarks.with_typed(self.scene.typed(), self.room / 2)?;
+        let important = important.with_typed(self.pane_input.typed(), self.room / 2)?;
 
         // Deleted entries keep their room, so that the cells don't grow during a repair.
-        let deleted = self.scene.typed().saturating_sub(landmarks.last);
+        let deleted = self.pane_input.typed().saturating_sub(important.last);
         let fits = |detail| {
-            let reserved = deleted * u64::from(self.measures(Span::one(landmarks.last), detail).width + 1);
-            move |spans: &[Span]| u64::from(self.width(spans, detail)) + reserved <= u64::from(self.room)
+            let reserved =
+                deleted * u64::from(self.measures(IndexSpan::one(important.last), detail).width + 1);
+            move |spans: &[IndexSpan]| u64::from(self.width(spans, detail)) + reserved <= u64::from(self.room)
         };
         let detail = [Value(16), Value(8), Value(5), Value(3), Term, Tight]
             .into_iter()
-            .find(|detail| landmarks.fit(fits(*detail)))?;
-        Some(self.place(&landmarks.folded(fits(detail)), detail))
+            .find(|detail| important.fit(fits(*detail)))?;
+        Some(self.place(&important.folded(fits(detail)), detail))
     }
 
-    fn label(span: Span, detail: Detail) -> String {
+    fn label(span: IndexSpan, detail: CellDetail) -> String {
         match detail {
             _ if !span.is_folded() => span.first.to_string(),
-            Detail::Value(_) | Detail::Bare => format!("{}…{}", span.first, span.last),
-            Detail::Term | Detail::Tight => "…".to_owned(),
+            CellDetail::Value(_) | CellDetail::Bare => format!("{}…{}", span.first, span.last),
+            CellDetail::Term | CellDetail::Tight => "…".to_owned(),
         }
     }
 
-    fn measures(&self, span: Span, detail: Detail) -> Measures {
-        if detail == Detail::Tight && span.is_folded() {
-            return Measures {
+    fn measures(&self, span: IndexSpan, detail: CellDetail) -> CellWidths {
+        if detail == CellDetail::Tight && span.is_folded() {
+            return CellWidths {
                 margin: 0,
                 number: 0,
                 value: 1,
@@ -216,18 +225,18 @@ impl Columns<'_, '_> {
         }
         let measure = || {
             let cells = self
-                .scene
+                .pane_input
                 .snapshot
                 .nodes
                 .iter()
-                .filter_map(|node| Cell::of(self.scene, node, span));
-            cells.fold(Widest::default(), |all, cell| Widest {
+                .filter_map(|node| LogCell::of(self.pane_input, node, span));
+            cells.fold(WidestCellParts::default(), |all, cell| WidestCellParts {
                 number: all.number.max(width(&cell.number)),
                 value: all.value.max(width(&cell.value)),
                 has_conflict: all.has_conflict || cell.sign == Some(glyph::CONFLICT),
             })
         };
-        let Widest {
+        let WidestCellParts {
             number,
             value,
             has_conflict,
@@ -236,19 +245,21 @@ impl Columns<'_, '_> {
             .borrow_mut()
             .entry((span.first, span.last))
             .or_insert_with(measure);
-        let number = if detail == Detail::Bare { 0 } else { number };
+        let number = if detail == CellDetail::Bare { 0 } else { number };
         let value = match detail {
-            Detail::Bare => value,
-            Detail::Value(most) => value.min(most),
+            CellDetail::Bare => value,
+            CellDetail::Value(most) => value.min(most),
             // Without a term, the value is all that a cell can say.
-            Detail::Term | Detail::Tight if number == 0 => value.min(if span.is_folded() { 1 } else { 3 }),
-            Detail::Term | Detail::Tight => 0,
+            CellDetail::Term | CellDetail::Tight if number == 0 => {
+                value.min(if span.is_folded() { 1 } else { 3 })
+            }
+            CellDetail::Term | CellDetail::Tight => 0,
         };
-        let margin = u16::from(!matches!(detail, Detail::Tight | Detail::Bare));
+        let margin = u16::from(!matches!(detail, CellDetail::Tight | CellDetail::Bare));
         // After a command, `≠` would seem to be a part of it.
         let sign = 1 + u16::from(has_conflict && value > 0);
         let cell = margin + number + u16::from(number > 0 && value > 0) + value + sign;
-        Measures {
+        CellWidths {
             margin,
             number,
             value,
@@ -256,7 +267,7 @@ impl Columns<'_, '_> {
         }
     }
 
-    fn width(&self, spans: &[Span], detail: Detail) -> u32 {
+    fn width(&self, spans: &[IndexSpan], detail: CellDetail) -> u32 {
         spans
             .iter()
             .map(|span| u32::from(self.measures(*span, detail).width) + 1)
@@ -264,16 +275,16 @@ impl Columns<'_, '_> {
     }
 
     /// Gives the room that is left to the values that are cut short, newest first.
-    fn widened(&self, spans: &[Span], detail: Detail) -> Vec<Measures> {
-        let mut all: Vec<Measures> = spans.iter().map(|span| self.measures(*span, detail)).collect();
-        if matches!(detail, Detail::Value(..15))
-            || (detail == Detail::Term && (self.scene.view.presents || has_words(self.scene)))
+    fn widened(&self, spans: &[IndexSpan], detail: CellDetail) -> Vec<CellWidths> {
+        let mut all: Vec<CellWidths> = spans.iter().map(|span| self.measures(*span, detail)).collect();
+        if matches!(detail, CellDetail::Value(..15))
+            || (detail == CellDetail::Term && (self.pane_input.view.presents || has_words(self.pane_input)))
         {
             let mut left = u32::from(self.room).saturating_sub(self.width(spans, detail));
-            for (span, measures) in spans.iter().zip(&mut all).rev() {
-                let wide = self.measures(*span, Detail::Value(15));
-                if let Some(rest) = left.checked_sub(u32::from(wide.width - measures.width)) {
-                    (*measures, left) = (wide, rest);
+            for (span, widths) in spans.iter().zip(&mut all).rev() {
+                let wide = self.measures(*span, CellDetail::Value(15));
+                if let Some(rest) = left.checked_sub(u32::from(wide.width - widths.width)) {
+                    (*widths, left) = (wide, rest);
                 }
             }
         }
@@ -282,15 +293,15 @@ impl Columns<'_, '_> {
 
     /// Gives the room that is still left to the margins of all cells. The right one grows first, because it
     /// sets the sign apart. `last` is the index of the last column.
-    fn pad(&self, all: &mut [Measures], last: u64) {
+    fn pad(&self, all: &mut [CellWidths], last: u64) {
         // The texts of the course refer to its picture, which has one size.
-        if self.scene.view.course.is_some() {
+        if self.pane_input.view.course.is_some() {
             return;
         }
 
         // Typed logs keep room for their first length and one more entry, so that no cell moves while a new
         // leader repairs them.
-        let planned = self.scene.typed() + u64::from(self.scene.is_about_logs());
+        let planned = self.pane_input.typed() + u64::from(self.pane_input.is_about_logs());
         let missing = u16::try_from(planned.saturating_sub(last)).unwrap_or(u16::MAX);
         let widths = all.iter().map(|own| own.width + 1);
         let narrowest = widths.clone().min().unwrap_or(0);
@@ -301,25 +312,25 @@ impl Columns<'_, '_> {
 
         let most = (2 * self.pitch - 1).min(PADDING_MAX);
         let padding = (self.room.saturating_sub(used) / count.max(1)).min(most);
-        for measures in all {
+        for cell_widths in all {
             // A lone term stays in the middle of its cell.
-            let padding = if measures.value == 0 {
+            let padding = if cell_widths.value == 0 {
                 padding - padding % 2
             } else {
                 padding
             };
-            measures.margin += padding / 2;
-            measures.width += padding;
+            cell_widths.margin += padding / 2;
+            cell_widths.width += padding;
         }
     }
 
     /// Gives room to the words of a snapshot, if all servers have one in the first column.
-    fn widen_snapshot(&self, spans: &[Span], all: &mut [Measures]) {
+    fn widen_snapshot(&self, spans: &[IndexSpan], all: &mut [CellWidths]) {
         let Some(first) = spans.first() else { return };
-        let mut nodes = self.scene.snapshot.nodes.iter();
+        let mut nodes = self.pane_input.snapshot.nodes.iter();
         let is_snapshot =
             nodes.all(|node| node.snapshot.is_some() && node.log.base().index.number() >= first.last);
-        if is_snapshot && self.scene.view.course.is_none() {
+        if is_snapshot && self.pane_input.view.course.is_none() {
             let left = self
                 .room
                 .saturating_sub(all.iter().map(|own| own.width + 1).sum());
@@ -327,16 +338,16 @@ impl Columns<'_, '_> {
         }
     }
 
-    fn place(&self, spans: &[Span], detail: Detail) -> Vec<Column> {
+    fn place(&self, spans: &[IndexSpan], detail: CellDetail) -> Vec<LogColumn> {
         let mut next = self.heading.width();
-        let column = |(&span, measures): (&Span, Measures)| {
+        let column = |(&span, widths): (&IndexSpan, CellWidths)| {
             let offset = next;
-            next += measures.width + 1;
-            Column {
+            next += widths.width + 1;
+            LogColumn {
                 span,
                 label: Self::label(span, detail),
                 offset,
-                measures,
+                widths,
             }
         };
         let mut measures = self.widened(spans, detail);

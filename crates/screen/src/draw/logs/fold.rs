@@ -13,12 +13,12 @@ const SHORT: u64 = 64;
 
 /// The indices of a column: one entry, or several that are folded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::draw) struct Span {
+pub(in crate::draw) struct IndexSpan {
     pub(in crate::draw) first: u64,
     pub(in crate::draw) last: u64,
 }
 
-impl Span {
+impl IndexSpan {
     pub(super) const fn one(index: u64) -> Self {
         Self {
             first: index,
@@ -33,7 +33,7 @@ impl Span {
 
 /// The indices that deserve a column.
 #[derive(Clone)]
-pub(super) struct Landmarks {
+pub(super) struct ImportantIndices {
     /// The last index of all logs.
     pub(super) last: u64,
     /// The last index that all servers have compacted.
@@ -44,7 +44,7 @@ pub(super) struct Landmarks {
     needed: Vec<u64>,
 }
 
-impl Landmarks {
+impl ImportantIndices {
     /// `commit` returns the commit index that the picture may show. `pointed` are entries that are explained or
     /// marked.
     pub(super) fn of(
@@ -107,18 +107,18 @@ impl Landmarks {
     }
 
     /// Returns a column for each entry, or `None` if there are more than `most`.
-    pub(super) fn unfolded(&self, most: u16) -> Option<Vec<Span>> {
+    pub(super) fn unfolded(&self, most: u16) -> Option<Vec<IndexSpan>> {
         (self.last - self.compacted <= u64::from(most))
             .then(|| self.spans(&(self.compacted + 1..=self.last).collect()))
     }
 
     /// True if all needed indices fit.
-    pub(super) fn fit(&self, fits: impl Fn(&[Span]) -> bool) -> bool {
+    pub(super) fn fit(&self, fits: impl Fn(&[IndexSpan]) -> bool) -> bool {
         fits(&self.spans(&self.needed.iter().copied().collect()))
     }
 
     /// Returns the most important columns that fit.
-    pub(super) fn folded(&self, fits: impl Fn(&[Span]) -> bool) -> Vec<Span> {
+    pub(super) fn folded(&self, fits: impl Fn(&[IndexSpan]) -> bool) -> Vec<IndexSpan> {
         let mut kept = BTreeSet::new();
         let mut keep = |index: u64| {
             let is_refused = kept.insert(index) && !fits(&self.spans(&kept));
@@ -143,14 +143,14 @@ impl Landmarks {
     }
 
     /// Returns columns for all indices: one for each kept index, and one for each gap.
-    fn spans(&self, kept: &BTreeSet<u64>) -> Vec<Span> {
+    fn spans(&self, kept: &BTreeSet<u64>) -> Vec<IndexSpan> {
         let (mut spans, mut first) = (Vec::new(), self.unwritten + 1);
         for &index in kept.iter().chain([&(self.last + 1)]) {
-            spans.extend((first < index).then(|| Span {
+            spans.extend((first < index).then(|| IndexSpan {
                 first,
                 last: index - 1,
             }));
-            spans.extend((index <= self.last).then(|| Span::one(index)));
+            spans.extend((index <= self.last).then(|| IndexSpan::one(index)));
             first = index + 1;
         }
         spans

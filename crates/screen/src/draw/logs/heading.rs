@@ -6,13 +6,13 @@ use raft_simulator::playground::{Condition, NodeView, RoleView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use super::table::Lane;
-use crate::describe::server::{Standing, membership};
+use super::table::ServerLane;
+use crate::describe::server::{ServerStatus, membership};
 use crate::draw::label::{self, NameColumn};
 use crate::draw::layout::take_left;
 use crate::draw::text::{Pen, longest, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// Width of a lane from which roles have their longest words.
 const WORDS_FROM: u16 = 96;
@@ -26,7 +26,7 @@ const SHORT_TYPED_LOG: u64 = 16;
 
 /// A column of numbers.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Number {
+enum NumberColumn {
     Term,
     Commit,
     Last,
@@ -34,7 +34,7 @@ enum Number {
     Next,
 }
 
-impl Number {
+impl NumberColumn {
     const fn title(self) -> &'static str {
         match self {
             Self::Term => "term",
@@ -45,8 +45,8 @@ impl Number {
         }
     }
 
-    fn of(self, scene: &Scene<'_>, node: &NodeView) -> String {
-        let peer = || match &scene.inspected()?.role {
+    fn of(self, input: &PaneInput<'_>, node: &NodeView) -> String {
+        let peer = || match &input.inspected()?.role {
             RoleView::Leader { peers, .. } => peers.get(&node.id),
             _ => None,
         };
@@ -54,7 +54,7 @@ impl Number {
             Self::Term => (!node.unknown.term).then(|| node.term.to_string()),
             // A server forgets its commit index when it stops.
             Self::Commit if node.condition == Condition::Down => Some("-".to_owned()),
-            Self::Commit => scene.commit(node).map(|commit| commit.to_string()),
+            Self::Commit => input.commit(node).map(|commit| commit.to_string()),
             Self::Last => (!node.unknown.log).then(|| node.log.last_index().to_string()),
             Self::Match => Some(peer().map(|peer| peer.matched.to_string()).unwrap_or_default()),
             Self::Next => Some(peer().map_or_else(String::new, |peer| match peer.flow {
@@ -68,40 +68,42 @@ impl Number {
 }
 
 /// The widths of the parts.
-pub(super) struct Heading {
+pub(super) struct RowHeadingLayout {
     /// The letter of the group. 0 without letters.
     letter: u16,
     names: NameColumn,
     role: u16,
-    numbers: Vec<(Number, u16)>,
+    numbers: Vec<(NumberColumn, u16)>,
     /// The numbers of a selected leader. They stand at the end of a lane, so that no cell moves for them.
-    progress: Vec<(Number, u16)>,
+    progress: Vec<(NumberColumn, u16)>,
 }
 
-impl Heading {
+impl RowHeadingLayout {
     /// `lane` is the width of a lane.
-    pub(super) fn of(scene: &Scene<'_>, lane: u16, has_letters: bool) -> Self {
-        let nodes = &scene.snapshot.nodes;
+    pub(super) fn of(input: &PaneInput<'_>, lane: u16, has_letters: bool) -> Self {
+        let nodes = &input.snapshot.nodes;
         let widest = |text: &dyn Fn(&NodeView) -> String| {
             nodes.iter().map(|node| width(&text(node))).max().unwrap_or(0)
         };
-        let columns = |numbers: &[Number]| {
+        let columns = |numbers: &[NumberColumn]| {
             let column =
-                |number: &Number| widest(&|node| number.of(scene, node)).max(width(number.title())) + 1;
+                |number: &NumberColumn| widest(&|node| number.of(input, node)).max(width(number.title())) + 1;
             numbers.iter().map(|number| (*number, column(number))).collect()
         };
 
-        let is_course = scene.view.course.is_some();
+        let is_course = input.view.course.is_some();
         let is_long = |node: &NodeView| node.unknown.log || node.log.last_index().number() > SHORT_LOG;
-        let numbers: &[Number] = match lane {
+        let numbers: &[NumberColumn] = match lane {
             _ if is_course => &[],
             // The end of each log has a column, and the typed entries need the room.
-            _ if (1..=SHORT_TYPED_LOG).contains(&scene.typed()) => &[Number::Term, Number::Commit],
+            _ if (1..=SHORT_TYPED_LOG).contains(&input.typed()) => {
+                &[NumberColumn::Term, NumberColumn::Commit]
+            }
             // Each entry of a short log has a column, so its last index can be read there.
-            WIDE_FROM.. if !nodes.iter().any(is_long) => &[Number::Term, Number::Commit],
-            _ => &[Number::Term, Number::Commit, Number::Last],
+            WIDE_FROM.. if !nodes.iter().any(is_long) => &[NumberColumn::Term, NumberColumn::Commit],
+            _ => &[NumberColumn::Term, NumberColumn::Commit, NumberColumn::Last],
         };
-        let leads = scene
+        let leads = input
             .inspected()
             .is_some_and(|node| matches!(node.role, RoleView::Leader { .. }));
         let has_progress = leads && !is_course && lane >= WIDE_FROM;
@@ -109,20 +111,20 @@ impl Heading {
         Self {
             letter: u16::from(has_letters),
             // A long name must not take the room of the entries.
-            names: NameColumn::of(scene, (lane / 8).max(label::ORDINARY_NAME))
+            names: NameColumn::of(input, (lane / 8).max(label::ORDINARY_NAME))
                 .within((lane / 5).max(label::ORDINARY_NAME)),
             role: match lane {
                 // The picture of the course shows the roles.
                 _ if is_course => 0,
                 WORDS_FROM.. => 15.max(
-                    2 + widest(&|node| membership(node, scene.snapshot).unwrap_or_default()[0].to_owned()),
+                    2 + widest(&|node| membership(node, input.snapshot).unwrap_or_default()[0].to_owned()),
                 ),
                 WIDE_FROM.. => 11,
                 _ => 1,
             },
             numbers: columns(numbers),
             progress: columns(if has_progress {
-                &[Number::Match, Number::Next]
+                &[NumberColumn::Match, NumberColumn::Next]
             } else {
                 &[]
             }),
@@ -132,7 +134,7 @@ impl Heading {
     /// Returns the same heading with only a symbol for the role, and without the last index.
     pub(super) fn brief(&self) -> Self {
         let mut numbers = self.numbers.clone();
-        numbers.retain(|(number, _)| *number != Number::Last);
+        numbers.retain(|(number, _)| *number != NumberColumn::Last);
         Self {
             role: self.role.min(1),
             numbers,
@@ -142,8 +144,8 @@ impl Heading {
     }
 
     /// Returns the name of a server, as its row shows it.
-    pub(super) fn name_of(&self, id: NodeId, scene: &Scene<'_>) -> String {
-        self.names.name_of(id, scene.story.names())
+    pub(super) fn name_of(&self, id: NodeId, input: &PaneInput<'_>) -> String {
+        self.names.name_of(id, input.story.names())
     }
 
     /// Returns the width of a name with the marker before it, and the gap after it.
@@ -164,7 +166,7 @@ impl Heading {
     }
 
     /// Returns each number with its part of a row.
-    fn places(&self, row: Rect) -> Vec<(Number, Rect)> {
+    fn places(&self, row: Rect) -> Vec<(NumberColumn, Rect)> {
         let starts = [
             self.letter + self.name_width() + self.role,
             row.width.saturating_sub(self.trailing()),
@@ -190,18 +192,24 @@ impl Heading {
         }
     }
 
-    pub(super) fn draw(&self, scene: &Scene<'_>, lane: &Lane<'_>, theme: &Theme, buffer: &mut Buffer) {
+    pub(super) fn draw(
+        &self,
+        input: &PaneInput<'_>,
+        lane: &ServerLane<'_>,
+        theme: &Theme,
+        buffer: &mut Buffer,
+    ) {
         let node = lane.node;
-        let standing = Standing::own(node, scene.snapshot);
-        let is_selected = scene.view.selected(scene.snapshot) == Some(node.id);
+        let status = ServerStatus::own(node, input.snapshot);
+        let is_selected = input.view.selected(input.snapshot) == Some(node.id);
         let group = if lane.group.is_multiple_of(2) {
             theme.wall
         } else {
             theme.warn
         };
-        let name = match standing {
-            _ if is_selected && scene.view.finger() == Some(None) => theme.chosen,
-            Standing::Down => theme.faint,
+        let name = match status {
+            _ if is_selected && input.view.finger() == Some(None) => theme.chosen,
+            ServerStatus::Down => theme.faint,
             _ => theme.strong,
         };
 
@@ -210,17 +218,17 @@ impl Heading {
         Pen::new(buffer, take_left(&mut rest, self.name_width()), 0)
             .put(if is_selected { glyph::HERE } else { ' ' }, theme.accent)
             .write(&self.names.number_of(node.id), theme.faint)
-            .write(&self.name_of(node.id, scene), name);
+            .write(&self.name_of(node.id, input), name);
 
-        let role = label::style(standing, node.term, theme);
+        let role = label::style(status, node.term, theme);
         let mut pen = Pen::new(buffer, take_left(&mut rest, self.role), 0);
-        pen.put(label::symbol(standing), role).put(' ', role);
+        pen.put(label::symbol(status), role).put(' ', role);
         let word = longest(
-            &membership(node, scene.snapshot).unwrap_or(standing.words()),
+            &membership(node, input.snapshot).unwrap_or(status.words()),
             pen.left(),
         );
         // The symbol is enough for what the server takes itself to be.
-        match scene
+        match input
             .verdict_on_role(node)
             .filter(|own| width(own.brief()) <= pen.left())
         {
@@ -229,11 +237,11 @@ impl Heading {
         };
 
         for (number, area) in self.places(lane.area) {
-            let text = number.of(scene, node);
+            let text = number.of(input, node);
             let style = match number {
-                Number::Term => theme.term(node.term),
-                Number::Last => theme.faint,
-                Number::Commit | Number::Match | Number::Next => theme.strong,
+                NumberColumn::Term => theme.term(node.term),
+                NumberColumn::Last => theme.faint,
+                NumberColumn::Commit | NumberColumn::Match | NumberColumn::Next => theme.strong,
             };
             Pen::new(buffer, area, 0)
                 .align_right(width(&text))

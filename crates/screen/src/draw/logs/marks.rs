@@ -6,38 +6,42 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 
 use super::area_of;
-use super::columns::Column;
-use super::fold::Span;
-use super::table::{Lane, Table};
-use crate::describe::deciding::{Comparison, Deciding, Pointer};
+use super::columns::LogColumn;
+use super::fold::IndexSpan;
+use super::table::{LogTable, ServerLane};
+use crate::describe::decision::{ColumnPointer, DecisionDisplay, LogComparison};
 use crate::draw::text::{Pen, longest, width};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// Marks a lane that is drawn already, or dims it.
 pub(super) fn draw_on(
-    lane: &Lane<'_>,
-    deciding: &Deciding,
-    table: &Table<'_>,
+    lane: &ServerLane<'_>,
+    decision_display: &DecisionDisplay,
+    table: &LogTable<'_>,
     theme: &Theme,
     buffer: &mut Buffer,
 ) {
     let id = lane.node.id;
-    if !deciding.servers.contains(&id) {
+    if !decision_display.servers.contains(&id) {
         for cell in lane.area.positions() {
             buffer[cell].set_style(Style::reset().patch(theme.base).patch(theme.faint));
         }
         return;
     }
 
-    for column in marked(lane, deciding).filter_map(|index| column_of(table, index)) {
+    for column in marked(lane, decision_display).filter_map(|index| column_of(table, index)) {
         draw_brackets(column, lane.area, theme, buffer);
     }
 
-    let Some(comparison) = deciding.comparison.as_ref().filter(|own| own.server == id) else {
+    let Some(comparison) = decision_display
+        .comparison
+        .as_ref()
+        .filter(|own| own.server == id)
+    else {
         return;
     };
-    if let Some((start, text)) = beside(lane, deciding, table, theme) {
+    if let Some((start, text)) = beside(lane, decision_display, table, theme) {
         Pen::new(buffer, lane.area, 0)
             .skip(start)
             .write(&text, style_of(comparison, theme));
@@ -46,25 +50,27 @@ pub(super) fn draw_on(
 
 /// Writes the comparison on the lower edge of the pane, if it has no room beside its log.
 pub(super) fn draw_on_edge(
-    scene: &Scene<'_>,
-    table: &Table<'_>,
+    input: &PaneInput<'_>,
+    table: &LogTable<'_>,
     theme: &Theme,
     edge: Rect,
     buffer: &mut Buffer,
 ) {
-    let Some(deciding) = &table.deciding else { return };
-    let Some(comparison) = &deciding.comparison else {
+    let Some(decision_display) = &table.decision_display else {
+        return;
+    };
+    let Some(comparison) = &decision_display.comparison else {
         return;
     };
     let mut lanes = table
         .lanes
         .iter()
         .filter(|lane| lane.node.id == comparison.server);
-    if lanes.any(|lane| beside(lane, deciding, table, theme).is_some()) {
+    if lanes.any(|lane| beside(lane, decision_display, table, theme).is_some()) {
         return;
     }
 
-    let name = table.heading.name_of(comparison.server, scene);
+    let name = table.heading.name_of(comparison.server, input);
     let forms: Vec<String> = spelled(comparison, theme)
         .map(|text| format!(" {name}: {text} "))
         .collect();
@@ -75,8 +81,11 @@ pub(super) fn draw_on_edge(
 }
 
 /// Returns the marked places of a lane that are not compacted.
-fn marked(lane: &Lane<'_>, deciding: &Deciding) -> impl Iterator<Item = LogIndex> {
-    let marks = deciding.marks.iter().filter(|mark| mark.server == lane.node.id);
+fn marked(lane: &ServerLane<'_>, decision_display: &DecisionDisplay) -> impl Iterator<Item = LogIndex> {
+    let marks = decision_display
+        .marks
+        .iter()
+        .filter(|mark| mark.server == lane.node.id);
     marks
         .map(|mark| mark.index)
         .filter(|index| *index >= lane.node.log.first_index())
@@ -84,15 +93,21 @@ fn marked(lane: &Lane<'_>, deciding: &Deciding) -> impl Iterator<Item = LogIndex
 
 /// Returns the longest form of the comparison that fits into a lane, and its distance from the left edge. It
 /// stands after all logs if there is room, or else after its own.
-fn beside(lane: &Lane<'_>, deciding: &Deciding, table: &Table<'_>, theme: &Theme) -> Option<(u16, String)> {
-    let shown = marked(lane, deciding).filter(|index| column_of(table, *index).is_some());
+fn beside(
+    lane: &ServerLane<'_>,
+    decision_display: &DecisionDisplay,
+    table: &LogTable<'_>,
+    theme: &Theme,
+) -> Option<(u16, String)> {
+    let shown = marked(lane, decision_display).filter(|index| column_of(table, *index).is_some());
     let last = shown.fold(lane.node.log.last_index(), LogIndex::max);
     let own_last = table
         .columns
         .iter()
         .rfind(|column| column.span.first <= last.number());
-    let end_of =
-        |column: Option<&Column>| column.map_or(table.heading.width(), |own| own.offset + own.measures.width);
+    let end_of = |column: Option<&LogColumn>| {
+        column.map_or(table.heading.width(), |own| own.offset + own.widths.width)
+    };
     // The bracket after a check takes the gap.
     let is_checked = table.is_course && last <= lane.node.commit;
     let after_own = end_of(own_last) + 1 + u16::from(is_checked);
@@ -101,18 +116,18 @@ fn beside(lane: &Lane<'_>, deciding: &Deciding, table: &Table<'_>, theme: &Theme
 
     // The course has no headline that would say what a bare `2 > 1` compares.
     let forms = if table.is_course { 1 } else { usize::MAX };
-    let texts = spelled(deciding.comparison.as_ref()?, theme).take(forms);
+    let texts = spelled(decision_display.comparison.as_ref()?, theme).take(forms);
     let mut choices = texts.flat_map(|text| starts.map(|start| (start, text.clone())));
     choices.find(|(start, text)| start + width(text) <= room)
 }
 
-fn spelled(comparison: &Comparison, theme: &Theme) -> impl Iterator<Item = String> {
+fn spelled(comparison: &LogComparison, theme: &Theme) -> impl Iterator<Item = String> {
     let unequal = if theme.is_ascii { "!=" } else { "≠" };
     let texts = comparison.texts.iter();
     texts.map(move |text| theme.spelled(&text.replace('≠', unequal)).to_string())
 }
 
-fn style_of(comparison: &Comparison, theme: &Theme) -> Style {
+fn style_of(comparison: &LogComparison, theme: &Theme) -> Style {
     if comparison.is_refusal {
         theme.bad
     } else {
@@ -120,24 +135,24 @@ fn style_of(comparison: &Comparison, theme: &Theme) -> Style {
     }
 }
 
-fn column_of<'t>(table: &'t Table<'_>, index: LogIndex) -> Option<&'t Column> {
+fn column_of<'t>(table: &'t LogTable<'_>, index: LogIndex) -> Option<&'t LogColumn> {
     table
         .columns
         .iter()
-        .find(|column| column.span == Span::one(index.number()))
+        .find(|column| column.span == IndexSpan::one(index.number()))
 }
 
 /// The brackets enclose the content of a cell. In a narrow one, they take the place of its sign.
-fn draw_brackets(column: &Column, row: Rect, theme: &Theme, buffer: &mut Buffer) {
+fn draw_brackets(column: &LogColumn, row: Rect, theme: &Theme, buffer: &mut Buffer) {
     let area = area_of(column, row);
-    let start = area.x + column.measures.margin;
+    let start = area.x + column.widths.margin;
     let left = start.saturating_sub(1);
-    let mut right = (start + column.measures.content().max(1)).min(area.right().saturating_sub(1));
+    let mut right = (start + column.widths.content().max(1)).min(area.right().saturating_sub(1));
 
     // Without colours, only the check shows what is committed. A margin leaves the gap free for the bracket.
     let covered = buffer.cell((right, row.y));
     let covers_check = covered.is_some_and(|cell| cell.symbol().starts_with(glyph::CHECK));
-    if covers_check && column.measures.margin > 0 && right + 1 < row.right() {
+    if covers_check && column.widths.margin > 0 && right + 1 < row.right() {
         right += 1;
     }
 
@@ -151,8 +166,8 @@ fn draw_brackets(column: &Column, row: Rect, theme: &Theme, buffer: &mut Buffer)
 
 /// Draws an arrow below a column, with its text on the side that has room.
 pub(super) fn draw_pointer(
-    pointer: &Pointer,
-    table: &Table<'_>,
+    pointer: &ColumnPointer,
+    table: &LogTable<'_>,
     theme: &Theme,
     row: Rect,
     buffer: &mut Buffer,
@@ -162,8 +177,8 @@ pub(super) fn draw_pointer(
         .last()
         .filter(|last| last.span.last < pointer.index.number());
     let x = match (column_of(table, pointer.index), after_last) {
-        (Some(column), _) => column.offset + column.measures.margin,
-        (None, Some(last)) => last.offset + last.measures.width + 1 + last.measures.margin,
+        (Some(column), _) => column.offset + column.widths.margin,
+        (None, Some(last)) => last.offset + last.widths.width + 1 + last.widths.margin,
         (None, None) => return,
     };
     let x = x.min(row.width.saturating_sub(1));

@@ -1,14 +1,14 @@
 //! The greeting and the help of the prompt.
 
-use super::Printout;
+use super::PlainPrintout;
 use crate::describe::situation::servers;
 use crate::draw::search::NOTHING_FOUND;
-use crate::input::palette::{self, Scope};
+use crate::input::palette::{self, CommandScope};
 use crate::state::action::Action;
-use crate::state::intent::Intent;
+use crate::state::intent::TypedIntent;
 use crate::state::opening::Opening;
-use crate::state::search::{Link, SearchResult};
-use crate::state::view::Scene;
+use crate::state::search::{ResultLink, SearchResult};
+use crate::state::view::PaneInput;
 
 /// The number of results that fit on a small terminal.
 const RESULTS: usize = 3;
@@ -46,22 +46,22 @@ pub(crate) const FOR_TASKS: &str = "`grade` lists your goals, `answer 1 TEXT` an
     your solution. Unless you `pause`, each command uses up to 2 s of the task's time.";
 
 /// Names a cluster that has just been opened.
-pub(crate) fn greet(scene: &Scene<'_>, is_first: bool, out: &mut Printout) {
+pub(crate) fn greet(input: &PaneInput<'_>, is_first: bool, out: &mut PlainPrintout) {
     let cluster = format!(
         "{}, seed {}.",
-        servers(scene.snapshot.nodes.len()),
-        scene.snapshot.seed
+        servers(input.snapshot.nodes.len()),
+        input.snapshot.seed
     );
-    let advice = match (is_first, &scene.view.title) {
+    let advice = match (is_first, &input.view.title) {
         (false, _) => String::new(),
         (true, Some(_)) => "`help` lists the commands.".to_owned(),
         (true, None) => {
-            let example = (scene.story.played().example)(1);
+            let example = (input.story.machine_vtable().example)(1);
             format!("Try `write {example}`, `crash leader`, `status` or `help`.")
         }
     };
 
-    let title = scene
+    let title = input
         .view
         .title
         .as_ref()
@@ -70,9 +70,9 @@ pub(crate) fn greet(scene: &Scene<'_>, is_first: bool, out: &mut Printout) {
     out.say(&format!("{title}{cluster} {advice}"));
 }
 
-pub(crate) fn print(search: Option<&str>, scope: &Scope<'_>, out: &mut Printout) {
+pub(crate) fn print(search: Option<&str>, scope: &CommandScope<'_>, out: &mut PlainPrintout) {
     let Some(search) = search else {
-        let write = format!("write {}", (scope.played.example)(1));
+        let write = format!("write {}", (scope.machine_vtable.example)(1));
         let rows = [(
             write.as_str(),
             "send it to the leader; a server's number can come first",
@@ -97,22 +97,25 @@ pub(crate) fn print(search: Option<&str>, scope: &Scope<'_>, out: &mut Printout)
     }
 }
 
-fn print_result(result: &SearchResult, scope: &Scope<'_>, out: &mut Printout) {
+fn print_result(result: &SearchResult, scope: &CommandScope<'_>, out: &mut PlainPrintout) {
     out.say(result.title.trim_start_matches(':'));
     out.item(&result.text);
     for detail in &result.details {
         out.item(detail);
     }
 
-    if let Some(Link::Opens(line)) = &result.link {
+    if let Some(ResultLink::Opens(line)) = &result.link {
         let opens_here = matches!(
             palette::intent(line, scope),
-            Ok(Intent::Released(Action::Open(_)) | Intent::Open(Opening::Lecture(..)))
+            Ok(TypedIntent::Released(Action::Open(_)) | TypedIntent::Open(Opening::Lecture(..)))
         );
         if opens_here {
             out.item(&format!("To see it, type: {line}"));
         } else {
-            out.item(&format!("To see it, start: {} {line}", scope.played.program));
+            out.item(&format!(
+                "To see it, start: {} {line}",
+                scope.machine_vtable.program
+            ));
         }
     }
 }

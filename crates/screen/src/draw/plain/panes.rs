@@ -4,67 +4,67 @@ use raft_consensus::types::LogIndex;
 use raft_play_files::__private::language::{condition_with_names, time_of};
 use raft_simulator::playground::NodeView;
 
-use super::{Printout, status, story};
+use super::{PlainPrintout, status, story};
 use crate::cluster::compare::Comparison;
 use crate::cluster::position::PRESENT;
 use crate::describe::content;
-use crate::describe::server::Standing;
+use crate::describe::server::ServerStatus;
 use crate::draw::inspector::{clients, disk, node};
 use crate::draw::theme::Theme;
 use crate::draw::{fields, links, messages};
 use crate::input::keymap::command_for;
-use crate::state::frame::Frame;
+use crate::state::frame::FrameInput;
 use crate::state::overlay::TaskProgress;
-use crate::state::view::{LinkChoice, Overlay, Scene, Tab};
+use crate::state::view::{LinkChoice, Overlay, PaneInput, Tab};
 
 /// Maximum number of a server's entries, and of a compared branch's rows.
 const LISTED: u16 = 50;
 const GOES_ON: &str = "`notes on` continues.";
 
-pub(crate) fn tab(tab: Tab, frame: &Frame<'_>, out: &mut Printout) {
-    let scene = &frame.scene;
-    let Some(selected) = scene
+pub(crate) fn tab(tab: Tab, frame: &FrameInput<'_>, out: &mut PlainPrintout) {
+    let input = &frame.pane_input;
+    let Some(selected) = input
         .view
-        .selected(scene.snapshot)
-        .and_then(|id| scene.snapshot.node(id))
+        .selected(input.snapshot)
+        .and_then(|id| input.snapshot.node(id))
     else {
         return out.say("There is no server");
     };
 
     match tab {
-        Tab::Node => server(selected, scene, out),
+        Tab::Node => server(selected, input, out),
         Tab::Disk => {
-            out.say(&format!("Disk of {}", scene.story.names().of(selected.id)));
-            let answers = disk::answers(selected, scene.snapshot).into_iter();
+            out.say(&format!("Disk of {}", input.story.names().of(selected.id)));
+            let answers = disk::answers(selected, input.snapshot).into_iter();
             out.table(answers.map(|(question, answer)| vec![question.to_owned(), answer]));
         }
-        Tab::Branches if scene.journey.branches.is_empty() => {
+        Tab::Branches if input.journey.branches.is_empty() => {
             out.say("There is one branch. `undo` and another command begin a second one");
         }
         Tab::Branches => {
             out.say(&format!(
                 "This is branch {}. `branch NAME` and `compare NAME` show another one",
-                scene.journey.branch
+                input.journey.branch
             ));
             out.table(
-                scene
+                input
                     .journey
                     .branches
                     .iter()
                     .map(|row| vec![row.id.to_string(), row.words()]),
             );
         }
-        Tab::Clients => requests(scene, out),
+        Tab::Clients => requests(input, out),
     }
 }
 
-fn server(server: &NodeView, scene: &Scene<'_>, out: &mut Printout) {
-    let group = fields::fields_of(server, scene.story.names(), scene.view.notes.hide_answer());
+fn server(server: &NodeView, input: &PaneInput<'_>, out: &mut PlainPrintout) {
+    let group = fields::fields_of(server, input.story.names(), input.view.notes.hide_answer());
     out.say(&group.heading);
 
     let role = (
         "role",
-        Standing::own(server, scene.snapshot).words()[0].to_owned(),
+        ServerStatus::own(server, input.snapshot).words()[0].to_owned(),
     );
     let fields = [role].into_iter().chain(group.fields);
     let mut rows: Vec<_> = fields.map(|(name, value)| vec![name.to_owned(), value]).collect();
@@ -78,14 +78,14 @@ fn server(server: &NodeView, scene: &Scene<'_>, out: &mut Printout) {
     let last = log.last_index().number();
     for index in (last.saturating_sub(LISTED.into()) + 1..=last).map(LogIndex::new) {
         if let Some(entry) = log.entry(index) {
-            let command = content::in_log(log, index, entry, scene.story);
+            let command = content::in_log(log, index, entry, input.story);
             rows.push(vec![
                 format!("log[{index}]"),
                 format!("term {}: {command}", entry.term),
             ]);
         }
     }
-    if scene.view.shows_values() {
+    if input.view.shows_values() {
         let values = server
             .contents
             .iter()
@@ -94,27 +94,27 @@ fn server(server: &NodeView, scene: &Scene<'_>, out: &mut Printout) {
     }
     out.table(rows);
 
-    let answers = node::answers(server, scene, "`notes on` shows the answer").into_iter();
+    let answers = node::answers(server, input, "`notes on` shows the answer").into_iter();
     out.table(answers.map(|(question, answer)| vec![question, answer]));
 }
 
-fn requests(scene: &Scene<'_>, out: &mut Printout) {
-    let Some(all) = scene.clients.filter(|all| !all.lanes.is_empty()) else {
+fn requests(input: &PaneInput<'_>, out: &mut PlainPrintout) {
+    let Some(all) = input.clients.filter(|all| !all.lanes.is_empty()) else {
         return out.say("No requests are recorded");
     };
     for (lane, bar) in clients::requests(all).into_iter().rev() {
-        out.timed(bar.called, &clients::in_words(lane, bar, scene.story.names()));
+        out.timed(bar.called, &clients::in_words(lane, bar, input.story.names()));
     }
 
-    let (_, forms, _) = clients::verdict(all, scene, &Theme::of(scene.view));
+    let (_, forms, _) = clients::verdict(all, input, &Theme::of(input.view));
     out.say(&forms[0]);
 }
 
 /// Returns the current note, with the way to the next one.
-pub(crate) fn note(frame: &Frame<'_>) -> Printout {
-    let scene = &frame.scene;
-    let mut out = Printout::default();
-    let notes = &scene.view.notes;
+pub(crate) fn note(frame: &FrameInput<'_>) -> PlainPrintout {
+    let input = &frame.pane_input;
+    let mut out = PlainPrintout::default();
+    let notes = &input.view.notes;
     let (Some(step), false) = (notes.steps.get(notes.current), notes.hidden) else {
         return out;
     };
@@ -144,7 +144,7 @@ pub(crate) fn note(frame: &Frame<'_>) -> Printout {
         Some(until) if time_of(until).is_none() => {
             hints.push(format!(
                 "It waits for: {}.",
-                condition_with_names(until, scene.story.names())
+                condition_with_names(until, input.story.names())
             ));
         }
         _ if notes.current + 1 < notes.steps.len() => hints.push(GOES_ON.to_owned()),
@@ -156,7 +156,7 @@ pub(crate) fn note(frame: &Frame<'_>) -> Printout {
     out
 }
 
-pub(crate) fn task(progress: &TaskProgress, out: &mut Printout) {
+pub(crate) fn task(progress: &TaskProgress, out: &mut PlainPrintout) {
     out.say(&progress.title);
     for row in &progress.rows {
         out.beside(if row.is_done { "  done  " } else { "  open  " }, &row.text);
@@ -167,12 +167,12 @@ pub(crate) fn task(progress: &TaskProgress, out: &mut Printout) {
 }
 
 /// Prints the open window, if there is one.
-pub(crate) fn window(frame: &Frame<'_>, out: &mut Printout) {
-    let scene = &frame.scene;
-    let snapshot = scene.snapshot;
-    let names = scene.story.names();
+pub(crate) fn window(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
+    let input = &frame.pane_input;
+    let cluster = input.snapshot;
+    let names = input.story.names();
 
-    match &scene.view.overlay {
+    match &input.view.overlay {
         Some(Overlay::Why(_) | Overlay::Because(_)) => story::explanation(frame, out),
         Some(Overlay::Task(progress)) => task(progress, out),
         Some(Overlay::Compare(comparison)) => compared(frame, comparison, out),
@@ -194,28 +194,28 @@ pub(crate) fn window(frame: &Frame<'_>, out: &mut Printout) {
             );
         }
         Some(Overlay::Messages(list)) => {
-            let rows = list.rows(snapshot);
-            if snapshot.settings.manual {
+            let rows = list.rows(cluster);
+            if cluster.settings.manual {
                 out.say("What can happen next. `deliver ID`, `fire-timer N` and `finish-write N` execute it");
             } else {
-                out.say(&messages::title(snapshot, rows.len()));
+                out.say(&messages::title(cluster, rows.len()));
             }
             for row in rows {
-                out.item(&messages::cells(snapshot, names, row).join("  "));
+                out.item(&messages::cells(cluster, names, row).join("  "));
             }
         }
         Some(Overlay::Links(_)) => {
-            let ids = || snapshot.nodes.iter().map(|node| node.id);
+            let ids = || cluster.nodes.iter().map(|node| node.id);
             let all = ids().flat_map(|from| ids().map(move |to| LinkChoice { from, to }));
             for link in all.filter(|link| link.from != link.to) {
-                out.item(&links::in_words(snapshot, names, link));
+                out.item(&links::in_words(cluster, names, link));
             }
         }
         Some(_) | None => {}
     }
 }
 
-fn compared(frame: &Frame<'_>, comparison: &Comparison, out: &mut Printout) {
+fn compared(frame: &FrameInput<'_>, comparison: &Comparison, out: &mut PlainPrintout) {
     for (side, own) in comparison.sides.iter().zip(frame.compared.into_iter().flatten()) {
         out.say(&format!("Branch {} at {} s", side.branch, side.snapshot.now));
         for place in own.shown(comparison.parted_at(), LISTED.into()) {
@@ -223,12 +223,12 @@ fn compared(frame: &Frame<'_>, comparison: &Comparison, out: &mut Printout) {
             out.timed(row.place(usize::MAX).0, &row.text());
         }
 
-        let scene = Scene {
+        let input = PaneInput {
             snapshot: &side.snapshot,
             story: &own.story,
             journey: &PRESENT,
-            ..frame.scene
+            ..frame.pane_input
         };
-        status::print(&Frame::plain(scene), out);
+        status::print(&FrameInput::plain(input), out);
     }
 }

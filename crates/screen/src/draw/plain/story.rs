@@ -2,60 +2,60 @@
 
 use raft_simulator::__private::story::text_of;
 
-use super::Printout;
+use super::PlainPrintout;
 use crate::describe::situation::leadership;
-use crate::describe::why::{self, Explanation};
+use crate::describe::why::{self, RowExplanation};
 use crate::draw::why::sheet;
-use crate::state::frame::Frame;
-use crate::state::view::Scene;
+use crate::state::frame::FrameInput;
+use crate::state::view::PaneInput;
 
 /// Returns the number of lines of the run up to now. Unlike an index, it stays when the Story is shortened.
-pub(crate) fn lines_passed(scene: &Scene<'_>) -> u64 {
-    scene
+pub(crate) fn lines_passed(input: &PaneInput<'_>) -> u64 {
+    input
         .story
-        .chronicle()
-        .number_of(scene.journey.passed(scene.story.len()))
+        .history()
+        .number_of(input.journey.passed(input.story.len()))
 }
 
 /// Prints the time and the situation.
-pub(crate) fn now(scene: &Scene<'_>, out: &mut Printout) {
+pub(crate) fn now(input: &PaneInput<'_>, out: &mut PlainPrintout) {
     // The situation could answer the question of a note.
-    let situation = if scene.view.notes.ask() {
-        leadership(scene.snapshot, scene.story.names(), true)
+    let situation = if input.view.notes.ask() {
+        leadership(input.snapshot, input.story.names(), true)
     } else {
-        text_of(&scene.situation())
+        text_of(&input.situation())
     };
-    out.timed(scene.snapshot.now, &format!("Now: {situation}"));
+    out.timed(input.snapshot.now, &format!("Now: {situation}"));
 }
 
-pub(crate) fn event(scene: &Scene<'_>, line: usize, out: &mut Printout) {
-    let line = &scene.story[line];
+pub(crate) fn event(input: &PaneInput<'_>, line: usize, out: &mut PlainPrintout) {
+    let line = &input.story[line];
     out.timed(line.at, &line.long);
 }
 
-pub(crate) fn whole(scene: &Scene<'_>, out: &mut Printout) {
-    news(scene, 0, out);
-    now(scene, out);
+pub(crate) fn whole(input: &PaneInput<'_>, out: &mut PlainPrintout) {
+    news(input, 0, out);
+    now(input, out);
 }
 
 /// Prints the rows that have begun or changed after this number of lines of the run. With a filter, prints
 /// the events that match.
-pub(crate) fn news(scene: &Scene<'_>, lines: u64, out: &mut Printout) {
-    let story = scene.story;
-    let before = story.chronicle().passed(lines);
-    let passed = scene.journey.passed(story.len());
+pub(crate) fn news(input: &PaneInput<'_>, lines: u64, out: &mut PlainPrintout) {
+    let story = input.story;
+    let before = story.history().passed(lines);
+    let passed = input.journey.passed(story.len());
     if before >= passed {
         return;
     }
 
     if story.filter().is_some() {
         for line in story.shown(story.shown_before(before)..story.shown_before(passed)) {
-            event(scene, line, out);
+            event(input, line, out);
         }
         return;
     }
 
-    let rows = &story.rows().all()[..story.chronicle().begun(passed)];
+    let rows = &story.rows().all()[..story.history().begun(passed)];
     let closed = rows.partition_point(|row| !row.is_open_after(before));
 
     for (place, row) in rows.iter().enumerate().skip(closed) {
@@ -65,8 +65,8 @@ pub(crate) fn news(scene: &Scene<'_>, lines: u64, out: &mut Printout) {
             continue;
         }
 
-        let text = match why::reason(story, place, passed, &scene.outlook()) {
-            Some(reason) if !scene.view.notes.ask() && !text_after(passed).contains(&reason) => {
+        let text = match why::reason(story, place, passed, &input.outlook()) {
+            Some(reason) if !input.view.notes.ask() && !text_after(passed).contains(&reason) => {
                 format!("{} ({reason})", text_after(passed))
             }
             Some(_) | None => text_after(passed),
@@ -76,16 +76,16 @@ pub(crate) fn news(scene: &Scene<'_>, lines: u64, out: &mut Printout) {
 }
 
 /// Prints the open explanation.
-pub(super) fn explanation(frame: &Frame<'_>, out: &mut Printout) {
+pub(super) fn explanation(frame: &FrameInput<'_>, out: &mut PlainPrintout) {
     if let Some(explanation) = frame.explanation {
-        return chain(&frame.scene, explanation, out);
+        return chain(&frame.pane_input, explanation, out);
     }
     for line in sheet::of_single(frame, u16::MAX) {
         out.item(line.text().trim_start());
     }
 }
 
-fn chain(scene: &Scene<'_>, explanation: &Explanation, out: &mut Printout) {
+fn chain(input: &PaneInput<'_>, explanation: &RowExplanation, out: &mut PlainPrintout) {
     if let Some(title) = explanation.titles.first() {
         out.say(&format!("Why? {title}"));
     }
@@ -94,10 +94,10 @@ fn chain(scene: &Scene<'_>, explanation: &Explanation, out: &mut Printout) {
             "" => step.text.clone(),
             section => format!("{} ({section})", step.text),
         };
-        out.timed(scene.story[step.line].at, &text);
+        out.timed(input.story[step.line].at, &text);
     }
 
-    let rule = &scene.story[explanation.last_line()].why.rule;
+    let rule = &input.story[explanation.last_line()].why.rule;
     match &explanation.verdict {
         Some(verdict) => out.say(verdict),
         None if rule.is_empty() => {}

@@ -1,6 +1,6 @@
 //! Wraps running text, and keeps the style of each word.
 
-use raft_play_files::__private::lessons::{Look, Span, Verdict};
+use raft_play_files::__private::slides::{ChoiceVerdict, TextSpan, TextStyle};
 use ratatui::style::Modifier;
 use textwrap::core::Fragment;
 use textwrap::wrap_algorithms::wrap_first_fit;
@@ -13,13 +13,13 @@ const CLOSING: &str = "、。，．：；？！）」』】》";
 
 /// A style that does not depend on the theme.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Ink {
-    pub(super) role: Role,
+pub(super) struct SlideStyle {
+    pub(super) role: ColourRole,
     pub(super) modifier: Modifier,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Role {
+pub(super) enum ColourRole {
     Text,
     Strong,
     Accent,
@@ -31,31 +31,31 @@ pub(super) enum Role {
 
 /// A row of a slide's text.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Row {
-    pub(super) pieces: Vec<(String, Ink)>,
+pub(super) struct TextRow {
+    pub(super) pieces: Vec<(String, SlideStyle)>,
     /// True if it begins a block, an item or a row of a table. A screenful should begin with such a row.
     pub(super) is_start: bool,
 }
 
 /// A part of a line that is never broken, and the space after it.
 #[derive(Debug, Default)]
-struct Word {
-    row: Row,
+struct UnbreakableWord {
+    row: TextRow,
     columns: u16,
-    space: Option<Ink>,
+    space: Option<SlideStyle>,
 }
 
 /// Collects the words of one line.
-struct Words {
-    all: Vec<Word>,
+struct WordCollector {
+    all: Vec<UnbreakableWord>,
     /// The most columns of a word. A longer one is cut.
     room: u16,
     /// True if the next letter can't be joined to the last word.
     is_closed: bool,
 }
 
-impl From<Role> for Ink {
-    fn from(role: Role) -> Self {
+impl From<ColourRole> for SlideStyle {
+    fn from(role: ColourRole) -> Self {
         Self {
             role,
             modifier: Modifier::empty(),
@@ -63,29 +63,29 @@ impl From<Role> for Ink {
     }
 }
 
-impl Ink {
+impl SlideStyle {
     /// `plain` is the role of words without a style.
-    fn of(look: &Look, plain: Role) -> Self {
-        let role = match look.verdict {
-            Some(Verdict::Right) => Role::Right,
-            Some(Verdict::Wrong) => Role::Wrong,
-            None if look.is_code => Role::Code,
+    fn of(style: &TextStyle, plain: ColourRole) -> Self {
+        let role = match style.verdict {
+            Some(ChoiceVerdict::Right) => ColourRole::Right,
+            Some(ChoiceVerdict::Wrong) => ColourRole::Wrong,
+            None if style.is_code => ColourRole::Code,
             // Within bold text, only a colour can stress a word.
-            None if look.is_bold && plain == Role::Strong => Role::Accent,
-            None if look.is_bold && plain == Role::Text => Role::Strong,
+            None if style.is_bold && plain == ColourRole::Strong => ColourRole::Accent,
+            None if style.is_bold && plain == ColourRole::Text => ColourRole::Strong,
             None => plain,
         };
 
         let mut modifier = Modifier::empty();
-        modifier.set(Modifier::ITALIC, look.is_italic);
-        modifier.set(Modifier::CROSSED_OUT, look.is_struck);
-        modifier.set(Modifier::UNDERLINED, look.address.is_some());
+        modifier.set(Modifier::ITALIC, style.is_italic);
+        modifier.set(Modifier::CROSSED_OUT, style.is_struck);
+        modifier.set(Modifier::UNDERLINED, style.address.is_some());
         Self { role, modifier }
     }
 }
 
-impl Row {
-    pub(super) fn of(text: &str, role: Role) -> Self {
+impl TextRow {
+    pub(super) fn of(text: &str, role: ColourRole) -> Self {
         let mut row = Self::default();
         row.push(text, role.into());
         row
@@ -96,26 +96,26 @@ impl Row {
         widths.fold(0, u16::saturating_add)
     }
 
-    pub(super) fn push(&mut self, text: &str, ink: Ink) {
+    pub(super) fn push(&mut self, text: &str, style: SlideStyle) {
         match self.pieces.last_mut() {
             _ if text.is_empty() => {}
-            Some((last, own)) if *own == ink => last.push_str(text),
-            Some(_) | None => self.pieces.push((text.to_owned(), ink)),
+            Some((last, own)) if *own == style => last.push_str(text),
+            Some(_) | None => self.pieces.push((text.to_owned(), style)),
         }
     }
 
-    pub(super) fn pad(&mut self, columns: u16, role: Role) {
+    pub(super) fn pad(&mut self, columns: u16, role: ColourRole) {
         self.push(&" ".repeat(columns.into()), role.into());
     }
 
     pub(super) fn append(&mut self, other: &Self) {
-        for (text, ink) in &other.pieces {
-            self.push(text, *ink);
+        for (text, style) in &other.pieces {
+            self.push(text, *style);
         }
     }
 }
 
-impl Fragment for Word {
+impl Fragment for UnbreakableWord {
     fn width(&self) -> f64 {
         self.columns.into()
     }
@@ -129,19 +129,19 @@ impl Fragment for Word {
     }
 }
 
-impl Words {
-    fn add(&mut self, text: &str, ink: Ink) {
+impl WordCollector {
+    fn add(&mut self, text: &str, style: SlideStyle) {
         for word in text.split_inclusive(' ') {
-            self.add_unspaced(word.trim_end_matches(' '), ink);
+            self.add_unspaced(word.trim_end_matches(' '), style);
             if let Some(last) = self.all.last_mut().filter(|_| word.ends_with(' ')) {
-                last.space = Some(ink);
+                last.space = Some(style);
                 self.is_closed = true;
             }
         }
     }
 
     /// Chinese and Japanese have no spaces, so a line can end after any of their letters.
-    fn add_unspaced(&mut self, word: &str, ink: Ink) {
+    fn add_unspaced(&mut self, word: &str, style: SlideStyle) {
         let is_wide = |letter: char| letter.width() == Some(2);
         for part in word.split_inclusive(is_wide) {
             let has_space = self.all.last().is_none_or(|last| last.space.is_some());
@@ -154,11 +154,11 @@ impl Words {
                     .last()
                     .is_none_or(|last| last.columns.saturating_add(columns) > self.room);
                 if std::mem::take(&mut self.is_closed) || is_full {
-                    self.all.push(Word::default());
+                    self.all.push(UnbreakableWord::default());
                 }
 
                 let last = self.all.last_mut().expect("there is a word now");
-                last.row.push(piece, ink);
+                last.row.push(piece, style);
                 last.columns += columns;
             }
             self.is_closed = part.ends_with(is_wide);
@@ -166,14 +166,14 @@ impl Words {
     }
 
     /// Wraps the words, and forgets them.
-    fn take_rows(&mut self) -> Vec<Row> {
+    fn take_rows(&mut self) -> Vec<TextRow> {
         let words = std::mem::take(&mut self.all);
-        let row_of = |line: &[Word]| {
-            let mut row = Row::default();
+        let row_of = |line: &[UnbreakableWord]| {
+            let mut row = TextRow::default();
             let mut space = None;
             for word in line {
-                if let Some(ink) = space {
-                    row.push(" ", ink);
+                if let Some(style) = space {
+                    row.push(" ", style);
                 }
                 row.append(&word.row);
                 space = word.space;
@@ -187,8 +187,8 @@ impl Words {
 }
 
 /// Wraps a text into rows of up to `room` columns. `plain` is the role of words without a style.
-pub(super) fn wrap(text: &[Span], plain: Role, room: u16) -> Vec<Row> {
-    let mut words = Words {
+pub(super) fn wrap(text: &[TextSpan], plain: ColourRole, room: u16) -> Vec<TextRow> {
+    let mut words = WordCollector {
         all: Vec::new(),
         room: room.max(2),
         is_closed: true,
@@ -197,9 +197,11 @@ pub(super) fn wrap(text: &[Span], plain: Role, room: u16) -> Vec<Row> {
     let mut rows = Vec::new();
     for span in text {
         match span {
-            Span::Words(text, look) => words.add(text, Ink::of(look, plain)),
-            Span::Break => rows.extend(words.take_rows()),
-            Span::Picture(picture) => words.add(&format!(" {} ", picture.label()), Role::Faint.into()),
+            TextSpan::Words(text, style) => words.add(text, SlideStyle::of(style, plain)),
+            TextSpan::Break => rows.extend(words.take_rows()),
+            TextSpan::Picture(picture) => {
+                words.add(&format!(" {} ", picture.label()), ColourRole::Faint.into())
+            }
         }
     }
     rows.extend(words.take_rows());

@@ -5,11 +5,11 @@
 
 use std::ops::Range;
 
-use raft_play_files::__private::lessons::{Backdrop, Block, Span};
+use raft_play_files::__private::slides::{ClusterVisibility, TextBlock, TextSpan};
 use ratatui::layout::{Margin, Rect};
 
-use super::lines::{self, Role, Row};
-use super::typeset::{Galley, Spacing, typeset};
+use super::lines::{self, ColourRole, TextRow};
+use super::typeset::{BlockSpacing, TypesetText, typeset};
 use crate::draw::layout::{take_bottom, take_left, take_top};
 use crate::state::slide::{ShownSlide, is_caption};
 
@@ -30,7 +30,7 @@ const READABLE_COLUMNS: u16 = 92;
 
 /// The areas of a slide, and its text in rows.
 #[derive(Debug, Default)]
-pub(crate) struct Plan {
+pub(crate) struct SlideLayout {
     pub(super) title: Vec<String>,
     pub(super) title_area: Rect,
     /// The row below the title. The status line takes it when the user touches the cluster.
@@ -44,25 +44,25 @@ pub(crate) struct Plan {
     /// True if the screen is high enough for empty rows between the parts.
     pub(in crate::draw) is_roomy: bool,
     pub(super) is_centred: bool,
-    rows: Vec<Row>,
+    rows: Vec<TextRow>,
     screenfuls: Vec<Range<usize>>,
 }
 
 /// A place for the text.
-struct Place {
+struct TextPlacement {
     text: Rect,
     cluster: Option<Rect>,
-    spacing: Spacing,
+    spacing: BlockSpacing,
 }
 
-impl Plan {
-    pub(crate) fn of(slide: &ShownSlide, backdrop: Backdrop, screen: Rect) -> Self {
+impl SlideLayout {
+    pub(crate) fn of(slide: &ShownSlide, visibility: ClusterVisibility, screen: Rect) -> Self {
         let margin = if screen.width >= ROOMY_COLUMNS { 4 } else { 2 };
         let inset = |area: Rect| area.inner(Margin::new(margin, 0));
         let is_roomy = screen.height >= ROOMY_ROWS;
 
         let mut rest = screen;
-        let mut plan = Self {
+        let mut layout = Self {
             footer: inset(take_bottom(&mut rest, 1)),
             title: title_of(slide, inset(screen).width.saturating_sub(NUMBER_COLUMNS)),
             is_roomy,
@@ -71,35 +71,42 @@ impl Plan {
         take_bottom(&mut rest, 1);
 
         // A title that would take half of the screen is cut.
-        plan.title.truncate(usize::from(screen.height / 4));
-        let title_rows = rows(plan.title.len());
+        layout.title.truncate(usize::from(screen.height / 4));
+        let title_rows = rows(layout.title.len());
         let blocks = slide.whole.as_ref().unwrap_or(&slide.blocks);
-        if slide.is_cover && backdrop == Backdrop::Hidden {
-            let height = title_rows + 2 + rows(typeset(blocks, Spacing::Usual, inset(rest).width).rows.len());
-            plan.is_centred = height <= rest.height;
+        if slide.is_cover && visibility == ClusterVisibility::Hidden {
+            let height =
+                title_rows + 2 + rows(typeset(blocks, BlockSpacing::Usual, inset(rest).width).rows.len());
+            layout.is_centred = height <= rest.height;
             let above = rest.height.saturating_sub(height) / 2;
             take_top(&mut rest, above);
         }
 
         let has_space = title_rows > 0 && is_roomy;
-        take_top(&mut rest, (has_space && !plan.is_centred).into());
-        plan.title_area = inset(take_top(&mut rest, title_rows));
-        plan.header = take_top(&mut rest, 1);
-        take_top(&mut rest, (has_space || plan.is_centred).into());
+        take_top(&mut rest, (has_space && !layout.is_centred).into());
+        layout.title_area = inset(take_top(&mut rest, title_rows));
+        layout.header = take_top(&mut rest, 1);
+        take_top(&mut rest, (has_space || layout.is_centred).into());
 
-        let place = match backdrop {
+        let placement = match visibility {
             // Without a title, the text is the statement of the slide.
-            Backdrop::Hidden if plan.is_centred && title_rows == 0 && is_caption(blocks) => {
-                Place::alone(inset(rest), Spacing::Caption)
+            ClusterVisibility::Hidden if layout.is_centred && title_rows == 0 && is_caption(blocks) => {
+                TextPlacement::alone(inset(rest), BlockSpacing::Caption)
             }
-            Backdrop::Hidden if plan.is_centred => Place::alone(inset(rest), Spacing::Usual),
-            Backdrop::Hidden => place_alone(blocks, inset(rest)),
-            Backdrop::IfRoom | Backdrop::Shown => place_with_cluster(slide, blocks, backdrop, rest, margin),
+            ClusterVisibility::Hidden if layout.is_centred => {
+                TextPlacement::alone(inset(rest), BlockSpacing::Usual)
+            }
+            ClusterVisibility::Hidden => place_alone(blocks, inset(rest)),
+            ClusterVisibility::IfRoom | ClusterVisibility::Shown => {
+                place_with_cluster(slide, blocks, visibility, rest, margin)
+            }
         };
-        plan.text_area = place.text;
-        plan.is_beside = place.cluster.is_some_and(|cluster| cluster.x > place.text.x);
-        plan.cluster = place.cluster.map(|mut cluster| {
-            take_top(&mut cluster, (is_roomy && !plan.is_beside).into());
+        layout.text_area = placement.text;
+        layout.is_beside = placement
+            .cluster
+            .is_some_and(|cluster| cluster.x > placement.text.x);
+        layout.cluster = placement.cluster.map(|mut cluster| {
+            take_top(&mut cluster, (is_roomy && !layout.is_beside).into());
 
             // The rows of the logs begin with a space.
             let indent = if screen.width >= ROOMY_COLUMNS {
@@ -107,13 +114,13 @@ impl Plan {
             } else {
                 0
             };
-            take_left(&mut cluster, if plan.is_beside { 0 } else { indent });
+            take_left(&mut cluster, if layout.is_beside { 0 } else { indent });
             cluster.width = cluster.width.saturating_sub(indent);
             cluster
         });
-        plan.rows = typeset(&slide.blocks, place.spacing, place.text.width).rows;
-        plan.screenfuls = screenfuls_of(&plan.rows, place.text.height);
-        plan
+        layout.rows = typeset(&slide.blocks, placement.spacing, placement.text.width).rows;
+        layout.screenfuls = screenfuls_of(&layout.rows, placement.text.height);
+        layout
     }
 
     /// Returns the number of screens that the text needs.
@@ -132,7 +139,7 @@ impl Plan {
     }
 
     /// Returns the rows of a screenful, or of the last one.
-    pub(super) fn screenful(&self, place: usize) -> &[Row] {
+    pub(super) fn screenful(&self, place: usize) -> &[TextRow] {
         let range = self.screenfuls.get(place).or(self.screenfuls.last());
         range.map_or(&[], |range| &self.rows[range.clone()])
     }
@@ -147,8 +154,8 @@ impl Plan {
     }
 }
 
-impl Place {
-    const fn alone(text: Rect, spacing: Spacing) -> Self {
+impl TextPlacement {
+    const fn alone(text: Rect, spacing: BlockSpacing) -> Self {
         Self {
             text,
             cluster: None,
@@ -156,7 +163,7 @@ impl Place {
         }
     }
 
-    fn above(height: u16, spacing: Spacing, mut body: Rect, margin: u16) -> Self {
+    fn above(height: u16, spacing: BlockSpacing, mut body: Rect, margin: u16) -> Self {
         let text = take_top(&mut body, height).inner(Margin::new(margin, 0));
         Self {
             text,
@@ -165,7 +172,7 @@ impl Place {
         }
     }
 
-    fn beside(columns: u16, spacing: Spacing, mut body: Rect, margin: u16) -> Self {
+    fn beside(columns: u16, spacing: BlockSpacing, mut body: Rect, margin: u16) -> Self {
         take_left(&mut body, margin);
         let text = take_left(&mut body, columns);
         take_left(&mut body, 2);
@@ -177,8 +184,8 @@ impl Place {
     }
 
     /// True if a text fits, and can be read without effort unless it may be squeezed.
-    fn holds(&self, blocks: &[Block], may_squeeze: bool) -> bool {
-        let Galley { rows, is_squeezed } = typeset(blocks, self.spacing, self.text.width);
+    fn holds(&self, blocks: &[TextBlock], may_squeeze: bool) -> bool {
+        let TypesetText { rows, is_squeezed } = typeset(blocks, self.spacing, self.text.width);
         rows.len() <= self.text.height.into() && (may_squeeze || !is_squeezed)
     }
 }
@@ -189,90 +196,95 @@ fn rows(count: usize) -> u16 {
 }
 
 fn title_of(slide: &ShownSlide, room: u16) -> Vec<String> {
-    let text: Vec<Span> = slide.title.iter().map(Span::plain).collect();
-    let rows = lines::wrap(&text, Role::Text, room).into_iter();
+    let text: Vec<TextSpan> = slide.title.iter().map(TextSpan::plain).collect();
+    let rows = lines::wrap(&text, ColourRole::Text, room).into_iter();
     rows.map(|row| row.pieces.into_iter().map(|(text, _)| text).collect())
         .collect()
 }
 
 /// Takes the most generous setting that fits.
-fn place_alone(blocks: &[Block], body: Rect) -> Place {
+fn place_alone(blocks: &[TextBlock], body: Rect) -> TextPlacement {
     let readable = Rect {
         width: body.width.min(READABLE_COLUMNS),
         ..body
     };
     let choices = [
-        (readable, Spacing::Airy, false),
-        (readable, Spacing::Usual, false),
-        (body, Spacing::Usual, true),
-        (body, Spacing::Tight, true),
+        (readable, BlockSpacing::Airy, false),
+        (readable, BlockSpacing::Usual, false),
+        (body, BlockSpacing::Usual, true),
+        (body, BlockSpacing::Tight, true),
     ];
 
     let fitting = choices.into_iter().find_map(|(area, spacing, may_squeeze)| {
-        Some(Place::alone(area, spacing)).filter(|place| place.holds(blocks, may_squeeze))
+        Some(TextPlacement::alone(area, spacing)).filter(|placement| placement.holds(blocks, may_squeeze))
     });
-    fitting.unwrap_or(Place::alone(body, Spacing::Usual))
+    fitting.unwrap_or(TextPlacement::alone(body, BlockSpacing::Usual))
 }
 
 fn place_with_cluster(
     slide: &ShownSlide,
-    blocks: &[Block],
-    backdrop: Backdrop,
+    blocks: &[TextBlock],
+    visibility: ClusterVisibility,
     body: Rect,
     margin: u16,
-) -> Place {
+) -> TextPlacement {
     let room = body.width.saturating_sub(2 * margin);
-    let height_of = |blocks: &[Block], spacing| typeset(blocks, spacing, room).rows.len();
+    let height_of = |blocks: &[TextBlock], spacing| typeset(blocks, spacing, room).rows.len();
 
-    let own = is_caption(blocks).then(|| height_of(blocks, Spacing::Caption));
+    let own = is_caption(blocks).then(|| height_of(blocks, BlockSpacing::Caption));
     if let Some(own) = own.filter(|own| *own <= CAPTION_ROWS) {
         let others = slide
             .neighbours
             .iter()
-            .map(|blocks| height_of(blocks, Spacing::Caption));
+            .map(|blocks| height_of(blocks, BlockSpacing::Caption));
         let height = others
             .filter(|height| *height <= CAPTION_ROWS)
             .fold(own, usize::max);
-        return Place::above(rows(height).min(body.height / 2), Spacing::Caption, body, margin);
+        return TextPlacement::above(
+            rows(height).min(body.height / 2),
+            BlockSpacing::Caption,
+            body,
+            margin,
+        );
     }
 
     // The cluster gets as much width as the text can spare.
     let widest = body.width.saturating_sub(2 * margin + CLUSTER_COLUMNS);
     let usual = (body.width * 34 / 100).min(widest);
     let has_width = widest >= BESIDE_COLUMNS;
-    let beside = |columns, spacing| has_width.then(|| Place::beside(columns, spacing, body, margin));
+    let beside = |columns, spacing| has_width.then(|| TextPlacement::beside(columns, spacing, body, margin));
     let above = |spacing| {
         let height = rows(height_of(blocks, spacing));
-        (height + CLUSTER_ROWS <= body.height).then(|| Place::above(height, spacing, body, margin))
+        (height + CLUSTER_ROWS <= body.height).then(|| TextPlacement::above(height, spacing, body, margin))
     };
 
-    let is_easy = |place: &Place| place.holds(blocks, false);
-    let fits = |place: &Place| place.holds(blocks, true);
-    let easy = beside(usual, Spacing::Airy)
+    let is_easy = |placement: &TextPlacement| placement.holds(blocks, false);
+    let fits = |placement: &TextPlacement| placement.holds(blocks, true);
+    let easy = beside(usual, BlockSpacing::Airy)
         .filter(is_easy)
-        .or_else(|| beside(usual, Spacing::Usual).filter(is_easy))
-        .or_else(|| beside(usual.midpoint(widest), Spacing::Usual).filter(is_easy))
-        .or_else(|| beside(widest, Spacing::Usual).filter(is_easy))
-        .or_else(|| above(Spacing::Usual))
-        .or_else(|| above(Spacing::Tight));
-    if let Some(place) = easy {
-        return place;
+        .or_else(|| beside(usual, BlockSpacing::Usual).filter(is_easy))
+        .or_else(|| beside(usual.midpoint(widest), BlockSpacing::Usual).filter(is_easy))
+        .or_else(|| beside(widest, BlockSpacing::Usual).filter(is_easy))
+        .or_else(|| above(BlockSpacing::Usual))
+        .or_else(|| above(BlockSpacing::Tight));
+    if let Some(placement) = easy {
+        return placement;
     }
-    if backdrop == Backdrop::IfRoom {
+    if visibility == ClusterVisibility::IfRoom {
         return place_alone(blocks, body.inner(Margin::new(margin, 0)));
     }
 
-    let tight = beside(widest, Spacing::Usual)
+    let tight = beside(widest, BlockSpacing::Usual)
         .filter(fits)
-        .or_else(|| beside(widest, Spacing::Tight).filter(fits));
+        .or_else(|| beside(widest, BlockSpacing::Tight).filter(fits));
     tight
-        .or_else(|| beside(widest, Spacing::Usual))
-        .unwrap_or_else(|| Place::above(body.height / 3, Spacing::Tight, body, margin))
+        .or_else(|| beside(widest, BlockSpacing::Usual))
+        .unwrap_or_else(|| TextPlacement::above(body.height / 3, BlockSpacing::Tight, body, margin))
 }
 
 /// Divides a text that is too long. A screenful ends before a block or an item, unless that wastes half of
 /// it.
-fn screenfuls_of(rows: &[Row], height: u16) -> Vec<Range<usize>> {
+fn screenfuls_of(rows: &[TextRow], height: u16) -> Vec<Range<usize>> {
     let height = usize::from(height.max(1));
     let mut screenfuls = Vec::new();
     let mut start = 0;

@@ -1,8 +1,10 @@
 //! Sets the blocks of a slide into rows of a given width.
 
-use raft_play_files::__private::lessons::{Alignment, Block, CHOICE_GAP, Choice, Item, Span, Text, Verdict};
+use raft_play_files::__private::slides::{
+    CHOICE_GAP, ChoiceVerdict, ColumnAlignment, ListItem, QuestionChoice, RichText, TextBlock, TextSpan,
+};
 
-use super::lines::{Role, Row, wrap};
+use super::lines::{ColourRole, TextRow, wrap};
 use crate::draw::text::{pieces_of, width};
 use crate::draw::theme::glyph;
 
@@ -13,7 +15,7 @@ const CELL_MIN: u16 = 6;
 
 /// The room between the blocks of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Spacing {
+pub(super) enum BlockSpacing {
     /// For a caption: none, and the choices share a row if they can. The text is bold, to be read from afar.
     Caption,
     /// None.
@@ -26,61 +28,63 @@ pub(super) enum Spacing {
 
 /// A text in rows.
 #[derive(Debug, Default)]
-pub(super) struct Galley {
-    pub(super) rows: Vec<Row>,
+pub(super) struct TypesetText {
+    pub(super) rows: Vec<TextRow>,
     /// True if code or a table has wrapped, which makes it harder to read.
     pub(super) is_squeezed: bool,
 }
 
-struct Setter {
-    spacing: Spacing,
+struct Typesetter {
+    spacing: BlockSpacing,
     is_squeezed: bool,
 }
 
-pub(super) fn typeset(blocks: &[Block], spacing: Spacing, room: u16) -> Galley {
-    let mut setter = Setter {
+pub(super) fn typeset(blocks: &[TextBlock], spacing: BlockSpacing, room: u16) -> TypesetText {
+    let mut typesetter = Typesetter {
         spacing,
         is_squeezed: false,
     };
-    Galley {
-        rows: setter.blocks(blocks, room, 0),
-        is_squeezed: setter.is_squeezed,
+    TypesetText {
+        rows: typesetter.blocks(blocks, room, 0),
+        is_squeezed: typesetter.is_squeezed,
     }
 }
 
-impl Setter {
+impl Typesetter {
     /// `depth` is the number of lists around the blocks.
-    fn blocks(&mut self, blocks: &[Block], room: u16, depth: usize) -> Vec<Row> {
-        let has_gaps = depth == 0 && matches!(self.spacing, Spacing::Usual | Spacing::Airy);
+    fn blocks(&mut self, blocks: &[TextBlock], room: u16, depth: usize) -> Vec<TextRow> {
+        let has_gaps = depth == 0 && matches!(self.spacing, BlockSpacing::Usual | BlockSpacing::Airy);
         stacked(
             blocks.iter().map(|block| self.block(block, room, depth)),
             has_gaps,
         )
     }
 
-    fn block(&mut self, block: &Block, room: u16, depth: usize) -> Vec<Row> {
+    fn block(&mut self, block: &TextBlock, room: u16, depth: usize) -> Vec<TextRow> {
         match block {
-            Block::Heading(text) => wrap(text, Role::Accent, room),
-            Block::Paragraph(text) if self.spacing == Spacing::Caption => wrap(text, Role::Strong, room),
-            Block::Paragraph(text) => wrap(text, Role::Text, room),
-            Block::List { start, items } => self.list(*start, items, room, depth),
-            Block::Table { columns, rows } => self.table(columns, rows, room),
-            Block::Code(lines) => self.code(lines, room),
-            Block::Quotation(blocks) => {
-                let bar = Row::of("▌ ", Role::Faint);
+            TextBlock::Heading(text) => wrap(text, ColourRole::Accent, room),
+            TextBlock::Paragraph(text) if self.spacing == BlockSpacing::Caption => {
+                wrap(text, ColourRole::Strong, room)
+            }
+            TextBlock::Paragraph(text) => wrap(text, ColourRole::Text, room),
+            TextBlock::List { start, items } => self.list(*start, items, room, depth),
+            TextBlock::Table { columns, rows } => self.table(columns, rows, room),
+            TextBlock::Code(lines) => self.code(lines, room),
+            TextBlock::Quotation(blocks) => {
+                let bar = TextRow::of("▌ ", ColourRole::Faint);
                 indented(self.blocks(blocks, room.saturating_sub(2), depth), &bar, &bar)
             }
-            Block::Choices(choices) => self.choices(choices, room),
+            TextBlock::Choices(choices) => self.choices(choices, room),
         }
     }
 
-    fn list(&mut self, start: Option<u64>, items: &[Item], room: u16, depth: usize) -> Vec<Row> {
+    fn list(&mut self, start: Option<u64>, items: &[ListItem], room: u16, depth: usize) -> Vec<TextRow> {
         let digits = start.map_or(0, |start| {
             start.saturating_add(items.len() as u64 - 1).to_string().len()
         });
-        let has_gaps = depth == 0 && self.spacing == Spacing::Airy;
+        let has_gaps = depth == 0 && self.spacing == BlockSpacing::Airy;
 
-        let item = |(item, place): (&Item, u64)| {
+        let item = |(item, place): (&ListItem, u64)| {
             let mut marker = match start {
                 Some(start) => format!("{:>digits$}. ", start.saturating_add(place)),
                 None if depth.is_multiple_of(2) => "• ".to_owned(),
@@ -92,38 +96,38 @@ impl Setter {
             );
 
             let mut rows = self.blocks(&item.blocks, room.saturating_sub(width(&marker)), depth + 1);
-            rows.resize_with(rows.len().max(1), Row::default);
-            hanging(rows, &Row::of(&marker, Role::Accent))
+            rows.resize_with(rows.len().max(1), TextRow::default);
+            hanging(rows, &TextRow::of(&marker, ColourRole::Accent))
         };
         stacked(items.iter().zip(0..).map(item), has_gaps)
     }
 
     /// A mark takes two columns. They are kept free, so that the choices stay still when it appears.
-    fn choices(&self, choices: &[Choice], room: u16) -> Vec<Row> {
-        let has_marks = self.spacing != Spacing::Caption;
-        let set = |choice: &Choice, room: u16| {
+    fn choices(&self, choices: &[QuestionChoice], room: u16) -> Vec<TextRow> {
+        let has_marks = self.spacing != BlockSpacing::Caption;
+        let set = |choice: &QuestionChoice, room: u16| {
             let (mark, role) = match choice.verdict {
-                Some(Verdict::Right) => (format!("{} ", glyph::CHECK), Role::Right),
-                Some(Verdict::Wrong) => (format!("{} ", glyph::DOWN), Role::Wrong),
-                None => ("  ".repeat(has_marks.into()), Role::Strong),
+                Some(ChoiceVerdict::Right) => (format!("{} ", glyph::CHECK), ColourRole::Right),
+                Some(ChoiceVerdict::Wrong) => (format!("{} ", glyph::DOWN), ColourRole::Wrong),
+                None => ("  ".repeat(has_marks.into()), ColourRole::Strong),
             };
             let rows = wrap(&choice.text, role, room.saturating_sub(width(&mark) + 3));
-            let mut rows = indented(rows, &Row::default(), &Row::of("   ", Role::Text));
-            rows.resize_with(rows.len().max(1), Row::default);
-            hanging(rows, &Row::of(&mark, role))
+            let mut rows = indented(rows, &TextRow::default(), &TextRow::of("   ", ColourRole::Text));
+            rows.resize_with(rows.len().max(1), TextRow::default);
+            hanging(rows, &TextRow::of(&mark, role))
         };
         if has_marks {
             return stacked(
                 choices.iter().map(|choice| set(choice, room)),
-                self.spacing == Spacing::Airy,
+                self.spacing == BlockSpacing::Airy,
             );
         }
 
-        let mut rows: Vec<Row> = Vec::new();
+        let mut rows: Vec<TextRow> = Vec::new();
         for row in choices.iter().flat_map(|choice| set(choice, room)) {
             match rows.last_mut() {
                 Some(last) if last.width() + width(CHOICE_GAP) + row.width() <= room => {
-                    last.push(CHOICE_GAP, Role::Text.into());
+                    last.push(CHOICE_GAP, ColourRole::Text.into());
                     last.append(&row);
                 }
                 Some(_) | None => rows.push(row),
@@ -132,7 +136,7 @@ impl Setter {
         rows
     }
 
-    fn code(&mut self, lines: &[String], room: u16) -> Vec<Row> {
+    fn code(&mut self, lines: &[String], room: u16) -> Vec<TextRow> {
         let longest = lines.iter().map(|line| width(line)).max().unwrap_or(0);
         let inner = longest.min(room.saturating_sub(3)).max(1);
         self.is_squeezed |= longest > inner;
@@ -147,20 +151,20 @@ impl Setter {
                 } else {
                     glyph::MORE_RIGHT
                 };
-                let mut row = Row::of(&edge.to_string(), Role::Faint);
-                row.push(&format!(" {piece}"), Role::Code.into());
-                row.pad(inner.saturating_sub(width(piece)) + 1, Role::Code);
+                let mut row = TextRow::of(&edge.to_string(), ColourRole::Faint);
+                row.push(&format!(" {piece}"), ColourRole::Code.into());
+                row.pad(inner.saturating_sub(width(piece)) + 1, ColourRole::Code);
                 rows.push(row);
             }
         }
         rows
     }
 
-    fn table(&mut self, alignments: &[Alignment], cells: &[Vec<Text>], room: u16) -> Vec<Row> {
+    fn table(&mut self, alignments: &[ColumnAlignment], cells: &[Vec<RichText>], room: u16) -> Vec<TextRow> {
         let natural = |column: usize| {
             let rows = cells
                 .iter()
-                .flat_map(|row| wrap(&row[column], Role::Text, room.saturating_mul(2)));
+                .flat_map(|row| wrap(&row[column], ColourRole::Text, room.saturating_mul(2)));
             rows.map(|row| row.width()).max().unwrap_or(0)
         };
         let natural: Vec<u16> = (0..alignments.len()).map(natural).collect();
@@ -179,29 +183,34 @@ impl Setter {
 
         let Some(widths) = widths else {
             // So many columns have no room side by side. Each row becomes a paragraph.
-            let row = |cells: &Vec<Text>| wrap(&cells.join(&Span::plain(" | ")), Role::Text, room);
+            let row =
+                |cells: &Vec<RichText>| wrap(&cells.join(&TextSpan::plain(" | ")), ColourRole::Text, room);
             return stacked(cells.iter().map(row), true);
         };
 
         let columns = widths.iter().map(|width| width + GUTTER).sum::<u16>() - GUTTER;
-        let divider = Row::of(&"─".repeat(columns.into()), Role::Faint);
+        let divider = TextRow::of(&"─".repeat(columns.into()), ColourRole::Faint);
         let mut rows = Vec::new();
         for (place, cells) in cells.iter().enumerate() {
             // Without lines, the rows of cells that wrap would run into each other.
-            if place == 1 || (place > 1 && is_squeezed && self.spacing != Spacing::Tight) {
+            if place == 1 || (place > 1 && is_squeezed && self.spacing != BlockSpacing::Tight) {
                 rows.push(divider.clone());
             }
-            let role = if place == 0 { Role::Strong } else { Role::Text };
+            let role = if place == 0 {
+                ColourRole::Strong
+            } else {
+                ColourRole::Text
+            };
             rows.extend(side_by_side(cells, role, alignments, &widths));
         }
         rows
     }
 }
 
-fn widest_word(text: &[Span]) -> u16 {
-    let of_span = |span: &Span| match span {
-        Span::Words(words, _) => words.split(' ').map(width).max(),
-        Span::Break | Span::Picture(_) => None,
+fn widest_word(text: &[TextSpan]) -> u16 {
+    let of_span = |span: &TextSpan| match span {
+        TextSpan::Words(words, _) => words.split(' ').map(width).max(),
+        TextSpan::Break | TextSpan::Picture(_) => None,
     };
     text.iter().filter_map(of_span).max().unwrap_or(0)
 }
@@ -223,8 +232,13 @@ fn narrowed(natural: &[u16], least: &[u16], room: u16) -> Option<Vec<u16>> {
 }
 
 /// Sets one row of a table.
-fn side_by_side(cells: &[Text], role: Role, alignments: &[Alignment], widths: &[u16]) -> Vec<Row> {
-    let cells: Vec<Vec<Row>> = cells
+fn side_by_side(
+    cells: &[RichText],
+    role: ColourRole,
+    alignments: &[ColumnAlignment],
+    widths: &[u16],
+) -> Vec<TextRow> {
+    let cells: Vec<Vec<TextRow>> = cells
         .iter()
         .zip(widths)
         .map(|(cell, room)| wrap(cell, role, *room))
@@ -232,20 +246,20 @@ fn side_by_side(cells: &[Text], role: Role, alignments: &[Alignment], widths: &[
     let height = cells.iter().map(Vec::len).max().unwrap_or(0);
 
     let row_at = |line: usize| {
-        let mut row = Row {
+        let mut row = TextRow {
             is_start: line == 0,
-            ..Row::default()
+            ..TextRow::default()
         };
         let mut pending = 0;
         for ((cell, alignment), room) in cells.iter().zip(alignments).zip(widths) {
             let own = cell.get(line).cloned().unwrap_or_default();
             let spare = room.saturating_sub(own.width());
             let before = match alignment {
-                Alignment::Left => 0,
-                Alignment::Centre => spare / 2,
-                Alignment::Right => spare,
+                ColumnAlignment::Left => 0,
+                ColumnAlignment::Centre => spare / 2,
+                ColumnAlignment::Right => spare,
             };
-            row.pad(pending + before, Role::Text);
+            row.pad(pending + before, ColourRole::Text);
             row.append(&own);
             pending = spare - before + GUTTER;
         }
@@ -255,11 +269,11 @@ fn side_by_side(cells: &[Text], role: Role, alignments: &[Alignment], widths: &[
 }
 
 /// Puts groups of rows below each other.
-fn stacked(groups: impl Iterator<Item = Vec<Row>>, has_gaps: bool) -> Vec<Row> {
+fn stacked(groups: impl Iterator<Item = Vec<TextRow>>, has_gaps: bool) -> Vec<TextRow> {
     let mut rows = Vec::new();
     for mut group in groups.filter(|group| !group.is_empty()) {
         if has_gaps && !rows.is_empty() {
-            rows.push(Row::default());
+            rows.push(TextRow::default());
         }
         group[0].is_start = true;
         rows.append(&mut group);
@@ -268,14 +282,14 @@ fn stacked(groups: impl Iterator<Item = Vec<Row>>, has_gaps: bool) -> Vec<Row> {
 }
 
 /// Puts a marker before the first row, and as many spaces before the others.
-fn hanging(rows: Vec<Row>, marker: &Row) -> Vec<Row> {
-    let mut spaces = Row::default();
-    spaces.pad(marker.width(), Role::Text);
+fn hanging(rows: Vec<TextRow>, marker: &TextRow) -> Vec<TextRow> {
+    let mut spaces = TextRow::default();
+    spaces.pad(marker.width(), ColourRole::Text);
     indented(rows, marker, &spaces)
 }
 
-fn indented(rows: Vec<Row>, first: &Row, others: &Row) -> Vec<Row> {
-    let indent = |(place, row): (usize, Row)| {
+fn indented(rows: Vec<TextRow>, first: &TextRow, others: &TextRow) -> Vec<TextRow> {
+    let indent = |(place, row): (usize, TextRow)| {
         let mut whole = if place == 0 { first.clone() } else { others.clone() };
         whole.append(&row);
         whole.is_start = row.is_start;

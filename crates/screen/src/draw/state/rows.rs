@@ -2,7 +2,7 @@
 
 use raft_server::machine::plain;
 
-use crate::describe::values::{Inside, Pair};
+use crate::describe::values::{NestedPairs, ValuePair};
 use crate::draw::text::{fit, pieces_of, width};
 
 /// The columns by which the parts of an opened value are indented.
@@ -12,7 +12,7 @@ const ROOM_MIN: u16 = 12;
 
 /// Which of two states the rows show.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Shows {
+pub(super) enum ShownStates {
     /// The new one, with what it has replaced.
     Change,
     Old,
@@ -20,7 +20,7 @@ pub(super) enum Shows {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Tone {
+pub(super) enum DiffTone {
     Plain,
     /// A name, a bracket or a comma.
     Faint,
@@ -34,14 +34,14 @@ pub(super) enum Tone {
 
 /// The pieces of text in one row.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Row(pub(super) Vec<(String, Tone)>);
+pub(super) struct StateRow(pub(super) Vec<(String, DiffTone)>);
 
-impl Row {
-    fn of(text: &str, tone: Tone) -> Self {
+impl StateRow {
+    fn of(text: &str, tone: DiffTone) -> Self {
         Self(vec![(plain(text), tone)])
     }
 
-    fn add(&mut self, text: &str, tone: Tone) {
+    fn add(&mut self, text: &str, tone: DiffTone) {
         self.0.push((plain(text), tone));
     }
 
@@ -71,7 +71,7 @@ impl Row {
     }
 
     fn indented(mut self) -> Self {
-        self.0.insert(0, (" ".repeat(INDENT.into()), Tone::Plain));
+        self.0.insert(0, (" ".repeat(INDENT.into()), DiffTone::Plain));
         self
     }
 
@@ -91,41 +91,41 @@ impl Row {
     }
 }
 
-impl Shows {
+impl ShownStates {
     /// Returns the rows of a value, without its name.
-    pub(super) fn rows(self, pair: &Pair<'_>, room: u16) -> Vec<Row> {
-        self.opened(Row::default(), pair, room.max(1))
+    pub(super) fn rows(self, pair: &ValuePair<'_>, room: u16) -> Vec<StateRow> {
+        self.opened(StateRow::default(), pair, room.max(1))
     }
 
     /// Returns as much of a value as fits into one row.
-    pub(super) fn one_row(self, pair: &Pair<'_>, room: u16) -> Row {
-        self.after(Row::default(), pair).cut(room)
+    pub(super) fn one_row(self, pair: &ValuePair<'_>, room: u16) -> StateRow {
+        self.after(StateRow::default(), pair).cut(room)
     }
 
     /// Returns one row for a part that differs, with the path to it.
-    pub(super) fn difference(self, path: &str, part: &Pair<'_>, room: u16) -> Row {
+    pub(super) fn difference(self, path: &str, part: &ValuePair<'_>, room: u16) -> StateRow {
         let mut start = self.sign(part);
-        start.add(&format!("{path}: "), Tone::Faint);
+        start.add(&format!("{path}: "), DiffTone::Faint);
         let whole = self.after(start.clone(), part);
         if self != Self::Change || part.old.is_none() || part.new.is_none() || whole.width() <= room {
             return whole.cut(room);
         }
 
         // The old value must not hide the new one.
-        start.add("→ ", Tone::Changed);
+        start.add("→ ", DiffTone::Changed);
         Self::New.after(start, part).cut(room)
     }
 
-    fn after(self, mut start: Row, pair: &Pair<'_>) -> Row {
+    fn after(self, mut start: StateRow, pair: &ValuePair<'_>) -> StateRow {
         if self.has(pair) {
             self.write_value(pair, &mut start);
         } else {
-            start.add("not there", Tone::Replaced);
+            start.add("not there", DiffTone::Replaced);
         }
         start
     }
 
-    fn has(self, pair: &Pair<'_>) -> bool {
+    fn has(self, pair: &ValuePair<'_>) -> bool {
         match self {
             Self::Change => true,
             Self::Old => pair.old.is_some(),
@@ -134,53 +134,53 @@ impl Shows {
     }
 
     /// Lays out a value after `start`.
-    fn opened(self, start: Row, pair: &Pair<'_>, room: u16) -> Vec<Row> {
+    fn opened(self, start: StateRow, pair: &ValuePair<'_>, room: u16) -> Vec<StateRow> {
         let whole = self.after(start.clone(), pair);
         if whole.width() <= room {
             return vec![whole];
         }
-        let has_parts = |inside: &Inside<'_>| inside.pairs.iter().any(|part| self.has(part));
-        let Some(inside) = pair
-            .inside()
-            .filter(|inside| room >= ROOM_MIN + INDENT && has_parts(inside))
+        let has_parts = |nested: &NestedPairs<'_>| nested.pairs.iter().any(|part| self.has(part));
+        let Some(nested) = pair
+            .nested()
+            .filter(|nested| room >= ROOM_MIN + INDENT && has_parts(nested))
         else {
             return whole.wrapped(room);
         };
 
         // One column stays free for a comma.
-        let mut parts = self.packed(pair, &inside, room - INDENT - 1);
+        let mut parts = self.packed(pair, &nested, room - INDENT - 1);
         let mut first = start;
         // The items of a list begin below each other. A struct needs no row for its name alone.
-        let is_list = inside.opening.ends_with('[');
-        if !is_list && first.width() + width(inside.opening) + parts[0].width() < room {
-            first.add(inside.opening, Tone::Faint);
+        let is_list = nested.opening.ends_with('[');
+        if !is_list && first.width() + width(nested.opening) + parts[0].width() < room {
+            first.add(nested.opening, DiffTone::Faint);
             first.0.append(&mut parts.remove(0).0);
         } else {
-            first.add(inside.opening.trim_end(), Tone::Faint);
+            first.add(nested.opening.trim_end(), DiffTone::Faint);
         }
         let mut rows = first.wrapped(room);
-        rows.extend(parts.into_iter().map(Row::indented));
+        rows.extend(parts.into_iter().map(StateRow::indented));
 
         let last = rows.len() - 1;
-        if rows[last].width() + width(inside.closing) <= room {
-            rows[last].add(inside.closing, Tone::Faint);
+        if rows[last].width() + width(nested.closing) <= room {
+            rows[last].add(nested.closing, DiffTone::Faint);
         } else {
-            rows.push(Row::of(inside.closing.trim_start(), Tone::Faint));
+            rows.push(StateRow::of(nested.closing.trim_start(), DiffTone::Faint));
         }
         rows
     }
 
     /// Puts as many parts into each row as fit.
-    fn packed(self, whole: &Pair<'_>, inside: &Inside<'_>, room: u16) -> Vec<Row> {
-        let mut rows: Vec<Row> = Vec::new();
+    fn packed(self, whole: &ValuePair<'_>, nested: &NestedPairs<'_>, room: u16) -> Vec<StateRow> {
+        let mut rows: Vec<StateRow> = Vec::new();
         let mut can_join = false;
-        for part in inside.pairs.iter().filter(|part| self.has(part)) {
+        for part in nested.pairs.iter().filter(|part| self.has(part)) {
             let mut own = self.opened(self.label(whole, part), part, room);
             let is_short = own.len() == 1;
             if let Some(last) = rows.last_mut() {
-                last.add(",", Tone::Faint);
+                last.add(",", DiffTone::Faint);
                 if can_join && is_short && last.width() + 1 + own[0].width() <= room {
-                    last.add(" ", Tone::Faint);
+                    last.add(" ", DiffTone::Faint);
                     last.0.append(&mut own.remove(0).0);
                 }
             }
@@ -192,53 +192,53 @@ impl Shows {
     }
 
     /// True if a part is new or gone, although the whole value is not.
-    fn is_signed(self, whole: &Pair<'_>, part: &Pair<'_>) -> bool {
-        let is_in_both = |pair: &Pair<'_>| pair.old.is_some() && pair.new.is_some();
+    fn is_signed(self, whole: &ValuePair<'_>, part: &ValuePair<'_>) -> bool {
+        let is_in_both = |pair: &ValuePair<'_>| pair.old.is_some() && pair.new.is_some();
         self == Self::Change && is_in_both(whole) && !is_in_both(part)
     }
 
-    fn sign(self, part: &Pair<'_>) -> Row {
+    fn sign(self, part: &ValuePair<'_>) -> StateRow {
         match (self, part.old, part.new) {
-            (Self::Change, None, _) => Row::of("+ ", Tone::Added),
-            (Self::Change, _, None) => Row::of("− ", Tone::Removed),
-            _ => Row::default(),
+            (Self::Change, None, _) => StateRow::of("+ ", DiffTone::Added),
+            (Self::Change, _, None) => StateRow::of("− ", DiffTone::Removed),
+            _ => StateRow::default(),
         }
     }
 
-    fn label(self, whole: &Pair<'_>, part: &Pair<'_>) -> Row {
+    fn label(self, whole: &ValuePair<'_>, part: &ValuePair<'_>) -> StateRow {
         let mut row = if self.is_signed(whole, part) {
             self.sign(part)
         } else {
-            Row::default()
+            StateRow::default()
         };
-        row.add(part.label, Tone::Faint);
+        row.add(part.label, DiffTone::Faint);
         row
     }
 
     /// Writes a value into one row, however wide that gets.
-    fn write_value(self, pair: &Pair<'_>, row: &mut Row) {
-        if let Some(inside) = pair.inside() {
-            row.add(inside.opening, Tone::Faint);
-            for (place, part) in inside.pairs.iter().filter(|part| self.has(part)).enumerate() {
+    fn write_value(self, pair: &ValuePair<'_>, row: &mut StateRow) {
+        if let Some(nested) = pair.nested() {
+            row.add(nested.opening, DiffTone::Faint);
+            for (place, part) in nested.pairs.iter().filter(|part| self.has(part)).enumerate() {
                 if place > 0 {
-                    row.add(", ", Tone::Faint);
+                    row.add(", ", DiffTone::Faint);
                 }
                 row.0.append(&mut self.label(pair, part).0);
                 self.write_value(part, row);
             }
-            return row.add(inside.closing, Tone::Faint);
+            return row.add(nested.closing, DiffTone::Faint);
         }
 
         match (self, pair.old, pair.new) {
-            (_, Some(old), Some(new)) if old == new => row.add(new, Tone::Plain),
+            (_, Some(old), Some(new)) if old == new => row.add(new, DiffTone::Plain),
             (Self::Change, Some(old), Some(new)) => {
-                row.add(old, Tone::Replaced);
-                row.add(" → ", Tone::Changed);
-                row.add(new, Tone::Changed);
+                row.add(old, DiffTone::Replaced);
+                row.add(" → ", DiffTone::Changed);
+                row.add(new, DiffTone::Changed);
             }
-            (Self::Change, None, Some(new)) => row.add(new, Tone::Added),
-            (Self::Change, Some(old), None) => row.add(old, Tone::Removed),
-            (Self::Old, Some(own), _) | (Self::New, _, Some(own)) => row.add(own, Tone::Changed),
+            (Self::Change, None, Some(new)) => row.add(new, DiffTone::Added),
+            (Self::Change, Some(old), None) => row.add(old, DiffTone::Removed),
+            (Self::Old, Some(own), _) | (Self::New, _, Some(own)) => row.add(own, DiffTone::Changed),
             (Self::Change, None, None) | (Self::Old, None, _) | (Self::New, _, None) => {}
         }
     }
@@ -255,12 +255,12 @@ mod tests {
         [("v".to_owned(), value.to_owned())]
     }
 
-    fn rows(shows: Shows, old: &str, new: &str, room: u16) -> Vec<Row> {
-        shows.rows(&pairs_of(&state(old), &state(new))[0], room)
+    fn rows(shown: ShownStates, old: &str, new: &str, room: u16) -> Vec<StateRow> {
+        shown.rows(&pairs_of(&state(old), &state(new))[0], room)
     }
 
-    fn text(rows: &[Row]) -> String {
-        let line = |row: &Row| row.0.iter().map(|(text, _)| &text[..]).collect::<String>();
+    fn text(rows: &[StateRow]) -> String {
+        let line = |row: &StateRow| row.0.iter().map(|(text, _)| &text[..]).collect::<String>();
         rows.iter().map(line).collect::<Vec<_>>().join("\n")
     }
 
@@ -288,7 +288,7 @@ mod tests {
             ),
             ("None", "Some(\u{1b})", "None → Some(\\u{1b})"),
         ] {
-            assert_eq!(text(&rows(Shows::Change, old, new, 80)), shown);
+            assert_eq!(text(&rows(ShownStates::Change, old, new, 80)), shown);
         }
     }
 
@@ -301,7 +301,10 @@ mod tests {
             "    Job { id: 2, tries: 3 }],",
             "  done: 7, lost: 0 }",
         ];
-        assert_eq!(text(&rows(Shows::New, value, value, 40)), expected.join("\n"));
+        assert_eq!(
+            text(&rows(ShownStates::New, value, value, 40)),
+            expected.join("\n")
+        );
     }
 
     fn value() -> impl Strategy<Value = String> {
@@ -324,15 +327,15 @@ mod tests {
     proptest! {
         #[test]
         fn each_side_is_whole_and_fits_its_room(old in value(), new in value(), room in 5_u16..60) {
-            let short = Shows::Change.one_row(&pairs_of(&state(&old), &state(&new))[0], room);
+            let short = ShownStates::Change.one_row(&pairs_of(&state(&old), &state(&new))[0], room);
             prop_assert!(short.width() <= room);
-            for (shows, own) in [(Shows::Old, &old), (Shows::New, &new)] {
+            for (shows, own) in [(ShownStates::Old, &old), (ShownStates::New, &new)] {
                 let rows = rows(shows, &old, &new, room);
                 prop_assert_eq!(text(&rows).replace([' ', '\n'], ""), own.replace(' ', ""));
                 prop_assert!(rows.iter().all(|row| row.width() <= room), "{}", text(&rows));
             }
-            let mut pieces = rows(Shows::Change, &old, &new, room).into_iter().flat_map(|row| row.0);
-            prop_assert_eq!(pieces.any(|(_, tone)| !matches!(tone, Tone::Plain | Tone::Faint)), old != new);
+            let mut pieces = rows(ShownStates::Change, &old, &new, room).into_iter().flat_map(|row| row.0);
+            prop_assert_eq!(pieces.any(|(_, tone)| !matches!(tone, DiffTone::Plain | DiffTone::Faint)), old != new);
         }
     }
 }

@@ -5,8 +5,8 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Rect, Size};
 use ratatui::style::{Modifier, Style};
 
-use super::rows::{Row, Shows, Tone};
-use crate::describe::values::Pair;
+use super::rows::{DiffTone, ShownStates, StateRow};
+use crate::describe::values::ValuePair;
 use crate::draw::text::{Pen, fit, width};
 use crate::draw::theme::{Theme, glyph};
 
@@ -17,25 +17,25 @@ const GAP: u16 = 2;
 /// One long name must not take the room of all values.
 const NAME_MAX: u16 = 28;
 
-pub(super) struct Table {
+pub(super) struct StateTable {
     name_width: u16,
     /// The width of each column of values.
     value_width: u16,
-    lines: Vec<Line>,
+    lines: Vec<StateLine>,
 }
 
 /// One row of a value, in one state or in both.
-struct Line {
+struct StateLine {
     /// The name, in the first line of a value.
     name: Option<String>,
-    sign: Option<(char, Tone)>,
-    cells: Vec<Row>,
-    rank: Rank,
+    sign: Option<(char, DiffTone)>,
+    cells: Vec<StateRow>,
+    priority: LinePriority,
 }
 
 /// The lines get their rows in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Rank {
+enum LinePriority {
     /// It belongs to a value with a difference.
     Difference,
     /// It belongs to a field. There are few, and a growing map must not push them out.
@@ -44,8 +44,8 @@ enum Rank {
     Entry,
 }
 
-impl Table {
-    pub(super) fn of(pairs: &[Pair<'_>], columns: &[Shows], room: Size) -> Self {
+impl StateTable {
+    pub(super) fn of(pairs: &[ValuePair<'_>], columns: &[ShownStates], room: Size) -> Self {
         let longest = pairs.iter().map(|pair| width(pair.label)).max();
         let name_width = longest.unwrap_or(0).min(NAME_MAX).min(room.width / 3);
         let count = u16::try_from(columns.len()).unwrap_or(1);
@@ -53,7 +53,7 @@ impl Table {
 
         // A value opens only if all of its rows fit. Otherwise a part could seem to belong to the row above
         // it.
-        let mut values: Vec<Vec<Line>> = pairs
+        let mut values: Vec<Vec<StateLine>> = pairs
             .iter()
             .map(|pair| summary(pair, columns, value_width))
             .collect();
@@ -67,7 +67,7 @@ impl Table {
                 break;
             }
 
-            let opened = lines_of(pair, columns, |shows| shows.rows(pair, value_width));
+            let opened = lines_of(pair, columns, |shown| shown.rows(pair, value_width));
             let available = spare.unwrap_or(0) + values[place].len();
             if opened.len() <= available {
                 spare = spare.map(|_| available - opened.len());
@@ -90,7 +90,7 @@ impl Table {
     /// Divides an area into as many columns as the widest line allows.
     pub(super) fn columns(&self, area: Rect) -> Vec<Rect> {
         let cells = self.lines.iter().flat_map(|line| &line.cells);
-        let widest = cells.map(Row::width).max().unwrap_or(0);
+        let widest = cells.map(StateRow::width).max().unwrap_or(0);
         let pitch = GUTTER + self.name_width + GAP + widest + GAP;
 
         let column = |place: u16| Rect {
@@ -121,7 +121,7 @@ impl Table {
             .iter()
             .flat_map(|area| (0..area.height).map(|row| (*area, row)));
         let mut visible: Vec<usize> = (0..self.len()).collect();
-        visible.sort_by_key(|place| self.lines[*place].rank);
+        visible.sort_by_key(|place| self.lines[*place].priority);
         visible.truncate(rows.clone().count());
         visible.sort_unstable();
 
@@ -138,8 +138,8 @@ impl Table {
         self.len() - visible.len()
     }
 
-    fn draw_line(&self, line: &Line, is_cut: bool, theme: &Theme, pen: &mut Pen<'_>) {
-        let (sign, tone) = line.sign.unwrap_or((' ', Tone::Plain));
+    fn draw_line(&self, line: &StateLine, is_cut: bool, theme: &Theme, pen: &mut Pen<'_>) {
+        let (sign, tone) = line.sign.unwrap_or((' ', DiffTone::Plain));
         let name = fit(line.name.as_deref().unwrap_or_default(), self.name_width);
         pen.skip(1)
             .put(sign, style_of(tone, theme).remove_modifier(Modifier::CROSSED_OUT))
@@ -159,23 +159,23 @@ impl Table {
 }
 
 /// Returns one line for a value, and one for each of its parts that differ.
-fn summary(pair: &Pair<'_>, columns: &[Shows], room: u16) -> Vec<Line> {
+fn summary(pair: &ValuePair<'_>, columns: &[ShownStates], room: u16) -> Vec<StateLine> {
     let mut differences = pair.differences();
     let is_replaced = differences.first().is_some_and(|(path, _)| path.is_empty());
     if is_replaced {
         differences.clear();
     }
 
-    lines_of(pair, columns, |shows| {
+    lines_of(pair, columns, |shown| {
         // The rows below show the old parts.
-        let shows_first = if shows == Shows::Change && !differences.is_empty() {
-            Shows::New
+        let shows_first = if shown == ShownStates::Change && !differences.is_empty() {
+            ShownStates::New
         } else {
-            shows
+            shown
         };
         let parts = differences
             .iter()
-            .map(|(path, part)| shows.difference(path, part, room));
+            .map(|(path, part)| shown.difference(path, part, room));
         [shows_first.one_row(pair, room)]
             .into_iter()
             .chain(parts)
@@ -184,26 +184,30 @@ fn summary(pair: &Pair<'_>, columns: &[Shows], room: u16) -> Vec<Line> {
 }
 
 /// Puts the rows of a value in each column side by side. Returns at least one line.
-fn lines_of(pair: &Pair<'_>, columns: &[Shows], rows_in: impl Fn(Shows) -> Vec<Row>) -> Vec<Line> {
-    let rows: Vec<Vec<Row>> = columns.iter().copied().map(rows_in).collect();
+fn lines_of(
+    pair: &ValuePair<'_>,
+    columns: &[ShownStates],
+    rows_in: impl Fn(ShownStates) -> Vec<StateRow>,
+) -> Vec<StateLine> {
+    let rows: Vec<Vec<StateRow>> = columns.iter().copied().map(rows_in).collect();
     let line = |place: usize| {
-        let cells: Vec<Row> = rows
+        let cells: Vec<StateRow> = rows
             .iter()
             .map(|own| own.get(place).cloned().unwrap_or_default())
             .collect();
         let is_first = place == 0;
-        let rank = if pair.differs() {
-            Rank::Difference
+        let priority = if pair.differs() {
+            LinePriority::Difference
         } else if pair.label.ends_with(']') {
-            Rank::Entry
+            LinePriority::Entry
         } else {
-            Rank::Field
+            LinePriority::Field
         };
-        Line {
+        StateLine {
             name: is_first.then(|| plain(pair.label)),
             sign: sign_of(pair, columns[0]).filter(|_| is_first),
             cells,
-            rank,
+            priority,
         }
     };
     (0..rows.iter().map(Vec::len).max().unwrap_or(1))
@@ -211,23 +215,23 @@ fn lines_of(pair: &Pair<'_>, columns: &[Shows], rows_in: impl Fn(Shows) -> Vec<R
         .collect()
 }
 
-fn sign_of(pair: &Pair<'_>, shows: Shows) -> Option<(char, Tone)> {
+fn sign_of(pair: &ValuePair<'_>, shown: ShownStates) -> Option<(char, DiffTone)> {
     match (pair.old, pair.new) {
         _ if !pair.differs() => None,
-        _ if shows != Shows::Change => Some((glyph::CONFLICT, Tone::Changed)),
-        (None, _) => Some(('+', Tone::Added)),
-        (_, None) => Some(('−', Tone::Removed)),
-        (Some(_), Some(_)) => Some((glyph::HERE, Tone::Changed)),
+        _ if shown != ShownStates::Change => Some((glyph::CONFLICT, DiffTone::Changed)),
+        (None, _) => Some(('+', DiffTone::Added)),
+        (_, None) => Some(('−', DiffTone::Removed)),
+        (Some(_), Some(_)) => Some((glyph::HERE, DiffTone::Changed)),
     }
 }
 
-fn style_of(tone: Tone, theme: &Theme) -> Style {
+fn style_of(tone: DiffTone, theme: &Theme) -> Style {
     match tone {
-        Tone::Plain => Style::new(),
-        Tone::Faint | Tone::Replaced => theme.faint,
-        Tone::Added => theme.good.add_modifier(Modifier::BOLD),
-        Tone::Removed => theme.bad.add_modifier(Modifier::CROSSED_OUT),
-        Tone::Changed => theme.warn.add_modifier(Modifier::BOLD),
+        DiffTone::Plain => Style::new(),
+        DiffTone::Faint | DiffTone::Replaced => theme.faint,
+        DiffTone::Added => theme.good.add_modifier(Modifier::BOLD),
+        DiffTone::Removed => theme.bad.add_modifier(Modifier::CROSSED_OUT),
+        DiffTone::Changed => theme.warn.add_modifier(Modifier::BOLD),
     }
 }
 
@@ -250,9 +254,9 @@ mod tests {
             .collect()
     }
 
-    fn drawn(columns: &[Shows], area: Rect) -> (Vec<String>, usize) {
+    fn drawn(columns: &[ShownStates], area: Rect) -> (Vec<String>, usize) {
         let [old, new] = [state(9), state(12)];
-        let table = Table::of(&pairs_of(&old, &new), columns, area.as_size());
+        let table = StateTable::of(&pairs_of(&old, &new), columns, area.as_size());
         let mut buffer = Buffer::empty(area);
         let left_out = table.draw(&[area], &Theme::named(ThemeName::Dark), &mut buffer);
 
@@ -269,7 +273,7 @@ mod tests {
 
     #[test]
     fn a_change_and_the_fields_come_before_the_rest_of_a_map() {
-        let (rows, left_out) = drawn(&[Shows::Change], Rect::new(0, 0, 56, 4));
+        let (rows, left_out) = drawn(&[ShownStates::Change], Rect::new(0, 0, 56, 4));
         let expected = [
             r#"   locks[0]  Lock { waiters: ["ann", "bob"], queue: […"#,
             r#" ▸ locks[9]  Lock { waiters: ["ann", "bob"],"#,
@@ -290,14 +294,14 @@ mod tests {
             "Queue { ready: [Job(1), Job(3), Job(4), Job(5)], leased: {7: Job(2)}, last: Some((1, 3)) }",
         );
 
-        let text = |line: &Line| {
+        let text = |line: &StateLine| {
             line.cells[0]
                 .0
                 .iter()
                 .map(|(text, _)| &text[..])
                 .collect::<String>()
         };
-        let table = Table::of(&pairs_of(&old, &new), &[Shows::Change], Size::new(36, 4));
+        let table = StateTable::of(&pairs_of(&old, &new), &[ShownStates::Change], Size::new(36, 4));
         let expected = [
             "Queue { ready: [Job(1), …",
             "− .ready[1]: Job(2)",
@@ -309,7 +313,7 @@ mod tests {
 
     #[test]
     fn a_table_can_be_drawn_into_any_room() {
-        for columns in [&[Shows::Change][..], &[Shows::Old, Shows::New]] {
+        for columns in [&[ShownStates::Change][..], &[ShownStates::Old, ShownStates::New]] {
             for width in 1..60 {
                 let (rows, left_out) = drawn(columns, Rect::new(0, 0, width, 3));
                 assert!(left_out >= 8, "{rows:?}");

@@ -2,12 +2,12 @@
 //! the server leads, and absent while it is down. Signs mark the servers that took part in a row.
 
 use raft_consensus::types::{NodeId, Term};
-use raft_simulator::__private::explain::{Lifeline, Standing};
-use raft_simulator::playground::Snapshot;
+use raft_simulator::__private::explain::{LifelineRole, LifelineState};
+use raft_simulator::playground::ClusterView;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use crate::describe::signs::{Sign, Signs};
+use crate::describe::signs::{RowSigns, ServerSign};
 use crate::draw::text::Pen;
 use crate::draw::theme::{Theme, glyph};
 
@@ -16,32 +16,32 @@ const TEXT_BESIDE_WIDE: u16 = 38;
 const TEXT_BESIDE_NARROW: u16 = 29;
 
 /// Returns the glyph of a sign, and its style unless it has that of its lifeline.
-fn glyph_of(sign: Sign, joined_by: Option<Term>, theme: &Theme) -> (char, Option<Style>) {
+fn glyph_of(sign: ServerSign, joined_by: Option<Term>, theme: &Theme) -> (char, Option<Style>) {
     let joining = joined_by.map(|term| theme.term(term));
     match sign {
-        Sign::Vote => (glyph::VOTE, joining),
-        Sign::Copy => (glyph::COPY, joining),
-        Sign::OpenCopy => (glyph::OPEN_COPY, joining),
-        Sign::Win => (glyph::LEADER, joining),
-        Sign::Stop => (glyph::DOWN, Some(theme.bad)),
-        Sign::Commit => (glyph::CHECK, Some(theme.good)),
-        Sign::User => (glyph::HERE, Some(theme.accent)),
-        Sign::Campaign => (glyph::CANDIDATE, None),
-        Sign::Snapshot => (glyph::SNAPSHOT, None),
-        Sign::Event => (glyph::FOLLOWER, None),
+        ServerSign::Vote => (glyph::VOTE, joining),
+        ServerSign::Copy => (glyph::COPY, joining),
+        ServerSign::OpenCopy => (glyph::OPEN_COPY, joining),
+        ServerSign::Win => (glyph::LEADER, joining),
+        ServerSign::Stop => (glyph::DOWN, Some(theme.bad)),
+        ServerSign::Commit => (glyph::CHECK, Some(theme.good)),
+        ServerSign::User => (glyph::HERE, Some(theme.accent)),
+        ServerSign::Campaign => (glyph::CANDIDATE, None),
+        ServerSign::Snapshot => (glyph::SNAPSHOT, None),
+        ServerSign::Event => (glyph::FOLLOWER, None),
     }
 }
 
 /// The columns of the lifelines.
-pub(in crate::draw) struct Lifelines {
+pub(in crate::draw) struct LifelineColumns {
     servers: Vec<NodeId>,
     has_gaps: bool,
 }
 
-impl Lifelines {
+impl LifelineColumns {
     /// Returns `None` if an area of the Story has no room for them.
-    pub(in crate::draw) fn of(snapshot: &Snapshot, area: Rect) -> Option<Self> {
-        let servers: Vec<NodeId> = snapshot.nodes.iter().map(|node| node.id).collect();
+    pub(in crate::draw) fn of(cluster: &ClusterView, area: Rect) -> Option<Self> {
+        let servers: Vec<NodeId> = cluster.nodes.iter().map(|node| node.id).collect();
         let count = u16::try_from(servers.len()).ok()?;
         let has_gaps = 1 + 2 * count + TEXT_BESIDE_WIDE <= area.width;
         let fits = 2 + count + TEXT_BESIDE_NARROW <= area.width;
@@ -65,8 +65,8 @@ impl Lifelines {
     /// Draws one row. With `only`, everything has that style.
     pub(in crate::draw) fn draw(
         &self,
-        lines: &[Lifeline],
-        signs: &Signs,
+        lines: &[LifelineState],
+        signs: &RowSigns,
         only: Option<Style>,
         theme: &Theme,
         pen: &mut Pen<'_>,
@@ -79,15 +79,15 @@ impl Lifelines {
             let line = lines.iter().find(|line| line.id == id);
             let own = line.map_or(theme.faint, |line| theme.term(line.term));
             let joining = signs.line_after(id).map(|term| theme.term(term));
-            let (sign, style) = match (signs.of_server.get(&id), line.map(|line| line.standing), joining) {
+            let (sign, style) = match (signs.of_server.get(&id), line.map(|line| line.role), joining) {
                 (Some(&sign), ..) => {
                     let (glyph, style) = glyph_of(sign, signs.joined_by, theme);
                     (glyph, style.unwrap_or(own))
                 }
-                (None, Some(Standing::Leader), _) => (heavy, own),
-                (None, Some(Standing::Follower | Standing::Candidate), _) => ('│', own),
-                (None, Some(Standing::Down) | None, Some(joining)) => ('─', joining),
-                (None, Some(Standing::Down) | None, None) => (' ', own),
+                (None, Some(LifelineRole::Leader), _) => (heavy, own),
+                (None, Some(LifelineRole::Follower | LifelineRole::Candidate), _) => ('│', own),
+                (None, Some(LifelineRole::Down) | None, Some(joining)) => ('─', joining),
+                (None, Some(LifelineRole::Down) | None, None) => (' ', own),
             };
             pen.put(sign, only.unwrap_or(style));
 

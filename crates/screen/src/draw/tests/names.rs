@@ -56,9 +56,9 @@ fn screen(keyboard: &Keyboard, (columns, rows): (u16, u16)) -> Buffer {
     let mut frame = keyboard.app.frame();
     let view = View {
         toast: None,
-        ..frame.scene.view.clone()
+        ..frame.pane_input.view.clone()
     };
-    frame.scene.view = &view;
+    frame.pane_input.view = &view;
 
     let mut terminal = Terminal::new(TestBackend::new(columns, rows)).unwrap();
     terminal

@@ -8,18 +8,18 @@ use raft_consensus::types::LogIndex;
 use raft_play_files::course::Course;
 use raft_play_files::save::shipped_names;
 use raft_simulator::fuzz::Random;
-use raft_simulator::playground::{Condition, NodeView, RoleView, Snapshot};
+use raft_simulator::playground::{ClusterView, Condition, NodeView, RoleView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::reader::{Row, Screen};
 use super::screen;
-use crate::describe::beginner::Vocabulary;
+use crate::describe::beginner::LearnerVocabulary;
 use crate::draw::theme::ascii;
 use crate::export::picture;
 use crate::state::action::Action;
 use crate::state::course::Panel;
-use crate::state::view::{Scene, ThemeName, View};
+use crate::state::view::{PaneInput, ThemeName, View};
 use crate::testing::Keyboard;
 
 const SIZES: [(u16, u16); 3] = [(80, 24), (120, 36), (200, 50)];
@@ -52,10 +52,10 @@ fn role(node: &NodeView) -> char {
     }
 }
 
-fn groups(snapshot: &Snapshot) -> BTreeSet<BTreeSet<u64>> {
+fn groups(cluster: &ClusterView) -> BTreeSet<BTreeSet<u64>> {
     let mut groups: BTreeMap<_, BTreeSet<u64>> = BTreeMap::new();
-    for node in &snapshot.nodes {
-        let group = snapshot
+    for node in &cluster.nodes {
+        let group = cluster
             .partition
             .iter()
             .position(|group| group.contains(&node.id));
@@ -65,15 +65,15 @@ fn groups(snapshot: &Snapshot) -> BTreeSet<BTreeSet<u64>> {
 }
 
 /// True if the running voters among these servers can elect a leader and commit.
-fn is_majority(group: &BTreeSet<u64>, snapshot: &Snapshot) -> bool {
-    let members = snapshot
+fn is_majority(group: &BTreeSet<u64>, cluster: &ClusterView) -> bool {
+    let members = cluster
         .nodes
         .iter()
         .filter(|node| group.contains(&node.id.number()));
     let newest = members.max_by_key(|node| node.log.last_position()).unwrap();
-    let configuration = snapshot.configuration_of(newest).unwrap();
+    let configuration = cluster.configuration_of(newest).unwrap();
     let runs = |id: &&_| {
-        snapshot
+        cluster
             .node(**id)
             .is_some_and(|node| node.is_up() && group.contains(&node.id.number()))
     };
@@ -82,25 +82,25 @@ fn is_majority(group: &BTreeSet<u64>, snapshot: &Snapshot) -> bool {
 }
 
 /// Returns the first index at which each two logs have different entries.
-fn differences(snapshot: &Snapshot) -> BTreeSet<u64> {
+fn differences(cluster: &ClusterView) -> BTreeSet<u64> {
     let first = |one: &NodeView, other: &NodeView| {
         let differs =
             |(index, entry): &(LogIndex, _)| other.log.entry(*index).is_some_and(|own| own != *entry);
         one.log.iter().find(differs).map(|(index, _)| index.number())
     };
-    let nodes = &snapshot.nodes;
+    let nodes = &cluster.nodes;
     nodes
         .iter()
         .flat_map(|one| nodes.iter().filter_map(|other| first(one, other)))
         .collect()
 }
 
-/// Draws a scene, and checks all that can be read. Returns true if the cards are on the screen.
+/// Draws a picture, and checks all that can be read. Returns true if the cards are on the screen.
 #[track_caller]
-fn assert_true(scene: &Scene<'_>, view: &View, size: (u16, u16)) -> bool {
+fn assert_true(input: &PaneInput<'_>, view: &View, size: (u16, u16)) -> bool {
     COVERED.take();
-    let buffer = screen(scene.snapshot, scene.story, view, size);
-    let (snapshot, text, read) = (scene.snapshot, picture::text(&buffer), Screen::of(&buffer));
+    let buffer = screen(input.snapshot, input.story, view, size);
+    let (cluster, text, read) = (input.snapshot, picture::text(&buffer), Screen::of(&buffer));
     assert_eq!(COVERED.take(), [""; 0], "\n{text}");
     let sign = |sign| if view.ascii { ascii(sign) } else { sign };
     let is_course = view.course.is_some();
@@ -108,7 +108,7 @@ fn assert_true(scene: &Scene<'_>, view: &View, size: (u16, u16)) -> bool {
     let (cards, islands) = (read.cards(), read.islands());
     if !cards.is_empty() {
         let mut seen: BTreeMap<_, BTreeSet<u64>> = BTreeMap::new();
-        for node in &snapshot.nodes {
+        for node in &cluster.nodes {
             let card = cards
                 .get(&node.id.number())
                 .unwrap_or_else(|| panic!("no {}\n{text}", node.id));
@@ -135,21 +135,21 @@ fn assert_true(scene: &Scene<'_>, view: &View, size: (u16, u16)) -> bool {
             let title = &islands[island].0;
             if title.contains("majority") {
                 let claims = !title.contains("no majority") && !title.contains("too few");
-                assert_eq!(claims, is_majority(group, snapshot), "{title}\n{text}");
+                assert_eq!(claims, is_majority(group, cluster), "{title}\n{text}");
             }
         }
         assert_eq!(
             seen.into_values().collect::<BTreeSet<_>>(),
-            groups(snapshot),
+            groups(cluster),
             "\n{text}"
         );
     }
 
     if is_course {
         let (seen, commits) = read.course_logs();
-        assert_eq!(BTreeSet::from_iter(seen), groups(snapshot), "\n{text}");
+        assert_eq!(BTreeSet::from_iter(seen), groups(cluster), "\n{text}");
         for (id, commit) in commits {
-            let node = snapshot.nodes.iter().find(|node| node.id.number() == id).unwrap();
+            let node = cluster.nodes.iter().find(|node| node.id.number() == id).unwrap();
             assert_eq!(commit, node.commit.number(), "S{id}\n{text}");
         }
         return !cards.is_empty();
@@ -158,7 +158,7 @@ fn assert_true(scene: &Scene<'_>, view: &View, size: (u16, u16)) -> bool {
 
     // Without the last index, the end of each log must be in a title.
     let has_last = logs.rows.values().any(|row| row.last.is_some());
-    let ends = snapshot.nodes.iter().map(|node| node.log.last_index().number());
+    let ends = cluster.nodes.iter().map(|node| node.log.last_index().number());
     let is_seen = |end: u64| has_last || end == 0 || logs.columns.contains(&end) || logs.folds.contains(&end);
     assert!(ends.into_iter().all(is_seen), "\n{text}");
 
@@ -172,17 +172,17 @@ fn assert_true(scene: &Scene<'_>, view: &View, size: (u16, u16)) -> bool {
         },
         last: has_last.then(|| node.log.last_index().to_string()),
     };
-    let rows: BTreeMap<u64, Row> = snapshot
+    let rows: BTreeMap<u64, Row> = cluster
         .nodes
         .iter()
         .map(|node| (node.id.number(), row(node)))
         .collect();
     assert_eq!(logs.rows, rows, "\n{text}");
-    assert_eq!(BTreeSet::from_iter(logs.groups), groups(snapshot), "\n{text}");
+    assert_eq!(BTreeSet::from_iter(logs.groups), groups(cluster), "\n{text}");
     assert!(
-        logs.columns.is_superset(&differences(snapshot)),
+        logs.columns.is_superset(&differences(cluster)),
         "{:?}\n{text}",
-        differences(snapshot)
+        differences(cluster)
     );
     !cards.is_empty()
 }
@@ -223,7 +223,7 @@ fn course() -> Box<Panel> {
         .map(|word| word.name.clone())
         .collect();
     Box::new(Panel {
-        knows: Vocabulary {
+        knows: LearnerVocabulary {
             words,
             has_only_terms: false,
         },
@@ -250,10 +250,10 @@ fn assert_runs_are_true(seeds: Range<u64>) {
             if random.one_in(3) {
                 keyboard.press("→");
             }
-            let scene = keyboard.app.scene();
+            let input = keyboard.app.scene();
             let plain = View {
                 toast: None,
-                ..scene.view.clone()
+                ..input.view.clone()
             };
             let mut other = View {
                 presents: random.one_in(2),
@@ -261,13 +261,13 @@ fn assert_runs_are_true(seeds: Range<u64>) {
                 theme: random.one_of(&[ThemeName::Dark, ThemeName::Mono]),
                 ..plain.clone()
             };
-            if scene.snapshot.nodes.len() <= 5 && random.one_in(3) {
+            if input.snapshot.nodes.len() <= 5 && random.one_in(3) {
                 (other.course, other.ascii) = (Some(course()), false);
             }
             println!("seed {seed}, moment {moment}");
-            with_cards += u32::from(assert_true(&scene, &plain, SIZES[moment % 3]));
-            assert_true(&scene, &other, random.one_of(&SIZES));
-            with_differences += u32::from(!differences(scene.snapshot).is_empty());
+            with_cards += u32::from(assert_true(&input, &plain, SIZES[moment % 3]));
+            assert_true(&input, &other, random.one_of(&SIZES));
+            with_differences += u32::from(!differences(input.snapshot).is_empty());
         }
     }
     assert!(
@@ -294,10 +294,10 @@ fn each_split_of_five_servers_has_its_islands() {
         keyboard
             .app
             .update(Action::Words(format!("partition {one},{other}")));
-        let scene = keyboard.app.scene();
+        let input = keyboard.app.scene();
         for size in &SIZES[..2] {
-            assert!(assert_true(&scene, scene.view, *size));
-            let islands = Screen::of(&screen(scene.snapshot, scene.story, scene.view, *size)).islands();
+            assert!(assert_true(&input, input.view, *size));
+            let islands = Screen::of(&screen(input.snapshot, input.story, input.view, *size)).islands();
             assert!(
                 islands[0].0.starts_with('2') && islands[1].0 == "3 of 5: a majority",
                 "{islands:?}"
@@ -318,24 +318,24 @@ fn a_lagging_server_keeps_its_entries_and_a_difference_its_column() {
     does(&["speed 1", "workload 100", "run"], 1_000);
     does(&["workload off", "isolate leader", "x=lost"], 1_000);
     does(&["workload 100"], 2_000);
-    let scene = keyboard.app.scene();
+    let input = keyboard.app.scene();
     let view = View {
         toast: None,
-        ..scene.view.clone()
+        ..input.view.clone()
     };
-    let ends: BTreeSet<u64> = scene
+    let ends: BTreeSet<u64> = input
         .snapshot
         .nodes
         .iter()
         .map(|node| node.log.last_index().number())
         .collect();
     assert!(
-        !differences(scene.snapshot).is_empty() && ends.last() > Some(&100),
+        !differences(input.snapshot).is_empty() && ends.last() > Some(&100),
         "{ends:?}"
     );
     for size in SIZES {
-        assert_true(&scene, &view, size);
-        let columns = Screen::of(&screen(scene.snapshot, scene.story, &view, size))
+        assert_true(&input, &view, size);
+        let columns = Screen::of(&screen(input.snapshot, input.story, &view, size))
             .logs()
             .columns;
         assert!(columns.is_superset(&ends), "{columns:?} {ends:?}");
@@ -346,17 +346,17 @@ fn a_lagging_server_keeps_its_entries_and_a_difference_its_column() {
 fn each_included_scene_is_read_back() {
     for (place, name) in shipped_names().enumerate() {
         let keyboard = Keyboard::opens(name);
-        let scene = keyboard.app.scene();
+        let input = keyboard.app.scene();
         for (presents, size) in [(false, SIZES[place % 2]), (true, SIZES[0])] {
             let view = View {
                 presents,
                 toast: None,
                 // A note can hide the commit index.
                 notes: crate::state::view::Notes::default(),
-                ..scene.view.clone()
+                ..input.view.clone()
             };
-            let has_cards = assert_true(&scene, &view, size);
-            assert!(has_cards || presents && scene.snapshot.nodes.len() > 5, "{name}");
+            let has_cards = assert_true(&input, &view, size);
+            assert!(has_cards || presents && input.snapshot.nodes.len() > 5, "{name}");
         }
     }
 }

@@ -3,16 +3,16 @@
 use raft_simulator::playground::{Mark, StoryLine, Weight};
 use ratatui::style::{Modifier, Style};
 
-use crate::describe::why::{ChainStep, Explanation};
+use crate::describe::why::{CauseStep, RowExplanation};
 use crate::draw::text::{Pen, width, wrap};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::explanation::{Because, Cause};
-use crate::state::frame::Frame;
-use crate::state::view::{Overlay, Scene};
+use crate::state::frame::FrameInput;
+use crate::state::view::{Overlay, PaneInput};
 
 /// The purpose of a text, which decides its style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Voice {
+pub(super) enum TextPurpose {
     Main,
     Plain,
     /// A command of the user, or the thing that the user has asked about.
@@ -21,7 +21,7 @@ pub(super) enum Voice {
     Aside,
 }
 
-impl Voice {
+impl TextPurpose {
     fn style(self, theme: &Theme) -> Style {
         match self {
             Self::Main => theme.strong,
@@ -35,38 +35,43 @@ impl Voice {
 
 /// A line on the screen.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::draw) struct Line {
+pub(in crate::draw) struct ExplanationLine {
     /// The line of the Story that a click chooses.
     pub(in crate::draw) step: Option<usize>,
     /// The time before a step, or as many spaces.
     margin: String,
     text: String,
-    voice: Voice,
+    purpose: TextPurpose,
 }
 
-impl Line {
+impl ExplanationLine {
     /// Returns the line without styles.
     pub(in crate::draw) fn text(&self) -> String {
         format!("{}{}", self.margin, self.text)
     }
 
     pub(in crate::draw) fn draw(&self, theme: &Theme, pen: &mut Pen<'_>) {
-        let margin = if self.voice == Voice::Main {
+        let margin = if self.purpose == TextPurpose::Main {
             theme.accent
         } else {
             theme.faint
         };
         pen.write(&self.margin, margin);
 
-        match self.voice {
-            Voice::Aside => pen.write(&self.text, theme.faint),
-            voice => pen.prose(&self.text, voice.style(theme), theme),
+        match self.purpose {
+            TextPurpose::Aside => pen.write(&self.text, theme.faint),
+            purpose => pen.prose(&self.text, purpose.style(theme), theme),
         };
     }
 }
 
 /// Wraps a text. `margin` stands before its first line, and the others are indented as far.
-pub(super) fn paragraph(margin: &str, text: &str, voice: Voice, columns: u16) -> Vec<Line> {
+pub(super) fn paragraph(
+    margin: &str,
+    text: &str,
+    purpose: TextPurpose,
+    columns: u16,
+) -> Vec<ExplanationLine> {
     if text.is_empty() {
         return Vec::new();
     }
@@ -74,22 +79,22 @@ pub(super) fn paragraph(margin: &str, text: &str, voice: Voice, columns: u16) ->
     let indent = " ".repeat(width(margin).into());
     let margins = [margin].into_iter().chain(std::iter::repeat(&*indent));
     let texts = wrap(text, columns.saturating_sub(width(margin)));
-    let line = |(text, margin): (String, &str)| Line {
+    let line = |(text, margin): (String, &str)| ExplanationLine {
         step: None,
         margin: margin.to_owned(),
         text,
-        voice,
+        purpose,
     };
     texts.into_iter().zip(margins).map(line).collect()
 }
 
 /// Returns the paragraphs about an event: its rule, its values, and what would have changed it.
-pub(super) fn details(line: &StoryLine, indent: &str, columns: u16) -> Vec<Vec<Line>> {
+pub(super) fn details(line: &StoryLine, indent: &str, columns: u16) -> Vec<Vec<ExplanationLine>> {
     let why = &line.why;
     let rule = format!("{} {}", why.rule, why.section);
     let bullet = format!("{indent}{} ", glyph::DOT);
 
-    let mut paragraphs = vec![paragraph(indent, rule.trim(), Voice::Rule, columns)];
+    let mut paragraphs = vec![paragraph(indent, rule.trim(), TextPurpose::Rule, columns)];
     // The sentence of a violation has all its values.
     let values = if line.mark == Some(Mark::Violation) {
         &[][..]
@@ -99,14 +104,14 @@ pub(super) fn details(line: &StoryLine, indent: &str, columns: u16) -> Vec<Vec<L
     paragraphs.extend(
         values
             .iter()
-            .map(|value| paragraph(&bullet, value, Voice::Aside, columns)),
+            .map(|value| paragraph(&bullet, value, TextPurpose::Aside, columns)),
     );
-    paragraphs.push(paragraph(indent, &why.otherwise, Voice::Aside, columns));
+    paragraphs.push(paragraph(indent, &why.otherwise, TextPurpose::Aside, columns));
     paragraphs
 }
 
 /// Joins the first paragraph and as many of the next ones as fit whole.
-pub(super) fn fitting(paragraphs: Vec<Vec<Line>>, rows: usize) -> Vec<Line> {
+pub(super) fn fitting(paragraphs: Vec<Vec<ExplanationLine>>, rows: usize) -> Vec<ExplanationLine> {
     let mut lines = Vec::new();
     for paragraph in paragraphs {
         if !lines.is_empty() && lines.len() + paragraph.len() > rows {
@@ -117,47 +122,47 @@ pub(super) fn fitting(paragraphs: Vec<Vec<Line>>, rows: usize) -> Vec<Line> {
     lines
 }
 
-pub(super) fn sentence(step: &ChainStep) -> String {
+pub(super) fn sentence(step: &CauseStep) -> String {
     format!("{}.", step.text.trim_end_matches('.'))
 }
 
-pub(super) fn verdict(explanation: &Explanation, indent: &str, columns: u16) -> Vec<Line> {
+pub(super) fn verdict(explanation: &RowExplanation, indent: &str, columns: u16) -> Vec<ExplanationLine> {
     paragraph(
         indent,
         explanation.verdict.as_deref().unwrap_or_default(),
-        Voice::Main,
+        TextPurpose::Main,
         columns,
     )
 }
 
 /// Returns up to `rows` lines of a chain. The chosen step is among them, with its rule beneath it.
 pub(in crate::draw) fn of_chain(
-    scene: &Scene<'_>,
-    explanation: &Explanation,
+    input: &PaneInput<'_>,
+    explanation: &RowExplanation,
     columns: u16,
     rows: usize,
-) -> Vec<Line> {
-    let digits = scene.story[explanation.last_line()].at.to_string().len();
+) -> Vec<ExplanationLine> {
+    let digits = input.story[explanation.last_line()].at.to_string().len();
     let mut lines = Vec::new();
     let mut chosen = 0..0;
     let mut below = Vec::new();
 
     for step in &explanation.steps {
-        let told = &scene.story[step.line];
-        let is_chosen = scene.view.explained() == Some(step.line);
-        let (sign, voice) = match told.weight {
-            _ if is_chosen => (glyph::HERE, Voice::Main),
-            Weight::Act => (' ', Voice::User),
-            _ => (' ', Voice::Plain),
+        let told = &input.story[step.line];
+        let is_chosen = input.view.explained() == Some(step.line);
+        let (sign, purpose) = match told.weight {
+            _ if is_chosen => (glyph::HERE, TextPurpose::Main),
+            Weight::Act => (' ', TextPurpose::User),
+            _ => (' ', TextPurpose::Plain),
         };
 
         let margin = format!(" {sign}{:>digits$} s ", told.at.to_string());
-        let own = paragraph(&margin, &sentence(step), voice, columns);
+        let own = paragraph(&margin, &sentence(step), purpose, columns);
         if is_chosen {
             chosen = lines.len()..lines.len() + own.len();
             below = details(told, &" ".repeat(width(&margin).into()), columns);
         }
-        lines.extend(own.into_iter().map(|line| Line {
+        lines.extend(own.into_iter().map(|line| ExplanationLine {
             step: Some(step.line),
             ..line
         }));
@@ -165,7 +170,7 @@ pub(in crate::draw) fn of_chain(
     lines.extend(verdict(explanation, "  ", columns));
 
     let below = fitting(below, rows.saturating_sub(lines.len()));
-    let is_last = scene.view.explained() == Some(explanation.last_line());
+    let is_last = input.view.explained() == Some(explanation.last_line());
     let needed = below.len() + if is_last { lines.len() } else { chosen.end + 1 };
     lines.splice(chosen.end..chosen.end, below);
 
@@ -174,47 +179,55 @@ pub(in crate::draw) fn of_chain(
 }
 
 /// Returns the lines about a single event, or about a thing in the picture.
-pub(in crate::draw) fn of_single(frame: &Frame<'_>, columns: u16) -> Vec<Line> {
-    match &frame.scene.view.overlay {
-        Some(Overlay::Why(line)) => of_event(&frame.scene, *line, columns).concat(),
+pub(in crate::draw) fn of_single(frame: &FrameInput<'_>, columns: u16) -> Vec<ExplanationLine> {
+    match &frame.pane_input.view.overlay {
+        Some(Overlay::Why(line)) => of_event(&frame.pane_input, *line, columns).concat(),
         Some(Overlay::Because(because)) => of_thing(frame, because, columns).concat(),
         Some(_) | None => Vec::new(),
     }
 }
 
-fn of_event(scene: &Scene<'_>, line: usize, columns: u16) -> Vec<Vec<Line>> {
-    let Some(told) = scene.story.get(line) else {
+fn of_event(input: &PaneInput<'_>, line: usize, columns: u16) -> Vec<Vec<ExplanationLine>> {
+    let Some(told) = input.story.get(line) else {
         return Vec::new();
     };
 
     let mut paragraphs = vec![paragraph(
         " ",
         &format!("{} s {}", told.at, told.long),
-        Voice::Main,
+        TextPurpose::Main,
         columns,
     )];
     paragraphs.extend(details(told, " ", columns));
     paragraphs
 }
 
-fn of_thing(frame: &Frame<'_>, because: &Because, columns: u16) -> Vec<Vec<Line>> {
-    let plain = |text: &str, voice| paragraph(" ", text, voice, columns);
-    let mut paragraphs = vec![plain(&because.thing, Voice::User)];
+fn of_thing(frame: &FrameInput<'_>, because: &Because, columns: u16) -> Vec<Vec<ExplanationLine>> {
+    let plain = |text: &str, purpose| paragraph(" ", text, purpose, columns);
+    let mut paragraphs = vec![plain(&because.thing, TextPurpose::User)];
 
     match &because.cause {
         // The steps of Figure 2 take the place of the values.
         Cause::Line(line) if frame.arrival.is_some() => {
-            paragraphs.extend(of_event(&frame.scene, *line, columns).into_iter().take(1));
+            paragraphs.extend(of_event(&frame.pane_input, *line, columns).into_iter().take(1));
         }
-        Cause::Line(line) => paragraphs.extend(of_event(&frame.scene, *line, columns)),
-        Cause::Untold(text) => paragraphs.extend(text.lines().map(|text| plain(text, Voice::Plain))),
+        Cause::Line(line) => paragraphs.extend(of_event(&frame.pane_input, *line, columns)),
+        Cause::Untold(text) => paragraphs.extend(text.lines().map(|text| plain(text, TextPurpose::Plain))),
     }
 
     let steps = frame
         .arrival
         .iter()
-        .flat_map(|arrival| arrival.lines(frame.scene.story.names()));
-    paragraphs
-        .extend(steps.map(|(text, decides)| plain(&text, if decides { Voice::Main } else { Voice::Plain })));
+        .flat_map(|arrival| arrival.lines(frame.pane_input.story.names()));
+    paragraphs.extend(steps.map(|(text, decides)| {
+        plain(
+            &text,
+            if decides {
+                TextPurpose::Main
+            } else {
+                TextPurpose::Plain
+            },
+        )
+    }));
     paragraphs
 }

@@ -29,19 +29,19 @@ const PASTE_WAIT: Duration = Duration::from_secs(30);
 const RETRY: Duration = Duration::from_millis(10);
 
 /// The events of standard input.
-pub(super) struct Reader {
+pub(super) struct InputEventReader {
     reads: Receiver<io::Result<Vec<u8>>>,
-    decoder: Decoder,
+    decoder: EscapeDecoder,
 }
 
-impl Reader {
+impl InputEventReader {
     /// Starts a thread that reads, because a read has no time limit.
     pub(super) fn start() -> io::Result<Self> {
         let (sender, reads) = bounded(16);
         let pass_on = move || while sender.send(read()).is_ok() {};
         thread::Builder::new().name("stdin".to_owned()).spawn(pass_on)?;
 
-        let decoder = Decoder::default();
+        let decoder = EscapeDecoder::default();
         Ok(Self { reads, decoder })
     }
 
@@ -94,7 +94,7 @@ fn after_report(bytes: &[u8]) -> Option<&[u8]> {
 }
 
 #[derive(Default)]
-struct Decoder {
+struct EscapeDecoder {
     /// The beginning of an event.
     pending: Vec<u8>,
     /// The time at which an escape byte was taken for `Esc`. The rest of a sequence can still follow it.
@@ -105,7 +105,7 @@ struct Decoder {
     cut_at: Option<Instant>,
 }
 
-impl Decoder {
+impl EscapeDecoder {
     fn feed(&mut self, bytes: &[u8], now: Instant) -> Vec<Event> {
         let mut events = Vec::new();
         if self.is_pasting() && bytes.iter().all(|byte| *byte == CTRL_C) {
@@ -257,7 +257,7 @@ mod tests {
 
     /// Returns the events of reads that are `gap` apart, and followed by silence.
     fn decoded<'a>(reads: impl IntoIterator<Item = &'a [u8]>, gap: Duration) -> Vec<Event> {
-        let (mut decoder, mut now, mut events) = (Decoder::default(), Instant::now(), Vec::new());
+        let (mut decoder, mut now, mut events) = (EscapeDecoder::default(), Instant::now(), Vec::new());
         for read in reads {
             events.extend(decoder.feed(read, now));
             if let Some(patience) = decoder.patience().filter(|patience| *patience < gap) {

@@ -11,13 +11,13 @@ use super::SIGNAL_GRACE;
 
 /// Counts the events that are sent to the loop.
 #[derive(Default)]
-pub(super) struct Stall {
+pub(super) struct StallDetector {
     sent: usize,
     /// The first Ctrl-C since the loop last took an event: its time, and the number of events taken by then.
     first_press: Option<(Instant, usize)>,
 }
 
-impl Stall {
+impl StallDetector {
     /// True for a second Ctrl-C, if the loop has taken no event for some time since the first. `waiting` is
     /// the number of earlier events that it has not taken.
     pub(super) fn is_given_up_by(&mut self, event: &Event, waiting: usize) -> bool {

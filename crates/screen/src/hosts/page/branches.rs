@@ -1,7 +1,7 @@
 //! Two branches of a run at the same time, for a page that shows them side by side.
 
 use raft_consensus::types::NodeId;
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 use serde::Serialize;
 
 use super::{Count, Millis, Server, copies, first_column};
@@ -41,7 +41,7 @@ pub struct Branch {
 }
 
 impl Branches {
-    pub(super) fn of(comparison: &Comparison, names: &Names) -> Self {
+    pub(super) fn of(comparison: &Comparison, names: &ServerNames) -> Self {
         let [one, other] = &comparison.sides;
         let events = |side| {
             let told = comparison.told(side);
@@ -63,19 +63,19 @@ impl Branches {
 }
 
 impl Branch {
-    fn of(side: &Side, names: &Names, events: Vec<(Millis, String, bool)>) -> Self {
-        let snapshot = &side.snapshot;
-        let first = first_column(snapshot);
-        let model = snapshot.reference();
+    fn of(side: &Side, names: &ServerNames, events: Vec<(Millis, String, bool)>) -> Self {
+        let cluster = &side.snapshot;
+        let first = first_column(cluster);
+        let model = cluster.reference();
         Self {
             name: side.branch.to_string(),
-            servers: snapshot
+            servers: cluster
                 .nodes
                 .iter()
-                .map(|node| Server::of(node, snapshot, names, first, true))
+                .map(|node| Server::of(node, cluster, names, first, true))
                 .collect(),
             model: model.map(|node| node.id),
-            copies: model.map_or_else(Vec::new, |model| copies(model, snapshot, first)),
+            copies: model.map_or_else(Vec::new, |model| copies(model, cluster, first)),
             first,
             events,
         }

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::Stage;
 use crate::state::course::Panel;
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// The course at one moment.
 #[derive(Clone, Debug, Serialize)]
@@ -19,23 +19,23 @@ pub struct Course {
 }
 
 /// If the course is open, adds it to the stage and removes what it has not introduced.
-pub(super) fn simplify(stage: &mut Stage, scene: &Scene<'_>) {
-    let (Some(panel), snapshot) = (scene.view.course.as_deref(), scene.snapshot) else {
+pub(super) fn simplify(stage: &mut Stage, input: &PaneInput<'_>) {
+    let (Some(panel), cluster) = (input.view.course.as_deref(), input.snapshot) else {
         return;
     };
     let knows = &panel.knows;
-    for (parcel, message) in stage.messages.iter_mut().zip(&snapshot.messages) {
-        parcel.sent = scene.departure(message).into();
+    for (parcel, message) in stage.messages.iter_mut().zip(&cluster.messages) {
+        parcel.sent = input.departure(message).into();
     }
-    let mut is_shown = snapshot
+    let mut is_shown = cluster
         .messages
         .iter()
-        .map(|message| knows.shows(message, snapshot));
+        .map(|message| knows.shows(message, cluster));
     stage.messages.retain(|_| is_shown.next() == Some(true));
     stage
         .lost
         .retain(|lost| knows.has("heartbeat") || lost.entries > 0);
-    for (server, node) in stage.servers.iter_mut().zip(&snapshot.nodes) {
+    for (server, node) in stage.servers.iter_mut().zip(&cluster.nodes) {
         server.values = knows.values(node);
         let counted = server.pending.as_mut().map(|pending| &mut pending.entry);
         for cell in server.log.iter_mut().chain(counted) {
@@ -47,9 +47,9 @@ pub(super) fn simplify(stage: &mut Stage, scene: &Scene<'_>) {
     (stage.note, stage.violation, stage.why, stage.here) = (None, None, None, None);
     stage.story.clear();
     stage.broken_rules.clear();
-    let caption = |node| (knows.role(node, snapshot), scene.activity(node, knows));
+    let caption = |node| (knows.role(node, cluster), input.activity(node, knows));
     stage.course = Some(Course {
         panel: panel.clone(),
-        captions: snapshot.nodes.iter().map(caption).collect(),
+        captions: cluster.nodes.iter().map(caption).collect(),
     });
 }

@@ -1,7 +1,7 @@
 //! Dialogs, for a web page that shows them.
 
-use raft_simulator::__private::{Names, Played};
-use raft_simulator::playground::{Settings, Snapshot};
+use raft_simulator::__private::{MachineVtable, ServerNames};
+use raft_simulator::playground::{ClusterView, Settings};
 use serde::Serialize;
 use tui_input::Input;
 
@@ -11,7 +11,7 @@ use crate::input::keymap;
 use crate::input::palette::instructions;
 use crate::state::message_list::MessageList;
 use crate::state::overlay::{ProgressRow, TaskProgress};
-use crate::state::search::{Search, SearchResult};
+use crate::state::search::{SearchResult, SearchSession};
 use crate::state::sliders::{Slider, instability};
 use crate::state::view::{OpenDialog, OpenRow, Palette, SaveDialog};
 
@@ -40,15 +40,15 @@ pub struct Dialog {
 
 /// The search in a dialog.
 #[derive(Serialize)]
-pub(super) struct Results {
+pub(super) struct PageSearch {
     input: String,
     /// `None` if the dialog's own choices are the answer.
     found: Option<Vec<SearchResult>>,
     chosen: usize,
 }
 
-impl Results {
-    pub(super) fn of(search: &Search, lists_commands: bool) -> Self {
+impl PageSearch {
+    pub(super) fn of(search: &SearchSession, lists_commands: bool) -> Self {
         Self {
             input: search.input.value().to_owned(),
             found: (!lists_commands).then(|| search.results.clone()),
@@ -77,14 +77,14 @@ impl Dialog {
         }
     }
 
-    pub(super) fn palette(palette: &Palette, played: &'static Played) -> Self {
+    pub(super) fn palette(palette: &Palette, vtable: &'static MachineVtable) -> Self {
         let choices = palette.candidates.iter();
         Self {
             choices: choices
                 .map(|row| (row.words.clone(), row.explanation.clone()))
                 .collect(),
             chosen: palette.highlighted(),
-            details: instructions(palette, played).into_iter().collect(),
+            details: instructions(palette, vtable).into_iter().collect(),
             error: palette.error.clone(),
             ..Self::asks("All commands", &palette.input)
         }
@@ -162,18 +162,18 @@ impl Dialog {
         }
     }
 
-    pub(super) fn messages(hand: &MessageList, snapshot: &Snapshot, names: &Names) -> Self {
-        let rows = hand.rows(snapshot);
+    pub(super) fn messages(hand: &MessageList, cluster: &ClusterView, names: &ServerNames) -> Self {
+        let rows = hand.rows(cluster);
         let chosen = hand.chosen(&rows);
         Self {
-            title: messages::title(snapshot, rows.len()),
+            title: messages::title(cluster, rows.len()),
             choices: rows
                 .iter()
-                .map(|choice| messages::summary(snapshot, names, *choice))
+                .map(|choice| messages::summary(cluster, names, *choice))
                 .collect(),
             chosen: chosen.map(|(place, _)| place),
             details: chosen
-                .map(|(_, choice)| messages::in_words(snapshot, names, choice))
+                .map(|(_, choice)| messages::in_words(cluster, names, choice))
                 .into_iter()
                 .collect(),
             ..Self::default()

@@ -6,8 +6,8 @@ use raft_consensus::types::{
     AppendEntriesResponse, Entries, Envelope, Gossip, InstallSnapshotResponse, LogPosition, Message, NodeId,
     RequestPreVoteResponse, RequestVoteResponse,
 };
-use raft_simulator::__private::Names;
-use raft_simulator::playground::{Loss, MessageId, MessageView, Snapshot, Whereabouts};
+use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::{ClusterView, Loss, MessageId, MessageView, Whereabouts};
 use serde::Serialize;
 
 use super::Millis;
@@ -100,7 +100,7 @@ pub struct LostParcel {
 }
 
 impl Parcel {
-    pub(super) fn of(message: &MessageView, names: &Names, runs: bool) -> Self {
+    pub(super) fn of(message: &MessageView, names: &ServerNames, runs: bool) -> Self {
         let envelope = &message.envelope;
         Self {
             id: message.id,
@@ -122,12 +122,12 @@ impl Parcel {
 }
 
 /// Returns the messages that were lost recently.
-pub(super) fn lost(lost: &[LostMessage], snapshot: &Snapshot) -> Vec<LostParcel> {
+pub(super) fn lost(lost: &[LostMessage], cluster: &ClusterView) -> Vec<LostParcel> {
     let parcel = |lost: &LostMessage| {
         let envelope = &lost.envelope;
-        let latency = snapshot.link(envelope.from, envelope.to).latency;
+        let latency = cluster.link(envelope.from, envelope.to).latency;
         let takes = (latency.min() + latency.max()) / 2;
-        let is_recent = snapshot.now.since(lost.at) <= takes + SEEN;
+        let is_recent = cluster.now.since(lost.at) <= takes + SEEN;
         is_recent.then(|| LostParcel {
             id: lost.id,
             from: envelope.from,
@@ -176,10 +176,10 @@ fn kind(message: &Message) -> Kind {
     }
 }
 
-type Field = (&'static str, String);
+type MessageField = (&'static str, String);
 
 /// Returns the fields of a message, with their names from Figures 2 and 13 of the paper.
-fn fields(envelope: &Envelope, names: &Names) -> Vec<Field> {
+fn fields(envelope: &Envelope, names: &ServerNames) -> Vec<MessageField> {
     let sender = names.of(envelope.from);
     let mut fields = vec![("term", envelope.term.to_string())];
     let last = |last: LogPosition| {
@@ -251,7 +251,7 @@ fn fields(envelope: &Envelope, names: &Names) -> Vec<Field> {
 }
 
 /// Lists up to [`LISTED`] entries: `x=7 (term 2), x=8 (term 2)`.
-fn listed(entries: &Entries, names: &Names) -> String {
+fn listed(entries: &Entries, names: &ServerNames) -> String {
     if entries.is_empty() {
         return "none: a heartbeat".to_owned();
     }

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use raft_consensus::types::{Configuration, NodeId};
-use raft_simulator::__private::{Names, configuration_with_names};
+use raft_simulator::__private::{ServerNames, configuration_with_names};
 
 /// Formats a configuration: `{1-5}+6`, or `{1-3}>{3-5}` during joint consensus.
-pub(super) fn members(configuration: &Configuration, names: &Names) -> String {
+pub(super) fn members(configuration: &Configuration, names: &ServerNames) -> String {
     // Among servers from S0 on, the numbers would point at the wrong ones.
     if !names.is_empty() {
         return configuration_with_names(configuration, names);
@@ -56,7 +56,7 @@ mod tests {
                 learners: ids(learners),
                 ..Configuration::of_voters(ids(voters))
             };
-            members(&configuration, Names::usual())
+            members(&configuration, ServerNames::usual())
         };
         assert_eq!(of(None, &[1, 2, 3, 4, 5], &[]), "{1-5}");
         assert_eq!(of(None, &[1, 2], &[6]), "{1 2}+6");

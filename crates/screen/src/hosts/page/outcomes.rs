@@ -1,18 +1,18 @@
 //! The rows of the Story with their lifelines, for a web page that draws them.
 
 use raft_consensus::types::{NodeId, Term};
-use raft_simulator::__private::explain::{Fact, Lifeline, Standing};
-use raft_simulator::__private::story::{Outcome, Sentence, of_event, plain, text_of};
+use raft_simulator::__private::explain::{LifelineRole, LifelineState, StoryEvent};
+use raft_simulator::__private::story::{RowContent, StyledSentence, of_event, plain, text_of};
 use raft_simulator::playground::{Mark, StoryLine, Weight};
 use serde::Serialize;
 
 use super::Millis;
-use crate::cluster::compare::Compared;
+use crate::cluster::compare::ComparedBranch;
 use crate::cluster::story::Story;
-use crate::describe::signs::Signs;
-use crate::describe::why::{self, Explanation};
-use crate::state::frame::Frame;
-use crate::state::view::{Overlay, Scene};
+use crate::describe::signs::RowSigns;
+use crate::describe::why::{self, RowExplanation};
+use crate::state::frame::FrameInput;
+use crate::state::view::{Overlay, PaneInput};
 
 /// Maximum number of rows that have begun, and of known later ones.
 const BEFORE: usize = 40;
@@ -24,32 +24,32 @@ const LEADERS: usize = 60;
 
 #[derive(Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Outcomes {
+pub(super) struct PageStory {
     /// Oldest first. With a filter, each row is an event that matches.
-    rows: Vec<Row>,
+    rows: Vec<PageStoryRow>,
     /// The words of the filter.
     filter: Option<String>,
     /// The time and the term of the latest elections that were won.
     wins: Vec<(Millis, Term)>,
     /// The rows of both branches, while they are compared.
-    compared: Option<[Vec<Row>; 2]>,
+    compared: Option<[Vec<PageStoryRow>; 2]>,
     /// The open explanation of a row.
-    chain: Option<Chain>,
+    chain: Option<PageChain>,
     /// True if "Why?" explains the event at which time stands, and not a row.
     is_at_event: bool,
 }
 
 /// The steps from a command to an outcome.
 #[derive(Serialize)]
-struct Chain {
+struct PageChain {
     title: String,
-    steps: Vec<ChainStep>,
+    steps: Vec<PageChainStep>,
     verdict: Option<String>,
 }
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct ChainStep {
+struct PageChainStep {
     /// The position of its event in the trace.
     id: u64,
     at: Millis,
@@ -58,9 +58,9 @@ struct ChainStep {
     is_action: bool,
 }
 
-impl Chain {
-    fn of(explanation: &Explanation, story: &Story) -> Self {
-        let step = |step: &why::ChainStep| ChainStep {
+impl PageChain {
+    fn of(explanation: &RowExplanation, story: &Story) -> Self {
+        let step = |step: &why::CauseStep| PageChainStep {
             id: story[step.line].ordinal,
             at: story[step.line].at.into(),
             text: step.text.clone(),
@@ -78,14 +78,14 @@ impl Chain {
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Row {
+struct PageStoryRow {
     /// The position of its first event in the trace.
     id: u64,
     /// The number of rows before it that the same event has begun.
     part: usize,
     /// The position of the event that explains it.
     decided_by: u64,
-    sentence: Sentence,
+    sentence: StyledSentence,
     /// Why it is stuck, or has gone wrong.
     reason: Option<String>,
     weight: &'static str,
@@ -96,33 +96,35 @@ struct Row {
     is_shared: bool,
     /// Each running server with its term, and whether it leads.
     lifelines: Vec<(NodeId, Term, bool)>,
-    signs: Signs,
+    signs: RowSigns,
 }
 
-impl Outcomes {
-    pub(super) fn of(frame: &Frame<'_>) -> Self {
-        let scene = &frame.scene;
-        let story = scene.story;
-        if let Some(panel) = &scene.view.course {
+impl PageStory {
+    pub(super) fn of(frame: &FrameInput<'_>) -> Self {
+        let input = &frame.pane_input;
+        let story = input.story;
+        if let Some(panel) = &input.view.course {
             return panel
                 .level
                 .as_ref()
-                .map_or_else(Self::default, |score| Self::of_level(scene, score.prepared));
+                .map_or_else(Self::default, |score| Self::of_level(input, score.prepared));
         }
 
-        let passed = scene.journey.passed(story.len());
+        let passed = input.journey.passed(story.len());
         let rows = if story.filter().is_some() {
             let begun = story.shown_before(passed);
             let lines = story.shown(begun.saturating_sub(BEFORE)..begun + AFTER);
-            lines.map(|line| Row::of_event(scene, line, passed)).collect()
+            lines
+                .map(|line| PageStoryRow::of_event(input, line, passed))
+                .collect()
         } else {
             let rows = shown(frame, passed).into_iter();
             let chosen = frame.explanation.map(|own| own.row).or(story.chosen_row());
             let row = |place| {
-                let row = Row::of_outcome(story, place, passed, scene.view.explained());
-                Row {
-                    reason: why::reason(story, place, passed, &scene.outlook())
-                        .filter(|_| !scene.view.notes.ask()),
+                let row = PageStoryRow::of_outcome(story, place, passed, input.view.explained());
+                PageStoryRow {
+                    reason: why::reason(story, place, passed, &input.outlook())
+                        .filter(|_| !input.view.notes.ask()),
                     is_explained: chosen.map_or(row.is_explained, |chosen| chosen == place),
                     ..row
                 }
@@ -134,29 +136,33 @@ impl Outcomes {
             rows,
             filter: story.filter().map(|filter| filter.text().to_owned()),
             wins: wins(story),
-            is_at_event: scene.subject().is_none(),
-            chain: frame.explanation.map(|explanation| Chain::of(explanation, story)),
-            compared: frame.compared.and_then(|compared| compared_rows(scene, compared)),
+            is_at_event: input.subject().is_none(),
+            chain: frame
+                .explanation
+                .map(|explanation| PageChain::of(explanation, story)),
+            compared: frame.compared.and_then(|compared| compared_rows(input, compared)),
         }
     }
 
     /// Returns the learner's moves and their outcomes, after `prepared` lines.
-    fn of_level(scene: &Scene<'_>, prepared: usize) -> Self {
-        let passed = scene.story.len();
-        let rows = scene.story.rows().all().iter().enumerate();
+    fn of_level(input: &PaneInput<'_>, prepared: usize) -> Self {
+        let passed = input.story.len();
+        let rows = input.story.rows().all().iter().enumerate();
         let shown = rows
             .filter(|(_, row)| row.first >= prepared)
             .filter_map(|(place, row)| {
-                let whole = || Row::of_outcome(scene.story, place, passed, None);
-                let is_commit = matches!(scene.story.meaning(row.first).fact, Fact::Committed(_));
+                let whole = || PageStoryRow::of_outcome(input.story, place, passed, None);
+                let is_commit = matches!(input.story.meaning(row.first).event, StoryEvent::Committed(_));
                 match row.after(passed) {
                     // In Figure 8, the entry is older than the level, so its commit has no other row.
-                    Outcome::Event(..) if is_commit && row.weight() == Weight::Turn => Some(Row {
-                        sentence: row.sentences(passed).pop()?,
-                        ..whole()
-                    }),
+                    RowContent::Event(..) if is_commit && row.weight() == Weight::Turn => {
+                        Some(PageStoryRow {
+                            sentence: row.sentences(passed).pop()?,
+                            ..whole()
+                        })
+                    }
                     // Other single events use words that the course does not explain.
-                    Outcome::Event(..) | Outcome::Violation(_) => None,
+                    RowContent::Event(..) | RowContent::Violation(_) => None,
                     _ => Some(whole()),
                 }
             });
@@ -168,15 +174,15 @@ impl Outcomes {
 }
 
 /// Returns the rows around the shown moment. At the present, the less important ones give way.
-fn shown(frame: &Frame<'_>, passed: usize) -> Vec<usize> {
-    let scene = &frame.scene;
-    let rows = scene.story.rows();
+fn shown(frame: &FrameInput<'_>, passed: usize) -> Vec<usize> {
+    let input = &frame.pane_input;
+    let rows = input.story.rows();
     let count = rows.all().len();
-    if passed < scene.story.len() || scene.view.explained().is_some() {
+    if passed < input.story.len() || input.view.explained().is_some() {
         // An open row stays, however long ago its chosen step is.
         let begun = frame
             .explanation
-            .map_or_else(|| scene.story.chronicle().begun(passed), |own| own.row + 1);
+            .map_or_else(|| input.story.history().begun(passed), |own| own.row + 1);
         return (begun.saturating_sub(BEFORE)..count.min(begun + AFTER)).collect();
     }
 
@@ -193,15 +199,15 @@ fn shown(frame: &Frame<'_>, passed: usize) -> Vec<usize> {
     .concat()
 }
 
-fn compared_rows(scene: &Scene<'_>, compared: &[Compared; 2]) -> Option<[Vec<Row>; 2]> {
-    let Some(Overlay::Compare(comparison)) = &scene.view.overlay else {
+fn compared_rows(input: &PaneInput<'_>, compared: &[ComparedBranch; 2]) -> Option<[Vec<PageStoryRow>; 2]> {
+    let Some(Overlay::Compare(comparison)) = &input.view.overlay else {
         return None;
     };
     Some([0, 1].map(|side| {
         let own = &compared[side];
-        let row = |place| Row {
+        let row = |place| PageStoryRow {
             is_shared: own.shares(place, &compared[1 - side]),
-            ..Row::of_outcome(&own.story, place, own.story.len(), None)
+            ..PageStoryRow::of_outcome(&own.story, place, own.story.len(), None)
         };
         own.shown(comparison.parted_at(), BEFORE)
             .into_iter()
@@ -210,18 +216,18 @@ fn compared_rows(scene: &Scene<'_>, compared: &[Compared; 2]) -> Option<[Vec<Row
     }))
 }
 
-impl Row {
+impl PageStoryRow {
     fn of_outcome(story: &Story, place: usize, passed: usize, explained: Option<usize>) -> Self {
-        let chronicle = story.chronicle();
+        let history = story.history();
         let row = &story.rows().all()[place];
         let is_future = row.first >= passed;
 
         let deciding = row.deciding_line(if is_future { story.len() } else { passed });
-        let is_its = |line: usize| line == deciding || chronicle.row_of_line(line) == Some(place);
-        let is_single = matches!(row.latest(), Outcome::Actions(_) | Outcome::Event(..));
+        let is_its = |line: usize| line == deciding || history.row_of_line(line) == Some(place);
+        let is_single = matches!(row.latest(), RowContent::Actions(_) | RowContent::Event(..));
         Self {
             id: row.head.ordinal,
-            part: place - chronicle.begun(row.first),
+            part: place - history.begun(row.first),
             decided_by: story[deciding].ordinal,
             sentence: choose(row.sentences(passed), is_single),
             reason: None,
@@ -229,37 +235,37 @@ impl Row {
             is_future,
             is_explained: explained.is_some_and(is_its),
             is_shared: false,
-            lifelines: running(chronicle.lifelines(place, passed)),
-            signs: Signs::of(chronicle, place, passed),
+            lifelines: running(history.lifelines(place, passed)),
+            signs: RowSigns::of(history, place, passed),
         }
     }
 
-    fn of_event(scene: &Scene<'_>, index: usize, passed: usize) -> Self {
-        let line = &scene.story[index];
-        let meaning = scene.story.meaning(index);
+    fn of_event(input: &PaneInput<'_>, index: usize, passed: usize) -> Self {
+        let line = &input.story[index];
+        let facts = input.story.meaning(index);
         Self {
             id: line.ordinal,
             decided_by: line.ordinal,
-            sentence: choose(of_event(line, meaning), true),
+            sentence: choose(of_event(line, facts), true),
             reason: None,
             weight: weight(line.weight, line),
             part: 0,
             is_shared: false,
             is_future: index >= passed,
-            is_explained: scene.view.explained() == Some(index),
-            lifelines: running(&meaning.lifelines),
-            signs: Signs::of_event(line.node),
+            is_explained: input.view.explained() == Some(index),
+            lifelines: running(&facts.lifelines),
+            signs: RowSigns::of_event(line.node),
         }
     }
 }
 
 /// Returns the longest form that needs about one line of the panel.
-fn choose(mut forms: Vec<Sentence>, is_single: bool) -> Sentence {
+fn choose(mut forms: Vec<StyledSentence>, is_single: bool) -> StyledSentence {
     const LINE: usize = 40;
 
     // The short form of a single event can be cut off, so it gets two lines.
     let letters = if is_single { 2 * LINE } else { LINE };
-    let fits = |form: &Sentence| text_of(form).chars().count() <= letters;
+    let fits = |form: &StyledSentence| text_of(form).chars().count() <= letters;
     match forms.iter().position(fits) {
         Some(place) => forms.swap_remove(place),
         None => forms.pop().unwrap_or_default(),
@@ -275,9 +281,9 @@ fn weight(weight: Weight, line: &StoryLine) -> &'static str {
     }
 }
 
-fn running(lifelines: &[Lifeline]) -> Vec<(NodeId, Term, bool)> {
-    let up = lifelines.iter().filter(|line| line.standing != Standing::Down);
-    up.map(|line| (line.id, line.term, line.standing == Standing::Leader))
+fn running(lifelines: &[LifelineState]) -> Vec<(NodeId, Term, bool)> {
+    let up = lifelines.iter().filter(|line| line.role != LifelineRole::Down);
+    up.map(|line| (line.id, line.term, line.role == LifelineRole::Leader))
         .collect()
 }
 

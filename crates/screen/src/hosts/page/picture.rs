@@ -4,36 +4,36 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use raft_consensus::types::{LogIndex, NodeId, Payload, Term};
-use raft_simulator::__private::story::{Sentence, Status, Tone, piece, plain};
+use raft_simulator::__private::story::{RequestStatus, SentenceTone, StyledSentence, piece, plain};
 use raft_simulator::playground::{BarEnd, ClientBar, MessageId, NodeView, RoleView};
 use serde::Serialize;
 
-use crate::describe::deciding::Deciding;
-use crate::describe::election::{self, Vote};
-use crate::describe::faults::Fault;
+use crate::describe::decision::DecisionDisplay;
+use crate::describe::election::{self, CandidateVote};
+use crate::describe::faults::FaultLabel;
 use crate::describe::prediction::{self, Count};
-use crate::describe::server::{self, Standing};
-use crate::describe::verdict::Verdict;
+use crate::describe::server::{self, ServerStatus};
+use crate::describe::verdict::ObserverRemark;
 use crate::describe::{content, request, situation};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 #[expect(clippy::struct_excessive_bools, reason = "independent facts for the page")]
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Picture {
-    headline: Sentence,
+pub(super) struct PagePicture {
+    headline: StyledSentence,
     /// In the order of their IDs.
-    servers: Vec<Figure>,
-    islands: Vec<Island>,
+    servers: Vec<PageServer>,
+    islands: Vec<PageGroup>,
     /// What each message of the stage carries. Empty for a heartbeat and its answer.
     labels: Vec<String>,
     /// The messages that get no label, because of an election.
     yielding: BTreeSet<MessageId>,
     /// The votes for the servers that campaign.
-    votes: Vec<Vote>,
+    votes: Vec<CandidateVote>,
     /// The requests of the stage. `None` if the picture has no client.
-    client: Option<Vec<Card>>,
-    faults: Vec<Fault>,
+    client: Option<Vec<PageRequestCard>>,
+    faults: Vec<FaultLabel>,
     has_logs: bool,
     has_commits: bool,
     /// False if a guarantee has been violated in this run.
@@ -41,7 +41,7 @@ pub(super) struct Picture {
     /// The server that the user has selected. Following the leader does not count.
     inspected: Option<NodeId>,
     /// The marks, while time stands at a decision.
-    deciding: Option<Deciding>,
+    deciding: Option<DecisionDisplay>,
     /// False while the client has nothing to show yet.
     shows_client: bool,
     /// True if an entry without a command shows only its term.
@@ -63,17 +63,17 @@ pub(super) struct Picture {
 /// A server.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Figure {
+struct PageServer {
     id: NodeId,
-    standing: Standing,
+    standing: ServerStatus,
     /// The word for it in several lengths, longest first.
     words: Vec<&'static str>,
     /// The same two as the server itself knows them. The page draws these.
-    role: Role,
+    role: PageRole,
     /// A fact about its role that the server does not know.
-    role_verdict: Option<Verdict>,
+    role_verdict: Option<ObserverRemark>,
     /// All that the server does not know.
-    verdicts: Vec<Verdict>,
+    verdicts: Vec<ObserverRemark>,
     has_term: bool,
     has_timer: bool,
     /// `None` if it has none, or if it is hidden.
@@ -81,32 +81,32 @@ struct Figure {
     is_saving: bool,
     /// What it waits for or has decided, in several lengths.
     remark: Vec<String>,
-    tally: Option<Tally>,
+    tally: Option<PageTally>,
     /// What it has applied, if that matters.
     values: String,
 }
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Role {
+struct PageRole {
     /// True if the server is not simply a voter.
     is_changing: bool,
-    standing: Standing,
+    standing: ServerStatus,
     words: Vec<&'static str>,
 }
 
 /// The votes or the copies that a server counts.
-struct Counting {
+struct ServerCount {
     /// In several lengths.
     remark: Vec<String>,
-    tally: Option<Tally>,
+    tally: Option<PageTally>,
     /// The real number, if the server knows another one.
-    verdict: Option<Verdict>,
+    verdict: Option<ObserverRemark>,
 }
 
 /// The votes or copies that a server counts.
 #[derive(Serialize)]
-struct Tally {
+struct PageTally {
     has: usize,
     of: usize,
     /// `None` if the picture must not tell.
@@ -114,7 +114,7 @@ struct Tally {
 }
 
 #[derive(Serialize)]
-struct Island {
+struct PageGroup {
     servers: Vec<NodeId>,
     /// Longest first.
     titles: Vec<String>,
@@ -123,7 +123,7 @@ struct Island {
 /// The facts about a request that the stage lacks.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Card {
+struct PageRequestCard {
     /// The term of its entry.
     term: Option<Term>,
     is_committed: bool,
@@ -133,73 +133,77 @@ struct Card {
     /// Why its answer is wrong.
     mistake: Option<String>,
     /// The fate or the mistake, as the page writes it outside the card.
-    verdict: Option<Verdict>,
+    verdict: Option<ObserverRemark>,
 }
 
-impl Picture {
+impl PagePicture {
     /// Leaves out the copies that the leaders count.
-    pub(super) fn hide_counts(&mut self, scene: &Scene<'_>) {
-        let leaders = scene.snapshot.leaders();
-        let leads = |figure: &&mut Figure| leaders.iter().any(|leader| leader.id == figure.id);
-        for figure in self.servers.iter_mut().filter(leads) {
-            figure.remark.clear();
-            figure.tally = None;
+    pub(super) fn hide_counts(&mut self, input: &PaneInput<'_>) {
+        let leaders = input.snapshot.leaders();
+        let leads = |server: &&mut PageServer| leaders.iter().any(|leader| leader.id == server.id);
+        for server in self.servers.iter_mut().filter(leads) {
+            server.remark.clear();
+            server.tally = None;
         }
     }
 
-    pub(super) fn of(scene: &Scene<'_>, faults: Vec<Fault>, first: u64) -> Self {
-        let snapshot = scene.snapshot;
-        let knows = scene.view.vocabulary();
+    pub(super) fn of(input: &PaneInput<'_>, faults: Vec<FaultLabel>, first: u64) -> Self {
+        let cluster = input.snapshot;
+        let knows = input.view.vocabulary();
         let is_quiz = knows.is_some_and(|knows| knows.has_only_terms);
 
-        let groups = scene.groups();
+        let groups = input.groups();
         let yielding = groups
             .iter()
-            .flat_map(|group| scene.yielding(&group.servers))
+            .flat_map(|group| input.yielding(&group.servers))
             .collect();
-        let islands = groups.into_iter().map(|group| Island {
+        let page_groups = groups.into_iter().map(|group| PageGroup {
             titles: group.titles(),
             servers: group.servers.into_iter().collect(),
         });
-        let messages = snapshot.messages.iter();
-        let shown = messages.filter(|message| knows.is_none_or(|knows| knows.shows(message, snapshot)));
+        let messages = cluster.messages.iter();
+        let shown = messages.filter(|message| knows.is_none_or(|knows| knows.shows(message, cluster)));
         let labels = shown.map(|message| {
-            if scene.is_dot(message) {
+            if input.is_dot(message) {
                 String::new()
             } else {
-                scene.carried(message)
+                input.carried(message)
             }
         });
-        let names = scene.story.names();
-        let cards = scene.view.shown_requests().iter().map(|bar| Card::of(bar, scene));
+        let names = input.story.names();
+        let cards = input
+            .view
+            .shown_requests()
+            .iter()
+            .map(|bar| PageRequestCard::of(bar, input));
 
         Self {
-            headline: headline(scene),
-            servers: snapshot
+            headline: headline(input),
+            servers: cluster
                 .nodes
                 .iter()
-                .map(|node| Figure::of(node, scene))
+                .map(|node| PageServer::of(node, input))
                 .collect(),
-            islands: islands.collect(),
+            islands: page_groups.collect(),
             labels: labels.collect(),
             yielding,
-            votes: election::votes(snapshot),
-            client: (scene.has_client() && !is_quiz).then(|| cards.collect()),
+            votes: election::votes(cluster),
+            client: (input.has_client() && !is_quiz).then(|| cards.collect()),
             // The course tells its faults in its own words.
             faults: if knows.is_some() { Vec::new() } else { faults },
-            has_logs: scene.has_logs(),
-            has_commits: knows.map_or(!scene.view.notes.hide_answer(), |knows| knows.has("committed")),
-            is_safe: snapshot.broken.is_empty(),
-            inspected: scene.inspected().map(|node| node.id),
-            deciding: scene.deciding(),
-            shows_client: knows.is_some() || !scene.view.requests.is_empty(),
-            is_board: scene.is_board(),
-            is_figure: scene.is_figure(),
-            entries: entries(scene, first),
-            unwritten: scene.unwritten(),
-            typed: scene.typed(),
-            is_untouched: scene.is_untouched(),
-            names: snapshot
+            has_logs: input.has_logs(),
+            has_commits: knows.map_or(!input.view.notes.hide_answer(), |knows| knows.has("committed")),
+            is_safe: cluster.broken.is_empty(),
+            inspected: input.inspected().map(|node| node.id),
+            deciding: input.decision_display(),
+            shows_client: knows.is_some() || !input.view.requests.is_empty(),
+            is_board: input.is_board(),
+            is_figure: input.is_figure(),
+            entries: entries(input, first),
+            unwritten: input.unwritten(),
+            typed: input.typed(),
+            is_untouched: input.is_untouched(),
+            names: cluster
                 .nodes
                 .iter()
                 .map(|node| (node.id.to_string(), names.of(node.id).to_string()))
@@ -211,20 +215,20 @@ impl Picture {
 }
 
 /// The stage has the released notation for these entries, except in the course.
-fn entries(scene: &Scene<'_>, first: u64) -> BTreeMap<String, String> {
+fn entries(input: &PaneInput<'_>, first: u64) -> BTreeMap<String, String> {
     let mut words = BTreeMap::new();
-    if scene.view.course.is_some() {
+    if input.view.course.is_some() {
         return words;
     }
 
-    for log in scene.snapshot.nodes.iter().map(|node| &node.log) {
+    for log in input.snapshot.nodes.iter().map(|node| &node.log) {
         for index in (first..=super::last_column(first)).map(LogIndex::new) {
             if let Some(entry) = log.entry(index)
                 && !matches!(entry.payload, Payload::Noop | Payload::Command(_))
             {
                 words.insert(
                     format!("{index}-{}", entry.term),
-                    content::in_log(log, index, entry, scene.story),
+                    content::in_log(log, index, entry, input.story),
                 );
             }
         }
@@ -232,49 +236,49 @@ fn entries(scene: &Scene<'_>, first: u64) -> BTreeMap<String, String> {
     words
 }
 
-fn headline(scene: &Scene<'_>) -> Sentence {
-    let snapshot = scene.snapshot;
-    let harm = match &scene.view.course {
+fn headline(input: &PaneInput<'_>) -> StyledSentence {
+    let cluster = input.snapshot;
+    let harm = match &input.view.course {
         Some(panel) => panel.harm().map(str::to_owned),
-        None => scene.violation().map(|banner| match scene.harm() {
+        None => input.violation().map(|banner| match input.harm() {
             Some(harm) => format!("{harm}."),
             None => format!("Violated: {}.", banner.property),
         }),
     };
     if let Some(harm) = harm {
-        return vec![piece(harm, Tone::Bad)];
+        return vec![piece(harm, SentenceTone::Bad)];
     }
 
-    let names = scene.story.names();
-    let text = match scene.view.vocabulary() {
-        Some(knows) if knows.has("leader") && snapshot.nodes.len() > 1 => {
-            situation::leadership(snapshot, names, knows.has("term"))
+    let names = input.story.names();
+    let text = match input.view.vocabulary() {
+        Some(knows) if knows.has("leader") && cluster.nodes.len() > 1 => {
+            situation::leadership(cluster, names, knows.has("term"))
         }
-        Some(_) => format!("{}.", situation::servers(snapshot.nodes.len())),
-        None if scene.view.notes.ask() => situation::leadership(snapshot, names, true),
-        None => return scene.headlines().swap_remove(0),
+        Some(_) => format!("{}.", situation::servers(cluster.nodes.len())),
+        None if input.view.notes.ask() => situation::leadership(cluster, names, true),
+        None => return input.headlines().swap_remove(0),
     };
     vec![plain(text)]
 }
 
-impl Figure {
-    fn of(node: &NodeView, scene: &Scene<'_>) -> Self {
-        let face = scene.face(node);
-        let view = scene.view;
-        let counting = count(node, scene).unwrap_or_else(|| Counting {
-            remark: remark(node, scene),
+impl PageServer {
+    fn of(node: &NodeView, input: &PaneInput<'_>) -> Self {
+        let texts = input.face(node);
+        let view = input.view;
+        let server_count = count(node, input).unwrap_or_else(|| ServerCount {
+            remark: remark(node, input),
             tally: None,
             verdict: None,
         });
-        let mut verdicts = scene.verdicts(node);
-        verdicts.extend(counting.verdict);
-        let (standing, words) = match Standing::of(node, scene.snapshot) {
-            _ if view.course.is_some() => (face.standing, face.words.clone()),
-            standing => (standing, standing.words().to_vec()),
+        let mut verdicts = input.verdicts(node);
+        verdicts.extend(server_count.verdict);
+        let (status, words) = match ServerStatus::of(node, input.snapshot) {
+            _ if view.course.is_some() => (texts.status, texts.words.clone()),
+            status => (status, status.words().to_vec()),
         };
 
         // In the playground, the logs say enough until the user reads.
-        let has_workload = scene.snapshot.settings.load.is_some();
+        let has_workload = input.snapshot.settings.load.is_some();
         let is_read = !has_workload && view.requests.iter().any(|bar| bar.way.is_some());
         let values = match view.vocabulary() {
             Some(knows) => knows.values(node),
@@ -284,29 +288,29 @@ impl Figure {
 
         Self {
             id: node.id,
-            standing,
+            standing: status,
             words,
-            role: Role {
-                is_changing: face.is_changing,
-                standing: face.standing,
-                words: face.words,
+            role: PageRole {
+                is_changing: texts.is_changing,
+                standing: texts.status,
+                words: texts.words,
             },
-            role_verdict: scene.verdict_on_role(node),
+            role_verdict: input.verdict_on_role(node),
             verdicts,
-            has_term: face.term.is_some(),
-            has_timer: face.time_left.is_some(),
-            commit: scene.commit(node),
-            is_saving: server::is_saving(node, scene.snapshot),
-            remark: counting.remark,
-            tally: counting.tally,
+            has_term: texts.term.is_some(),
+            has_timer: texts.time_left.is_some(),
+            commit: input.commit(node),
+            is_saving: server::is_saving(node, input.snapshot),
+            remark: server_count.remark,
+            tally: server_count.tally,
             values,
         }
     }
 }
 
 /// Describes the votes or the copies that a server waits for.
-fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
-    let (view, snapshot) = (scene.view, scene.snapshot);
+fn count(node: &NodeView, input: &PaneInput<'_>) -> Option<ServerCount> {
+    let (view, cluster) = (input.view, input.snapshot);
     let tells_majority = match &view.course {
         Some(panel) => panel.knows.has("majority") && panel.choices.is_empty(),
         None => !view.notes.ask(),
@@ -321,12 +325,12 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
         // A bare `1/3` tells a beginner nothing.
         texts.extend(view.course.is_none().then(|| count.brief()));
 
-        let tally = (!count.is_joint() && view.course.is_none()).then(|| Tally {
+        let tally = (!count.is_joint() && view.course.is_none()).then(|| PageTally {
             has: count.has(),
             of: count.voters(),
             needs: tells_majority.then(|| count.needs()),
         });
-        Counting {
+        ServerCount {
             remark: texts,
             tally,
             verdict: None,
@@ -337,48 +341,48 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
         _ if !node.is_up() => None,
         // Among many candidates, the ones with another server's vote must stand out.
         RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. }
-            if granted.len() <= 1 && view.course.is_none() && election::has_many_candidates(snapshot) =>
+            if granted.len() <= 1 && view.course.is_none() && election::has_many_candidates(cluster) =>
         {
-            Some(Counting {
+            Some(ServerCount {
                 remark: Vec::new(),
                 tally: None,
                 verdict: None,
             })
         }
         RoleView::Candidate { granted, .. } if view.course.is_none() && granted.is_empty() => {
-            Some(Counting {
+            Some(ServerCount {
                 remark: vec!["saves its own vote".to_owned(), "saving…".to_owned()],
                 tally: None,
                 verdict: None,
             })
         }
         RoleView::Candidate { .. } | RoleView::PreCandidate { .. } if view.course.is_none() => {
-            let tally = election::Tally::of(node, snapshot)?;
+            let tally = election::VoteTally::of(node, cluster)?;
             let votes = tally.count.with_noun("vote", "votes");
-            let subjects = match tally.names(scene.story.names()) {
+            let subjects = match tally.names(input.story.names()) {
                 Some(names) => [format!("{votes}: {names}"), format!("✓ {names}")],
                 None => [votes.clone(), votes],
             };
             Some(forms(tally.count, subjects, None))
         }
-        RoleView::Leader { .. } if !view.notes.hide_answer() && scene.deciding().is_none() => {
+        RoleView::Leader { .. } if !view.notes.hide_answer() && input.decision_display().is_none() => {
             let knows = view.vocabulary();
             let is_early = knows.is_some_and(|knows| !knows.has("majority") || knows.has_only_terms);
             // In the course, copies matter only for a write that waits.
             let waits_here =
                 |bar: &ClientBar| bar.end == BarEnd::Waiting && request::receiver(bar) == Some(node.id);
             let matters = knows.is_none() || view.requests.iter().any(waits_here);
-            let counted = prediction::counted(node, snapshot)
-                .filter(|own| matters && !is_early && own.index.number() > scene.unwritten())?;
+            let counted = prediction::counted(node, cluster)
+                .filter(|own| matters && !is_early && own.index.number() > input.unwritten())?;
             let entry = node.log.entry(counted.index)?;
             let name = knows.map_or_else(
-                || counted.name(node, entry, scene.story),
+                || counted.name(node, entry, input.story),
                 |knows| knows.entry(&entry.payload),
             );
 
             // A beginner counts the copies in the picture, not those that the leader has heard of.
             let has_copy = |other: &&NodeView| other.log.iter().any(|(_, own)| own.payload == entry.payload);
-            if knows.is_some() && snapshot.nodes.iter().filter(has_copy).count() != counted.known.has() {
+            if knows.is_some() && cluster.nodes.iter().filter(has_copy).count() != counted.known.has() {
                 return None;
             }
 
@@ -398,10 +402,10 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
             let objection = counted
                 .is_of_earlier_term
                 .then(|| format!("but of term {}", entry.term));
-            let real = prediction::copies(node, counted.index, snapshot);
-            let differs = scene.shows_verdicts() && real != counted.known;
-            Some(Counting {
-                verdict: differs.then(|| Verdict::of_copies(&name, &real.with_noun("copy", "copies"))),
+            let real = prediction::copies(node, counted.index, cluster);
+            let differs = input.shows_verdicts() && real != counted.known;
+            Some(ServerCount {
+                verdict: differs.then(|| ObserverRemark::of_copies(&name, &real.with_noun("copy", "copies"))),
                 ..forms(counted.known, [long, copies], objection)
             })
         }
@@ -410,10 +414,10 @@ fn count(node: &NodeView, scene: &Scene<'_>) -> Option<Counting> {
 }
 
 /// Describes anything else that a server does, in several lengths.
-fn remark(node: &NodeView, scene: &Scene<'_>) -> Vec<String> {
-    let snapshot = scene.snapshot;
-    if let Some(knows) = scene.view.vocabulary() {
-        let activity = scene.activity(node, knows);
+fn remark(node: &NodeView, input: &PaneInput<'_>) -> Vec<String> {
+    let cluster = input.snapshot;
+    if let Some(knows) = input.view.vocabulary() {
+        let activity = input.activity(node, knows);
         return if activity.is_empty() {
             Vec::new()
         } else {
@@ -426,16 +430,16 @@ fn remark(node: &NodeView, scene: &Scene<'_>) -> Vec<String> {
         };
     }
 
-    if let Some(forms) = scene.electors(node) {
+    if let Some(forms) = input.electors(node) {
         return forms;
     }
 
-    let is_saving = node.is_up() && server::is_saving(node, snapshot);
-    let has_lease = matches!(node.role, RoleView::Leader { lease_end: Some(end), .. } if end > snapshot.now);
-    let is_silent = Standing::of(node, snapshot) == Standing::Down && node.failure.is_none();
-    let names = scene.story.names();
-    let activity = server::activity(node, snapshot, names);
-    match server::deciding_vote(node, snapshot).map(|id| names.of(id)) {
+    let is_saving = node.is_up() && server::is_saving(node, cluster);
+    let has_lease = matches!(node.role, RoleView::Leader { lease_end: Some(end), .. } if end > cluster.now);
+    let is_silent = ServerStatus::of(node, cluster) == ServerStatus::Down && node.failure.is_none();
+    let names = input.story.names();
+    let activity = server::activity(node, cluster, names);
+    match server::deciding_vote(node, cluster).map(|id| names.of(id)) {
         Some(vote) if is_saving => vec![format!("voted for {vote}, saving…"), "saving vote…".to_owned()],
         Some(vote) => vec![format!("voted for {vote}"), format!("for {vote}")],
         None if is_silent => Vec::new(),
@@ -446,38 +450,38 @@ fn remark(node: &NodeView, scene: &Scene<'_>) -> Vec<String> {
     }
 }
 
-impl Card {
-    fn of(bar: &ClientBar, scene: &Scene<'_>) -> Self {
-        let entry = scene.write_of(bar).and_then(|write| write.entry.as_ref());
-        let status = scene.status_of(bar);
+impl PageRequestCard {
+    fn of(bar: &ClientBar, input: &PaneInput<'_>) -> Self {
+        let entry = input.write_of(bar).and_then(|write| write.entry.as_ref());
+        let status = input.status_of(bar);
         Self {
             term: entry.map(|entry| entry.position.term),
-            is_committed: status == Some(Status::Committed),
-            is_lost: matches!(status, Some(Status::Doomed | Status::Lost)),
+            is_committed: status == Some(RequestStatus::Committed),
+            is_lost: matches!(status, Some(RequestStatus::Doomed | RequestStatus::Lost)),
             fate: fate(bar, status),
-            mistake: scene.mistake(bar).map(str::to_owned),
-            verdict: scene.verdict_on_request(bar),
+            mistake: input.mistake(bar).map(str::to_owned),
+            verdict: input.verdict_on_request(bar),
         }
     }
 }
 
 /// Describes the result of a request together with its answer, in several lengths.
-fn fate(bar: &ClientBar, status: Option<Status>) -> Vec<String> {
+fn fate(bar: &ClientBar, status: Option<RequestStatus>) -> Vec<String> {
     let Some(status) = status else {
         return Vec::new();
     };
     let word = status.word().text;
     match (&bar.end, status) {
-        (BarEnd::Answered { .. }, Status::Lost) => {
+        (BarEnd::Answered { .. }, RequestStatus::Lost) => {
             vec![format!("{}, but {word}", request::outcome(bar)), word]
         }
         // Alone, this word would look like an answer.
-        (BarEnd::Waiting | BarEnd::Unknown(_), Status::Committed) => {
+        (BarEnd::Waiting | BarEnd::Unknown(_), RequestStatus::Committed) => {
             vec![format!("{word}, no answer"), "no answer".to_owned()]
         }
-        (BarEnd::Waiting | BarEnd::Unknown(_), Status::Doomed | Status::Lost)
-        | (BarEnd::Unknown(_), Status::Waits) => vec![format!("{word}, no answer"), word],
-        (BarEnd::Refused(_), Status::Doomed | Status::Lost) => vec![word],
+        (BarEnd::Waiting | BarEnd::Unknown(_), RequestStatus::Doomed | RequestStatus::Lost)
+        | (BarEnd::Unknown(_), RequestStatus::Waits) => vec![format!("{word}, no answer"), word],
+        (BarEnd::Refused(_), RequestStatus::Doomed | RequestStatus::Lost) => vec![word],
         _ => Vec::new(),
     }
 }

@@ -7,7 +7,7 @@ use super::Millis;
 use crate::cluster::story::Story;
 use crate::describe::why::without_section;
 use crate::state::explanation::Cause;
-use crate::state::view::{Overlay, Scene};
+use crate::state::view::{Overlay, PaneInput};
 
 /// Maximum length of a headline, in characters. It must be readable from the last row of a lecture
 /// hall.
@@ -97,9 +97,9 @@ fn sign(mark: Mark) -> char {
 }
 
 /// Returns the explanation that the user asked for, or else that of the current event.
-pub(super) fn why(scene: &Scene<'_>, here: Option<usize>) -> Option<Reason> {
-    let reason = |line: usize| scene.story.get(line).map(reason);
-    match &scene.view.overlay {
+pub(super) fn why(input: &PaneInput<'_>, here: Option<usize>) -> Option<Reason> {
+    let reason = |line: usize| input.story.get(line).map(reason);
+    match &input.view.overlay {
         Some(Overlay::Why(line)) => reason(*line),
         Some(Overlay::Because(because)) => {
             let cause = match because.cause {

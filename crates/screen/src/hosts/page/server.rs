@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use raft_consensus::types::{Configuration, LogIndex, NodeId, Payload};
 use raft_server::machine::{Inspect, KeyValue};
-use raft_simulator::__private::Names;
-use raft_simulator::playground::{Condition, NodeView, Place, RoleView, Snapshot};
+use raft_simulator::__private::ServerNames;
+use raft_simulator::playground::{ClusterView, Condition, NodeView, Place, RoleView};
 use serde::Serialize;
 
 use super::{Millis, last_column};
@@ -137,12 +137,12 @@ pub struct Pending {
 impl Server {
     pub(super) fn of(
         node: &NodeView,
-        snapshot: &Snapshot,
-        names: &Names,
+        cluster: &ClusterView,
+        names: &ServerNames,
         first: u64,
         shows_values: bool,
     ) -> Self {
-        let count = |granted| Count::of(granted, node, snapshot);
+        let count = |granted| Count::of(granted, node, cluster);
         let (votes, peers) = match &node.role {
             RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. } => {
                 (Some(count(granted)), None)
@@ -164,10 +164,10 @@ impl Server {
         let visible = first.max(node.log.first_index().number())..=last_column(first).min(last);
         let timer = node
             .timer
-            .filter(|_| peers.is_none() && snapshot.place_in(node.id, node) == Place::Voter);
+            .filter(|_| peers.is_none() && cluster.place_in(node.id, node) == Place::Voter);
         Self {
             id: node.id,
-            role: role(node, snapshot),
+            role: role(node, cluster),
             current_term: node.term.number(),
             voted_for: node.vote,
             votes,
@@ -185,14 +185,14 @@ impl Server {
             snapshot: node.log.base().index.number(),
             last_index: last,
             log: visible
-                .filter_map(|index| cell(node, LogIndex::new(index), snapshot, names))
+                .filter_map(|index| cell(node, LogIndex::new(index), cluster, names))
                 .collect(),
             next_index: of_peers(|peer| peer.next),
             match_index: of_peers(|peer| peer.matched),
-            pending: pending(node, snapshot, names),
+            pending: pending(node, cluster, names),
             lease_end: match node.role {
                 RoleView::Leader { lease_end, .. } => {
-                    lease_end.filter(|end| *end > snapshot.now).map(Millis::from)
+                    lease_end.filter(|end| *end > cluster.now).map(Millis::from)
                 }
                 _ => None,
             },
@@ -201,19 +201,19 @@ impl Server {
             } else {
                 String::new()
             },
-            members: snapshot.configuration_of(node).map(Members::of),
+            members: cluster.configuration_of(node).map(Members::of),
         }
     }
 }
 
-fn role(node: &NodeView, snapshot: &Snapshot) -> Role {
+fn role(node: &NodeView, cluster: &ClusterView) -> Role {
     match (node.condition, &node.role) {
         (Condition::Down, _) => Role::Crashed,
         (Condition::Frozen, _) => Role::Frozen,
         (Condition::Up, RoleView::Leader { .. }) => Role::Leader,
         (Condition::Up, RoleView::Candidate { .. }) => Role::Candidate,
         (Condition::Up, RoleView::PreCandidate { .. }) => Role::PreCandidate,
-        (Condition::Up, RoleView::Follower { .. }) => match snapshot.place_in(node.id, node) {
+        (Condition::Up, RoleView::Follower { .. }) => match cluster.place_in(node.id, node) {
             Place::Voter => Role::Follower,
             Place::Learner => Role::Learner,
             Place::Outsider => Role::Outsider,
@@ -221,18 +221,18 @@ fn role(node: &NodeView, snapshot: &Snapshot) -> Role {
     }
 }
 
-fn cell(node: &NodeView, index: LogIndex, snapshot: &Snapshot, names: &Names) -> Option<Cell> {
+fn cell(node: &NodeView, index: LogIndex, cluster: &ClusterView, names: &ServerNames) -> Option<Cell> {
     let entry = node.log.entry(index)?;
     Some(Cell {
         index: index.number(),
         term: entry.term.number(),
         value: value(&entry.payload, names),
-        is_committed: snapshot.is_committed(node, index),
+        is_committed: cluster.is_committed(node, index),
     })
 }
 
 /// Describes the content of an entry. The text is shortened.
-pub(super) fn value(payload: &Payload, names: &Names) -> String {
+pub(super) fn value(payload: &Payload, names: &ServerNames) -> String {
     let whole = match payload {
         Payload::Noop => return "no-op".to_owned(),
         Payload::Configuration(configuration) => super::notation::members(configuration, names),
@@ -244,15 +244,15 @@ pub(super) fn value(payload: &Payload, names: &Names) -> String {
     }
 }
 
-fn pending(node: &NodeView, snapshot: &Snapshot, names: &Names) -> Option<Pending> {
+fn pending(node: &NodeView, cluster: &ClusterView, names: &ServerNames) -> Option<Pending> {
     if !matches!(node.role, RoleView::Leader { .. }) || node.condition == Condition::Down {
         return None;
     }
-    let counted = prediction::counted(node, snapshot)?;
+    let counted = prediction::counted(node, cluster)?;
     Some(Pending {
-        entry: cell(node, counted.index, snapshot, names)?,
+        entry: cell(node, counted.index, cluster, names)?,
         acknowledged: counted.known,
-        on_disk: Count::of(&snapshot.holders(node, counted.index), node, snapshot),
+        on_disk: Count::of(&cluster.holders(node, counted.index), node, cluster),
         is_of_earlier_term: counted.is_of_earlier_term,
     })
 }

@@ -1,17 +1,17 @@
 //! The slide of a lecture or a lesson, as data for a page.
 
-use raft_play_files::__private::lessons::Backdrop;
+use raft_play_files::__private::slides::ClusterVisibility;
 use raft_play_files::digest::digest;
 use serde::Serialize;
 
 use crate::draw::layout::backdrop_of;
-use crate::export::html::{self, Pictures};
-use crate::state::frame::Frame;
+use crate::export::html::{self, PictureMode};
+use crate::state::frame::FrameInput;
 use crate::state::slide::ShownSlide;
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct Slide {
+pub(super) struct PageSlide {
     title: Option<String>,
     /// The title of the whole lecture.
     lecture: String,
@@ -33,23 +33,23 @@ pub(super) struct Slide {
     pub(super) hides_counts: bool,
 }
 
-impl Slide {
-    pub(super) fn of(slide: &ShownSlide, frame: &Frame<'_>) -> Self {
-        let view = frame.scene.view;
-        let backdrop = backdrop_of(slide, view);
-        let version = || format!("{:x}", digest(&html::of_slide(slide, Pictures::Counted)));
+impl PageSlide {
+    pub(super) fn of(slide: &ShownSlide, frame: &FrameInput<'_>) -> Self {
+        let view = frame.pane_input.view;
+        let visibility = backdrop_of(slide, view);
+        let version = || format!("{:x}", digest(&html::of_slide(slide, PictureMode::Counted)));
         Self {
             title: slide.title.clone(),
             lecture: slide.lecture.clone(),
             number: slide.number,
             labels: [slide.label.clone(), slide.last_label.clone()],
             version: (!slide.is_note).then(version),
-            cluster: match backdrop {
-                Backdrop::Hidden => "hidden",
-                Backdrop::IfRoom => "ifRoom",
-                Backdrop::Shown => "shown",
+            cluster: match visibility {
+                ClusterVisibility::Hidden => "hidden",
+                ClusterVisibility::IfRoom => "ifRoom",
+                ClusterVisibility::Shown => "shown",
             },
-            is_cover: slide.is_cover && backdrop == Backdrop::Hidden,
+            is_cover: slide.is_cover && visibility == ClusterVisibility::Hidden,
             is_bare: slide.is_bare(view),
             hides_counts: slide.is_bare(view) && slide.hides_counts,
             choices: slide.choices,

@@ -15,10 +15,10 @@ fn json(value: &impl Serialize) -> String {
 }
 
 /// Compares the stage with the state of the cluster.
-fn compare(stage: &Stage, snapshot: &Snapshot) {
-    assert_eq!(stage.now, snapshot.now.into());
-    assert_eq!(stage.servers.len(), snapshot.nodes.len());
-    for (server, node) in stage.servers.iter().zip(&snapshot.nodes) {
+fn compare(stage: &Stage, cluster: &ClusterView) {
+    assert_eq!(stage.now, cluster.now.into());
+    assert_eq!(stage.servers.len(), cluster.nodes.len());
+    for (server, node) in stage.servers.iter().zip(&cluster.nodes) {
         assert_eq!(server.id, node.id);
         assert_eq!(server.current_term, node.term.number());
         assert_eq!(server.voted_for, node.vote);
@@ -36,10 +36,10 @@ fn compare(stage: &Stage, snapshot: &Snapshot) {
         .messages
         .iter()
         .map(|parcel| (parcel.id, parcel.from, parcel.to));
-    let sent = snapshot.messages.iter();
+    let sent = cluster.messages.iter();
     let sent = sent.map(|message| (message.id, message.envelope.from, message.envelope.to));
     assert!(drawn.eq(sent));
-    assert_eq!(stage.partition, snapshot.partition);
+    assert_eq!(stage.partition, cluster.partition);
 }
 
 #[test]
@@ -238,23 +238,23 @@ fn exactly_the_committed_entries_are_drawn_as_committed() {
             let _ = world.command(event);
             let until = VirtualTime::from_nanos(world.now().nanos() + millis * 1_000_000);
             loop {
-                let snapshot = world.snapshot();
+                let cluster = world.snapshot();
                 let mut known = 0;
-                for node in &snapshot.nodes {
+                for node in &cluster.nodes {
                     known = known.max(node.commit.number());
                     let committed = (1..=node.commit.number()).map(LogIndex::new);
                     history.extend(committed.map(|index| (index, node.log.term_at(index).unwrap())));
                 }
                 only_known_before += usize::from(known < history.len() as u64);
-                let reference = snapshot.reference().unwrap();
+                let reference = cluster.reference().unwrap();
                 for (index, term) in &history {
                     assert_eq!(reference.log.term_at(*index), Some(*term), "seed {seed}");
                 }
-                for node in &snapshot.nodes {
+                for node in &cluster.nodes {
                     let server = Server::of(
                         node,
-                        &snapshot,
-                        raft_simulator::__private::Names::usual(),
+                        &cluster,
+                        raft_simulator::__private::ServerNames::usual(),
                         1,
                         true,
                     );

@@ -5,10 +5,10 @@ use raft_simulator::playground::{Condition, RoleView};
 use serde::Serialize;
 
 use crate::state::course::{Button, Panel, Tool};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 #[derive(Serialize)]
-pub(super) struct Verb {
+pub(super) struct PageVerb {
     #[serde(flatten)]
     button: Button,
     /// The keys that carry it out, with spaces between them.
@@ -26,12 +26,12 @@ const TOOLS: [(Tool, CommandKind); 6] = [
     (Tool::Repair, CommandKind::Heal),
 ];
 
-pub(super) fn of(scene: &Scene<'_>, may_undo: bool) -> Vec<Verb> {
-    if let Some(panel) = &scene.view.course {
-        return of_course(scene, panel);
+pub(super) fn of(input: &PaneInput<'_>, may_undo: bool) -> Vec<PageVerb> {
+    if let Some(panel) = &input.view.course {
+        return of_course(input, panel);
     }
 
-    let verb = |(tool, kind): (Tool, CommandKind)| Verb {
+    let verb = |(tool, kind): (Tool, CommandKind)| PageVerb {
         button: tool.button(),
         // The key only proposes a partition, which the user of a terminal can still change.
         presses: if tool == Tool::CutOff {
@@ -39,9 +39,9 @@ pub(super) fn of(scene: &Scene<'_>, may_undo: bool) -> Vec<Verb> {
         } else {
             tool.button().key
         },
-        refusal: refusal(tool, kind, scene),
+        refusal: refusal(tool, kind, input),
     };
-    let undo = Verb {
+    let undo = PageVerb {
         button: Button::new("u", "Undo"),
         presses: "u",
         refusal: (!may_undo).then(|| "There is nothing to undo.".to_owned()),
@@ -49,8 +49,8 @@ pub(super) fn of(scene: &Scene<'_>, may_undo: bool) -> Vec<Verb> {
     TOOLS.into_iter().map(verb).chain([undo]).collect()
 }
 
-fn of_course(scene: &Scene<'_>, panel: &Panel) -> Vec<Verb> {
-    let snapshot = scene.snapshot;
+fn of_course(input: &PaneInput<'_>, panel: &Panel) -> Vec<PageVerb> {
+    let cluster = input.snapshot;
     let refusal = |button: &Button| {
         let Some(tool) = button.key.chars().next().and_then(Tool::of_key) else {
             return (panel.level.as_ref()?.moves == 0).then(|| "There is nothing to undo.".to_owned());
@@ -61,11 +61,11 @@ fn of_course(scene: &Scene<'_>, panel: &Panel) -> Vec<Verb> {
         if !panel.choices.is_empty() {
             return Some("Choose an answer first.".to_owned());
         }
-        tool.refusal(scene.view.selected(snapshot)?, snapshot)
+        tool.refusal(input.view.selected(cluster)?, cluster)
     };
 
     let undo = panel.buttons.iter().filter(|button| button.key == "u");
-    let verb = |button: &Button| Verb {
+    let verb = |button: &Button| PageVerb {
         button: button.clone(),
         presses: button.key,
         refusal: refusal(button),
@@ -73,18 +73,18 @@ fn of_course(scene: &Scene<'_>, panel: &Panel) -> Vec<Verb> {
     panel.tools.iter().chain(undo).map(verb).collect()
 }
 
-fn refusal(tool: Tool, kind: CommandKind, scene: &Scene<'_>) -> Option<String> {
-    let (view, snapshot) = (scene.view, scene.snapshot);
-    let Some(node) = view.selected(snapshot).and_then(|id| snapshot.node(id)) else {
+fn refusal(tool: Tool, kind: CommandKind, input: &PaneInput<'_>) -> Option<String> {
+    let (view, cluster) = (input.view, input.snapshot);
+    let Some(node) = view.selected(cluster).and_then(|id| cluster.node(id)) else {
         return Some("There is no server.".to_owned());
     };
     let may_thaw = tool == Tool::Restart && view.permits(CommandKind::Thaw);
     let is_stopped = node.condition == Condition::Down;
-    let name = scene.story.names().of(node.id);
+    let name = input.story.names().of(node.id);
 
     Some(match tool {
         _ if !view.permits(kind) && !may_thaw => "This task does not permit that.".to_owned(),
-        Tool::Write if snapshot.leaders().is_empty() && scene.receiver_without_leader().is_none() => {
+        Tool::Write if cluster.leaders().is_empty() && input.receiver_without_leader().is_none() => {
             "Only a leader accepts writes, and there is no leader now.".to_owned()
         }
         Tool::Crash | Tool::Timer if is_stopped => format!("{name} is down. Click another server."),
@@ -92,8 +92,8 @@ fn refusal(tool: Tool, kind: CommandKind, scene: &Scene<'_>) -> Option<String> {
         Tool::Timer if matches!(node.role, RoleView::Leader { .. }) => {
             format!("{name} leads, so it has no election timer. Click another server.")
         }
-        Tool::CutOff if snapshot.nodes.len() < 2 => "There is no other server.".to_owned(),
-        Tool::Repair if snapshot.cut.is_empty() => "No link is cut.".to_owned(),
+        Tool::CutOff if cluster.nodes.len() < 2 => "There is no other server.".to_owned(),
+        Tool::Repair if cluster.cut.is_empty() => "No link is cut.".to_owned(),
         _ => return None,
     })
 }

@@ -16,9 +16,9 @@ pub(super) const PROMPT: &str = "raft> ";
 const HISTORY_LINES: usize = 1000;
 
 /// A message from the reader.
-pub(super) enum Input {
+pub(super) enum PromptInput {
     Line(String),
-    Unreadable(Unreadable),
+    Unreadable(UnreadableLine),
     /// The user has pressed Tab after this text. The reader waits for the lines that begin with it.
     Tab(String, Sender<Vec<String>>),
     /// The end of a pipe, or `Ctrl-D`.
@@ -27,7 +27,7 @@ pub(super) enum Input {
 }
 
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Unreadable {
+pub(super) enum UnreadableLine {
     #[error("A line can have up to {PASTE_LIMIT} bytes")]
     TooLong,
     #[error("This line is not UTF-8. Convert the input to that encoding")]
@@ -35,12 +35,12 @@ pub(super) enum Unreadable {
 }
 
 /// A thread that reads one line for each request. So its prompt always follows the last answer.
-pub(super) struct Reader {
+pub(super) struct LineReaderThread {
     requests: Sender<()>,
-    pub(super) inputs: Receiver<Input>,
+    pub(super) inputs: Receiver<PromptInput>,
 }
 
-impl Reader {
+impl LineReaderThread {
     /// Starts the thread. It shows a prompt only if the lines are typed.
     pub(super) fn start(is_typed: bool) -> io::Result<Self> {
         let (requests, requested) = bounded(1);
@@ -71,21 +71,21 @@ impl Reader {
     }
 }
 
-fn plain_line() -> Input {
+fn plain_line() -> PromptInput {
     let mut bytes = Vec::new();
     let mut limited = io::stdin().lock().take(PASTE_LIMIT as u64 + 1);
     match limited.read_until(b'\n', &mut bytes) {
-        Ok(0) => Input::End,
-        Ok(length) if length > PASTE_LIMIT => Input::Unreadable(Unreadable::TooLong),
+        Ok(0) => PromptInput::End,
+        Ok(length) if length > PASTE_LIMIT => PromptInput::Unreadable(UnreadableLine::TooLong),
         Ok(_) => match String::from_utf8(bytes) {
-            Ok(line) => Input::Line(line.trim_start_matches('\u{feff}').to_owned()),
-            Err(_) => Input::Unreadable(Unreadable::Encoding),
+            Ok(line) => PromptInput::Line(line.trim_start_matches('\u{feff}').to_owned()),
+            Err(_) => PromptInput::Unreadable(UnreadableLine::Encoding),
         },
-        Err(error) => Input::Failed(error),
+        Err(error) => PromptInput::Failed(error),
     }
 }
 
-fn editor(inputs: Sender<Input>) -> rustyline::Result<Editor<Completion, MemHistory>> {
+fn editor(inputs: Sender<PromptInput>) -> rustyline::Result<Editor<TabCompleter, MemHistory>> {
     // Without bracketed paste, each pasted line gets its own prompt and its own answer.
     let config = Config::builder()
         .auto_add_history(true)
@@ -95,32 +95,32 @@ fn editor(inputs: Sender<Input>) -> rustyline::Result<Editor<Completion, MemHist
         .build();
 
     let mut editor = Editor::with_config(config)?;
-    editor.set_helper(Some(Completion { inputs }));
+    editor.set_helper(Some(TabCompleter { inputs }));
     Ok(editor)
 }
 
-fn edited_line(editor: &mut Editor<Completion, MemHistory>) -> Input {
+fn edited_line(editor: &mut Editor<TabCompleter, MemHistory>) -> PromptInput {
     match editor.readline(PROMPT) {
-        Ok(line) if line.len() > PASTE_LIMIT => Input::Unreadable(Unreadable::TooLong),
-        Ok(line) => Input::Line(line),
-        Err(ReadlineError::Interrupted | ReadlineError::Signal(_)) => Input::Line(String::new()),
-        Err(ReadlineError::Eof) => Input::End,
+        Ok(line) if line.len() > PASTE_LIMIT => PromptInput::Unreadable(UnreadableLine::TooLong),
+        Ok(line) => PromptInput::Line(line),
+        Err(ReadlineError::Interrupted | ReadlineError::Signal(_)) => PromptInput::Line(String::new()),
+        Err(ReadlineError::Eof) => PromptInput::End,
         Err(ReadlineError::Io(error)) if error.kind() == io::ErrorKind::InvalidData => {
-            Input::Unreadable(Unreadable::Encoding)
+            PromptInput::Unreadable(UnreadableLine::Encoding)
         }
-        Err(ReadlineError::Io(error)) => Input::Failed(error),
+        Err(ReadlineError::Io(error)) => PromptInput::Failed(error),
         #[cfg(unix)]
-        Err(ReadlineError::Errno(number)) => Input::Failed(number.into()),
-        Err(error) => Input::Failed(io::Error::other(error)),
+        Err(ReadlineError::Errno(number)) => PromptInput::Failed(number.into()),
+        Err(error) => PromptInput::Failed(io::Error::other(error)),
     }
 }
 
 /// Asks the application for completions, because they depend on the cluster.
-struct Completion {
-    inputs: Sender<Input>,
+struct TabCompleter {
+    inputs: Sender<PromptInput>,
 }
 
-impl Completer for Completion {
+impl Completer for TabCompleter {
     type Candidate = String;
 
     fn complete(
@@ -133,14 +133,14 @@ impl Completer for Completion {
         let (answer, lines) = bounded(1);
 
         // If the application has ended, there are no completions.
-        let _ = self.inputs.send(Input::Tab(typed.to_owned(), answer));
+        let _ = self.inputs.send(PromptInput::Tab(typed.to_owned(), answer));
         Ok((cursor - typed.len(), lines.recv().unwrap_or_default()))
     }
 }
 
-impl Helper for Completion {}
-impl highlight::Highlighter for Completion {}
-impl validate::Validator for Completion {}
-impl hint::Hinter for Completion {
+impl Helper for TabCompleter {}
+impl highlight::Highlighter for TabCompleter {}
+impl validate::Validator for TabCompleter {}
+impl hint::Hinter for TabCompleter {
     type Hint = String;
 }

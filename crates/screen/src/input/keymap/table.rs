@@ -18,7 +18,7 @@ use crate::input::key::KeyCode;
 use crate::input::keymap::KeyGroup;
 use crate::state::action::{Action, Exit, Question, Verb};
 use crate::state::course::Learn;
-use crate::state::view::{Pace, Scene};
+use crate::state::view::{Pace, PaneInput};
 
 const ENTER: Key = Key::Named(KeyCode::Enter);
 const ESC: Key = Key::Named(KeyCode::Esc);
@@ -563,7 +563,7 @@ impl Row {
         rank: u8,
         keys: &'static str,
         what: &'static str,
-        applies: fn(&Scene<'_>) -> bool,
+        applies: fn(&PaneInput<'_>) -> bool,
     ) -> Self {
         self.bars.push(Bar {
             keys,
@@ -575,87 +575,87 @@ impl Row {
     }
 }
 
-fn is_filtered(scene: &Scene<'_>) -> bool {
-    scene.story.filter().is_some()
+fn is_filtered(input: &PaneInput<'_>) -> bool {
+    input.story.filter().is_some()
 }
 
-fn steps_by_events(scene: &Scene<'_>) -> bool {
-    !scene.steps_by_rows()
+fn steps_by_events(input: &PaneInput<'_>) -> bool {
+    !input.steps_by_rows()
 }
 
-fn steps_by_rows(scene: &Scene<'_>) -> bool {
-    scene.steps_by_rows()
+fn steps_by_rows(input: &PaneInput<'_>) -> bool {
+    input.steps_by_rows()
 }
 
-fn is_zoomed(scene: &Scene<'_>) -> bool {
-    scene.view.zoom.is_some() && !is_filtered(scene)
+fn is_zoomed(input: &PaneInput<'_>) -> bool {
+    input.view.zoom.is_some() && !is_filtered(input)
 }
 
-fn presents_notes(scene: &Scene<'_>) -> bool {
-    scene.view.presents && !scene.view.notes.steps.is_empty()
+fn presents_notes(input: &PaneInput<'_>) -> bool {
+    input.view.presents && !input.view.notes.steps.is_empty()
 }
 
-fn presents(scene: &Scene<'_>) -> bool {
-    scene.view.presents
+fn presents(input: &PaneInput<'_>) -> bool {
+    input.view.presents
 }
 
-fn shows_fields(scene: &Scene<'_>) -> bool {
-    scene.view.shows_fields
+fn shows_fields(input: &PaneInput<'_>) -> bool {
+    input.view.shows_fields
 }
 
-fn is_manual(scene: &Scene<'_>) -> bool {
-    scene.snapshot.settings.manual
+fn is_manual(input: &PaneInput<'_>) -> bool {
+    input.snapshot.settings.manual
 }
 
-fn always(_: &Scene<'_>) -> bool {
+fn always(_: &PaneInput<'_>) -> bool {
     true
 }
 
-fn stands(scene: &Scene<'_>) -> bool {
-    !runs(scene) && !is_manual(scene)
+fn stands(input: &PaneInput<'_>) -> bool {
+    !runs(input) && !is_manual(input)
 }
 
-fn runs(scene: &Scene<'_>) -> bool {
-    scene.view.pace == Pace::Running
+fn runs(input: &PaneInput<'_>) -> bool {
+    input.view.pace == Pace::Running
 }
 
-fn selected_is(scene: &Scene<'_>, condition: Condition) -> bool {
-    let selected = scene.view.selected(scene.snapshot);
+fn selected_is(input: &PaneInput<'_>, condition: Condition) -> bool {
+    let selected = input.view.selected(input.snapshot);
     selected
-        .and_then(|id| scene.snapshot.node(id))
+        .and_then(|id| input.snapshot.node(id))
         .is_some_and(|node| node.condition == condition)
 }
 
-fn may_crash(scene: &Scene<'_>) -> bool {
-    selected_is(scene, Condition::Up) && scene.view.permits(CommandKind::Crash)
+fn may_crash(input: &PaneInput<'_>) -> bool {
+    selected_is(input, Condition::Up) && input.view.permits(CommandKind::Crash)
 }
 
-fn may_time_out(scene: &Scene<'_>) -> bool {
-    selected_is(scene, Condition::Up) && scene.view.permits(CommandKind::Time)
+fn may_time_out(input: &PaneInput<'_>) -> bool {
+    selected_is(input, Condition::Up) && input.view.permits(CommandKind::Time)
 }
 
-fn may_restart(scene: &Scene<'_>) -> bool {
-    continues(scene, Condition::Down) && scene.view.permits(CommandKind::Restart)
+fn may_restart(input: &PaneInput<'_>) -> bool {
+    continues(input, Condition::Down) && input.view.permits(CommandKind::Restart)
 }
 
-fn may_thaw(scene: &Scene<'_>) -> bool {
-    continues(scene, Condition::Frozen) && scene.view.permits(CommandKind::Thaw)
+fn may_thaw(input: &PaneInput<'_>) -> bool {
+    continues(input, Condition::Frozen) && input.view.permits(CommandKind::Thaw)
 }
 
 /// Returns true if `r` lets a server in this condition continue.
-fn continues(scene: &Scene<'_>, condition: Condition) -> bool {
-    let stopped = scene.view.stopped_last.and_then(|id| scene.snapshot.node(id));
+fn continues(input: &PaneInput<'_>, condition: Condition) -> bool {
+    let stopped = input.view.stopped_last.and_then(|id| input.snapshot.node(id));
     stopped.is_some_and(|node| node.condition == condition)
 }
 
-fn may_propose(scene: &Scene<'_>) -> bool {
-    !scene.snapshot.leaders().is_empty() && scene.view.permits(CommandKind::Propose)
+fn may_propose(input: &PaneInput<'_>) -> bool {
+    !input.snapshot.leaders().is_empty() && input.view.permits(CommandKind::Propose)
 }
 
-fn may_part(scene: &Scene<'_>) -> bool {
-    scene.view.permits(CommandKind::Partition)
+fn may_part(input: &PaneInput<'_>) -> bool {
+    input.view.permits(CommandKind::Partition)
 }
 
-fn may_heal(scene: &Scene<'_>) -> bool {
-    !scene.snapshot.cut.is_empty() && scene.view.permits(CommandKind::Heal)
+fn may_heal(input: &PaneInput<'_>) -> bool {
+    !input.snapshot.cut.is_empty() && input.view.permits(CommandKind::Heal)
 }

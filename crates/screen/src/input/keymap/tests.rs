@@ -144,9 +144,9 @@ fn the_bar_keeps_its_keys_and_dims_those_that_can_do_nothing() {
         ("p Enter", ""),
         ("r h", "r h"),
     ] {
-        let scene = keyboard.press(keys).app.scene();
-        assert_eq!(idle_keys(&scene).join(" "), idle, "{keys}");
-        assert_eq!(words(&bar(&scene, 120)), first, "{keys}");
+        let input = keyboard.press(keys).app.scene();
+        assert_eq!(idle_keys(&input).join(" "), idle, "{keys}");
+        assert_eq!(words(&bar(&input, 120)), first, "{keys}");
     }
 }
 
@@ -176,10 +176,10 @@ fn commands_of_the_table_are_what_scripts_write() {
 #[test]
 fn the_bar_dims_what_a_task_does_not_permit() {
     let keyboard = Keyboard::with_leader(3, 1);
-    let scene = keyboard.app.scene();
+    let input = keyboard.app.scene();
     let view = &crate::state::view::View {
         permitted: Some(vec![raft_play_files::lesson::CommandKind::Crash]),
-        ..scene.view.clone()
+        ..input.view.clone()
     };
-    assert_eq!(idle_keys(&Scene { view, ..scene }), ["n", "r", "g", "p", "h"]);
+    assert_eq!(idle_keys(&PaneInput { view, ..input }), ["n", "r", "g", "p", "h"]);
 }

@@ -1,31 +1,32 @@
 //! Answers a typed line with our own words for it, or with the command that a newcomer may have meant.
 
-use raft_play_files::__private::language::{Line, command_in};
+use raft_play_files::__private::language::{CanonicalLine, command_in};
 use raft_play_syntax::__private::plain;
 use raft_server::machine::KeyValueCommand;
 use raft_simulator::playground::NodeView;
 
 use super::lookup::understand;
-use super::{Scope, Typed, resolve};
+use super::{CommandScope, LineValidity, resolve};
 
 /// The sentences for both outcomes of a line.
 #[derive(Debug, Default)]
-pub(crate) struct Answer {
+pub(crate) struct LineFeedback {
     pub(crate) done: Option<String>,
     pub(crate) refused: Option<String>,
 }
 
 /// Returns the answer to a line that is about to run.
-pub(crate) fn answer_to(typed: &str, scope: &Scope<'_>) -> Answer {
-    let (Ok((word, line)), Typed::Runs(row, _)) = (understand(typed, scope), resolve(typed, scope)) else {
-        return Answer::default();
+pub(crate) fn answer_to(typed: &str, scope: &CommandScope<'_>) -> LineFeedback {
+    let (Ok((command, line)), LineValidity::Runs(row, _)) = (understand(typed, scope), resolve(typed, scope))
+    else {
+        return LineFeedback::default();
     };
 
-    let is_foreign = line.is_translated || word.reworded(&line.arguments, scope).is_some();
+    let is_foreign = line.is_translated || command.reworded(&line.arguments, scope).is_some();
     let done = if is_foreign {
         // Without arguments, the row can be a usage text.
-        let ours = if row.words == word.usage {
-            word.name
+        let ours = if row.words == command.usage {
+            command.name
         } else {
             &row.words
         };
@@ -36,17 +37,17 @@ pub(crate) fn answer_to(typed: &str, scope: &Scope<'_>) -> Answer {
 
     // Elsewhere, a restart first stops a running server.
     let running = scope.node(&line.arguments).ok();
-    let running = running.filter(|id| scope.snapshot.node(*id).is_some_and(NodeView::is_up));
+    let running = running.filter(|id| scope.cluster.node(*id).is_some_and(NodeView::is_up));
     let refused = running
         .filter(|_| line.name == "restart")
         .map(|id| format!(":crash {} stops it first", scope.argument(id)));
-    Answer { done, refused }
+    LineFeedback { done, refused }
 }
 
 /// Says what a line has done, if it means something else in other programs. `first` is its first word.
-fn surprise(first: &str, line: &Line, scope: &Scope<'_>) -> Option<String> {
+fn surprise(first: &str, line: &CanonicalLine, scope: &CommandScope<'_>) -> Option<String> {
     let text = line.arguments.as_str();
-    let server = scope.cluster().node(text).ok();
+    let server = scope.context().node(text).ok();
     let server = server.map(|id| (scope.names.of(id).to_string(), scope.argument(id)));
 
     Some(match (line.name, server) {
@@ -71,19 +72,19 @@ fn surprise(first: &str, line: &Line, scope: &Scope<'_>) -> Option<String> {
         ("loss", _) if text.starts_with("0.") && !text.ends_with('%') => {
             format!("That set the loss to {text}%. For a tenth of all messages, type :loss 10%")
         }
-        ("propose", _) if !scope.played.is_own() => return not_an_assignment(text, scope),
+        ("propose", _) if !scope.machine_vtable.is_own() => return not_an_assignment(text, scope),
         _ => return None,
     })
 }
 
 /// The log takes any text, but `x 5` sets no key.
-fn not_an_assignment(text: &str, scope: &Scope<'_>) -> Option<String> {
+fn not_an_assignment(text: &str, scope: &CommandScope<'_>) -> Option<String> {
     let words: Vec<&str> = text.split([' ', '=']).filter(|word| !word.is_empty()).collect();
     let [key, value] = words[..] else {
         return None;
     };
 
-    let is_understood = KeyValueCommand::parse(text.as_bytes()).is_ok() || scope.cluster().node(key).is_ok();
+    let is_understood = KeyValueCommand::parse(text.as_bytes()).is_ok() || scope.context().node(key).is_ok();
     (!is_understood).then(|| {
         format!("That wrote the text `{text}`, which sets no key. To set {key}, type :{key}={value}")
     })

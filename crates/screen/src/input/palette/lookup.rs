@@ -1,20 +1,22 @@
 //! The vocabulary of the screen: its commands, and the synonyms that only it has.
 
-use raft_play_files::__private::language::{Line, LookupError, Synonym, Vocabulary, means, unclear};
+use raft_play_files::__private::language::{
+    CanonicalLine, CommandLookupError, CommandSynonym, CommandVocabulary, means, unclear,
+};
 use raft_play_files::save::scalar::brief;
 use raft_play_files::save::shipped_names;
 use raft_play_syntax::__private::plain;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::NodeView;
 
-use super::scope::{Scope, words_for};
-use super::words::Word;
+use super::commands::PaletteCommand;
+use super::scope::{CommandScope, words_for};
 
 /// The end of the error for an unknown command.
 const ADVICE: &str = "↓ selects one from the list.";
 
 /// The synonyms of commands for the screen. Those for the cluster are in the language.
-static SYNONYMS: &[Synonym] = &[
+static SYNONYMS: &[CommandSynonym] = &[
     means("play|resume|continue|unpause|start-time|start-simulation", "run"),
     means("run|play|resume|continue [the] time|simulation", "run"),
     means("pause|stop|freeze [the] time|simulation", "pause"),
@@ -80,47 +82,52 @@ static SYNONYMS: &[Synonym] = &[
     ),
 ];
 
-pub(super) fn vocabulary(played: &'static Played) -> Vocabulary {
-    Vocabulary {
-        headwords: words_for(played).map(Word::headword).collect(),
+pub(super) fn vocabulary(vtable: &'static MachineVtable) -> CommandVocabulary {
+    CommandVocabulary {
+        command_names: words_for(vtable).map(PaletteCommand::command_name).collect(),
         synonyms: SYNONYMS,
         reserved: &[],
-        played,
+        machine_vtable: vtable,
     }
 }
 
 /// Returns the command with this name or alias. Scripts write `CutPower` for `cut-power`, which is
 /// accepted too.
-pub(super) fn word(name: &str, played: &'static Played) -> Option<&'static Word> {
-    let name = vocabulary(played).called(name)?.name;
-    words_for(played).find(|word| word.name == name)
+pub(super) fn word(name: &str, vtable: &'static MachineVtable) -> Option<&'static PaletteCommand> {
+    let name = vocabulary(vtable).called(name)?.name;
+    words_for(vtable).find(|command| command.name == name)
 }
 
 /// Returns the command with this name, alias or unique prefix.
-pub(super) fn find(name: &str, played: &'static Played) -> Result<&'static Word, String> {
-    let found = vocabulary(played).find(name).map(|headword| headword.name);
+pub(super) fn find(name: &str, vtable: &'static MachineVtable) -> Result<&'static PaletteCommand, String> {
+    let found = vocabulary(vtable)
+        .find(name)
+        .map(|command_name| command_name.name);
     let name = found.map_err(|error| sentence(error, ADVICE))?;
-    Ok(word(name, played).expect("the vocabulary consists of these words"))
+    Ok(word(name, vtable).expect("the vocabulary consists of these words"))
 }
 
 /// Returns the command of a line, and the line in our own words.
-pub(super) fn understand(typed: &str, scope: &Scope<'_>) -> Result<(&'static Word, Line), String> {
+pub(super) fn understand(
+    typed: &str,
+    scope: &CommandScope<'_>,
+) -> Result<(&'static PaletteCommand, CanonicalLine), String> {
     let line = our_line(typed, scope, ADVICE)?;
-    let word = word(line.name, scope.played).expect("the vocabulary consists of these words");
-    Ok((word, line))
+    let command = word(line.name, scope.machine_vtable).expect("the vocabulary consists of these words");
+    Ok((command, line))
 }
 
 /// Returns a typed line in our own words. `advice` ends the error for an unknown command.
-pub(crate) fn our_line(typed: &str, scope: &Scope<'_>, advice: &str) -> Result<Line, String> {
-    let ours = |name, arguments: &str| Line {
+pub(crate) fn our_line(typed: &str, scope: &CommandScope<'_>, advice: &str) -> Result<CanonicalLine, String> {
+    let ours = |name, arguments: &str| CanonicalLine {
         name,
         arguments: arguments.to_owned(),
         is_translated: true,
     };
 
-    let line = match vocabulary(scope.played).read(typed) {
+    let line = match vocabulary(scope.machine_vtable).read(typed) {
         // There is no server to start, so only time can be meant.
-        Ok(_) if plain(typed.trim()) == "start" && scope.snapshot.nodes.iter().all(NodeView::is_up) => {
+        Ok(_) if plain(typed.trim()) == "start" && scope.cluster.nodes.iter().all(NodeView::is_up) => {
             ours("run", "")
         }
         Ok(line) => line,
@@ -131,25 +138,27 @@ pub(crate) fn our_line(typed: &str, scope: &Scope<'_>, advice: &str) -> Result<L
 }
 
 /// Returns a line of a lesson in our own words. `advice` ends the error.
-pub(crate) fn line_in(typed: &str, advice: &str) -> Result<Line, String> {
-    let line = vocabulary(Played::key_value()).read(typed);
+pub(crate) fn line_in(typed: &str, advice: &str) -> Result<CanonicalLine, String> {
+    let line = vocabulary(MachineVtable::key_value()).read(typed);
     line.map_err(|error| sentence(error, advice))
 }
 
-fn sentence(error: LookupError, advice: &str) -> String {
+fn sentence(error: CommandLookupError, advice: &str) -> String {
     match error {
-        LookupError::Unknown { word, .. } if word.is_empty() => {
+        CommandLookupError::Unknown { word, .. } if word.is_empty() => {
             "Type a command, or select one with ↓.".to_owned()
         }
-        LookupError::Unknown { word, near: None } => format!("Unknown command `{}`. {advice}", brief(&word)),
-        LookupError::Unknown {
+        CommandLookupError::Unknown { word, near: None } => {
+            format!("Unknown command `{}`. {advice}", brief(&word))
+        }
+        CommandLookupError::Unknown {
             word,
             near: Some(near),
         } => {
             format!("Unknown command `{}`. Did you mean `{near}`?", brief(&word))
         }
-        LookupError::Ambiguous { .. } | LookupError::Unclear(_) | LookupError::OtherMachine(_) => {
-            error.to_string()
-        }
+        CommandLookupError::Ambiguous { .. }
+        | CommandLookupError::Unclear(_)
+        | CommandLookupError::OtherMachine(_) => error.to_string(),
     }
 }

@@ -2,15 +2,15 @@
 
 use std::sync::LazyLock;
 
-use raft_play_files::__private::search::{Answer, Article, Place, best, material};
-use raft_simulator::__private::Played;
+use raft_play_files::__private::search::{SearchArticle, SearchHit, SearchTarget, best, material};
+use raft_simulator::__private::MachineVtable;
 
+use super::commands::{PaletteCommand, TOPICS};
 use super::lookup::vocabulary;
-use super::scope::Scope;
-use super::words::{TOPICS, Word};
+use super::scope::CommandScope;
 use super::{everything, fixed_part, split, usage};
 use crate::input::keymap::{self, KeyGroup, KeyHint};
-use crate::state::search::{Link, SearchResult};
+use crate::state::search::{ResultLink, SearchResult};
 use crate::state::servers::Servers;
 
 /// The search that lists all commands.
@@ -18,12 +18,12 @@ pub(super) const ALL_COMMANDS: &str = "commands";
 /// The number of results that are worth reading.
 const RESULTS: usize = 12;
 
-static COMMANDS: LazyLock<Vec<(&Word, Article)>> = LazyLock::new(|| {
-    let vocabulary = vocabulary(Played::key_value());
+static COMMANDS: LazyLock<Vec<(&PaletteCommand, SearchArticle)>> = LazyLock::new(|| {
+    let vocabulary = vocabulary(MachineVtable::key_value());
     let mut commands = Vec::new();
     for (topic, words) in TOPICS.iter() {
         for word in words {
-            let mut article = Article::control(word.name, word.what);
+            let mut article = SearchArticle::control(word.name, word.what);
             article.mention(&format!("{topic}, {}", word.syntax));
             for name in word
                 .aliases
@@ -40,7 +40,7 @@ static COMMANDS: LazyLock<Vec<(&Word, Article)>> = LazyLock::new(|| {
 });
 
 /// Returns the results for a question, the best first. `keys` are the keys of the host.
-pub(crate) fn found(question: &str, keys: &[KeyHint], scope: &Scope<'_>) -> Vec<SearchResult> {
+pub(crate) fn found(question: &str, keys: &[KeyHint], scope: &CommandScope<'_>) -> Vec<SearchResult> {
     let question = question.trim();
     let is_its_key = |hint: &&KeyHint| {
         let mut names = hint.keys.split(' ');
@@ -50,8 +50,8 @@ pub(crate) fn found(question: &str, keys: &[KeyHint], scope: &Scope<'_>) -> Vec<
 
     let offered = offered(scope);
     let command_called = |name: &str| {
-        let (_, word) = offered.iter().find(|(_, word)| word.name == name)?;
-        Some(of_command(word, scope))
+        let (_, command) = offered.iter().find(|(_, command)| command.name == name)?;
+        Some(of_command(command, scope))
     };
     if question.chars().count() < 2 {
         // The prompt has no keys, so it gets the key's command instead.
@@ -71,7 +71,7 @@ pub(crate) fn found(question: &str, keys: &[KeyHint], scope: &Scope<'_>) -> Vec<
     }
 
     // `split vote` is a way to type `tie-timers`, but the user more likely means the subject of that name.
-    if vocabulary(scope.played).called(&line).is_none()
+    if vocabulary(scope.machine_vtable).called(&line).is_none()
         && let Some(subject) = results
             .iter()
             .position(|result| result.title.eq_ignore_ascii_case(question))
@@ -79,16 +79,20 @@ pub(crate) fn found(question: &str, keys: &[KeyHint], scope: &Scope<'_>) -> Vec<
         results[..=subject].rotate_right(1);
     }
     if results.is_empty() {
-        results.extend(vocabulary(scope.played).nearest(&line).and_then(command_called));
+        results.extend(
+            vocabulary(scope.machine_vtable)
+                .nearest(&line)
+                .and_then(command_called),
+        );
     }
     results
 }
 
 /// Returns the command that a whole search names. A question can merely begin with one, such as `why`.
-fn command_named_by(line: &str, scope: &Scope<'_>) -> Option<&'static str> {
-    let vocabulary = vocabulary(scope.played);
-    if let Some(headword) = vocabulary.called(line) {
-        return Some(headword.name);
+fn command_named_by(line: &str, scope: &CommandScope<'_>) -> Option<&'static str> {
+    let vocabulary = vocabulary(scope.machine_vtable);
+    if let Some(command_name) = vocabulary.called(line) {
+        return Some(command_name.name);
     }
 
     match vocabulary.read(line) {
@@ -99,83 +103,92 @@ fn command_named_by(line: &str, scope: &Scope<'_>) -> Option<&'static str> {
 
 fn ranked(
     question: &str,
-    offered: &[(&str, &Word)],
+    offered: &[(&str, &PaletteCommand)],
     keys: &[KeyHint],
-    scope: &Scope<'_>,
+    scope: &CommandScope<'_>,
 ) -> Vec<SearchResult> {
-    let commands: Vec<&(&Word, Article)> = COMMANDS
+    let commands: Vec<&(&PaletteCommand, SearchArticle)> = COMMANDS
         .iter()
-        .filter(|(word, _)| offered.iter().any(|(_, other)| other.name == word.name))
+        .filter(|(command, _)| offered.iter().any(|(_, other)| other.name == command.name))
         .collect();
-    let of_keys: Vec<Article> = keys.iter().map(|hint| Article::control("", &hint.what)).collect();
-    let articles: Vec<&Article> = commands
+    let of_keys: Vec<SearchArticle> = keys
+        .iter()
+        .map(|hint| SearchArticle::control("", &hint.what))
+        .collect();
+    let articles: Vec<&SearchArticle> = commands
         .iter()
         .map(|(_, article)| article)
         .chain(&of_keys)
         .chain(material())
         .collect();
 
-    let result = |answer: Answer<'_>| {
-        let index = answer.article;
-        if let Some((word, _)) = commands.get(index) {
-            of_command(word, scope)
+    let result = |hit: SearchHit<'_>| {
+        let index = hit.article;
+        if let Some((command, _)) = commands.get(index) {
+            of_command(command, scope)
         } else if let Some(hint) = keys.get(index - commands.len()) {
             of_key(hint)
         } else {
-            of_answer(articles[index], answer, scope)
+            of_answer(articles[index], hit, scope)
         }
     };
     best(question, &articles).take(RESULTS).map(result).collect()
 }
 
-fn of_answer(article: &Article, answer: Answer<'_>, scope: &Scope<'_>) -> SearchResult {
-    let (source, line) = match answer.place {
+fn of_answer(article: &SearchArticle, hit: SearchHit<'_>, scope: &CommandScope<'_>) -> SearchResult {
+    let (source, line) = match hit.target {
         None => ("glossary".to_owned(), None),
-        Some(Place::Slide(name, (part, slide))) => (
+        Some(SearchTarget::Slide(name, (part, slide))) => (
             format!("{name} {part}.{slide}"),
             Some(format!("lecture {name} --from {part}.{slide}")),
         ),
-        Some(Place::Course(step)) => ("course".to_owned(), Some(format!("learn {step}"))),
-        Some(Place::Scene(name)) => ("scene".to_owned(), Some(format!("open {name}"))),
-        Some(Place::Without(rule)) => ("rule".to_owned(), Some(format!("without {rule}"))),
+        Some(SearchTarget::Course(step)) => ("course".to_owned(), Some(format!("learn {step}"))),
+        Some(SearchTarget::Scene(name)) => ("scene".to_owned(), Some(format!("open {name}"))),
+        Some(SearchTarget::Without(rule)) => ("rule".to_owned(), Some(format!("without {rule}"))),
     };
 
-    let can_open = scope.servers == Servers::Simulated && !scope.played.is_own();
+    let can_open = scope.servers == Servers::Simulated && !scope.machine_vtable.is_own();
     SearchResult {
         title: article.title.clone(),
         source,
-        text: answer.text,
+        text: hit.text,
         details: Vec::new(),
-        link: if can_open { line.map(Link::Opens) } else { None },
+        link: if can_open {
+            line.map(ResultLink::Opens)
+        } else {
+            None
+        },
     }
 }
 
-fn of_command(word: &Word, scope: &Scope<'_>) -> SearchResult {
+fn of_command(command: &PaletteCommand, scope: &CommandScope<'_>) -> SearchResult {
     let mut details = Vec::new();
 
     // The examples are about servers without own names.
     if scope.names.is_empty() {
         details.extend(
-            word.example_for(scope.played)
+            command
+                .example_for(scope.machine_vtable)
                 .map(|example| format!("example: {example}")),
         );
     }
-    if word.syntax.split([' ', '[', ']']).any(|part| part == "N") {
+    if command.syntax.split([' ', '[', ']']).any(|part| part == "N") {
         details.push("N is a server's number or name, or leader".to_owned());
     }
-    if word.syntax.contains("NODES") {
+    if command.syntax.contains("NODES") {
         details.push("NODES is one server or several, such as leader or 2,3".to_owned());
     }
-    if !word.aliases.is_empty() {
-        details.push(format!("other names: {}", word.aliases.join(", ")));
+    if !command.aliases.is_empty() {
+        details.push(format!("other names: {}", command.aliases.join(", ")));
     }
 
     SearchResult {
-        title: format!(":{}", word.syntax),
-        source: keymap::key_for(word.name).map_or("command".to_owned(), |key| format!("command, key {key}")),
-        text: usage(word, scope.played).explanation,
+        title: format!(":{}", command.syntax),
+        source: keymap::key_for(command.name)
+            .map_or("command".to_owned(), |key| format!("command, key {key}")),
+        text: usage(command, scope.machine_vtable).explanation,
         details,
-        link: Some(Link::Types(fixed_part(word.usage).to_owned())),
+        link: Some(ResultLink::Types(fixed_part(command.usage).to_owned())),
     }
 }
 
@@ -189,14 +202,14 @@ fn of_key(hint: &KeyHint) -> SearchResult {
 }
 
 /// Returns the commands that work here, each after its topic.
-fn offered(scope: &Scope<'_>) -> Vec<(&'static str, &'static Word)> {
+fn offered(scope: &CommandScope<'_>) -> Vec<(&'static str, &'static PaletteCommand)> {
     let rows = everything(scope);
-    let is_offered = |word: &Word| rows.iter().any(|row| split(&row.words).0 == word.name);
+    let is_offered = |command: &PaletteCommand| rows.iter().any(|row| split(&row.words).0 == command.name);
 
     let all = TOPICS
         .iter()
-        .flat_map(|(topic, words)| words.iter().map(|word| (*topic, word)));
-    all.filter(|(_, word)| is_offered(word)).collect()
+        .flat_map(|(topic, commands)| commands.iter().map(|command| (*topic, command)));
+    all.filter(|(_, command)| is_offered(command)).collect()
 }
 
 /// True if a search asks for [`all_commands`].
@@ -208,7 +221,7 @@ pub(crate) fn asks_for_commands(question: &str) -> bool {
 }
 
 /// Returns all commands below the names of their topics. Those have no explanation.
-pub(crate) fn all_commands(scope: &Scope<'_>) -> Vec<KeyHint> {
+pub(crate) fn all_commands(scope: &CommandScope<'_>) -> Vec<KeyHint> {
     let hint = |keys, what| KeyHint {
         keys,
         what,
@@ -216,10 +229,10 @@ pub(crate) fn all_commands(scope: &Scope<'_>) -> Vec<KeyHint> {
     };
 
     let mut rows = Vec::new();
-    for words in offered(scope).chunk_by(|one, next| one.0 == next.0) {
-        rows.push(hint(words[0].0.to_owned(), String::new()));
-        for (_, word) in words {
-            let row = usage(word, scope.played);
+    for commands in offered(scope).chunk_by(|one, next| one.0 == next.0) {
+        rows.push(hint(commands[0].0.to_owned(), String::new()));
+        for (_, command) in commands {
+            let row = usage(command, scope.machine_vtable);
             rows.push(hint(format!(":{}", row.words), row.explanation));
         }
     }

@@ -15,7 +15,7 @@ use crate::state::action::{Exit, Question, Verb};
 use crate::state::view::{Pane, ThemeName};
 use crate::testing::Keyboard;
 
-fn with_scope<T>(work: impl FnOnce(&Scope<'_>) -> T) -> T {
+fn with_scope<T>(work: impl FnOnce(&CommandScope<'_>) -> T) -> T {
     let mut keyboard = Keyboard::new(5, 1);
     keyboard.press("3");
     work(&keyboard.app.scope())
@@ -308,14 +308,14 @@ fn a_link_keeps_its_other_settings_when_loaded_too() {
 }
 
 fn listed(line: &str) -> Vec<String> {
-    let words = |scope: &Scope<'_>| {
+    let words = |scope: &CommandScope<'_>| {
         let palette = open_with(line, scope);
         palette.candidates.into_iter().map(|row| row.words).collect()
     };
     with_scope(words)
 }
 
-fn open_with(line: &str, scope: &Scope<'_>) -> Palette {
+fn open_with(line: &str, scope: &CommandScope<'_>) -> Palette {
     let mut palette = begun_with("", scope);
     palette.input = Input::new(line.to_owned());
     list_candidates(&mut palette, scope);
@@ -559,7 +559,7 @@ proptest! {
 fn an_action_of_a_task_is_a_command_or_a_group_of_them() {
     let groups = ["session", "time", "link", "protect", "set"];
     for deed in CommandKind::ALL.iter().map(|deed| deed.word()) {
-        let is_command = words().any(|word| word.name == deed);
+        let is_command = words().any(|command| command.name == deed);
         assert_ne!(is_command, groups.contains(&deed), "{deed}");
     }
 }
@@ -567,7 +567,7 @@ fn an_action_of_a_task_is_a_command_or_a_group_of_them() {
 #[test]
 fn a_word_means_one_thing() {
     let mut names: Vec<&str> = words()
-        .flat_map(|word| word.aliases.iter().copied().chain([word.name]))
+        .flat_map(|command| command.aliases.iter().copied().chain([command.name]))
         .collect();
     names.sort_unstable();
     let twice: Vec<_> = names.windows(2).filter(|pair| pair[0] == pair[1]).collect();
@@ -576,29 +576,37 @@ fn a_word_means_one_thing() {
 
 #[test]
 fn every_word_is_usable_as_its_usage_says() {
-    for word in words() {
-        assert!(word.usage.starts_with(word.name), "{}", word.name);
-        assert!(word.what.chars().count() <= 52, "{}: {}", word.name, word.what);
-        let needs_more = fixed_part(word.usage) != word.usage;
-        let bare = with_scope(|scope| word.parse("", scope));
-        assert!(needs_more || bare.is_ok(), "{}", word.name);
+    for command in words() {
+        assert!(command.usage.starts_with(command.name), "{}", command.name);
+        assert!(
+            command.what.chars().count() <= 52,
+            "{}: {}",
+            command.name,
+            command.what
+        );
+        let needs_more = fixed_part(command.usage) != command.usage;
+        let bare = with_scope(|scope| command.parse("", scope));
+        assert!(needs_more || bare.is_ok(), "{}", command.name);
     }
 }
 
 #[test]
 fn every_word_has_its_syntax_one_sentence_and_an_example() {
-    for word in words() {
-        assert_eq!([split(word.syntax).0, split(word.example).0], [word.name; 2]);
-        assert!(!word.what.contains([':', ';']), "{}", word.what);
+    for command in words() {
+        assert_eq!(
+            [split(command.syntax).0, split(command.example).0],
+            [command.name; 2]
+        );
+        assert!(!command.what.contains([':', ';']), "{}", command.what);
         assert!(
-            word.usage == word.name || word.example != word.name,
+            command.usage == command.name || command.example != command.name,
             "{}",
-            word.name
+            command.name
         );
 
         // The examples of verbs can need an earlier command. The tests of the program play them.
-        if raft_play_files::__private::language::verb_called(word.name).is_none() {
-            assert_eq!(parsed(word.example).err(), None, "{}", word.example);
+        if raft_play_files::__private::language::verb_called(command.name).is_none() {
+            assert_eq!(parsed(command.example).err(), None, "{}", command.example);
         }
     }
 }
@@ -649,9 +657,9 @@ fn to_forget_every_known_route_is_offered() {
 #[test]
 fn every_completion_is_accepted() {
     with_scope(|scope| {
-        for word in words() {
-            for (argument, _) in (word.complete)(scope) {
-                let line = format!("{} {argument}", word.name);
+        for command in words() {
+            for (argument, _) in (command.complete)(scope) {
+                let line = format!("{} {argument}", command.name);
                 assert!(action_in(&line, scope).is_ok(), "{line}");
             }
         }
@@ -663,7 +671,7 @@ fn messages_in_flight_are_listed_and_named_by_their_numbers() {
     let mut keyboard = Keyboard::with_leader(3, 1);
     keyboard.press("n");
     let scope = keyboard.app.scope();
-    let append = scope.snapshot.messages.last().expect("it is on its way").id;
+    let append = scope.cluster.messages.last().expect("it is on its way").id;
     let palette = begun_with("drop ", &scope);
     let listed = palette.candidates.iter().map(|row| row.words.as_str());
     let wanted = format!("drop {append} append ");
@@ -682,8 +690,8 @@ fn messages_in_flight_are_listed_and_named_by_their_numbers() {
 
 #[test]
 fn the_commands_for_real_servers_exist() {
-    let named = words::REAL_CHANGES.len() + words::REAL_VIEWS.len();
-    assert_eq!(words::for_real_servers(Servers::Live).len(), named);
+    let named = commands::REAL_CHANGES.len() + commands::REAL_VIEWS.len();
+    assert_eq!(commands::for_real_servers(Servers::Live).len(), named);
 }
 
 #[test]

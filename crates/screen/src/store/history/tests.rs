@@ -59,8 +59,8 @@ impl Slots for Memory {
     }
 }
 
-fn piece(number: usize, continues: Option<Version>) -> Piece {
-    Piece {
+fn piece(number: usize, continues: Option<SaveHash>) -> RunToSave {
+    RunToSave {
         run: save::parse(&format!("(nodes: 1, seed: {number})"), "")
             .unwrap()
             .into(),
@@ -71,7 +71,7 @@ fn piece(number: usize, continues: Option<Version>) -> Piece {
     }
 }
 
-fn keep(slots: &(dyn Slots + 'static), number: usize, continues: Option<Version>) -> Option<Version> {
+fn keep(slots: &(dyn Slots + 'static), number: usize, continues: Option<SaveHash>) -> Option<SaveHash> {
     slots.keep(&piece(number, continues)).unwrap().version
 }
 
@@ -118,7 +118,7 @@ fn watching_replaces_no_work() {
     let slots: &dyn Slots = &Memory::new(u64::MAX);
     let watch = |number| {
         slots
-            .keep(&Piece {
+            .keep(&RunToSave {
                 is_work: false,
                 ..piece(number, None)
             })

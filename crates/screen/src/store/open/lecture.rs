@@ -1,58 +1,59 @@
 //! From a lecture, a lesson or a save with bookmarks to slides.
 
-use raft_play_files::__private::lessons::{
-    Finding, First, Lesson, Loss, Part, has_marks, lecture_names, write_lesson,
+use raft_play_files::__private::slides::{
+    AuthorFinding, CompiledLecture, ContentLoss, FirstSlideMoment, LecturePart, has_marks, lecture_names,
+    write_lesson,
 };
 use raft_play_files::lecture::{Lecture, LectureScene, notes_of};
 use raft_play_files::lesson::LectureNote;
 
-use super::{Found, Purpose, Starts};
+use super::{LectureClusters, OpeningPurpose, ResolvedOpening};
 use crate::cluster::details::labels_of;
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::store::error::FileError;
-use crate::store::files::{Files, Opened, Source};
-use crate::store::lesson::{self, LessonFile, Origin};
+use crate::store::files::{ClusterSource, OpenedCluster, ScreenFiles};
+use crate::store::lesson::{self, LessonOrigin, OpenLessonFile};
 
 /// A lecture or a lesson that is ready to begin.
-pub(crate) struct Talk {
+pub(crate) struct PreparedLecture {
     pub(crate) lecture: Lecture,
-    pub(crate) parts: Vec<Part>,
-    /// See [`Lesson::is_deck`].
+    pub(crate) parts: Vec<LecturePart>,
+    /// See [`CompiledLecture::is_deck`].
     pub(crate) is_deck: bool,
     /// The first part and slide to show, by index.
     pub(crate) at: (usize, usize),
-    pub(crate) lesson: Option<LessonFile>,
+    pub(crate) lesson: Option<OpenLessonFile>,
     /// The remarks on a lesson, and its texts that do not fit.
-    pub(crate) warnings: Vec<Finding>,
+    pub(crate) warnings: Vec<AuthorFinding>,
 }
 
 /// Opens a part, as it last began within its first `played` slides.
 pub(crate) fn open_part<W: Playable>(
-    source: &impl Starts,
-    files: &mut dyn Files<W>,
-    parts: &[Part],
+    source: &impl LectureClusters,
+    files: &mut dyn ScreenFiles<W>,
+    parts: &[LecturePart],
     (part, played): (usize, usize),
-) -> Result<Opened<W>, FileError> {
-    let Some(beginning) = parts[part].beginning_after(played) else {
+) -> Result<OpenedCluster<W>, FileError> {
+    let Some(setup) = parts[part].beginning_after(played) else {
         return source.open(files, part, played);
     };
 
-    let start = &beginning.start;
-    let mut opened = files.open(Source::state(start.save.clone(), start.labels.clone()))?;
+    let start = &setup.start;
+    let mut opened = files.open(ClusterSource::state(start.save.clone(), start.labels.clone()))?;
     opened.title = Some(parts[part].title.clone());
     Ok(opened)
 }
 
-impl<W: Playable> dyn Files<W> + '_ {
+impl<W: Playable> dyn ScreenFiles<W> + '_ {
     /// Opens a lecture at the numbers of a scene and a note.
     pub(crate) fn find_lecture(
         &mut self,
         lecture: Lecture,
         from: (usize, usize),
-    ) -> Result<Found<W>, FileError> {
+    ) -> Result<ResolvedOpening<W>, FileError> {
         let parts = lecture.scenes.iter().map(|scene| self.part_of(&lecture, scene));
-        let talk = Talk {
+        let prepared = PreparedLecture {
             parts: parts.collect::<Result<_, _>>()?,
             warnings: self.check_scene_files(&lecture),
             lecture,
@@ -60,11 +61,11 @@ impl<W: Playable> dyn Files<W> + '_ {
             at: (0, 0),
             lesson: None,
         };
-        let opening = Opening::Lecture(talk.lecture.name.clone(), from);
-        self.find_talk(talk, opening)
+        let opening = Opening::Lecture(prepared.lecture.name.clone(), from);
+        self.find_talk(prepared, opening)
     }
 
-    fn part_of(&mut self, lecture: &Lecture, scene: &LectureScene) -> Result<Part, FileError> {
+    fn part_of(&mut self, lecture: &Lecture, scene: &LectureScene) -> Result<LecturePart, FileError> {
         let opened = self
             .peek(&lecture.source_of(scene))
             .or_else(|_| self.peek(&scene.name));
@@ -74,19 +75,20 @@ impl<W: Playable> dyn Files<W> + '_ {
         // A counterexample has the same slides as in a lesson.
         let waits = opened.notes.first().is_some_and(|note| note.until.is_some());
         if let Some(rule) = waits.then(|| self.story_in(&scene.name)).flatten() {
-            let lesson = lesson::read_shared(&format!("```raft\nwithout {rule}\n```"));
-            return Ok(Part {
+            let compiled_lecture = lesson::read_shared(&format!("```raft\nwithout {rule}\n```"));
+            return Ok(LecturePart {
                 title,
-                ..only_part(lesson)
+                ..only_part(compiled_lecture)
             });
         }
 
         // A run with bookmarks is a lesson of one part.
         if let Some(past) = opened.world.replace_past(None).filter(has_marks) {
             let labels = labels_of(&mut opened.world);
-            let written = write_lesson(&past, labels.as_ref(), &scene.name, First::Start);
-            let lesson = lesson::read_written(&written?, &scene.name).map_err(FileError::Invalid)?;
-            return Ok(only_part(lesson));
+            let written = write_lesson(&past, labels.as_ref(), &scene.name, FirstSlideMoment::Start);
+            let compiled_lecture =
+                lesson::read_written(&written?, &scene.name).map_err(FileError::Invalid)?;
+            return Ok(only_part(compiled_lecture));
         }
 
         let mut notes = notes_of(&opened.notes);
@@ -96,35 +98,39 @@ impl<W: Playable> dyn Files<W> + '_ {
                 ..LectureNote::default()
             });
         }
-        Ok(Part::of(title, notes))
+        Ok(LecturePart::of(title, notes))
     }
 
-    pub(super) fn find_lesson(&mut self, file: LessonFile, opening: Opening) -> Result<Found<W>, FileError> {
-        let talk = self.talk_of(file)?;
-        self.find_talk(talk, opening)
+    pub(super) fn find_lesson(
+        &mut self,
+        file: OpenLessonFile,
+        opening: Opening,
+    ) -> Result<ResolvedOpening<W>, FileError> {
+        let prepared = self.talk_of(file)?;
+        self.find_talk(prepared, opening)
     }
 
     /// Rehearses a lesson.
-    pub(crate) fn talk_of(&self, file: LessonFile) -> Result<Talk, FileError> {
-        let (name, lesson) = match &file.origin {
-            Origin::Name(name) => (name.clone(), self.read_lesson(name, &file.text)),
-            Origin::Code(_) => ("this lecture".to_owned(), lesson::read_shared(&file.text)),
+    pub(crate) fn talk_of(&self, file: OpenLessonFile) -> Result<PreparedLecture, FileError> {
+        let (name, lecture) = match &file.origin {
+            LessonOrigin::Name(name) => (name.clone(), self.read_lesson(name, &file.text)),
+            LessonOrigin::Code(_) => ("this lecture".to_owned(), lesson::read_shared(&file.text)),
         };
-        lesson::check(&lesson, &name)?;
+        lesson::check(&lecture, &name)?;
 
-        let warnings = [lesson.findings.clone(), lesson::overflows(&lesson)].concat();
-        let Lesson {
+        let warnings = [lecture.findings.clone(), lesson::overflows(&lecture)].concat();
+        let CompiledLecture {
             title,
             is_deck,
             parts,
             opens_file,
             ..
-        } = lesson;
+        } = lecture;
         let scene = LectureScene {
             name: name.clone(),
             minutes: None,
         };
-        Ok(Talk {
+        Ok(PreparedLecture {
             lecture: Lecture {
                 name,
                 title,
@@ -133,24 +139,28 @@ impl<W: Playable> dyn Files<W> + '_ {
             parts,
             is_deck,
             at: (0, 0),
-            lesson: Some(LessonFile {
+            lesson: Some(OpenLessonFile {
                 opens_file,
-                reads_pictures: warnings.iter().any(|it| it.loss == Some(Loss::Picture)),
+                reads_pictures: warnings.iter().any(|it| it.loss == Some(ContentLoss::Picture)),
                 ..file
             }),
             warnings,
         })
     }
 
-    fn find_talk(&mut self, mut talk: Talk, opening: Opening) -> Result<Found<W>, FileError> {
+    fn find_talk(
+        &mut self,
+        mut prepared: PreparedLecture,
+        opening: Opening,
+    ) -> Result<ResolvedOpening<W>, FileError> {
         if let Opening::Lecture(_, from) = opening {
-            talk.at = position_in(&talk.lecture, &talk.parts, from)?;
+            prepared.at = position_in(&prepared.lecture, &prepared.parts, from)?;
         }
 
-        let opened = open_part(&talk.lecture, self, &talk.parts, talk.at)?;
-        Ok(Found {
-            purpose: Purpose::Lecture(Box::new(talk)),
-            ..Found::plain(opened, opening)
+        let opened = open_part(&prepared.lecture, self, &prepared.parts, prepared.at)?;
+        Ok(ResolvedOpening {
+            purpose: OpeningPurpose::Lecture(Box::new(prepared)),
+            ..ResolvedOpening::plain(opened, opening)
         })
     }
 }
@@ -158,7 +168,7 @@ impl<W: Playable> dyn Files<W> + '_ {
 /// Returns the indices of the part and the slide that have these numbers in a link.
 pub(crate) fn position_in(
     lecture: &Lecture,
-    parts: &[Part],
+    parts: &[LecturePart],
     numbers: (usize, usize),
 ) -> Result<(usize, usize), FileError> {
     let (scene, note) = lecture.position_of(numbers);
@@ -170,7 +180,7 @@ pub(crate) fn position_in(
         .take_while(|(part, place)| part.number_at(*place) < scene);
     let at = (earlier.count(), note.saturating_sub(1));
 
-    let Some(Part { title, slides, .. }) = parts.get(at.0) else {
+    let Some(LecturePart { title, slides, .. }) = parts.get(at.0) else {
         let count = parts.len();
         return Err(FileError::NoSuchScene { scene, count });
     };
@@ -185,8 +195,8 @@ pub(crate) fn position_in(
     Ok(at)
 }
 
-fn only_part(lesson: Lesson) -> Part {
-    let first = lesson.parts.into_iter().next();
+fn only_part(lecture: CompiledLecture) -> LecturePart {
+    let first = lecture.parts.into_iter().next();
     first.expect("a lesson without mistakes has a part")
 }
 

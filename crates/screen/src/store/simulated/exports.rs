@@ -3,8 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::Export;
-use raft_play_files::__private::lessons::Written;
+use raft_play_files::__private::ExportKind;
+use raft_play_files::__private::slides::WrittenLesson;
 use raft_play_files::homework::Solution;
 use raft_play_files::lecture::SpeakerNotes;
 use raft_play_files::save::past::Pose;
@@ -15,15 +15,15 @@ use raft_server::machine::Inspect;
 use raft_simulator::playground::HostKind;
 
 use super::{Desk, Store, script_of};
-use crate::cluster::details::Details as _;
+use crate::cluster::details::ClusterDetails as _;
 use crate::cluster::session::{Playable as _, REPLAY_MOST, Recording, Session};
 use crate::cluster::simulated::NarratedWorld;
 use crate::export::animation::{self, Shot};
-use crate::store::error::{FileError, Unsupported};
-use crate::store::files::{Exports, Opened, Rerun, Screenshot};
+use crate::store::error::{FileError, UnsupportedError};
+use crate::store::files::{ExportFiles, OpenedCluster, RunToReplay, Screenshot};
 use crate::store::host::{Overwrite, write_new};
 
-impl<M: Inspect + Default, S: Store> Exports<NarratedWorld<M>> for Desk<S> {
+impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
     fn share_run(&mut self, world: &mut NarratedWorld<M>, pose: Pose) -> Option<String> {
         if self.program_options().is_some() {
             return None;
@@ -43,7 +43,7 @@ impl<M: Inspect + Default, S: Store> Exports<NarratedWorld<M>> for Desk<S> {
 
     fn share_commands(&mut self, recording: Recording<'_>) -> Result<String, FileError> {
         if self.program_options().is_some() {
-            return Err(Unsupported::SharingPrograms.into());
+            return Err(UnsupportedError::SharingPrograms.into());
         }
         if let Some(homework) = &self.task {
             return code_of(Save {
@@ -71,7 +71,7 @@ impl<M: Inspect + Default, S: Store> Exports<NarratedWorld<M>> for Desk<S> {
         state: Option<Fingerprint>,
     ) -> Result<PathBuf, FileError> {
         let path = self.store.path(name, "ron");
-        Export::Text.check(&path)?;
+        ExportKind::Text.check(&path)?;
 
         let Some(homework) = &mut self.task else {
             let text = self.script_text(recording, &path)?;
@@ -100,10 +100,15 @@ impl<M: Inspect + Default, S: Store> Exports<NarratedWorld<M>> for Desk<S> {
     }
 
     fn text(&mut self, name: &str, text: &str) -> Result<PathBuf, FileError> {
-        write_new(&mut self.store, name, Export::Text, text)
+        write_new(&mut self.store, name, ExportKind::Text, text)
     }
 
-    fn lesson(&mut self, name: &str, written: &Written, overwrite: Overwrite) -> Result<PathBuf, FileError> {
+    fn lesson(
+        &mut self,
+        name: &str,
+        written: &WrittenLesson,
+        overwrite: Overwrite,
+    ) -> Result<PathBuf, FileError> {
         let path = self.store.path(name, "md");
         let saved = self.store.write(&path, &written.text, overwrite)?;
 
@@ -118,16 +123,16 @@ impl<M: Inspect + Default, S: Store> Exports<NarratedWorld<M>> for Desk<S> {
         if screenshot.becomes_png {
             return Ok(self.store.write(Path::new(name), screenshot.svg, Overwrite::No)?);
         }
-        write_new(&mut self.store, name, Export::Picture, screenshot.svg)
+        write_new(&mut self.store, name, ExportKind::Picture, screenshot.svg)
     }
 
     fn diagram(
         &mut self,
         name: &str,
-        run: Rerun<'_>,
+        run: RunToReplay<'_>,
         (from, to): (VirtualTime, VirtualTime),
     ) -> Result<PathBuf, FileError> {
-        let Opened { world, title, .. } = self.begin_again::<M>(run)?;
+        let OpenedCluster { world, title, .. } = self.begin_again::<M>(run)?;
         let mut session = Session::new(world.drawn(from, to));
         session.watch(self.watcher.clone());
 
@@ -140,12 +145,12 @@ impl<M: Inspect + Default, S: Store> Exports<NarratedWorld<M>> for Desk<S> {
         let title = title.unwrap_or_else(|| self.command_line());
         let diagram = session.world_mut().take_diagram();
         let svg = diagram.map(|diagram| diagram.svg(&title)).unwrap_or_default();
-        write_new(&mut self.store, name, Export::Picture, &svg)
+        write_new(&mut self.store, name, ExportKind::Picture, &svg)
     }
 
-    fn animation(&mut self, name: &str, run: Rerun<'_>, shot: Shot) -> Result<PathBuf, FileError> {
+    fn animation(&mut self, name: &str, run: RunToReplay<'_>, shot: Shot) -> Result<PathBuf, FileError> {
         if self.program_options().is_some() {
-            return Err(Unsupported::RecordingPrograms.into());
+            return Err(UnsupportedError::RecordingPrograms.into());
         }
         let path = self.store.path(name, "svg");
         let format = animation::Format::of(&path).map_err(FileError::Invalid)?;
@@ -167,8 +172,8 @@ impl<S: Store> Desk<S> {
     /// Returns a second cluster at the start of the current run.
     fn begin_again<M: Inspect + Default>(
         &self,
-        run: Rerun<'_>,
-    ) -> Result<Opened<NarratedWorld<M>>, FileError> {
+        run: RunToReplay<'_>,
+    ) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
         let mut opened = self.begin(&self.begun, HostKind::Inline)?;
         opened.world.label(run.labels.cloned());
         Ok(opened)

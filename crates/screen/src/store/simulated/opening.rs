@@ -15,33 +15,33 @@ use raft_simulator::playground::{Settings, WorldError, WorldOptions};
 
 use super::runs::continued;
 use super::{Desk, Homework, Store};
-use crate::cluster::details::Details as _;
+use crate::cluster::details::ClusterDetails as _;
 use crate::cluster::session::Playable as _;
 use crate::cluster::simulated::NarratedWorld;
 use crate::state::opening::TASK;
 use crate::store::begin::{DataFolder, headless_of, opened};
 use crate::store::error::{FileError, TaskError};
-use crate::store::files::Opened;
+use crate::store::files::OpenedCluster;
 use crate::store::open::{NODES, OpenError};
 
-type Opening<M> = Result<Opened<NarratedWorld<M>>, FileError>;
+type OpenResult<M> = Result<OpenedCluster<NarratedWorld<M>>, FileError>;
 
 impl<S: Store> Desk<S> {
-    pub(super) fn open_start<M: Inspect + Default>(&mut self, begun: Begun) -> Opening<M> {
+    pub(super) fn open_start<M: Inspect + Default>(&mut self, begun: Begun) -> OpenResult<M> {
         let opened = self.begin(&begun, self.host)?;
         self.adopt_start(begun, &opened);
         Ok(opened)
     }
 
-    fn adopt_start<W>(&mut self, begun: Begun, opened: &Opened<W>) {
-        self.headless = headless_of(self.played(), &begun);
+    fn adopt_start<W>(&mut self, begun: Begun, opened: &OpenedCluster<W>) {
+        self.headless = headless_of(self.machine_vtable(), &begun);
         self.begun = begun;
         self.headless += &self.program_options().unwrap_or_default();
         (self.title, self.notes, self.task) = (opened.title.clone(), opened.notes.clone(), None);
     }
 
     /// Opens a row of the list of saves, or a file with a save or a task.
-    pub(super) fn open_by_name<M: Inspect + Default>(&mut self, name: &str) -> Opening<M> {
+    pub(super) fn open_by_name<M: Inspect + Default>(&mut self, name: &str) -> OpenResult<M> {
         let included_task = name.strip_prefix(TASK);
         let ready = self.store.check_ready(included_task.unwrap_or(name));
         ready.map_err(FileError::Host)?;
@@ -67,7 +67,7 @@ impl<S: Store> Desk<S> {
 
     /// Opens a run that was loaded by this name. The screen recovers its past. If it is a task, the user
     /// continues it.
-    pub(crate) fn continue_run<M: Inspect + Default>(&mut self, run: SavedRun, name: &str) -> Opening<M> {
+    pub(crate) fn continue_run<M: Inspect + Default>(&mut self, run: SavedRun, name: &str) -> OpenResult<M> {
         let labels = labels_in(&run).cloned();
         let pose = run.past.is_some().then(|| run.pose.clone());
         let (SavedRun { save, past, .. }, task) = continued(run).map_err(FileError::Invalid)?;
@@ -75,23 +75,23 @@ impl<S: Store> Desk<S> {
         let mut opened = if let Some(homework) = task {
             self.open_task(save, homework)?
         } else {
-            let headless = format!("{} run {name}", self.played().program);
+            let headless = format!("{} run {name}", self.machine_vtable().program);
             let mut opened = self.open_described(save, name, headless, None)?;
             opened.world.label(labels);
             opened
         };
 
         opened.world.replace_past(past);
-        Ok(Opened { pose, ..opened })
+        Ok(OpenedCluster { pose, ..opened })
     }
 
-    pub(super) fn open_text<M: Inspect + Default>(&mut self, text: TaskText) -> Opening<M> {
+    pub(super) fn open_text<M: Inspect + Default>(&mut self, text: TaskText) -> OpenResult<M> {
         let homework = Homework::new(text, self.student.as_deref())?.with_reminder(&self.store);
         self.open_task(homework.start(), homework)
     }
 
     /// Begins the current task again, in the variant for a student.
-    pub(super) fn open_variant<M: Inspect + Default>(&mut self, student: &str) -> Opening<M> {
+    pub(super) fn open_variant<M: Inspect + Default>(&mut self, student: &str) -> OpenResult<M> {
         let current = self.task.as_ref().ok_or(TaskError::NeedsNoName)?;
         check_student(student)?;
 
@@ -99,7 +99,7 @@ impl<S: Store> Desk<S> {
         self.open_task(homework.start(), homework)
     }
 
-    fn open_task<M: Inspect + Default>(&mut self, save: Save, homework: Homework) -> Opening<M> {
+    fn open_task<M: Inspect + Default>(&mut self, save: Save, homework: Homework) -> OpenResult<M> {
         let headless = format!(
             "raft-play grade {} {}",
             homework.source(),
@@ -121,9 +121,9 @@ impl<S: Store> Desk<S> {
         name: &str,
         headless: String,
         task: Option<Homework>,
-    ) -> Opening<M> {
+    ) -> OpenResult<M> {
         let begun = Begun::of(name, &save);
-        let opened = opened(self.played(), save, self.host)?;
+        let opened = opened(self.machine_vtable(), save, self.host)?;
 
         (self.begun, self.headless, self.task) = (begun, headless, task);
         (self.title, self.notes) = (opened.title.clone(), opened.notes.clone());
@@ -136,8 +136,8 @@ impl<S: Store> Desk<S> {
         DataFolder { path, rules, labels }: DataFolder,
         nodes: Option<u64>,
         seed: u64,
-    ) -> Result<Opened<NarratedWorld<M>>, OpenError> {
-        let stored = stored_nodes_of(self.played(), &path).map_err(WorldError::from)?;
+    ) -> Result<OpenedCluster<NarratedWorld<M>>, OpenError> {
+        let stored = stored_nodes_of(self.machine_vtable(), &path).map_err(WorldError::from)?;
         let options = WorldOptions {
             nodes: nodes.or(stored).unwrap_or(NODES),
             seed,
@@ -148,8 +148,8 @@ impl<S: Store> Desk<S> {
             host: self.host,
             data_dir: Some(path),
         };
-        let world = begin_world(self.played(), options, BTreeMap::new())?;
-        let mut opened = Opened::bare(NarratedWorld::from_the_start(world).in_data_folder());
+        let world = begin_world(self.machine_vtable(), options, BTreeMap::new())?;
+        let mut opened = OpenedCluster::bare(NarratedWorld::from_the_start(world).in_data_folder());
         opened.world.label(labels);
 
         // Saves and share codes can't refer to a folder, so the run begins at this state.

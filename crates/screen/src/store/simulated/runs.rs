@@ -7,7 +7,7 @@ use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
 use raft_server::machine::Inspect;
 
 use super::{Desk, Homework, Store};
-use crate::cluster::details::Details as _;
+use crate::cluster::details::ClusterDetails as _;
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::store::error::FileError;
@@ -82,7 +82,7 @@ impl<S: Store> Desk<S> {
             (None, _) => {}
         }
 
-        let run = with_machine(SavedRun::new(save, past), self.played());
+        let run = with_machine(SavedRun::new(save, past), self.machine_vtable());
         Ok(labelled(run, world.labels().cloned()))
     }
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use raft_consensus::__private::AnyRule;
-use raft_play_files::__private::lessons::{Finding, Lesson};
 use raft_play_files::__private::lookup::{check_scene_files, warning_about_name};
+use raft_play_files::__private::slides::{AuthorFinding, CompiledLecture};
 use raft_play_files::__private::story_in;
 use raft_play_files::homework as tasks;
 use raft_play_files::lecture::Lecture;
@@ -15,7 +15,7 @@ use raft_play_files::save::share::Begun;
 use raft_play_files::save::shelf::LAST;
 use raft_play_files::save::{Past, Save, SavedRun};
 use raft_server::machine::Inspect;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::HostKind;
 
 use super::homework::briefing;
@@ -26,20 +26,20 @@ use crate::cluster::simulated::NarratedWorld;
 use crate::state::opening::{Opening, TASK};
 use crate::state::view::OpenRow;
 use crate::store::begin::{begin_with, headless_of};
-use crate::store::error::{FileError, TaskError, Unsupported};
-use crate::store::files::{Opened, OwnSave, Saves, Source};
+use crate::store::error::{FileError, TaskError, UnsupportedError};
+use crate::store::files::{ClusterSource, OpenedCluster, OwnSave, SaveFiles};
 use crate::store::host::Overwrite;
 use crate::store::lesson;
 use crate::store::lookup::{resolve_name, unambiguous_save_name};
 use crate::store::preview::preview_of;
 
-impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
-    fn played(&self) -> &'static Played {
-        Self::played(self)
+impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
+    fn played(&self) -> &'static MachineVtable {
+        Self::machine_vtable(self)
     }
 
     fn list(&self) -> Vec<OpenRow> {
-        let tasks = tasks::shipped_names().filter(|_| !self.played().is_own());
+        let tasks = tasks::shipped_names().filter(|_| !self.machine_vtable().is_own());
         let tasks = tasks.map(|name| OpenRow {
             name: format!("{TASK}{name}"),
             title: tasks::named(name).map_or_else(|error| error.to_string(), |task| task.title),
@@ -58,21 +58,21 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
         }
     }
 
-    fn open(&mut self, source: Source) -> Result<Opened<NarratedWorld<M>>, FileError> {
+    fn open(&mut self, source: ClusterSource) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
         match source {
-            Source::New { nodes, seed } => {
+            ClusterSource::New { nodes, seed } => {
                 let seed = seed.unwrap_or_else(|| self.store.seed());
                 self.open_start(Begun::Fresh { nodes, seed })
             }
-            Source::Start(begun) => self.open_start(begun),
-            Source::Name(name) => self.open_by_name(&name),
-            Source::Run(run) => self.continue_run(*run, "SAVE"),
-            Source::Task(text) => self.open_text(text),
-            Source::Student(name) => self.open_variant(&name),
+            ClusterSource::Start(begun) => self.open_start(begun),
+            ClusterSource::Name(name) => self.open_by_name(&name),
+            ClusterSource::Run(run) => self.continue_run(*run, "SAVE"),
+            ClusterSource::Task(text) => self.open_text(text),
+            ClusterSource::Student(name) => self.open_variant(&name),
         }
     }
 
-    fn peek(&mut self, name: &str) -> Result<Opened<NarratedWorld<M>>, FileError> {
+    fn peek(&mut self, name: &str) -> Result<OpenedCluster<NarratedWorld<M>>, FileError> {
         let start = (self.begun.clone(), self.headless.clone());
         let texts = (self.title.clone(), self.notes.clone());
         let homework = (self.task.take(), self.student.clone());
@@ -87,7 +87,7 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
 
     fn begin_past(&self, past: &Past) -> Result<NarratedWorld<M>, FileError> {
         let start = self.start_of(past).ok_or(TaskError::Missing)?;
-        Ok(begin_with(self.played(), &start, BTreeMap::new(), HostKind::Inline)?.world)
+        Ok(begin_with(self.machine_vtable(), &start, BTreeMap::new(), HostKind::Inline)?.world)
     }
 
     fn adopt_past(&mut self, past: Option<&Past>) {
@@ -97,13 +97,14 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
             return;
         };
         if self.task.is_none() {
-            self.headless = headless_of(self.played(), &start);
+            self.headless = headless_of(self.machine_vtable(), &start);
         }
 
         // The user's programs run in every new cluster. This run had none, so its start must become a save.
         self.begun = match (&start, &self.programs) {
             (Begun::Fresh { .. }, Some(_)) => {
-                let opened = begin_with::<M>(self.played(), &start, BTreeMap::new(), HostKind::Inline);
+                let opened =
+                    begin_with::<M>(self.machine_vtable(), &start, BTreeMap::new(), HostKind::Inline);
                 let save = opened.and_then(|mut opened| self.save_of(&mut opened.world));
                 save.map_or(start, |save| Begun::Save(Box::new(save)))
             }
@@ -165,11 +166,11 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
 
     fn save_last(&mut self, world: &mut NarratedWorld<M>, pose: Pose) -> Result<PathBuf, FileError> {
         if self.shows_log() {
-            return Err(Unsupported::SavingLog.into());
+            return Err(UnsupportedError::SavingLog.into());
         }
         if self.program_options().is_some() {
             let again = self.command_line();
-            return Err(Unsupported::SavingPrograms { again }.into());
+            return Err(UnsupportedError::SavingPrograms { again }.into());
         }
 
         let mut run = self.run_of(world)?;
@@ -186,7 +187,7 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
             return format!("To continue your task: raft-play --load {name}");
         }
 
-        let program = self.played().program;
+        let program = self.machine_vtable().program;
         match self.last() {
             Ok((name, _)) if name != LAST => {
                 format!("`last` can't be read, and stays as it is. To continue: {program} --load {name}")
@@ -203,7 +204,7 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
         warning_about_name(self.store.__private_shelf()?, name)
     }
 
-    fn check_scene_files(&self, lecture: &Lecture) -> Vec<Finding> {
+    fn check_scene_files(&self, lecture: &Lecture) -> Vec<AuthorFinding> {
         match self.store.__private_shelf() {
             Some(folders) => check_scene_files(folders, lecture),
             None => Vec::new(),
@@ -218,7 +219,7 @@ impl<M: Inspect + Default, S: Store> Saves<NarratedWorld<M>> for Desk<S> {
         Some(lesson::text_of(&self.store, name)?.map_err(FileError::Host))
     }
 
-    fn read_lesson(&self, name: &str, text: &str) -> Lesson {
+    fn read_lesson(&self, name: &str, text: &str) -> CompiledLecture {
         lesson::read_file(&self.store, name, text)
     }
 

@@ -1,7 +1,7 @@
 //! How a [`Desk`] applies the rules of the current task.
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::Attempt;
+use raft_play_files::__private::AttemptedCommands;
 use raft_play_files::lesson::CommandKind;
 use raft_play_files::save::script::Script;
 
@@ -10,9 +10,9 @@ use crate::cluster::session::Recording;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
 use crate::store::error::{FileError, TaskError};
-use crate::store::files::{Repeat, Tasks};
+use crate::store::files::{Repeat, TaskFiles};
 
-impl<S: Store> Tasks for Desk<S> {
+impl<S: Store> TaskFiles for Desk<S> {
     fn ends_at(&self) -> Option<VirtualTime> {
         let task = &self.task.as_ref()?.task;
         Some(task.start.image.now.after(task.time))
@@ -30,7 +30,7 @@ impl<S: Store> Tasks for Desk<S> {
         Some(self.task.as_ref()?.task.permit.clone())
     }
 
-    fn permits(&self, attempt: Attempt<'_>, given: usize) -> Result<(), FileError> {
+    fn permits(&self, attempt: AttemptedCommands<'_>, given: usize) -> Result<(), FileError> {
         let Some(Homework { task, .. }) = &self.task else {
             return Ok(());
         };

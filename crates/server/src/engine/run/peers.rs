@@ -5,23 +5,23 @@ use std::collections::BTreeSet;
 use raft_consensus::durable::{GroupSync, Inbound};
 use raft_consensus::types::{ClusterId, Envelope, LogIndex, Message, NodeId, Term};
 
-use super::{Engine, Failure};
-use crate::identity::alarm::{self, Alarm};
-use crate::identity::lost_folder::{self, Inquiry, LostFolder};
-use crate::identity::newcomers::Newcomers;
+use super::{Engine, EngineError};
+use crate::identity::alarm::{self, StartupAlarm};
+use crate::identity::lost_folder::{self, LostFolderEvidence, LostFolderInquiry};
+use crate::identity::newcomers::NewMemberTracker;
 use crate::machine::StateMachine;
 use crate::network::transport::Transport;
 use crate::node::{Node, NodeInput};
 use crate::options::ServerOptions;
-use crate::reporting::report::Alert;
+use crate::reporting::report::OperatorAlert;
 use crate::reporting::status::Status;
 use crate::storage::real::RealDisk;
 use crate::wire::{HelloFault, WireError};
 
 /// A server's knowledge of the others. A restart loses all of it but an [alarm].
-pub(crate) struct Peers {
-    pub(super) newcomers: Newcomers,
-    inquiry: Inquiry,
+pub(crate) struct PeerKnowledge {
+    pub(super) newcomers: NewMemberTracker,
+    inquiry: LostFolderInquiry,
     /// The voters that have taken part, but whose last message was blank.
     emptied: BTreeSet<NodeId>,
     /// The index of the configuration whose voters have been greeted.
@@ -31,15 +31,15 @@ pub(crate) struct Peers {
     alarm_disk: Option<RealDisk>,
 }
 
-impl Peers {
+impl PeerKnowledge {
     pub(crate) fn new<M: StateMachine, S: GroupSync>(
         node: &Node<M, S>,
         options: &ServerOptions,
         disk: Option<RealDisk>,
     ) -> Self {
         Self {
-            newcomers: Newcomers::new(options.election_timeout),
-            inquiry: Inquiry::new(
+            newcomers: NewMemberTracker::new(options.election_timeout),
+            inquiry: LostFolderInquiry::new(
                 node.routes(),
                 node.state().configuration(),
                 options.election_timeout,
@@ -58,7 +58,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         &mut self,
         found: ClusterId,
         message: Inbound<Envelope>,
-    ) -> Result<Option<WireError>, Failure> {
+    ) -> Result<Option<WireError>, EngineError> {
         // This comes first, because the next step can store the sender's number.
         let Some(mut message) = self.check_own_folder(found, message)? else {
             return Ok(None);
@@ -101,7 +101,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         &mut self,
         found: ClusterId,
         message: Inbound<Envelope>,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), EngineError> {
         let from = Some(message.get().from);
         if let Some(error) = self.receive(found, message)? {
             self.reporter
@@ -110,7 +110,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         Ok(())
     }
 
-    pub(super) fn receive_held_messages(&mut self) -> Result<(), Failure> {
+    pub(super) fn receive_held_messages(&mut self) -> Result<(), EngineError> {
         for (found, message) in self.peers.inquiry.release(self.now) {
             self.receive_or_report(found, message)?;
         }
@@ -124,22 +124,22 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         };
 
         // The file comes first, because an operator who sees the alarm may restart the server at once.
-        self.store_alarm(Alarm::ContradictedCommit { leader });
+        self.store_alarm(StartupAlarm::ContradictedCommit { leader });
         self.health.contradicting_leader = Some(leader);
         self.reporter
-            .alert(Alert::Contradiction(leader), self.now, self.observer);
+            .alert(OperatorAlert::Contradiction(leader), self.now, self.observer);
     }
 
     /// A failure must not stop the server, because a restart would then erase the alarm. The leader's next
     /// message causes another attempt.
-    fn store_alarm(&mut self, alarm: Alarm) {
+    fn store_alarm(&mut self, alarm: StartupAlarm) {
         let Some(disk) = &mut self.peers.alarm_disk else {
             return;
         };
         match alarm::record(disk, alarm) {
             Ok(()) => self.peers.alarm_disk = None,
             Err(error) => {
-                let alert = Alert::AlarmNotStored(error.kind());
+                let alert = OperatorAlert::AlarmNotStored(error.kind());
                 self.reporter.alert(alert, self.now, self.observer);
             }
         }
@@ -158,7 +158,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         &mut self,
         found: ClusterId,
         message: Inbound<Envelope>,
-    ) -> Result<Option<Inbound<Envelope>>, LostFolder> {
+    ) -> Result<Option<Inbound<Envelope>>, LostFolderEvidence> {
         let (own, envelope) = (self.mailbox.node, message.get());
         let is_foreign = self.founding.is_settled() && found != self.cluster();
         if is_foreign || envelope.to != own {
@@ -168,7 +168,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         if lost_folder::is_notice(envelope) {
             if lost_folder::is_blank(self.term(), self.cluster(), found) {
                 let witness = envelope.from;
-                let failure = LostFolder { own, witness };
+                let failure = LostFolderEvidence { own, witness };
                 self.store_alarm(failure.alarm());
                 return Err(failure);
             }
@@ -183,7 +183,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     /// Returns false if the message must be dropped. So does the next function.
-    fn check_senders_folder(&mut self, found: ClusterId, envelope: &Envelope) -> Result<bool, Failure> {
+    fn check_senders_folder(&mut self, found: ClusterId, envelope: &Envelope) -> Result<bool, EngineError> {
         let (from, cluster) = (envelope.from, self.cluster());
         // Without a number, the sender can be a founder of any cluster.
         let has_number = self.founding.is_settled() || cluster != ClusterId::default();
@@ -196,7 +196,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 self.node.send_gossip(self.now, from, lost_folder::notice(from));
                 self.peers.emptied.insert(from);
                 self.reporter
-                    .alert(Alert::EmptyVoter(from), self.now, self.observer);
+                    .alert(OperatorAlert::EmptyVoter(from), self.now, self.observer);
                 return Ok(false);
             }
         } else if found == cluster {
@@ -221,8 +221,11 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         let Some(&voter) = members.voters.range(..learner).find(is_twin) else {
             return true;
         };
-        self.reporter
-            .alert(Alert::SharedAddress { learner, voter }, self.now, self.observer);
+        self.reporter.alert(
+            OperatorAlert::SharedAddress { learner, voter },
+            self.now,
+            self.observer,
+        );
         // It can still say that it has moved.
         matches!(envelope.message, Message::Gossip(_))
     }

@@ -7,17 +7,17 @@ use std::time::Duration;
 use fastrand::Rng;
 use raft_consensus::types::{ClientRequest, ProposalId, SerialNumber, SessionCommand, SessionId};
 
-use super::clients::Clients;
-use super::host::Input;
+use super::clients::SimulatedClients;
+use super::host::EngineInput;
 use super::machine::{command_of, count_in};
-use super::{TIMEOUT, Violation};
+use super::{SimulationViolation, TIMEOUT};
 use crate::machine::SessionRefusal;
 use crate::node::{ClientAnswer, NodeInput};
 
 const SESSION_TIMEOUT: Duration = Duration::from_millis(20 * TIMEOUT);
 
 #[derive(Default)]
-pub(super) struct Caller {
+pub(super) struct SessionCaller {
     session: Option<SessionId>,
     /// The command that has no answer yet. Its serial number is the number of its request.
     command: Option<SessionCommand>,
@@ -29,15 +29,20 @@ pub(super) struct Caller {
 
 /// The leader has given a command this time, at some moment from `sent` to `answered`.
 #[derive(Clone, Copy)]
-pub(super) struct Timed {
+pub(super) struct TimedCall {
     pub(super) time: Duration,
     pub(super) sent: u64,
     pub(super) answered: u64,
 }
 
-impl Caller {
+impl SessionCaller {
     /// Returns the next request, unless an attempt is under way.
-    pub(super) fn request(&mut self, clients: &mut Clients, now: u64, random: &mut Rng) -> Option<Input> {
+    pub(super) fn request(
+        &mut self,
+        clients: &mut SimulatedClients,
+        now: u64,
+        random: &mut Rng,
+    ) -> Option<EngineInput> {
         if self.attempt.is_some() {
             return None;
         }
@@ -68,10 +73,10 @@ impl Caller {
     /// Takes the answer to the last attempt. A repeated command must get the answer of its first execution.
     pub(super) fn check(
         &mut self,
-        clients: &Clients,
+        clients: &SimulatedClients,
         now: u64,
         random: &mut Rng,
-    ) -> Result<Option<Timed>, Violation> {
+    ) -> Result<Option<TimedCall>, SimulationViolation> {
         self.attempt.take_if(|(_, sent)| now > *sent + 4 * TIMEOUT);
         let Some(answer) = self.attempt.and_then(|(id, _)| clients.other_answer(id)) else {
             return Ok(None);
@@ -89,8 +94,8 @@ impl Caller {
             ClientAnswer::Done { answer, .. } => {
                 let request = self.command.take().unwrap().serial.number();
                 let execution = count_in(answer).and_then(|count| clients.execution(count, request));
-                return Ok(Some(Timed {
-                    time: execution.ok_or(Violation::WrongResult(request))?.time,
+                return Ok(Some(TimedCall {
+                    time: execution.ok_or(SimulationViolation::WrongResult(request))?.time,
                     sent: self.since,
                     answered: now,
                 }));

@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use raft_consensus::ReadWay;
 use raft_consensus::types::{NodeId, ProposalId};
 
-use super::host::Input;
-use super::machine::{EXECUTIONS, Execution, command_of, count_in};
-use super::{TIMEOUT, Violation};
+use super::host::EngineInput;
+use super::machine::{CommandExecution, EXECUTIONS, command_of, count_in};
+use super::{SimulationViolation, TIMEOUT};
 use crate::node::{ClientAnswer, NodeInput};
 
-struct Open {
+struct PendingOperation {
     server: NodeId,
     since: u64,
     is_write: bool,
@@ -19,35 +19,35 @@ struct Open {
 }
 
 #[derive(Default)]
-pub(super) struct Clients {
+pub(super) struct SimulatedClients {
     /// The first execution of each command, by its number.
-    history: BTreeMap<u64, Execution>,
+    history: BTreeMap<u64, CommandExecution>,
     executed: BTreeSet<u64>,
     refused: BTreeSet<u64>,
     seen: u64,
     last_id: u64,
-    open: BTreeMap<ProposalId, Open>,
+    open: BTreeMap<ProposalId, PendingOperation>,
     /// For a server and a kind of request, when the last one began that succeeded in good time.
     successes: BTreeMap<(NodeId, bool), u64>,
     other_answers: BTreeMap<ProposalId, ClientAnswer>,
 }
 
-impl Clients {
+impl SimulatedClients {
     pub(super) fn next_id(&mut self) -> ProposalId {
         self.last_id += 1;
         ProposalId::new(self.last_id)
     }
 
-    pub(super) fn request(&mut self, server: NodeId, now: u64, is_write: bool) -> Input {
+    pub(super) fn request(&mut self, server: NodeId, now: u64, is_write: bool) -> EngineInput {
         let id = self.next_id();
         let command = if is_write { command_of(id.number()) } else { None };
-        let open = Open {
+        let operation = PendingOperation {
             server,
             since: now,
             is_write: command.is_some(),
             seen: self.seen,
         };
-        self.open.insert(id, open);
+        self.open.insert(id, operation);
 
         if let Some(command) = command {
             let commands = vec![command];
@@ -65,63 +65,67 @@ impl Clients {
         &mut self,
         answers: Vec<(ProposalId, ClientAnswer)>,
         now: u64,
-    ) -> Result<(), Violation> {
+    ) -> Result<(), SimulationViolation> {
         for execution in EXECUTIONS.take() {
             self.check_execution(execution)?;
         }
 
         for (id, answer) in answers {
-            let Some(open) = self.open.remove(&id) else {
+            let Some(operation) = self.open.remove(&id) else {
                 self.other_answers.insert(id, answer);
                 continue;
             };
             let request = id.number();
             let is_right = match answer {
                 ClientAnswer::Done { answer, .. } | ClientAnswer::Read { answer, .. } => {
-                    let count = count_in(&answer).ok_or(Violation::WrongResult(request))?;
+                    let count = count_in(&answer).ok_or(SimulationViolation::WrongResult(request))?;
                     self.seen = self.seen.max(count);
-                    if now - open.since <= 2 * TIMEOUT {
-                        self.successes.insert((open.server, open.is_write), open.since);
+                    if now - operation.since <= 2 * TIMEOUT {
+                        self.successes
+                            .insert((operation.server, operation.is_write), operation.since);
                     }
-                    count >= open.seen && (!open.is_write || self.execution(count, request).is_some())
+                    count >= operation.seen
+                        && (!operation.is_write || self.execution(count, request).is_some())
                 }
                 ClientAnswer::Unknown => true,
                 _ => self.refused.insert(request) && !self.executed.contains(&request),
             };
             if !is_right {
-                return Err(Violation::WrongResult(request));
+                return Err(SimulationViolation::WrongResult(request));
             }
         }
         Ok(())
     }
 
-    fn check_execution(&mut self, execution: Execution) -> Result<(), Violation> {
-        let Execution {
+    fn check_execution(&mut self, execution: CommandExecution) -> Result<(), SimulationViolation> {
+        let CommandExecution {
             count,
             request,
             time,
             is_intact,
         } = execution;
         if !is_intact {
-            return Err(Violation::ChangedValue(request));
+            return Err(SimulationViolation::ChangedValue(request));
         }
         if self
             .history
             .get(&(count - 1))
             .is_some_and(|before| before.time > time)
         {
-            return Err(Violation::TimeGoesBack(request));
+            return Err(SimulationViolation::TimeGoesBack(request));
         }
 
         let is_right = match self.history.insert(count, execution) {
             Some(elsewhere) => elsewhere == execution,
             None => self.executed.insert(request) && !self.refused.contains(&request),
         };
-        is_right.then_some(()).ok_or(Violation::WrongResult(request))
+        is_right
+            .then_some(())
+            .ok_or(SimulationViolation::WrongResult(request))
     }
 
     /// Returns command number `count`, if it came from this request.
-    pub(super) fn execution(&self, count: u64, request: u64) -> Option<&Execution> {
+    pub(super) fn execution(&self, count: u64, request: u64) -> Option<&CommandExecution> {
         self.history
             .get(&count)
             .filter(|execution| execution.request == request)

@@ -16,16 +16,16 @@ use raft_consensus::types::{
 use raft_consensus::{Compaction, NoopObserver, Role, State, TimerChange};
 
 use super::machine::{Counter, IS_UPGRADED};
-use super::{TIMEOUT, Violation};
-use crate::engine::admission::{self, Admission, Verdict};
+use super::{SimulationViolation, TIMEOUT};
+use crate::engine::admission::{self, AdmissionVerdict, WriteAdmission};
 use crate::engine::deferring::DeferringWal;
-use crate::engine::transfer::Successor;
-use crate::node::cache::{Cache, bytes_in_memory};
+use crate::engine::transfer::LeaderSuccessor;
+use crate::node::cache::{EntryCache, bytes_in_memory};
 use crate::node::shortage::Shortage;
 use crate::node::snapshot::{PieceJob, PieceKeeper, SnapshotJob};
 use crate::node::{Applying, ClientAnswer, Effects, Node, NodeInput, Worked, first_nodes};
 use crate::storage::simulated::SimulatedDisk;
-use crate::storage::space::{Space, Volume};
+use crate::storage::space::{DiskSpace, VolumeProbe};
 use crate::storage::wal::WalOptions;
 use crate::{ServerOptions, Typed};
 
@@ -34,12 +34,12 @@ const KEPT_FOR_FOLLOWERS: u64 = 256 << 10;
 const VOLUME_BYTES: u64 = 8 << 20;
 const HEARTBEAT: u64 = TIMEOUT / 10;
 
-type Disk = DeferringWal<SimulatedDisk>;
-pub(super) type Input = NodeInput<Disk>;
-type Answers = Vec<(ProposalId, ClientAnswer)>;
+type HostDisk = DeferringWal<SimulatedDisk>;
+pub(super) type EngineInput = NodeInput<HostDisk>;
+type HostAnswers = Vec<(ProposalId, ClientAnswer)>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Fault {
+pub(super) enum HostFault {
     /// The power has failed.
     Down,
     CutOff,
@@ -54,17 +54,17 @@ pub(super) enum Fault {
 
 /// Properties of a server that are no faults.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Traits {
+pub(super) struct HostProperties {
     pub(super) has_cache: bool,
     pub(super) applies_apart: bool,
     pub(super) restore_time: u64,
 }
 
-pub(super) struct Host {
+pub(super) struct SimulatedHost {
     options: ServerOptions,
     founders: Configuration,
-    traits: Traits,
-    faults: BTreeSet<Fault>,
+    properties: HostProperties,
+    faults: BTreeSet<HostFault>,
     random: Rng,
     is_upgraded: bool,
     incarnation: Incarnation,
@@ -73,26 +73,26 @@ pub(super) struct Host {
     free_bytes: Arc<AtomicU64>,
     restores: u64,
     snapshot_failures: Vec<String>,
-    process: Option<Process>,
+    process: Option<SimulatedProcess>,
 }
 
-enum Job {
+enum BackgroundJob {
     Snapshot(SnapshotJob),
     Piece(PieceJob),
 }
 
 /// The state that a crash loses. A time in a field is the end of that work or timer.
-struct Process {
-    node: Node<Typed<Counter>, Disk>,
-    effects: Effects<Disk>,
-    admission: Admission<Disk>,
-    inputs: Vec<Input>,
+struct SimulatedProcess {
+    node: Node<Typed<Counter>, HostDisk>,
+    effects: Effects<HostDisk>,
+    admission: WriteAdmission<HostDisk>,
+    inputs: Vec<EngineInput>,
     election: Option<u64>,
     heartbeat: Option<u64>,
-    syncs: Vec<Pending<Disk>>,
-    syncing: Option<(u64, Vec<Pending<Disk>>)>,
+    syncs: Vec<Pending<HostDisk>>,
+    syncing: Option<(u64, Vec<Pending<HostDisk>>)>,
     working: Option<(u64, Worked<Typed<Counter>>)>,
-    jobs: VecDeque<Job>,
+    jobs: VecDeque<BackgroundJob>,
     keeper: PieceKeeper,
     reads: VecDeque<LogIndex>,
 }
@@ -101,8 +101,8 @@ fn local(ticks: u64) -> LocalTime {
     LocalTime::default().after(Duration::from_millis(ticks))
 }
 
-impl Host {
-    pub(super) fn new(id: NodeId, count: u64, traits: Traits, random: Rng) -> Self {
+impl SimulatedHost {
+    pub(super) fn new(id: NodeId, count: u64, properties: HostProperties, random: Rng) -> Self {
         let mut options = ServerOptions::new(id, Address::new("unused").unwrap());
         options.election_timeout = Duration::from_millis(TIMEOUT);
         options.heartbeat_interval = Duration::from_millis(HEARTBEAT);
@@ -114,14 +114,14 @@ impl Host {
             segment_bytes: 4 << 10,
             room_bytes: 0,
         };
-        if traits.applies_apart {
+        if properties.applies_apart {
             options.applying = Applying::Apart;
         }
 
         Self {
             options,
             founders: Configuration::of_voters(first_nodes(count)),
-            traits,
+            properties,
             faults: BTreeSet::new(),
             random,
             is_upgraded: false,
@@ -165,7 +165,7 @@ impl Host {
         IS_UPGRADED.set(self.is_upgraded);
     }
 
-    fn has(&self, fault: Fault) -> bool {
+    fn has(&self, fault: HostFault) -> bool {
         self.faults.contains(&fault)
     }
 
@@ -176,15 +176,15 @@ impl Host {
         }
     }
 
-    pub(super) fn cause(&mut self, fault: Fault) {
+    pub(super) fn cause(&mut self, fault: HostFault) {
         self.faults.insert(fault);
-        if fault == Fault::Down {
+        if fault == HostFault::Down {
             self.disk = self.with_disk(|disk| disk.clone());
             self.disk.power_cut_losing_everything();
             self.process = None;
             // The operator upgrades the application, or rolls it back.
             self.is_upgraded = self.random.bool();
-        } else if fault == Fault::FullDisk {
+        } else if fault == HostFault::FullDisk {
             let left = VOLUME_BYTES / 32 + self.random.u64(..4 << 10);
             self.with_disk(|disk| disk.set_capacity(Some(disk.used() + left)));
         }
@@ -207,21 +207,21 @@ impl Host {
     }
 
     pub(super) fn receive(&mut self, envelope: Envelope) {
-        if !self.has(Fault::CutOff) {
+        if !self.has(HostFault::CutOff) {
             let (cluster, message) = (self.options.cluster, Inbound::received(envelope));
             self.submit(NodeInput::Receive { cluster, message });
         }
     }
 
-    pub(super) fn submit(&mut self, input: Input) {
+    pub(super) fn submit(&mut self, input: EngineInput) {
         if let Some(process) = &mut self.process {
             process.inputs.push(input);
         }
     }
 
     /// Returns the messages that leave the server, and its answers to clients.
-    pub(super) fn tick(&mut self, now: u64) -> Result<(Vec<Envelope>, Answers), Violation> {
-        if self.has(Fault::Down) {
+    pub(super) fn tick(&mut self, now: u64) -> Result<(Vec<Envelope>, HostAnswers), SimulationViolation> {
+        if self.has(HostFault::Down) {
             return Ok((Vec::new(), Vec::new()));
         }
         let free = self.with_disk(|disk| {
@@ -233,13 +233,13 @@ impl Host {
 
         self.enter();
         let id = self.options.id;
-        let stopped = |error: Box<dyn Error>| Violation::Stopped(id, error.to_string());
+        let stopped = |error: Box<dyn Error>| SimulationViolation::Stopped(id, error.to_string());
         let mut process = self
             .process
             .take()
             .map_or_else(|| self.start(now), Ok)
             .map_err(stopped)?;
-        process.node.set_space(Space {
+        process.node.set_space(DiskSpace {
             size: VOLUME_BYTES,
             free,
         });
@@ -249,7 +249,7 @@ impl Host {
             .effects
             .sent
             .drain(..)
-            .filter(|_| !self.has(Fault::CutOff));
+            .filter(|_| !self.has(HostFault::CutOff));
         let sent = sent.map(|sent| sent.message.into_inner()).collect();
         let answers = std::mem::take(&mut process.effects.answers);
         let bytes = bytes_in_memory(&process.node.state().persistent.log);
@@ -257,23 +257,26 @@ impl Host {
 
         // The rest of the limit belongs to the reads.
         if bytes > MEMORY_LIMIT / 8 * 7 {
-            return Err(Violation::Memory(id, bytes));
+            return Err(SimulationViolation::Memory(id, bytes));
         }
         Ok((sent, answers))
     }
 
-    fn start(&mut self, now: u64) -> Result<Process, Box<dyn Error>> {
+    fn start(&mut self, now: u64) -> Result<SimulatedProcess, Box<dyn Error>> {
         self.incarnation = self.incarnation.next();
         let settings = self
             .options
             .node_settings(self.founders.clone(), self.incarnation);
         let free_bytes = Arc::clone(&self.free_bytes);
-        let volume = Volume::new(move || Space {
+        let volume = VolumeProbe::new(move || DiskSpace {
             size: VOLUME_BYTES,
             free: free_bytes.load(Ordering::Relaxed),
         });
 
-        let cache = self.traits.has_cache.then(|| Cache::keeping(KEPT_FOR_FOLLOWERS));
+        let cache = self
+            .properties
+            .has_cache
+            .then(|| EntryCache::keeping(KEPT_FOR_FOLLOWERS));
         let cached = cache
             .as_ref()
             .map_or(u64::MAX, |_| self.options.budget().cached(&self.options.limits));
@@ -281,10 +284,10 @@ impl Host {
         let (mut node, effects) = Node::with_store(settings, store, content, Typed::default())?;
         node.host(&self.options, cache);
 
-        let mut process = Process {
+        let mut process = SimulatedProcess {
             node,
             effects,
-            admission: Admission::new(self.options.election_timeout),
+            admission: WriteAdmission::new(self.options.election_timeout),
             inputs: Vec::new(),
             election: None,
             heartbeat: None,
@@ -299,8 +302,8 @@ impl Host {
         Ok(process)
     }
 
-    fn step(&mut self, process: &mut Process, now: u64) -> Result<(), Box<dyn Error>> {
-        if !self.has(Fault::HangingDisk) {
+    fn step(&mut self, process: &mut SimulatedProcess, now: u64) -> Result<(), Box<dyn Error>> {
+        if !self.has(HostFault::HangingDisk) {
             self.use_disk(process, now)?;
         }
         if let Some((_, worked)) = process.working.take_if(|(due, _)| *due <= now) {
@@ -320,7 +323,9 @@ impl Host {
         process
             .syncs
             .extend(effects.write.take().map(|(_, pending)| pending));
-        process.jobs.extend(effects.pieces.drain(..).map(Job::Piece));
+        process
+            .jobs
+            .extend(effects.pieces.drain(..).map(BackgroundJob::Piece));
         process.reads.extend(process.node.take_reads());
         self.snapshot_failures.extend(effects.snapshot_failure.take());
         effects.commit = None;
@@ -329,7 +334,7 @@ impl Host {
         Ok(())
     }
 
-    fn set_timers(&mut self, process: &mut Process, now: u64) {
+    fn set_timers(&mut self, process: &mut SimulatedProcess, now: u64) {
         let effects = &mut process.effects;
         let timeout = TIMEOUT + self.random.u64(..TIMEOUT * 4 / 10);
         let timers = [
@@ -344,13 +349,17 @@ impl Host {
     }
 
     /// Does the work of the threads for syncs, snapshots and reads.
-    fn use_disk(&mut self, process: &mut Process, now: u64) -> Result<(), Box<dyn Error>> {
+    fn use_disk(&mut self, process: &mut SimulatedProcess, now: u64) -> Result<(), Box<dyn Error>> {
         if let Some((_, group)) = process.syncing.take_if(|(due, _)| *due <= now) {
             process
                 .inputs
                 .extend(Pending::sync_all(group).map(NodeInput::Synced));
         }
-        let time = if self.has(Fault::SlowDisk) { TIMEOUT / 4 } else { 1 };
+        let time = if self.has(HostFault::SlowDisk) {
+            TIMEOUT / 4
+        } else {
+            1
+        };
         if process.syncing.is_none() && !process.syncs.is_empty() {
             process.syncing = Some((now + time, std::mem::take(&mut process.syncs)));
         }
@@ -362,44 +371,44 @@ impl Host {
             let read = process.node.store().log_reader().unwrap().read(first);
             process.node.on_entries_read(first, read)?;
         }
-        if !self.has(Fault::HangingSnapshots) && self.random.bool() {
+        if !self.has(HostFault::HangingSnapshots) && self.random.bool() {
             process
                 .inputs
                 .extend(process.jobs.pop_front().and_then(|job| match job {
-                    Job::Snapshot(job) => Some(NodeInput::SnapshotWritten(
-                        job.run(|| self.has(Fault::FailingSnapshots)),
+                    BackgroundJob::Snapshot(job) => Some(NodeInput::SnapshotWritten(
+                        job.run(|| self.has(HostFault::FailingSnapshots)),
                     )),
-                    Job::Piece(job) => process.keeper.keep(job).map(NodeInput::SnapshotReceived),
+                    BackgroundJob::Piece(job) => process.keeper.keep(job).map(NodeInput::SnapshotReceived),
                 }));
         }
         Ok(())
     }
 
     /// Does the work of the apply thread. The node gets the result later.
-    fn begin_work(&mut self, process: &mut Process, now: u64) {
+    fn begin_work(&mut self, process: &mut SimulatedProcess, now: u64) {
         if process
             .node
             .is_snapshot_made(&mut Context::from_waker(Waker::noop()))
         {
             let job = process.node.write_snapshot(&mut process.effects);
-            process.jobs.extend(job.map(Job::Snapshot));
+            process.jobs.extend(job.map(BackgroundJob::Snapshot));
         }
 
         let Some(work) = process.node.take_work() else {
             return;
         };
-        let is_slow = self.has(Fault::SlowMachine);
+        let is_slow = self.has(HostFault::SlowMachine);
         let worked = work.run_while(|| !is_slow);
         let mut time = if is_slow { TIMEOUT / 10 } else { 1 };
         if worked.is_restore() {
             self.restores += 1;
-            time = self.traits.restore_time;
+            time = self.properties.restore_time;
         }
         process.working = Some((now + time, worked));
     }
 }
 
-impl Process {
+impl SimulatedProcess {
     fn expire_timers(&mut self, now: u64) {
         if self.election.take_if(|due| *due <= now).is_some() {
             self.inputs.push(NodeInput::ElectionTimeout);
@@ -412,7 +421,7 @@ impl Process {
         }
     }
 
-    fn absorb(&mut self, now: LocalTime, input: Input) -> Result<(), Box<dyn Error>> {
+    fn absorb(&mut self, now: LocalTime, input: EngineInput) -> Result<(), Box<dyn Error>> {
         Ok(self
             .node
             .absorb(now, input, &mut self.effects, &mut NoopObserver)?)
@@ -433,8 +442,8 @@ impl Process {
         self.admission.end_batch();
         while let Some((request, verdict)) = self.admission.next(&self.node, now, false) {
             match verdict {
-                Verdict::Admitted => self.absorb(now, request)?,
-                Verdict::Refused(reason) => {
+                AdmissionVerdict::Admitted => self.absorb(now, request)?,
+                AdmissionVerdict::Refused(reason) => {
                     self.node
                         .refuse(now, request, reason, &mut self.effects, &mut NoopObserver);
                 }
@@ -442,7 +451,7 @@ impl Process {
         }
 
         if self.admission.take_step_down(&self.node, now)
-            && let Some(successor) = Successor::in_turn(
+            && let Some(successor) = LeaderSuccessor::in_turn(
                 self.node.settings().raft.id,
                 self.node.state(),
                 now,
@@ -456,12 +465,12 @@ impl Process {
     }
 }
 
-impl fmt::Display for Host {
+impl fmt::Display for SimulatedHost {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             formatter,
             "  {}: {:?}, {:?}, {} restores",
-            self.options.id, self.traits, self.faults, self.restores
+            self.options.id, self.properties, self.faults, self.restores
         )?;
         let Some(State {
             persistent,

@@ -15,12 +15,12 @@ thread_local! {
     /// The version of the server that is being simulated. All servers have one type, so it can't be a
     /// parameter.
     pub(super) static IS_UPGRADED: Cell<bool> = const { Cell::new(false) };
-    pub(super) static EXECUTIONS: RefCell<Vec<Execution>> = const { RefCell::new(Vec::new()) };
+    pub(super) static EXECUTIONS: RefCell<Vec<CommandExecution>> = const { RefCell::new(Vec::new()) };
 }
 
 /// Command number `count` of a state machine came from this request.
 #[derive(Clone, Copy, PartialEq)]
-pub(super) struct Execution {
+pub(super) struct CommandExecution {
     pub(super) count: u64,
     pub(super) request: u64,
     pub(super) time: Duration,
@@ -99,7 +99,7 @@ impl Machine for Counter {
         let count = self.0.0 + 1;
         self.0 = Fields(count, None, "s".repeat(STATE_PADDING));
 
-        let execution = Execution {
+        let execution = CommandExecution {
             count,
             request,
             time: context.time(),

@@ -19,7 +19,7 @@ use super::writer::{LEVELS_PER_BRACKET, LEVELS_READ};
 /// Deeper values go to RON, which guards the stack.
 const DEPTH_MAX: usize = 8;
 
-pub(super) struct Compact<'de> {
+pub(super) struct CompactRonReader<'de> {
     rest: &'de str,
     depth: usize,
     /// A type can swallow an error, and would then get another value than from RON.
@@ -27,12 +27,12 @@ pub(super) struct Compact<'de> {
 }
 
 /// The values in a pair of parentheses.
-struct Items<'a, 'de> {
-    reader: &'a mut Compact<'de>,
+struct CompactRonItems<'a, 'de> {
+    reader: &'a mut CompactRonReader<'de>,
     is_first: bool,
 }
 
-impl<'de> Compact<'de> {
+impl<'de> CompactRonReader<'de> {
     pub(super) fn new(text: &'de str) -> Self {
         Self {
             rest: text,
@@ -92,10 +92,10 @@ impl<'de> Compact<'de> {
         self.noted(seed.deserialize(BorrowedStrDeserializer::new(name)))
     }
 
-    fn in_parentheses<T>(&mut self, read: impl FnOnce(Items<'_, 'de>) -> Result<T>) -> Result<T> {
+    fn in_parentheses<T>(&mut self, read: impl FnOnce(CompactRonItems<'_, 'de>) -> Result<T>) -> Result<T> {
         self.expect('(')?;
         self.depth += 1;
-        let read = read(Items {
+        let read = read(CompactRonItems {
             reader: self,
             is_first: true,
         });
@@ -159,10 +159,10 @@ macro_rules! by_ron {
     };
 }
 
-type Name = &'static str;
-type Names = &'static [Name];
+type SerdeName = &'static str;
+type SerdeNames = &'static [SerdeName];
 
-impl<'de> Deserializer<'de> for &mut Compact<'de> {
+impl<'de> Deserializer<'de> for &mut CompactRonReader<'de> {
     type Error = Error;
 
     token! {
@@ -179,9 +179,9 @@ impl<'de> Deserializer<'de> for &mut Compact<'de> {
         deserialize_bool() deserialize_char() deserialize_bytes() deserialize_byte_buf()
         deserialize_i128() deserialize_u128() deserialize_f32() deserialize_f64()
         deserialize_option() deserialize_unit() deserialize_seq() deserialize_map()
-        deserialize_unit_struct(name: Name)
-        deserialize_newtype_struct(name: Name)
-        deserialize_tuple_struct(name: Name, length: usize)
+        deserialize_unit_struct(name: SerdeName)
+        deserialize_newtype_struct(name: SerdeName)
+        deserialize_tuple_struct(name: SerdeName, length: usize)
     }
 
     fn deserialize_tuple<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value> {
@@ -191,14 +191,24 @@ impl<'de> Deserializer<'de> for &mut Compact<'de> {
         self.by_ron(|ron| ron.deserialize_tuple(length, visitor))
     }
 
-    fn deserialize_struct<V: Visitor<'de>>(self, name: Name, fields: Names, visitor: V) -> Result<V::Value> {
+    fn deserialize_struct<V: Visitor<'de>>(
+        self,
+        name: SerdeName,
+        fields: SerdeNames,
+        visitor: V,
+    ) -> Result<V::Value> {
         if self.can_enter() {
             return self.struct_variant(fields, visitor);
         }
         self.by_ron(|ron| ron.deserialize_struct(name, fields, visitor))
     }
 
-    fn deserialize_enum<V: Visitor<'de>>(self, name: Name, variants: Names, visitor: V) -> Result<V::Value> {
+    fn deserialize_enum<V: Visitor<'de>>(
+        self,
+        name: SerdeName,
+        variants: SerdeNames,
+        visitor: V,
+    ) -> Result<V::Value> {
         if self.depth < DEPTH_MAX {
             return visitor.visit_enum(self);
         }
@@ -206,7 +216,7 @@ impl<'de> Deserializer<'de> for &mut Compact<'de> {
     }
 }
 
-impl<'de> EnumAccess<'de> for &mut Compact<'de> {
+impl<'de> EnumAccess<'de> for &mut CompactRonReader<'de> {
     type Error = Error;
     type Variant = Self;
 
@@ -215,7 +225,7 @@ impl<'de> EnumAccess<'de> for &mut Compact<'de> {
     }
 }
 
-impl<'de> VariantAccess<'de> for &mut Compact<'de> {
+impl<'de> VariantAccess<'de> for &mut CompactRonReader<'de> {
     type Error = Error;
 
     fn unit_variant(self) -> Result<()> {
@@ -230,13 +240,13 @@ impl<'de> VariantAccess<'de> for &mut Compact<'de> {
         self.in_parentheses(|items| visitor.visit_seq(items))
     }
 
-    fn struct_variant<V: Visitor<'de>>(self, _: Names, visitor: V) -> Result<V::Value> {
+    fn struct_variant<V: Visitor<'de>>(self, _: SerdeNames, visitor: V) -> Result<V::Value> {
         self.in_parentheses(|items| visitor.visit_map(items))
     }
 }
 
-impl<'de> Items<'_, 'de> {
-    fn next<T>(&mut self, read: impl FnOnce(&mut Compact<'de>) -> Result<T>) -> Result<Option<T>> {
+impl<'de> CompactRonItems<'_, 'de> {
+    fn next<T>(&mut self, read: impl FnOnce(&mut CompactRonReader<'de>) -> Result<T>) -> Result<Option<T>> {
         if self.reader.rest.starts_with(')') {
             return Ok(None);
         }
@@ -247,7 +257,7 @@ impl<'de> Items<'_, 'de> {
     }
 }
 
-impl<'de> SeqAccess<'de> for Items<'_, 'de> {
+impl<'de> SeqAccess<'de> for CompactRonItems<'_, 'de> {
     type Error = Error;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
@@ -255,7 +265,7 @@ impl<'de> SeqAccess<'de> for Items<'_, 'de> {
     }
 }
 
-impl<'de> MapAccess<'de> for Items<'_, 'de> {
+impl<'de> MapAccess<'de> for CompactRonItems<'_, 'de> {
     type Error = Error;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {

@@ -3,15 +3,15 @@
 use std::collections::BTreeSet;
 
 use super::fingerprint::OUTSIDE;
-use super::parts::{Nested, Part};
+use super::parts::{NestedPart, NestedValue};
 
 /// No ordinary type can be decoded from this value.
 const UNDECODABLE: &str = "[[()]]";
 
 /// A value inside the original whose copy has another text.
-pub(super) struct Difference<'a> {
+pub(super) struct CopyDifference<'a> {
     pub(super) kind: DifferenceKind,
-    pub(super) place: Place<'a>,
+    pub(super) path: ValuePath<'a>,
     original: &'a str,
     copy: &'a str,
 }
@@ -25,7 +25,7 @@ pub(super) enum DifferenceKind {
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct Place<'a> {
+pub(super) struct ValuePath<'a> {
     /// The innermost field or key, for messages.
     pub(super) label: &'a str,
     /// The innermost field of a struct. Fingerprints count the value there, because serde writes the fields
@@ -33,10 +33,10 @@ pub(super) struct Place<'a> {
     field: &'a str,
 }
 
-impl Difference<'_> {
+impl CopyDifference<'_> {
     /// Adds the name of each field whose fingerprint this difference can change.
     pub(super) fn add_affected_fields(&self, names: &mut BTreeSet<String>) {
-        add_name(self.place.field, names);
+        add_name(self.path.field, names);
         add_inner_fields(self.original, names);
         add_inner_fields(self.copy, names);
     }
@@ -49,8 +49,8 @@ pub(super) fn find_differences<'a>(
     original: &'a str,
     copy: &'a str,
     ignored: &BTreeSet<String>,
-) -> Option<Vec<Difference<'a>>> {
-    let outside = Place {
+) -> Option<Vec<CopyDifference<'a>>> {
+    let outside = ValuePath {
         label: OUTSIDE,
         field: OUTSIDE,
     };
@@ -58,7 +58,7 @@ pub(super) fn find_differences<'a>(
 }
 
 /// Returns `original` with an undecodable value in place of each replaced one.
-pub(super) fn spoil_replaced_values(original: &str, differences: &[Difference<'_>]) -> String {
+pub(super) fn spoil_replaced_values(original: &str, differences: &[CopyDifference<'_>]) -> String {
     let mut replaced_ranges = Vec::new();
     for difference in differences {
         if difference.kind == DifferenceKind::Replaced {
@@ -84,9 +84,9 @@ pub(super) fn spoil_replaced_values(original: &str, differences: &[Difference<'_
 fn compare_values<'a>(
     original: &'a str,
     copy: &'a str,
-    place: Place<'a>,
+    path: ValuePath<'a>,
     ignored: &BTreeSet<String>,
-) -> Option<Vec<Difference<'a>>> {
+) -> Option<Vec<CopyDifference<'a>>> {
     if original == copy {
         return Some(Vec::new());
     }
@@ -94,16 +94,16 @@ fn compare_values<'a>(
     let is_list_or_text = original.ends_with([']', '"']);
     if is_list_or_text && count_bytes(original) == count_bytes(copy) {
         let kind = DifferenceKind::Reordered;
-        return Some(vec![Difference {
+        return Some(vec![CopyDifference {
             kind,
-            place,
+            path,
             original,
             copy,
         }]);
     }
 
-    let original = Nested::of(original)?;
-    let copy = Nested::of(copy)?;
+    let original = NestedValue::of(original)?;
+    let copy = NestedValue::of(copy)?;
     if original.opening != copy.opening {
         return None;
     }
@@ -117,20 +117,20 @@ fn compare_values<'a>(
 
     let mut differences = Vec::new();
     for (part, copy_part) in original_parts.iter().zip(&copy_parts) {
-        let mut place = place;
+        let mut path = path;
         if !part.label.is_empty() {
-            place.label = name_of(part);
+            path.label = name_of(part);
         }
         if is_field(&original, part) {
-            place.field = name_of(part);
+            path.field = name_of(part);
         }
 
-        match compare_values(part.value, copy_part.value, place, ignored) {
+        match compare_values(part.value, copy_part.value, path, ignored) {
             Some(inner_differences) => differences.extend(inner_differences),
             None if part.label.is_empty() => return None,
-            None => differences.push(Difference {
+            None => differences.push(CopyDifference {
                 kind: DifferenceKind::Replaced,
-                place,
+                path,
                 original: part.value,
                 copy: copy_part.value,
             }),
@@ -140,7 +140,7 @@ fn compare_values<'a>(
 }
 
 /// Returns the parts that are not ignored, ordered by their labels. The items of a list keep their order.
-fn comparable_parts<'a>(nested: &Nested<'a>, ignored: &BTreeSet<String>) -> Vec<Part<'a>> {
+fn comparable_parts<'a>(nested: &NestedValue<'a>, ignored: &BTreeSet<String>) -> Vec<NestedPart<'a>> {
     let mut parts = nested.parts.clone();
     parts.retain(|part| !(is_field(nested, part) && ignored.contains(name_of(part))));
     parts.sort_by_key(|part| part.label);
@@ -148,7 +148,7 @@ fn comparable_parts<'a>(nested: &Nested<'a>, ignored: &BTreeSet<String>) -> Vec<
 }
 
 fn add_inner_fields(value: &str, names: &mut BTreeSet<String>) {
-    let Some(nested) = Nested::of(value) else {
+    let Some(nested) = NestedValue::of(value) else {
         return;
     };
     for part in &nested.parts {
@@ -167,12 +167,12 @@ fn add_name(name: &str, names: &mut BTreeSet<String>) {
 }
 
 /// Returns true for a field of a struct, and false for an item or an entry of a map.
-fn is_field(nested: &Nested<'_>, part: &Part<'_>) -> bool {
+fn is_field(nested: &NestedValue<'_>, part: &NestedPart<'_>) -> bool {
     nested.closing == ")" && !part.label.is_empty()
 }
 
 /// Returns `name` for the labels `name:`, `r#name:` and `"name":`.
-fn name_of<'a>(part: &Part<'a>) -> &'a str {
+fn name_of<'a>(part: &NestedPart<'a>) -> &'a str {
     let label = part.label.trim_end_matches(':');
     label.trim_start_matches("r#").trim_matches('"')
 }

@@ -11,10 +11,10 @@ use bytes::Bytes;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::compact::Compact;
+use super::compact::CompactRonReader;
 use super::fingerprint::OUTSIDE;
-use super::ignored::{self, Ignored};
-use super::round_trip::{Doubt, check_round_trip};
+use super::ignored::{self, IgnoredFields};
+use super::round_trip::{RoundTripWarning, check_round_trip};
 use super::writer::{LEVELS_READ, write_text, write_text_and_fingerprint};
 
 const ADVICE: &str = "Check its serde attributes: RON can't read newtypes, empty structs or similar variants \
@@ -35,18 +35,18 @@ pub enum EncodingError {
 /// A command that its own client has refused.
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
-pub(super) struct Unsent(pub(super) Mismatch);
+pub(super) struct UnsentCommandError(pub(super) RoundTripError);
 
 impl EncodingError {
     /// True if no server has seen the command.
     pub(crate) fn is_unsent(&self) -> bool {
-        matches!(self, Self::Value(cause) if cause.is::<Unsent>())
+        matches!(self, Self::Value(cause) if cause.is::<UnsentCommandError>())
     }
 }
 
 /// Each variant begins with the name of a type.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Mismatch {
+pub(super) enum RoundTripError {
     #[error("`{0}` can't be encoded in RON: {1}")]
     Unwritable(&'static str, ron::Error),
     #[error("`{0}` is nested too deeply. Keep the nodes of a tree in one list or map")]
@@ -82,40 +82,40 @@ pub(super) fn describe_field(field: &str) -> String {
     }
 }
 
-impl From<Mismatch> for EncodingError {
-    fn from(mismatch: Mismatch) -> Self {
+impl From<RoundTripError> for EncodingError {
+    fn from(mismatch: RoundTripError) -> Self {
         Self::Value(mismatch.into())
     }
 }
 
 /// Encodes a value. Equal values get equal bytes.
-pub(super) fn text_of<V: Serialize + ?Sized>(value: &V) -> Result<String, Mismatch> {
+pub(super) fn text_of<V: Serialize + ?Sized>(value: &V) -> Result<String, RoundTripError> {
     let text = write_text(value).map_err(unwritable::<V>)?;
     Ok(text.into_sorted())
 }
 
-pub(super) fn encoded(value: &impl Serialize) -> Result<Bytes, Mismatch> {
+pub(super) fn encoded(value: &impl Serialize) -> Result<Bytes, RoundTripError> {
     text_of(value).map(Bytes::from)
 }
 
 /// Encodes a value, unless it is known to come back changed.
 pub(super) fn encoded_for_storage<V: Serialize + DeserializeOwned>(
     value: &V,
-) -> Result<(Bytes, Option<Doubt>), Mismatch> {
+) -> Result<(Bytes, Option<RoundTripWarning>), RoundTripError> {
     let (text, fingerprint) = write_text_and_fingerprint(value).map_err(unwritable::<V>)?;
     let text = text.into_sorted();
-    let doubt = check_round_trip::<V>(&text, &fingerprint)?;
-    Ok((text.into(), doubt))
+    let warning = check_round_trip::<V>(&text, &fingerprint)?;
+    Ok((text.into(), warning))
 }
 
 /// Decodes a value for a reader that may leave out fields.
-pub(super) fn decoded<V: DeserializeOwned>(bytes: &[u8]) -> Result<V, Mismatch> {
+pub(super) fn decoded<V: DeserializeOwned>(bytes: &[u8]) -> Result<V, RoundTripError> {
     let (value, _) = read_bytes(bytes).map_err(unreadable::<V>)?;
     Ok(value)
 }
 
 /// Decodes a value, unless the bytes have a value in a field that its type lacks.
-pub(super) fn decoded_whole<V: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<V, Mismatch> {
+pub(super) fn decoded_whole<V: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<V, RoundTripError> {
     let (value, ignored) = read_bytes::<V>(bytes).map_err(unreadable::<V>)?;
     if ignored.lost.is_empty() {
         return Ok(value);
@@ -128,18 +128,18 @@ pub(super) fn decoded_whole<V: Serialize + DeserializeOwned>(bytes: &[u8]) -> Re
         .iter()
         .find(|name| !own.all.contains(*name) && !own.lost.contains(*name))
     {
-        Some(field) => Err(Mismatch::UnknownField(type_name::<V>(), field.clone())),
+        Some(field) => Err(RoundTripError::UnknownField(type_name::<V>(), field.clone())),
         None => Ok(value),
     }
 }
 
-fn read_bytes<V: DeserializeOwned>(bytes: &[u8]) -> Result<(V, Ignored), ron::Error> {
+fn read_bytes<V: DeserializeOwned>(bytes: &[u8]) -> Result<(V, IgnoredFields), ron::Error> {
     read(std::str::from_utf8(bytes)?)
 }
 
 /// Returns a value, and the names of the fields that its type has ignored.
-pub(super) fn read<V: DeserializeOwned>(text: &str) -> Result<(V, Ignored), ron::Error> {
-    let mut compact = Compact::new(text);
+pub(super) fn read<V: DeserializeOwned>(text: &str) -> Result<(V, IgnoredFields), ron::Error> {
+    let mut compact = CompactRonReader::new(text);
     if let Ok(read) = ignored::deserialize(&mut compact)
         && compact.has_read_all()
     {
@@ -154,16 +154,16 @@ pub(super) fn read<V: DeserializeOwned>(text: &str) -> Result<(V, Ignored), ron:
     Ok((value, ignored))
 }
 
-pub(super) fn unwritable<V: ?Sized>(error: ron::Error) -> Mismatch {
+pub(super) fn unwritable<V: ?Sized>(error: ron::Error) -> RoundTripError {
     match error {
-        ron::Error::ExceededRecursionLimit => Mismatch::TooDeep(type_name::<V>()),
-        error => Mismatch::Unwritable(type_name::<V>(), error),
+        ron::Error::ExceededRecursionLimit => RoundTripError::TooDeep(type_name::<V>()),
+        error => RoundTripError::Unwritable(type_name::<V>(), error),
     }
 }
 
-fn unreadable<V>(error: ron::Error) -> Mismatch {
+fn unreadable<V>(error: ron::Error) -> RoundTripError {
     match error {
-        ron::Error::ExceededRecursionLimit => Mismatch::TooDeep(type_name::<V>()),
-        error => Mismatch::Unreadable(type_name::<V>(), error),
+        ron::Error::ExceededRecursionLimit => RoundTripError::TooDeep(type_name::<V>()),
+        error => RoundTripError::Unreadable(type_name::<V>(), error),
     }
 }

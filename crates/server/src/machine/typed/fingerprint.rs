@@ -17,7 +17,7 @@ pub(super) const OUTSIDE: &str = "*";
 type FieldSums = SmallVec<[(&'static str, u64); 8]>;
 
 #[derive(Clone, Debug)]
-pub(super) struct Fingerprint {
+pub(super) struct ValueFingerprint {
     field_sums: FieldSums,
     /// The hash of the whole value's discriminant. Serde does not name the variant of an `untagged` enum.
     variant: u64,
@@ -25,13 +25,13 @@ pub(super) struct Fingerprint {
 
 /// A fingerprint that is being taken.
 #[derive(Default)]
-pub(super) struct Recorder {
+pub(super) struct FingerprintRecorder {
     field_sums: FieldSums,
     /// The sum of the innermost open field.
     current_sum: u64,
 }
 
-impl Recorder {
+impl FingerprintRecorder {
     #[inline]
     pub(super) fn add(&mut self, fact: impl Hash) {
         let hash = FixedState::default().hash_one(fact);
@@ -62,16 +62,16 @@ impl Recorder {
         }
     }
 
-    pub(super) fn finish<V>(mut self, value: &V) -> Fingerprint {
+    pub(super) fn finish<V>(mut self, value: &V) -> ValueFingerprint {
         self.end_field(OUTSIDE, 0);
-        Fingerprint {
+        ValueFingerprint {
             field_sums: self.field_sums,
             variant: FixedState::default().hash_one(std::mem::discriminant(value)),
         }
     }
 }
 
-impl Fingerprint {
+impl ValueFingerprint {
     pub(super) fn has_same_variant(&self, other: &Self) -> bool {
         self.variant == other.variant
     }

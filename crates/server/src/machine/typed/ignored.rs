@@ -14,7 +14,7 @@ use serde::de::{
 
 /// The names of the fields that a type has ignored.
 #[derive(Default)]
-pub(super) struct Ignored {
+pub(super) struct IgnoredFields {
     /// Those that had a value. For serde, `None` is the same as a missing field.
     pub(super) lost: BTreeSet<String>,
     /// All of them, and the fields inside them.
@@ -26,28 +26,28 @@ pub(super) struct Ignored {
 
 pub(super) fn deserialize<'de, V: Deserialize<'de>, D: Deserializer<'de>>(
     deserializer: D,
-) -> Result<(V, Ignored), D::Error> {
-    let notes = Notes::default();
-    let value = V::deserialize(Watched(deserializer, &notes))?;
+) -> Result<(V, IgnoredFields), D::Error> {
+    let notes = DeserializationNotes::default();
+    let value = V::deserialize(FieldTracking(deserializer, &notes))?;
     Ok((value, notes.ignored.into_inner()))
 }
 
 #[derive(Default)]
-struct Notes<'de> {
+struct DeserializationNotes<'de> {
     /// When a value is ignored, this is the name of its field.
     last_text: Cell<Cow<'de, str>>,
     has_none: Cell<bool>,
-    ignored: RefCell<Ignored>,
+    ignored: RefCell<IgnoredFields>,
 }
 
 /// A deserializer, a visitor or one of their helpers. It wraps all that it passes on.
-struct Watched<'notes, 'de, X>(X, &'notes Notes<'de>);
+struct FieldTracking<'notes, 'de, X>(X, &'notes DeserializationNotes<'de>);
 
 /// Forwards methods whose last argument is a visitor.
 macro_rules! forward_visitor {
     ($($method:ident($($argument:ident: $type:ty),*))*) => {
         $(fn $method<V: Visitor<'de>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value, X::Error> {
-            self.0.$method($($argument,)* Watched(visitor, self.1))
+            self.0.$method($($argument,)* FieldTracking(visitor, self.1))
         })*
     };
 }
@@ -65,15 +65,15 @@ macro_rules! forward_value {
 macro_rules! forward_access {
     ($($method:ident($access:ident))*) => {
         $(fn $method<A: $access<'de>>(self, access: A) -> Result<X::Value, A::Error> {
-            self.0.$method(Watched(access, self.1))
+            self.0.$method(FieldTracking(access, self.1))
         })*
     };
 }
 
-type Name = &'static str;
-type Names = &'static [Name];
+type FieldName = &'static str;
+type FieldNames = &'static [FieldName];
 
-impl<'de, X: Deserializer<'de>> Deserializer<'de> for Watched<'_, 'de, X> {
+impl<'de, X: Deserializer<'de>> Deserializer<'de> for FieldTracking<'_, 'de, X> {
     type Error = X::Error;
 
     forward_visitor! {
@@ -83,23 +83,23 @@ impl<'de, X: Deserializer<'de>> Deserializer<'de> for Watched<'_, 'de, X> {
         deserialize_f32() deserialize_f64()
         deserialize_str() deserialize_string() deserialize_bytes() deserialize_byte_buf()
         deserialize_option() deserialize_unit() deserialize_seq() deserialize_map()
-        deserialize_unit_struct(name: Name)
-        deserialize_newtype_struct(name: Name)
+        deserialize_unit_struct(name: FieldName)
+        deserialize_newtype_struct(name: FieldName)
         deserialize_tuple(length: usize)
-        deserialize_tuple_struct(name: Name, length: usize)
-        deserialize_struct(name: Name, fields: Names)
-        deserialize_enum(name: Name, variants: Names)
+        deserialize_tuple_struct(name: FieldName, length: usize)
+        deserialize_struct(name: FieldName, fields: FieldNames)
+        deserialize_enum(name: FieldName, variants: FieldNames)
     }
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, X::Error> {
         self.1.ignored.borrow_mut().has_untyped_values = true;
-        self.0.deserialize_any(Watched(visitor, self.1))
+        self.0.deserialize_any(FieldTracking(visitor, self.1))
     }
 
     fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, X::Error> {
         // Each nested value comes here again, so these notes are only about this value itself.
-        let own = Notes::default();
-        let value = self.0.deserialize_ignored_any(Watched(visitor, &own))?;
+        let own = DeserializationNotes::default();
+        let value = self.0.deserialize_ignored_any(FieldTracking(visitor, &own))?;
 
         // Inside an ignored struct, the name of a field is ignored, too. It comes before its value.
         let name = self.1.last_text.replace(own.last_text.take()).into_owned();
@@ -115,7 +115,7 @@ impl<'de, X: Deserializer<'de>> Deserializer<'de> for Watched<'_, 'de, X> {
     }
 }
 
-impl<'de, X: Visitor<'de>> Visitor<'de> for Watched<'_, 'de, X> {
+impl<'de, X: Visitor<'de>> Visitor<'de> for FieldTracking<'_, 'de, X> {
     type Value = X::Value;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -157,50 +157,50 @@ impl<'de, X: Visitor<'de>> Visitor<'de> for Watched<'_, 'de, X> {
     }
 }
 
-impl<'de, X: DeserializeSeed<'de>> DeserializeSeed<'de> for Watched<'_, 'de, X> {
+impl<'de, X: DeserializeSeed<'de>> DeserializeSeed<'de> for FieldTracking<'_, 'de, X> {
     type Value = X::Value;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<X::Value, D::Error> {
-        self.0.deserialize(Watched(deserializer, self.1))
+        self.0.deserialize(FieldTracking(deserializer, self.1))
     }
 }
 
-impl<'de, X: SeqAccess<'de>> SeqAccess<'de> for Watched<'_, 'de, X> {
+impl<'de, X: SeqAccess<'de>> SeqAccess<'de> for FieldTracking<'_, 'de, X> {
     type Error = X::Error;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, X::Error> {
-        self.0.next_element_seed(Watched(seed, self.1))
+        self.0.next_element_seed(FieldTracking(seed, self.1))
     }
 }
 
-impl<'de, X: MapAccess<'de>> MapAccess<'de> for Watched<'_, 'de, X> {
+impl<'de, X: MapAccess<'de>> MapAccess<'de> for FieldTracking<'_, 'de, X> {
     type Error = X::Error;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, X::Error> {
-        self.0.next_key_seed(Watched(seed, self.1))
+        self.0.next_key_seed(FieldTracking(seed, self.1))
     }
 
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, X::Error> {
-        self.0.next_value_seed(Watched(seed, self.1))
+        self.0.next_value_seed(FieldTracking(seed, self.1))
     }
 }
 
-impl<'de, 'notes, X: EnumAccess<'de>> EnumAccess<'de> for Watched<'notes, 'de, X> {
+impl<'de, 'notes, X: EnumAccess<'de>> EnumAccess<'de> for FieldTracking<'notes, 'de, X> {
     type Error = X::Error;
-    type Variant = Watched<'notes, 'de, X::Variant>;
+    type Variant = FieldTracking<'notes, 'de, X::Variant>;
 
     fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self::Variant), X::Error> {
         let (name, variant) = self.0.variant_seed(seed)?;
-        Ok((name, Watched(variant, self.1)))
+        Ok((name, FieldTracking(variant, self.1)))
     }
 }
 
-impl<'de, X: VariantAccess<'de>> VariantAccess<'de> for Watched<'_, 'de, X> {
+impl<'de, X: VariantAccess<'de>> VariantAccess<'de> for FieldTracking<'_, 'de, X> {
     type Error = X::Error;
 
     forward_visitor! {
         tuple_variant(length: usize)
-        struct_variant(fields: Names)
+        struct_variant(fields: FieldNames)
     }
 
     fn unit_variant(self) -> Result<(), X::Error> {
@@ -208,6 +208,6 @@ impl<'de, X: VariantAccess<'de>> VariantAccess<'de> for Watched<'_, 'de, X> {
     }
 
     fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value, X::Error> {
-        self.0.newtype_variant_seed(Watched(seed, self.1))
+        self.0.newtype_variant_seed(FieldTracking(seed, self.1))
     }
 }

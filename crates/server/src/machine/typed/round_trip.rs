@@ -2,7 +2,7 @@
 //!
 //! The check decodes a copy, and compares [fingerprints](super::fingerprint). A value that is known to
 //! change is refused. If serde can't tell a change from the intention of a type, the value is accepted with
-//! a [`Doubt`].
+//! a [`RoundTripWarning`].
 
 use std::any::type_name;
 use std::collections::BTreeSet;
@@ -12,20 +12,20 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::difference::{DifferenceKind, find_differences, spoil_replaced_values};
-use super::encoding::{Mismatch, describe_field, read, text_of, unwritable};
-use super::fingerprint::Fingerprint;
+use super::encoding::{RoundTripError, describe_field, read, text_of, unwritable};
+use super::fingerprint::ValueFingerprint;
 use super::writer::take_fingerprint;
 use crate::stderr_log;
 
 /// A difference between a value and its copy that its type may intend.
 #[derive(Debug)]
-pub(super) struct Doubt {
+pub(super) struct RoundTripWarning {
     type_name: &'static str,
-    kind: DoubtKind,
+    kind: RoundTripWarningKind,
 }
 
 #[derive(Debug)]
-enum DoubtKind {
+enum RoundTripWarningKind {
     /// The type does not read this field. It is inside `tag`, `untagged` or `flatten`, where serde does not
     /// report skipped fields.
     UnreadField(String),
@@ -35,28 +35,28 @@ enum DoubtKind {
     OtherVariant,
 }
 
-impl Doubt {
+impl RoundTripWarning {
     pub(super) fn warn_once(&self) {
         stderr_log::warn_once_about_type(self.type_name, self);
     }
 }
 
-impl fmt::Display for Doubt {
+impl fmt::Display for RoundTripWarning {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let type_name = self.type_name;
         match &self.kind {
-            DoubtKind::UnreadField(field) => write!(
+            RoundTripWarningKind::UnreadField(field) => write!(
                 formatter,
                 "`{type_name}` writes the field `{field}`, but does not read it. That is right for a cache \
                  with `skip_deserializing`, and `skip` ends this warning. Any other field is lost"
             ),
-            DoubtKind::ReorderedField(field) => write!(
+            RoundTripWarningKind::ReorderedField(field) => write!(
                 formatter,
                 "`{type_name}` comes back in another order{}. That is right for a set or a map. Otherwise, \
                  check its `Serialize` and `Deserialize`",
                 describe_field(field)
             ),
-            DoubtKind::OtherVariant => write!(
+            RoundTripWarningKind::OtherVariant => write!(
                 formatter,
                 "`{type_name}` comes back as another variant with the same encoding. That is right if both \
                  mean the same. Otherwise, check its `Serialize` and `Deserialize`"
@@ -68,10 +68,10 @@ impl fmt::Display for Doubt {
 /// Decodes `text`, and compares the copy with the `original` value.
 pub(super) fn check_round_trip<V: Serialize + DeserializeOwned>(
     text: &str,
-    original: &Fingerprint,
-) -> Result<Option<Doubt>, Mismatch> {
+    original: &ValueFingerprint,
+) -> Result<Option<RoundTripWarning>, RoundTripError> {
     let type_name = type_name::<V>();
-    let (copy, ignored) = read::<V>(text).map_err(|error| Mismatch::OneWay(type_name, error))?;
+    let (copy, ignored) = read::<V>(text).map_err(|error| RoundTripError::OneWay(type_name, error))?;
     let copied = take_fingerprint(&copy).map_err(unwritable::<V>)?;
 
     // A type can write a field that it ignores on purpose, for example with `skip_deserializing`.
@@ -84,10 +84,10 @@ pub(super) fn check_round_trip<V: Serialize + DeserializeOwned>(
         doubt = excuse_intended_differences::<V>(text, &copy_text, &copied, &mut excused);
 
         if let Some(field) = original.find_lost_field(&copied, &excused) {
-            return Err(Mismatch::Lossy(type_name, field));
+            return Err(RoundTripError::Lossy(type_name, field));
         }
         if let Some(field) = original.find_changed_field(&copied, &excused) {
-            return Err(Mismatch::Changed(type_name, field));
+            return Err(RoundTripError::Changed(type_name, field));
         }
     }
 
@@ -96,21 +96,21 @@ pub(super) fn check_round_trip<V: Serialize + DeserializeOwned>(
     if !original.has_same_variant(&copied) && !is_cow {
         // Serde has tried the variants of an `untagged` enum, and an earlier one has matched.
         if ignored.has_untyped_values {
-            return Err(Mismatch::OtherVariant(type_name));
+            return Err(RoundTripError::OtherVariant(type_name));
         }
-        doubt = Some(DoubtKind::OtherVariant);
+        doubt = Some(RoundTripWarningKind::OtherVariant);
     }
 
-    Ok(doubt.map(|kind| Doubt { type_name, kind }))
+    Ok(doubt.map(|kind| RoundTripWarning { type_name, kind }))
 }
 
 /// Adds the fields to `excused` whose differences the type may intend. Returns the first doubt about them.
 fn excuse_intended_differences<V: Serialize + DeserializeOwned>(
     text: &str,
     copy_text: &str,
-    copied: &Fingerprint,
+    copied: &ValueFingerprint,
     excused: &mut BTreeSet<String>,
-) -> Option<DoubtKind> {
+) -> Option<RoundTripWarningKind> {
     // With `skip_serializing_if`, only the copy may have written a skipped field.
     let (_, ignored_in_copy) = read::<V>(copy_text).ok()?;
     excused.extend(ignored_in_copy.all);
@@ -135,9 +135,9 @@ fn excuse_intended_differences<V: Serialize + DeserializeOwned>(
     }
 
     *excused = differing_fields;
-    let label = first_difference.place.label.to_owned();
+    let label = first_difference.path.label.to_owned();
     Some(match first_difference.kind {
-        DifferenceKind::Replaced => DoubtKind::UnreadField(label),
-        DifferenceKind::Reordered => DoubtKind::ReorderedField(label),
+        DifferenceKind::Replaced => RoundTripWarningKind::UnreadField(label),
+        DifferenceKind::Reordered => RoundTripWarningKind::ReorderedField(label),
     })
 }

@@ -82,7 +82,7 @@ impl fmt::Write for UnsortedText {
 }
 
 /// An entry of a hash table. In a set, the key is the whole entry.
-struct Entry<'a> {
+struct HashTableEntry<'a> {
     bytes: &'a [u8],
     key_length: usize,
 }
@@ -94,7 +94,7 @@ fn sort_table(table: &mut [u8]) {
             .iter()
             .position(|byte| *byte == KEY_MARK)
             .unwrap_or(bytes.len());
-        entries.push(Entry { bytes, key_length });
+        entries.push(HashTableEntry { bytes, key_length });
     }
     entries.sort_unstable_by_key(|entry| &entry.bytes[..entry.key_length]);
 

@@ -7,9 +7,9 @@ use std::sync::Arc;
 use bytes::{Buf, Bytes};
 
 use super::Machine;
-use super::encoding::{Mismatch, unwritable};
-use super::fingerprint::Fingerprint;
-use super::round_trip::{Doubt, check_round_trip};
+use super::encoding::{RoundTripError, unwritable};
+use super::fingerprint::ValueFingerprint;
+use super::round_trip::{RoundTripWarning, check_round_trip};
 use super::unsorted::UnsortedText;
 use super::writer::write_text_and_fingerprint;
 
@@ -17,51 +17,51 @@ use super::writer::write_text_and_fingerprint;
 #[derive(Clone, Debug)]
 pub(super) struct VerifiedState {
     /// `None` after the verification. A server drops its own clone first, so the text is not copied.
-    draft: Option<Arc<Draft>>,
+    unverified: Option<Arc<UnverifiedState>>,
     /// `None` until the verification has succeeded.
     bytes: Option<Bytes>,
 }
 
 /// An encoded state that is neither sorted nor verified.
 #[derive(Clone, Debug)]
-struct Draft {
+struct UnverifiedState {
     text: UnsortedText,
-    fingerprint: Fingerprint,
-    check_round_trip: fn(&str, &Fingerprint) -> Result<Option<Doubt>, Mismatch>,
+    fingerprint: ValueFingerprint,
+    check_round_trip: fn(&str, &ValueFingerprint) -> Result<Option<RoundTripWarning>, RoundTripError>,
 }
 
 impl VerifiedState {
-    pub(super) fn encode<T: Machine>(state: &T) -> Result<Self, Mismatch> {
+    pub(super) fn encode<T: Machine>(state: &T) -> Result<Self, RoundTripError> {
         let (text, fingerprint) = write_text_and_fingerprint(state).map_err(unwritable::<T>)?;
-        let draft = Draft {
+        let unverified = UnverifiedState {
             text,
             fingerprint,
             check_round_trip: check_round_trip::<T>,
         };
         Ok(Self {
-            draft: Some(Arc::new(draft)),
+            unverified: Some(Arc::new(unverified)),
             bytes: None,
         })
     }
 
     /// Sorts and verifies the state. Only the first call does anything.
-    pub(super) fn verify(&mut self) -> Result<Option<Doubt>, Mismatch> {
-        let Some(draft) = self.draft.take() else {
+    pub(super) fn verify(&mut self) -> Result<Option<RoundTripWarning>, RoundTripError> {
+        let Some(unverified) = self.unverified.take() else {
             return Ok(None);
         };
 
-        let draft = Arc::unwrap_or_clone(draft);
-        let text = draft.text.into_sorted();
-        let doubt = (draft.check_round_trip)(&text, &draft.fingerprint)?;
+        let unverified = Arc::unwrap_or_clone(unverified);
+        let text = unverified.text.into_sorted();
+        let warning = (unverified.check_round_trip)(&text, &unverified.fingerprint)?;
         self.bytes = Some(text.into());
-        Ok(doubt)
+        Ok(warning)
     }
 }
 
 impl Read for VerifiedState {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if let Some(doubt) = self.verify().map_err(io::Error::other)? {
-            doubt.warn_once();
+        if let Some(warning) = self.verify().map_err(io::Error::other)? {
+            warning.warn_once();
         }
 
         match &mut self.bytes {

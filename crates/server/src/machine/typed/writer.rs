@@ -16,7 +16,7 @@ use serde::ser::{
     SerializeTupleStruct, SerializeTupleVariant, Serializer,
 };
 
-use super::fingerprint::{Fingerprint, Recorder};
+use super::fingerprint::{FingerprintRecorder, ValueFingerprint};
 use super::unsorted::UnsortedText;
 
 /// The levels of nesting that are always written.
@@ -27,22 +27,24 @@ pub(super) const LEVELS_PER_BRACKET: usize = 3;
 pub(super) const LEVELS_READ: usize = LEVELS_PER_BRACKET * (LEVELS_WRITTEN + 1);
 
 /// The name of a type, a variant or a field.
-type Name = &'static str;
+type RonIdentifier = &'static str;
 
 pub(super) fn write_text(value: &(impl Serialize + ?Sized)) -> Result<UnsortedText> {
-    let mut writer = Writer::new(Outputs::Text);
+    let mut writer = RonWriter::new(WantedOutputs::Text);
     value.serialize(&mut writer)?;
     Ok(writer.output)
 }
 
-pub(super) fn write_text_and_fingerprint<V: Serialize>(value: &V) -> Result<(UnsortedText, Fingerprint)> {
-    let mut writer = Writer::new(Outputs::Both);
+pub(super) fn write_text_and_fingerprint<V: Serialize>(
+    value: &V,
+) -> Result<(UnsortedText, ValueFingerprint)> {
+    let mut writer = RonWriter::new(WantedOutputs::Both);
     value.serialize(&mut writer)?;
     Ok((writer.output, writer.recorder.finish(value)))
 }
 
-pub(super) fn take_fingerprint<V: Serialize>(value: &V) -> Result<Fingerprint> {
-    let mut writer = Writer::new(Outputs::Fingerprint);
+pub(super) fn take_fingerprint<V: Serialize>(value: &V) -> Result<ValueFingerprint> {
+    let mut writer = RonWriter::new(WantedOutputs::Fingerprint);
     writer.depth_limit = LEVELS_READ;
     value.serialize(&mut writer)?;
     Ok(writer.recorder.finish(value))
@@ -50,16 +52,16 @@ pub(super) fn take_fingerprint<V: Serialize>(value: &V) -> Result<Fingerprint> {
 
 /// The results that a pass over a value must produce.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Outputs {
+enum WantedOutputs {
     Text,
     Fingerprint,
     Both,
 }
 
-struct Writer {
-    outputs: Outputs,
+struct RonWriter {
+    outputs: WantedOutputs,
     output: UnsortedText,
-    recorder: Recorder,
+    recorder: FingerprintRecorder,
     depth: usize,
     /// RON's serializer allows one more level after each list, map or struct that it has closed.
     /// Releases have stored such values, so this limit grows in the same way, up to [`LEVELS_READ`].
@@ -67,20 +69,20 @@ struct Writer {
 }
 
 /// An open list, map, tuple or struct.
-struct Compound<'a> {
-    writer: &'a mut Writer,
+struct OpenCompound<'a> {
+    writer: &'a mut RonWriter,
     closing: &'static str,
     is_empty: bool,
     /// For a hash table that is written as text: the offset of its first entry.
     table_start: Option<usize>,
 }
 
-impl Writer {
-    fn new(outputs: Outputs) -> Self {
+impl RonWriter {
+    fn new(outputs: WantedOutputs) -> Self {
         Self {
             outputs,
             output: UnsortedText::new(),
-            recorder: Recorder::default(),
+            recorder: FingerprintRecorder::default(),
             depth: 0,
             depth_limit: LEVELS_WRITTEN,
         }
@@ -88,12 +90,12 @@ impl Writer {
 
     #[inline]
     fn writes_text(&self) -> bool {
-        self.outputs != Outputs::Fingerprint
+        self.outputs != WantedOutputs::Fingerprint
     }
 
     #[inline]
     fn takes_fingerprint(&self) -> bool {
-        self.outputs != Outputs::Text
+        self.outputs != WantedOutputs::Text
     }
 
     #[inline]
@@ -137,7 +139,7 @@ impl Writer {
     }
 
     /// Writes the name of a field or a variant.
-    fn write_name(&mut self, name: Name) -> Result<()> {
+    fn write_name(&mut self, name: RonIdentifier) -> Result<()> {
         if is_plain_name(name) {
             self.push(name);
             return Ok(());
@@ -145,7 +147,7 @@ impl Writer {
         self.write_with_ron(|ron| ron.serialize_unit_variant("Enum", 0, name))
     }
 
-    fn write_variant(&mut self, enum_name: Name, index: u32, variant: Name) -> Result<()> {
+    fn write_variant(&mut self, enum_name: RonIdentifier, index: u32, variant: RonIdentifier) -> Result<()> {
         check_type_name(enum_name)?;
         self.record((enum_name, index, variant));
         self.write_name(variant)
@@ -171,9 +173,9 @@ impl Writer {
     }
 
     #[inline]
-    fn open(&mut self, opening: &'static str, closing: &'static str) -> Compound<'_> {
+    fn open(&mut self, opening: &'static str, closing: &'static str) -> OpenCompound<'_> {
         self.push(opening);
-        Compound {
+        OpenCompound {
             writer: self,
             closing,
             is_empty: true,
@@ -182,7 +184,7 @@ impl Writer {
     }
 }
 
-impl Compound<'_> {
+impl OpenCompound<'_> {
     /// Arranges for the entries to be sorted if they come from a hash table.
     ///
     /// The order of a hash table differs from server to server. All other collections keep their order,
@@ -223,7 +225,7 @@ impl Compound<'_> {
         self.writer.write_nested(value)
     }
 
-    fn write_field(&mut self, name: Name, value: &(impl Serialize + ?Sized)) -> Result<()> {
+    fn write_field(&mut self, name: RonIdentifier, value: &(impl Serialize + ?Sized)) -> Result<()> {
         self.begin_entry();
         self.writer.write_name(name)?;
         if !self.writer.takes_fingerprint() {
@@ -297,7 +299,7 @@ fn is_plain_name(name: &str) -> bool {
 }
 
 /// The name of a type is not written, but RON's reader refuses a type with an invalid one.
-fn check_type_name(name: Name) -> Result<()> {
+fn check_type_name(name: RonIdentifier) -> Result<()> {
     if is_plain_name(name) {
         return Ok(());
     }
@@ -319,16 +321,16 @@ macro_rules! serialize_with_display {
     };
 }
 
-impl<'a> Serializer for &'a mut Writer {
+impl<'a> Serializer for &'a mut RonWriter {
     type Ok = ();
     type Error = Error;
-    type SerializeSeq = Compound<'a>;
-    type SerializeMap = Compound<'a>;
-    type SerializeTuple = Compound<'a>;
-    type SerializeTupleStruct = Compound<'a>;
-    type SerializeTupleVariant = Compound<'a>;
-    type SerializeStruct = Compound<'a>;
-    type SerializeStructVariant = Compound<'a>;
+    type SerializeSeq = OpenCompound<'a>;
+    type SerializeMap = OpenCompound<'a>;
+    type SerializeTuple = OpenCompound<'a>;
+    type SerializeTupleStruct = OpenCompound<'a>;
+    type SerializeTupleVariant = OpenCompound<'a>;
+    type SerializeStruct = OpenCompound<'a>;
+    type SerializeStructVariant = OpenCompound<'a>;
 
     serialize_with_display! {
         serialize_bool(bool)
@@ -379,18 +381,18 @@ impl<'a> Serializer for &'a mut Writer {
         Ok(())
     }
 
-    fn serialize_unit_struct(self, name: Name) -> Result<()> {
+    fn serialize_unit_struct(self, name: RonIdentifier) -> Result<()> {
         check_type_name(name)?;
         self.record(("unit", name));
         self.push("()");
         Ok(())
     }
 
-    fn serialize_unit_variant(self, name: Name, index: u32, variant: Name) -> Result<()> {
+    fn serialize_unit_variant(self, name: RonIdentifier, index: u32, variant: RonIdentifier) -> Result<()> {
         self.write_variant(name, index, variant)
     }
 
-    fn serialize_newtype_struct<V: Serialize + ?Sized>(self, name: Name, value: &V) -> Result<()> {
+    fn serialize_newtype_struct<V: Serialize + ?Sized>(self, name: RonIdentifier, value: &V) -> Result<()> {
         // RON marks its `RawValue` with such a name.
         if name.starts_with('$') {
             return self.write_with_ron(|ron| ron.serialize_newtype_struct(name, value));
@@ -403,31 +405,31 @@ impl<'a> Serializer for &'a mut Writer {
 
     fn serialize_newtype_variant<V: Serialize + ?Sized>(
         self,
-        name: Name,
+        name: RonIdentifier,
         index: u32,
-        variant: Name,
+        variant: RonIdentifier,
         value: &V,
     ) -> Result<()> {
         self.write_variant(name, index, variant)?;
         self.write_in_parentheses(value)
     }
 
-    fn serialize_seq(self, _: Option<usize>) -> Result<Compound<'a>> {
+    fn serialize_seq(self, _: Option<usize>) -> Result<OpenCompound<'a>> {
         self.record("list");
         Ok(self.open("[", "]"))
     }
 
-    fn serialize_map(self, _: Option<usize>) -> Result<Compound<'a>> {
+    fn serialize_map(self, _: Option<usize>) -> Result<OpenCompound<'a>> {
         self.record("map");
         Ok(self.open("{", "}"))
     }
 
-    fn serialize_tuple(self, _: usize) -> Result<Compound<'a>> {
+    fn serialize_tuple(self, _: usize) -> Result<OpenCompound<'a>> {
         self.record("tuple");
         Ok(self.open("(", ")"))
     }
 
-    fn serialize_tuple_struct(self, name: Name, _: usize) -> Result<Compound<'a>> {
+    fn serialize_tuple_struct(self, name: RonIdentifier, _: usize) -> Result<OpenCompound<'a>> {
         check_type_name(name)?;
         self.record(("tuple", name));
         Ok(self.open("(", ")"))
@@ -435,16 +437,16 @@ impl<'a> Serializer for &'a mut Writer {
 
     fn serialize_tuple_variant(
         self,
-        name: Name,
+        name: RonIdentifier,
         index: u32,
-        variant: Name,
+        variant: RonIdentifier,
         _: usize,
-    ) -> Result<Compound<'a>> {
+    ) -> Result<OpenCompound<'a>> {
         self.write_variant(name, index, variant)?;
         Ok(self.open("(", ")"))
     }
 
-    fn serialize_struct(self, name: Name, _: usize) -> Result<Compound<'a>> {
+    fn serialize_struct(self, name: RonIdentifier, _: usize) -> Result<OpenCompound<'a>> {
         check_type_name(name)?;
         self.record(("struct", name));
         Ok(self.open("(", ")"))
@@ -452,11 +454,11 @@ impl<'a> Serializer for &'a mut Writer {
 
     fn serialize_struct_variant(
         self,
-        name: Name,
+        name: RonIdentifier,
         index: u32,
-        variant: Name,
+        variant: RonIdentifier,
         _: usize,
-    ) -> Result<Compound<'a>> {
+    ) -> Result<OpenCompound<'a>> {
         self.write_variant(name, index, variant)?;
         Ok(self.open("(", ")"))
     }
@@ -486,14 +488,14 @@ impl<'a> Serializer for &'a mut Writer {
     }
 }
 
-/// Implements serde's traits for compound values. Each method forwards to one of [`Compound`].
+/// Implements serde's traits for compound values. Each method forwards to one of [`OpenCompound`].
 macro_rules! implement_compound {
     ($($trait:ident { $($method:ident($($name:ident)?) => $target:ident;)* })*) => {
-        $(impl $trait for Compound<'_> {
+        $(impl $trait for OpenCompound<'_> {
             type Ok = ();
             type Error = Error;
 
-            $(fn $method<V: Serialize + ?Sized>(&mut self, $($name: Name,)? value: &V) -> Result<()> {
+            $(fn $method<V: Serialize + ?Sized>(&mut self, $($name: RonIdentifier,)? value: &V) -> Result<()> {
                 self.$target($($name,)? value)
             })*
 

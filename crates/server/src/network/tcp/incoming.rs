@@ -80,7 +80,7 @@ fn is_http(socket: &TcpStream) -> bool {
 
 /// Accepts links on a thread of its own, until it is dropped.
 #[derive(Debug)]
-pub(super) struct Acceptor {
+pub(super) struct LinkAcceptor {
     /// The address on which it listens.
     pub(super) address: SocketAddr,
     /// Receives the mailbox of the server when that runs.
@@ -89,7 +89,7 @@ pub(super) struct Acceptor {
     thread: Option<JoinHandle<()>>,
 }
 
-impl Acceptor {
+impl LinkAcceptor {
     /// Connections wait until [`open`](Self::open) is called.
     pub(super) fn start<L: StreamLayer>(listener: TcpListener, layer: Arc<L>) -> io::Result<Self> {
         let address = listener.local_addr()?;
@@ -121,7 +121,7 @@ impl Acceptor {
     }
 }
 
-impl Drop for Acceptor {
+impl Drop for LinkAcceptor {
     fn drop(&mut self) {
         self.is_over.store(true, Ordering::Release);
         if self.mailbox.take().is_none() {
@@ -153,7 +153,7 @@ fn links_max() -> usize {
 }
 
 /// An accepted connection and the thread that reads from it.
-type Reading = (TcpStream, JoinHandle<()>);
+type ReaderThread = (TcpStream, JoinHandle<()>);
 
 fn accept<L: StreamLayer>(
     listener: &TcpListener,
@@ -161,7 +161,7 @@ fn accept<L: StreamLayer>(
     mailbox: &Mailbox,
     is_over: &Arc<AtomicBool>,
 ) {
-    let mut links: Vec<Reading> = Vec::new();
+    let mut links: Vec<ReaderThread> = Vec::new();
     while !is_over.load(Ordering::Acquire) {
         let accepted = listener.accept();
         links.retain(|(_, thread)| !thread.is_finished());
@@ -189,7 +189,7 @@ fn start_reading<L: StreamLayer>(
     (layer, http): (&Arc<L>, Option<&HttpHandler>),
     mailbox: &Mailbox,
     is_over: &Arc<AtomicBool>,
-) -> Option<Reading> {
+) -> Option<ReaderThread> {
     socket.set_read_timeout(Some(HANDSHAKE_TIMEOUT)).ok()?;
     socket.set_write_timeout(Some(HANDSHAKE_TIMEOUT)).ok()?;
     let same = socket.try_clone().ok()?;

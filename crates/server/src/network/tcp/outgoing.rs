@@ -41,7 +41,7 @@ const TLS_ALERT: u8 = 21;
 
 /// The link to one other server. A thread connects and writes.
 #[derive(Debug)]
-pub(super) struct Outgoing {
+pub(super) struct OutgoingLink {
     pub(super) address: Address,
     /// Version of the protocol.
     pub(super) version: u16,
@@ -54,7 +54,7 @@ pub(super) struct Outgoing {
     queued: Arc<AtomicUsize>,
 }
 
-impl Outgoing {
+impl OutgoingLink {
     /// Starts a link, without waiting for the connection.
     pub(super) fn start<L: StreamLayer>(
         own: &Mailbox,
@@ -64,7 +64,7 @@ impl Outgoing {
     ) -> Self {
         let (queue, frames) = unbounded();
         let queued = Arc::new(AtomicUsize::new(0));
-        let writer = Writer {
+        let writer = LinkWriter {
             hello,
             address: address.clone(),
             layer,
@@ -120,7 +120,7 @@ impl Outgoing {
 }
 
 /// The thread's side of a link.
-struct Writer<L: StreamLayer> {
+struct LinkWriter<L: StreamLayer> {
     hello: Hello,
     address: Address,
     layer: Arc<L>,
@@ -136,7 +136,7 @@ struct Writer<L: StreamLayer> {
     next_attempt: Instant,
 }
 
-impl<L: StreamLayer> Writer<L> {
+impl<L: StreamLayer> LinkWriter<L> {
     fn run(mut self, queue: &Receiver<(ClusterId, Vec<Bytes>)>, queued: &AtomicUsize) {
         for (cluster, frames) in yielding::messages(queue) {
             let length: usize = frames.iter().map(Bytes::len).sum();
@@ -329,7 +329,7 @@ mod tests {
         let mut link = None;
         let _cluster = Cluster::start(1, |options, begin| {
             Server::start_in_memory(&options, begin, KeyValue::default(), |own| {
-                link = Some(Outgoing::start(
+                link = Some(OutgoingLink::start(
                     &own,
                     own.hello(NodeId::new(2)),
                     address.clone(),

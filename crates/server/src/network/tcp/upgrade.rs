@@ -25,12 +25,12 @@ const LATER_RELEASE: Versions = Versions {
     newest: NEW,
 };
 
-struct Member {
+struct UpgradeTestServer {
     server: Server,
     mailbox: Mailbox,
 }
 
-impl Member {
+impl UpgradeTestServer {
     fn start(
         at: usize,
         versions: Versions,
@@ -75,10 +75,11 @@ fn the_servers_of_a_cluster_can_be_upgraded_one_after_the_other() {
     let directory = tempfile::tempdir().unwrap();
     let links: Vec<_> = (0..3).map(|_| TcpLinks::bind("127.0.0.1:0").unwrap()).collect();
     let addresses: Vec<_> = links.iter().map(TcpLinks::local_address).collect();
-    let start =
-        |at, versions, begin, links| Member::start(at, versions, begin, links, &addresses, directory.path());
+    let start = |at, versions, begin, links| {
+        UpgradeTestServer::start(at, versions, begin, links, &addresses, directory.path())
+    };
     let founders = Begin::Found(Configuration::of_voters([1, 2, 3].map(NodeId::new)));
-    let mut members: Vec<Member> = links
+    let mut members: Vec<UpgradeTestServer> = links
         .into_iter()
         .enumerate()
         .map(|(at, links)| start(at, Versions::SUPPORTED, founders.clone(), links))

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::file::SimulatedFile;
 use super::pages::Pages;
-use super::{DirectoryOp, FileNumber, LONGEST_FILE, Names, OpNumber, SimulatedDisk, UnsyncedOp, name};
+use super::{DirectoryOp, FileNumber, FilesByName, LONGEST_FILE, OpNumber, SimulatedDisk, UnsyncedOp, name};
 use crate::storage::simulated::FileOp;
 
 /// The complete state of a [`SimulatedDisk`].
@@ -169,7 +169,7 @@ impl SimulatedDisk {
     /// True if the change to the directory is possible now. `named` holds the files that have had a
     /// name so far.
     fn could_apply(&self, op: &DirectoryOp, named: &mut BTreeSet<FileNumber>) -> Result<bool, ImageError> {
-        let exists = |names: &Names, name: &String| names.contains_key(name);
+        let exists = |names: &FilesByName, name: &String| names.contains_key(name);
         match op {
             DirectoryOp::Create { name, file } => {
                 check_name(name)?;

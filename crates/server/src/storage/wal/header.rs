@@ -17,9 +17,9 @@ use raft_consensus::types::{ClusterId, LogIndex, LogPosition, NodeId, Term};
 
 use super::Identity;
 use super::error::Damage;
-use super::fixed::{u32_at, u64_at};
-use super::outline::Outline;
-use super::record::{ALIGNMENT, Seed};
+use super::integers::{u32_at, u64_at};
+use super::outline::WalOutline;
+use super::record::{ALIGNMENT, ChecksumSeed};
 use super::segment::SegmentNumber;
 
 const MAGIC: [u8; 8] = *b"raftwal\n";
@@ -34,17 +34,17 @@ const TAIL_CHECKSUM: usize = 108;
 
 /// Header of a segment: its identity, and the state after all earlier segments.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Header {
+pub(super) struct SegmentHeader {
     pub identity: Identity,
     pub number: SegmentNumber,
     /// Length of the previous segment in bytes, or 0 if there is none.
     pub previous_bytes: u64,
-    pub outline: Outline,
+    pub outline: WalOutline,
 }
 
 /// Reason why a header can't be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum HeaderFault {
+pub(super) enum HeaderError {
     /// Bytes are damaged.
     Damaged(Damage),
     /// The header has another version.
@@ -53,9 +53,9 @@ pub(super) enum HeaderFault {
     Invalid,
 }
 
-impl Header {
+impl SegmentHeader {
     pub(super) fn encode(&self) -> Vec<u8> {
-        let Outline { metadata, .. } = self.outline;
+        let WalOutline { metadata, .. } = self.outline;
         let mut tail = Vec::new();
         self.outline.write_tail(&mut tail);
         tail.resize(tail.len().next_multiple_of(ALIGNMENT), 0);
@@ -88,8 +88,8 @@ impl Header {
     }
 
     /// Reads the header at the beginning of a file. Also returns its length in bytes.
-    pub(super) fn decode(file: &[u8]) -> Result<(Self, usize), HeaderFault> {
-        let damaged = HeaderFault::Damaged;
+    pub(super) fn decode(file: &[u8]) -> Result<(Self, usize), HeaderError> {
+        let damaged = HeaderError::Damaged;
         let front = file
             .first_chunk::<FRONT_BYTES>()
             .ok_or(damaged(Damage::Incomplete))?;
@@ -101,7 +101,7 @@ impl Header {
         }
         let version = u32_at(front, 8);
         if version != VERSION {
-            return Err(HeaderFault::Version(version));
+            return Err(HeaderError::Version(version));
         }
         let number = |place| u64_at(front, NUMBERS + 8 * place);
         let tail_bytes = usize::try_from(number(10)).unwrap_or(usize::MAX);
@@ -110,7 +110,7 @@ impl Header {
         if u32_at(front, TAIL_CHECKSUM) != crc32c::crc32c(tail) {
             return Err(damaged(Damage::Checksum));
         }
-        let header = Self::of_parts(number, tail).ok_or(HeaderFault::Invalid)?;
+        let header = Self::of_parts(number, tail).ok_or(HeaderError::Invalid)?;
         Ok((header, FRONT_BYTES + tail.len()))
     }
 
@@ -120,7 +120,7 @@ impl Header {
             vote: (number(5) != 0).then(|| NodeId::new(number(6))),
         };
         let base = LogPosition::new(LogIndex::new(number(7)), Term::new(number(8)));
-        let outline = Outline::read(metadata, base, LogIndex::new(number(9)), &mut tail)?;
+        let outline = WalOutline::read(metadata, base, LogIndex::new(number(9)), &mut tail)?;
         let is_padding = tail.len() < ALIGNMENT && tail.iter().all(|byte| *byte == 0);
         is_padding.then_some(Self {
             identity: Identity {
@@ -134,8 +134,8 @@ impl Header {
     }
 
     /// Returns the start value for the checksums of this segment.
-    pub(super) fn seed(&self) -> Seed {
-        Seed::new(self.identity, self.number.number())
+    pub(super) fn seed(&self) -> ChecksumSeed {
+        ChecksumSeed::new(self.identity, self.number.number())
     }
 }
 
@@ -149,21 +149,21 @@ mod tests {
     use super::super::snapshot_file::{NewSnapshot, SnapshotNumber};
     use super::*;
 
-    fn outline(entries: &[u64]) -> Outline {
-        let mut outline = Outline::default();
+    fn outline(entries: &[u64]) -> WalOutline {
+        let mut outline = WalOutline::default();
         let entries: Vec<_> = entries.iter().map(|term| Entry::noop(Term::new(*term))).collect();
         outline.append(LogIndex::new(1), &entries).unwrap();
         outline
     }
 
-    fn headers() -> [Header; 3] {
+    fn headers() -> [SegmentHeader; 3] {
         let identity = Identity {
             cluster: ClusterId::new(7),
             node: NodeId::new(3),
         };
-        let header = |number, metadata, mut outline: Outline| {
+        let header = |number, metadata, mut outline: WalOutline| {
             outline.metadata = metadata;
-            Header {
+            SegmentHeader {
                 identity,
                 number: SegmentNumber::new(number),
                 previous_bytes: 4096 * (number - 1),
@@ -183,7 +183,7 @@ mod tests {
             .unwrap();
         compacted.compact(last).unwrap();
         [
-            header(1, unvoted, Outline::default()),
+            header(1, unvoted, WalOutline::default()),
             header(12, voted, outline(&[1, 1, 8])),
             header(13, unvoted, compacted),
         ]
@@ -202,7 +202,7 @@ mod tests {
         for header in headers() {
             let bytes = header.encode();
             assert_eq!(bytes.len() % ALIGNMENT, 0);
-            assert_eq!(Header::decode(&bytes), Ok((header, bytes.len())));
+            assert_eq!(SegmentHeader::decode(&bytes), Ok((header, bytes.len())));
         }
     }
 
@@ -213,8 +213,8 @@ mod tests {
                 let mut bytes = header.encode();
                 bytes[bit / 8] ^= 1 << (bit % 8);
                 assert_eq!(
-                    Header::decode(&bytes),
-                    Err(HeaderFault::Damaged(Damage::Checksum)),
+                    SegmentHeader::decode(&bytes),
+                    Err(HeaderError::Damaged(Damage::Checksum)),
                     "bit {bit}"
                 );
             }
@@ -226,7 +226,7 @@ mod tests {
         let bytes = headers()[2].encode();
         for end in 0..bytes.len() {
             assert!(
-                Header::decode(&bytes[..end]).is_err(),
+                SegmentHeader::decode(&bytes[..end]).is_err(),
                 "{end} of {} bytes",
                 bytes.len()
             );
@@ -241,7 +241,7 @@ mod tests {
             bytes[8..12].copy_from_slice(&version.to_le_bytes());
             let checksum = crc32c::crc32c(&bytes[..CHECKSUM]);
             bytes[CHECKSUM..TAIL_CHECKSUM].copy_from_slice(&checksum.to_le_bytes());
-            assert_eq!(Header::decode(&bytes), Err(HeaderFault::Version(version)));
+            assert_eq!(SegmentHeader::decode(&bytes), Err(HeaderError::Version(version)));
         }
     }
 }

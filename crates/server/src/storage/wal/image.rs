@@ -3,9 +3,9 @@
 use raft_consensus::types::disk::Disk;
 
 use super::error::OpenError;
-use super::scan::{LastSegment, Scan, Wanted};
+use super::scan::{LastSegment, ScanScope, WalScan};
 use super::segment::SegmentNumber;
-use super::{Identity, Tail, Wal, WalOptions};
+use super::{Identity, SegmentTail, Wal, WalOptions};
 
 /// State of a running log that can't be read from its disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -30,7 +30,7 @@ impl<D: Disk> Wal<D> {
         options: WalOptions,
         image: WalImage,
     ) -> Result<Self, OpenError> {
-        let scan = Scan::of(&disk, identity, Wanted::NoEntries)?;
+        let scan = WalScan::of(&disk, identity, ScanScope::NoEntries)?;
         let WalImage { synced } = image;
         let refused = |number: SegmentNumber, bytes, marked| OpenError::Image {
             file: number.file_name(),
@@ -46,7 +46,7 @@ impl<D: Disk> Wal<D> {
                 if last.cut.is_some() || !(marked..=end).contains(&synced) {
                     return Err(refused(last.number, end, marked));
                 }
-                Tail {
+                SegmentTail {
                     synced,
                     ..last.tail()
                 }

@@ -8,11 +8,11 @@ use raft_consensus::types::disk::Disk;
 use raft_consensus::types::{Entry, LogIndex, LogPosition};
 
 use super::error::{Damage, OpenError};
-use super::record::{self, Change, Seed};
+use super::record::{self, ChecksumSeed, WalChange};
 use super::scan::{read_batch, read_file, segments};
 use super::segment::SegmentNumber;
 use super::{Identity, TornTail, Wal};
-use crate::storage::wal::header::Header;
+use crate::storage::wal::header::SegmentHeader;
 
 /// The newest batches of a log, oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -113,8 +113,8 @@ fn list_segment(bytes: &[u8], number: SegmentNumber, identity: Identity, most: u
         bytes: (bytes.len() - offset) as u64,
         reason,
     };
-    let seed = Seed::new(identity, number.number());
-    let Ok((_, start)) = Header::decode(bytes) else {
+    let seed = ChecksumSeed::new(identity, number.number());
+    let Ok((_, start)) = SegmentHeader::decode(bytes) else {
         return Listing {
             torn: (!bytes.is_empty()).then(|| torn(0, Damage::Checksum)),
             ..Listing::default()
@@ -142,7 +142,7 @@ fn list_segment(bytes: &[u8], number: SegmentNumber, identity: Identity, most: u
 
 /// Returns the offsets of the batches according to their headers, and the end of the last complete
 /// one.
-fn batch_offsets(seed: Seed, bytes: &[u8], start: usize) -> (Vec<usize>, usize) {
+fn batch_offsets(seed: ChecksumSeed, bytes: &[u8], start: usize) -> (Vec<usize>, usize) {
     let mut offsets = Vec::new();
     let mut offset = start;
     while let Some(header) = record::find_batch(seed, bytes, offset) {
@@ -157,7 +157,12 @@ fn batch_offsets(seed: Seed, bytes: &[u8], start: usize) -> (Vec<usize>, usize) 
     (offsets, offset)
 }
 
-fn list_batch(seed: Seed, bytes: &[u8], offset: usize, segment: SegmentNumber) -> Option<ListedBatch> {
+fn list_batch(
+    seed: ChecksumSeed,
+    bytes: &[u8],
+    offset: usize,
+    segment: SegmentNumber,
+) -> Option<ListedBatch> {
     let batch = read_batch(seed, bytes, offset).ok()?;
     let begins: Vec<usize> = batch.changes.iter().map(|(begin, _)| *begin).collect();
     let ends = begins.iter().skip(1).copied().chain([batch.end]);
@@ -181,17 +186,17 @@ fn list_batch(seed: Seed, bytes: &[u8], offset: usize, segment: SegmentNumber) -
 }
 
 impl Says {
-    fn of(change: Change) -> Self {
+    fn of(change: WalChange) -> Self {
         match change {
-            Change::Metadata(metadata) => Self::Ballot(metadata),
-            Change::Snapshot(named) => Self::Snapshot {
+            WalChange::Metadata(metadata) => Self::Ballot(metadata),
+            WalChange::Snapshot(named) => Self::Snapshot {
                 file: named.number.file_name(),
                 last: named.last,
                 bytes: named.bytes,
             },
-            Change::Compact(through) => Self::Compact(through),
-            Change::Truncate(from) => Self::Truncate(from),
-            Change::Append(first, entries) => Self::Append { first, entries },
+            WalChange::Compact(through) => Self::Compact(through),
+            WalChange::Truncate(from) => Self::Truncate(from),
+            WalChange::Append(first, entries) => Self::Append { first, entries },
         }
     }
 }

@@ -12,7 +12,7 @@ use std::io;
 
 use raft_consensus::types::disk::Disk;
 
-use super::fixed::{u32_at, u64_at};
+use super::integers::{u32_at, u64_at};
 use super::segment::SegmentNumber;
 
 /// Name of the file.
@@ -24,12 +24,12 @@ const CHECKSUM: usize = 16;
 
 /// The newest segment, and how many bytes at its beginning are synced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Mark {
+pub(super) struct SyncMark {
     pub segment: SegmentNumber,
     pub synced: u64,
 }
 
-impl Mark {
+impl SyncMark {
     /// Reads the mark of the newest segment. Returns `None` if the file does not exist, as in old
     /// logs.
     pub(super) fn read(disk: &impl Disk) -> io::Result<Option<Self>> {

@@ -13,7 +13,7 @@ use super::snapshot_file::NamedSnapshot;
 /// It checks indices, not the order of terms. That order is a rule of the algorithm, and the log
 /// must also store the entries of a server whose rules were switched off.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct Outline {
+pub(super) struct WalOutline {
     pub metadata: Metadata,
     pub snapshot: Option<NamedSnapshot>,
     /// Position before the first entry.
@@ -26,14 +26,14 @@ pub(super) struct Outline {
 
 /// Result of a compaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Compacted {
+pub(super) enum CompactionResult {
     /// Entries after the compacted ones remain.
     Rest,
     /// The log is empty. It continues after the compacted position.
     Nothing,
 }
 
-impl Outline {
+impl WalOutline {
     /// Returns the position before the first entry.
     pub(super) fn base(&self) -> LogPosition {
         self.base
@@ -68,9 +68,9 @@ impl Outline {
     /// Drops the entries up to `through`, which the current snapshot must include. If the log has
     /// no entry there, or one with another term, all entries are dropped. A position before the
     /// base changes nothing.
-    pub(super) fn compact(&mut self, through: LogPosition) -> Result<Compacted, OutOfPlace> {
+    pub(super) fn compact(&mut self, through: LogPosition) -> Result<CompactionResult, OutOfPlace> {
         if through.index < self.base.index || through == self.base {
-            return Ok(Compacted::Rest);
+            return Ok(CompactionResult::Rest);
         }
         if !self.snapshot.is_some_and(|snapshot| snapshot.includes(through)) {
             let snapshot = self.snapshot.map(|snapshot| snapshot.last.index);
@@ -79,7 +79,7 @@ impl Outline {
         if self.term_at(through.index) != Some(through.term) {
             self.runs.clear();
             (self.base, self.last) = (through, through.index);
-            return Ok(Compacted::Nothing);
+            return Ok(CompactionResult::Nothing);
         }
         let next = through.index.next();
         let begun = self.runs.partition_point(|(first, _)| *first <= next);
@@ -89,7 +89,7 @@ impl Outline {
             Some(_) | None => self.runs.clear(),
         }
         self.base = through;
-        Ok(Compacted::Rest)
+        Ok(CompactionResult::Rest)
     }
 
     /// Removes the entries from `from` on.
@@ -201,7 +201,7 @@ mod tests {
 
     #[test]
     fn the_last_term_is_found_again_after_a_truncation() {
-        let mut outline = Outline::default();
+        let mut outline = WalOutline::default();
         outline.append(LogIndex::new(1), &entries(&[1, 1, 2, 4])).unwrap();
         assert_eq!(outline.last(), LogPosition::new(LogIndex::new(4), Term::new(4)));
         for (from, term) in [(4, 2), (3, 1), (2, 1), (1, 0)] {
@@ -215,7 +215,7 @@ mod tests {
 
     #[test]
     fn invalid_changes_are_refused_without_effect() {
-        let mut outline = Outline::default();
+        let mut outline = WalOutline::default();
         outline.append(LogIndex::new(1), &entries(&[1, 1])).unwrap();
         let before = outline.clone();
         for from in [0, 4, u64::MAX] {

@@ -27,7 +27,7 @@ use raft_consensus::types::{Entries, Entry, LogIndex, LogPosition, NodeId, Term}
 
 use super::Identity;
 use super::error::{Damage, Inconsistency, WalError};
-use super::fixed::{u32_at, u64_at};
+use super::integers::{u32_at, u64_at};
 use super::payload::{self, read_number, whole, write_number};
 use super::snapshot_file::NamedSnapshot;
 
@@ -52,9 +52,9 @@ const RUN_BYTES: usize = 1 << 20;
 
 /// Start value for the checksums of one segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Seed(u32);
+pub(super) struct ChecksumSeed(u32);
 
-impl Seed {
+impl ChecksumSeed {
     pub(super) fn new(identity: Identity, generation: u64) -> Self {
         let numbers = [identity.cluster.number(), identity.node.number(), generation];
         Self(numbers.iter().fold(0, |checksum, number| {
@@ -81,7 +81,7 @@ pub(super) struct BatchHeader {
 
 /// A record within a batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Change {
+pub(super) enum WalChange {
     Metadata(Metadata),
     /// Sets the current snapshot.
     Snapshot(NamedSnapshot),
@@ -92,7 +92,7 @@ pub(super) enum Change {
 
 /// A record with a correct checksum.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Record<'a> {
+pub(super) struct WalRecord<'a> {
     kind: u8,
     payload: &'a [u8],
     /// Offset of the next record.
@@ -100,12 +100,12 @@ pub(super) struct Record<'a> {
 }
 
 /// Reads the record at an offset of a segment.
-pub(super) fn read(seed: Seed, segment: &[u8], offset: usize) -> Result<Record<'_>, Damage> {
+pub(super) fn read(seed: ChecksumSeed, segment: &[u8], offset: usize) -> Result<WalRecord<'_>, Damage> {
     read_first(seed, segment.get(offset..).unwrap_or_default(), offset)
 }
 
 /// Reads the first record of `rest`, which begins at this offset of its segment.
-fn read_first(seed: Seed, rest: &[u8], offset: usize) -> Result<Record<'_>, Damage> {
+fn read_first(seed: ChecksumSeed, rest: &[u8], offset: usize) -> Result<WalRecord<'_>, Damage> {
     if rest.iter().take(FRAME_BYTES).all(|byte| *byte == 0) {
         return Err(Damage::Blank);
     }
@@ -122,7 +122,7 @@ fn read_first(seed: Seed, rest: &[u8], offset: usize) -> Result<Record<'_>, Dama
     if u32_at(record, 0) != seed.checksum(offset, &record[4..]) {
         return Err(Damage::Checksum);
     }
-    Ok(Record {
+    Ok(WalRecord {
         kind: record[8],
         payload: &record[FRAME_BYTES..FRAME_BYTES + length],
         end: offset + record.len(),
@@ -130,7 +130,7 @@ fn read_first(seed: Seed, rest: &[u8], offset: usize) -> Result<Record<'_>, Dama
 }
 
 /// Returns the entries in whole records that begin at this offset of a segment. `None` if one is damaged.
-pub(super) fn read_all_entries(seed: Seed, start: usize, records: &[u8]) -> Option<Vec<Entry>> {
+pub(super) fn read_all_entries(seed: ChecksumSeed, start: usize, records: &[u8]) -> Option<Vec<Entry>> {
     let mut entries = Vec::new();
     let mut offset = start;
     while offset < start + records.len() {
@@ -144,7 +144,7 @@ pub(super) fn read_all_entries(seed: Seed, start: usize, records: &[u8]) -> Opti
 }
 
 /// Returns the batch header at an offset, or `None` if there is no valid one.
-pub(super) fn find_batch(seed: Seed, segment: &[u8], offset: usize) -> Option<BatchHeader> {
+pub(super) fn find_batch(seed: ChecksumSeed, segment: &[u8], offset: usize) -> Option<BatchHeader> {
     // Length and kind are checked first, because a checksum for every offset would be slow.
     let frame = segment.get(offset..offset + BATCH_BYTES)?;
     if frame[8] != KIND_BATCH || u32_at(frame, 4) != 16 {
@@ -153,7 +153,7 @@ pub(super) fn find_batch(seed: Seed, segment: &[u8], offset: usize) -> Option<Ba
     read(seed, segment, offset).ok()?.batch_header(offset).ok()
 }
 
-impl Record<'_> {
+impl WalRecord<'_> {
     /// Decodes the record as a batch header. `offset` is its position.
     pub(super) fn batch_header(&self, offset: usize) -> Result<BatchHeader, Inconsistency> {
         match (self.kind, self.payload.len()) {
@@ -177,13 +177,15 @@ impl Record<'_> {
     }
 
     /// Decodes the record as a change.
-    pub(super) fn change(&self) -> Result<Change, Inconsistency> {
+    pub(super) fn change(&self) -> Result<WalChange, Inconsistency> {
         let change = match self.kind {
-            KIND_METADATA => read_metadata(self.payload).map(Change::Metadata),
-            KIND_SNAPSHOT => whole(self.payload, NamedSnapshot::read).map(Change::Snapshot),
-            KIND_COMPACT => read_position(self.payload).map(Change::Compact),
-            KIND_TRUNCATE => read_index(self.payload).map(Change::Truncate),
-            KIND_ENTRIES => read_entries(self.payload).map(|(first, entries)| Change::Append(first, entries)),
+            KIND_METADATA => read_metadata(self.payload).map(WalChange::Metadata),
+            KIND_SNAPSHOT => whole(self.payload, NamedSnapshot::read).map(WalChange::Snapshot),
+            KIND_COMPACT => read_position(self.payload).map(WalChange::Compact),
+            KIND_TRUNCATE => read_index(self.payload).map(WalChange::Truncate),
+            KIND_ENTRIES => {
+                read_entries(self.payload).map(|(first, entries)| WalChange::Append(first, entries))
+            }
             KIND_BATCH => return Err(Inconsistency::BatchInBatch),
             kind => return Err(Inconsistency::Kind(kind)),
         };
@@ -194,7 +196,7 @@ impl Record<'_> {
 /// Encodes a batch for this offset of a segment. If the write has a snapshot, `named` is its file.
 /// `note_run` gets each record of entries, with its bytes in the segment.
 pub(super) fn encode_batch(
-    seed: Seed,
+    seed: ChecksumSeed,
     offset: u64,
     synced: u64,
     write: &Write,
@@ -205,7 +207,7 @@ pub(super) fn encode_batch(
     let likely = usize::try_from(write.append.weight())
         .unwrap_or_default()
         .min(RUN_BYTES);
-    let mut batch = Writer {
+    let mut batch = RecordWriter {
         seed,
         base: usize::try_from(offset).map_err(|_| WalError::TooLarge)?,
         bytes: Vec::with_capacity(4 * BATCH_BYTES + likely),
@@ -242,14 +244,14 @@ pub(super) fn encode_batch(
 }
 
 /// Encodes records one after the other.
-struct Writer {
-    seed: Seed,
+struct RecordWriter {
+    seed: ChecksumSeed,
     /// Offset of the bytes in the segment.
     base: usize,
     bytes: Vec<u8>,
 }
 
-impl Writer {
+impl RecordWriter {
     fn push(&mut self, kind: u8, write_payload: impl FnOnce(&mut Vec<u8>)) -> Result<(), WalError> {
         let start = self.bytes.len();
         self.bytes.extend([0; FRAME_BYTES]);
@@ -363,8 +365,8 @@ mod tests {
     use super::super::snapshot_file::{NewSnapshot, SnapshotNumber};
     use super::*;
 
-    fn seed() -> Seed {
-        Seed::new(
+    fn seed() -> ChecksumSeed {
+        ChecksumSeed::new(
             Identity {
                 cluster: ClusterId::new(1),
                 node: NodeId::new(2),
@@ -373,7 +375,7 @@ mod tests {
         )
     }
 
-    fn changes(bytes: &[u8], offset: usize) -> Vec<Change> {
+    fn changes(bytes: &[u8], offset: usize) -> Vec<WalChange> {
         let mut segment = vec![0; offset];
         segment.extend_from_slice(bytes);
         let mut end = read(seed(), &segment, offset).unwrap().end;
@@ -436,11 +438,11 @@ mod tests {
             let offset = place * ALIGNMENT as u64;
             let bytes = encode_batch(seed(), offset, offset / 2, &write, Some(&named), |_, _| {}).unwrap();
             let expected = [
-                Change::Metadata(metadata),
-                Change::Snapshot(named),
-                Change::Compact(through),
-                Change::Truncate(from),
-                Change::Append(from, entries),
+                WalChange::Metadata(metadata),
+                WalChange::Snapshot(named),
+                WalChange::Compact(through),
+                WalChange::Truncate(from),
+                WalChange::Append(from, entries),
             ];
             prop_assert_eq!(changes(&bytes, usize::try_from(offset).unwrap()), expected);
         }
@@ -451,7 +453,7 @@ mod tests {
             kind in 0..10u8,
             payload in prop::collection::vec(prop_oneof![Just(0xff), 0..4u8, any::<u8>()], 0..40),
         ) {
-            let record = Record { kind, payload: &payload, end: 0 };
+            let record = WalRecord { kind, payload: &payload, end: 0 };
             let change = record.change();
             prop_assert_eq!(change.is_ok() && matches!(kind, 0 | KIND_BATCH | 7..), false);
             let _ = record.batch_header(0);
@@ -490,7 +492,7 @@ mod tests {
         let changes = changes(&encode_batch(seed(), 0, 0, &write, None, |_, _| {}).unwrap(), 0);
         let expected = (10..)
             .zip(entries)
-            .map(|(index, entry)| Change::Append(LogIndex::new(index), vec![entry]));
+            .map(|(index, entry)| WalChange::Append(LogIndex::new(index), vec![entry]));
         assert_eq!(changes, expected.collect::<Vec<_>>());
     }
 

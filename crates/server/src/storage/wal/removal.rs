@@ -8,9 +8,9 @@ use raft_consensus::types::disk::Disk;
 
 /// A removal that may still run. It is no part of a log's state: a clone has none, and all are equal.
 #[derive(Debug, Default)]
-pub(super) struct Removal(Option<AssertUnwindSafe<JoinHandle<()>>>);
+pub(super) struct BackgroundRemoval(Option<AssertUnwindSafe<JoinHandle<()>>>);
 
-impl Removal {
+impl BackgroundRemoval {
     /// Removes files in this order. Those that stay do no harm, and the next removal names them again.
     pub(super) fn start(mut disk: impl Disk + 'static, names: Vec<String>) -> Self {
         let remove = move || names.iter().for_each(|name| drop(disk.remove(name)));
@@ -22,7 +22,7 @@ impl Removal {
 }
 
 /// The thread keeps the directory locked, so it must end with the log.
-impl Drop for Removal {
+impl Drop for BackgroundRemoval {
     fn drop(&mut self) {
         if let Some(AssertUnwindSafe(thread)) = self.0.take() {
             drop(thread.join());
@@ -30,20 +30,20 @@ impl Drop for Removal {
     }
 }
 
-impl Clone for Removal {
+impl Clone for BackgroundRemoval {
     fn clone(&self) -> Self {
         Self(None)
     }
 }
 
-impl PartialEq for Removal {
+impl PartialEq for BackgroundRemoval {
     fn eq(&self, _: &Self) -> bool {
         true
     }
 }
 
-impl Eq for Removal {}
+impl Eq for BackgroundRemoval {}
 
-impl Hash for Removal {
+impl Hash for BackgroundRemoval {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }

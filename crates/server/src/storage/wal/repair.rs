@@ -5,32 +5,32 @@ use std::io;
 use raft_consensus::types::disk::Disk;
 
 use super::error::OpenError;
-use super::header::Header;
-use super::mark::Mark;
-use super::scan::{LastSegment, Scan, ValidSegment};
+use super::header::SegmentHeader;
+use super::mark::SyncMark;
+use super::scan::{LastSegment, ValidSegment, WalScan};
 use super::segment::SegmentNumber;
-use super::{Identity, Tail, WalOptions, kept};
+use super::{Identity, SegmentTail, WalOptions, retention};
 
 /// Makes the scanned data durable, cuts off a torn tail, and removes old files. Returns the write
 /// position.
 pub(super) fn repair<D: Disk>(
     disk: &mut D,
-    scan: &mut Scan,
+    scan: &mut WalScan,
     identity: Identity,
     options: WalOptions,
-) -> Result<Tail, OpenError> {
+) -> Result<SegmentTail, OpenError> {
     let failed = |file, source| OpenError::Disk { file, source };
     let tail = match &scan.last {
         LastSegment::None => {
             let number = SegmentNumber::FIRST;
             let created = disk.create(&number.file_name());
             let header_bytes = created.and_then(|()| make_segment(disk, scan, number, identity));
-            header_bytes.map(|bytes| Tail::new(number, bytes))
+            header_bytes.map(|bytes| SegmentTail::new(number, bytes))
         }
         LastSegment::Incomplete { number, .. } => {
             let emptied = disk.set_len(&number.file_name(), 0);
             let header_bytes = emptied.and_then(|()| make_segment(disk, scan, *number, identity));
-            header_bytes.map(|bytes| Tail::new(*number, bytes))
+            header_bytes.map(|bytes| SegmentTail::new(*number, bytes))
         }
         LastSegment::Valid(last) => rewrite_tail(disk, last, options).map(|()| last.tail()),
     };
@@ -38,7 +38,7 @@ pub(super) fn repair<D: Disk>(
     if !matches!(scan.last, LastSegment::Valid(_)) {
         scan.state.begin_segment(tail.segment);
     }
-    let mark = Mark {
+    let mark = SyncMark {
         segment: tail.segment,
         synced: tail.synced,
     };
@@ -46,14 +46,14 @@ pub(super) fn repair<D: Disk>(
         .map_err(|source| failed(tail.segment.file_name(), source))?;
     scan.state
         .drop_unneeded_files(disk, &[])
-        .and_then(|old| kept::remove(disk, old))
+        .and_then(|old| retention::remove(disk, old))
         .map_err(|(file, source)| failed(file, source))?;
     Ok(tail)
 }
 
 fn make_segment<D: Disk>(
     disk: &mut D,
-    scan: &Scan,
+    scan: &WalScan,
     number: SegmentNumber,
     identity: Identity,
 ) -> io::Result<u64> {
@@ -61,7 +61,7 @@ fn make_segment<D: Disk>(
 }
 
 /// Writes and syncs the header of a segment whose file is empty. Returns its length in bytes.
-pub(super) fn write_header<D: Disk>(disk: &mut D, header: &Header) -> io::Result<u64> {
+pub(super) fn write_header<D: Disk>(disk: &mut D, header: &SegmentHeader) -> io::Result<u64> {
     let (file, bytes) = (header.number.file_name(), header.encode());
     disk.write_at(&file, 0, &bytes)?;
     disk.sync_now(&file)?;

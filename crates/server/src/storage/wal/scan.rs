@@ -6,22 +6,22 @@ use raft_consensus::types::disk::Disk;
 use raft_consensus::types::{Entries, Entry, LogIndex, Snapshot};
 
 use super::error::{Damage, Evidence, Inconsistency, OpenError};
-use super::header::{Header, HeaderFault, VERSION};
-use super::mark::Mark;
-use super::outline::{Compacted, Outline};
-use super::record::{self, Change, Seed};
+use super::header::{HeaderError, SegmentHeader, VERSION};
+use super::mark::SyncMark;
+use super::outline::{CompactionResult, WalOutline};
+use super::record::{self, ChecksumSeed, WalChange};
 use super::segment::SegmentNumber;
-use super::snapshot_file::{self, SnapshotFile};
+use super::snapshot_file::{self, SnapshotFileKind};
 use super::state::LogState;
-use super::{Identity, Recovered, Tail, TornTail, weight_of};
+use super::{Identity, Recovered, SegmentTail, TornTail, weight_of};
 
 /// The content of a log on a disk.
 #[derive(Debug)]
-pub(super) struct Scan {
+pub(super) struct WalScan {
     pub state: LogState,
     /// The entries of the existing segments, if they are wanted.
     entries: Vec<Entry>,
-    wanted: Wanted,
+    scope: ScanScope,
     /// The current snapshot.
     pub snapshot: Option<Snapshot>,
     /// Length of the last closed segment in bytes, or 0 if there is none.
@@ -31,7 +31,7 @@ pub(super) struct Scan {
 
 /// The data that a scan keeps. It verifies everything in any case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Wanted {
+pub(super) enum ScanScope {
     Everything,
     /// The entries may not fit into memory.
     NoEntries,
@@ -80,8 +80,8 @@ impl ValidSegment {
     }
 
     /// Returns the write position, once the segment is durable.
-    pub(super) fn tail(&self) -> Tail {
-        Tail {
+    pub(super) fn tail(&self) -> SegmentTail {
+        SegmentTail {
             segment: self.number,
             start: self.start as u64,
             end: self.end as u64,
@@ -93,7 +93,7 @@ impl ValidSegment {
 }
 
 /// Result of reading batches until the end or the first unreadable one.
-struct Batches {
+struct ScannedBatches {
     snapshot_bytes: u64,
     marked: usize,
     end: usize,
@@ -101,26 +101,26 @@ struct Batches {
 }
 
 /// A complete batch.
-pub(super) struct Batch {
+pub(super) struct CompleteBatch {
     /// The mark in the header.
     pub synced: usize,
     /// The records, each with its offset.
-    pub changes: Vec<(usize, Change)>,
+    pub changes: Vec<(usize, WalChange)>,
     pub end: usize,
 }
 
 /// Reason why a batch can't be read.
-pub(super) enum Fault {
+pub(super) enum BatchError {
     Damage(usize, Damage),
     Inconsistency(usize, Inconsistency),
 }
 
-impl Scan {
-    pub(super) fn of(disk: &impl Disk, identity: Identity, wanted: Wanted) -> Result<Self, OpenError> {
+impl WalScan {
+    pub(super) fn of(disk: &impl Disk, identity: Identity, scope: ScanScope) -> Result<Self, OpenError> {
         let mut scan = Self {
             state: LogState::default(),
             entries: Vec::new(),
-            wanted,
+            scope,
             snapshot: None,
             previous_bytes: 0,
             last: LastSegment::None,
@@ -145,7 +145,7 @@ impl Scan {
             LastSegment::None => None,
             LastSegment::Incomplete { cut, .. } | LastSegment::Valid(ValidSegment { cut, .. }) => cut,
         };
-        let Outline { metadata, .. } = self.state.outline;
+        let WalOutline { metadata, .. } = self.state.outline;
         let base = self.state.outline.base();
         (
             self.state,
@@ -160,8 +160,8 @@ impl Scan {
     }
 
     /// Returns the header that a segment with this number must have if it comes next.
-    pub(super) fn next_header(&self, number: SegmentNumber, identity: Identity) -> Header {
-        Header {
+    pub(super) fn next_header(&self, number: SegmentNumber, identity: Identity) -> SegmentHeader {
+        SegmentHeader {
             identity,
             number,
             previous_bytes: self.previous_bytes,
@@ -242,7 +242,7 @@ impl Scan {
                 return Ok(LastSegment::Incomplete { number, cut });
             }
         };
-        let Batches {
+        let ScannedBatches {
             snapshot_bytes,
             mut marked,
             end,
@@ -283,18 +283,18 @@ impl Scan {
         number: SegmentNumber,
         bytes: &[u8],
         identity: Identity,
-    ) -> Result<Result<(Seed, usize), Damage>, OpenError> {
-        let (header, start) = match Header::decode(bytes) {
+    ) -> Result<Result<(ChecksumSeed, usize), Damage>, OpenError> {
+        let (header, start) = match SegmentHeader::decode(bytes) {
             Ok(decoded) => decoded,
-            Err(HeaderFault::Damaged(damage)) => return Ok(Err(damage)),
-            Err(HeaderFault::Version(found)) => {
+            Err(HeaderError::Damaged(damage)) => return Ok(Err(damage)),
+            Err(HeaderError::Version(found)) => {
                 return Err(OpenError::Version {
                     file: number.file_name(),
                     found,
                     supported: VERSION,
                 });
             }
-            Err(HeaderFault::Invalid) => {
+            Err(HeaderError::Invalid) => {
                 return Err(self.inconsistent(number, 0, Inconsistency::Payload));
             }
         };
@@ -318,10 +318,10 @@ impl Scan {
     fn read_batches(
         &mut self,
         number: SegmentNumber,
-        (seed, start): (Seed, usize),
+        (seed, start): (ChecksumSeed, usize),
         bytes: &[u8],
-    ) -> Result<Batches, OpenError> {
-        let mut batches = Batches {
+    ) -> Result<ScannedBatches, OpenError> {
+        let mut batches = ScannedBatches {
             snapshot_bytes: 0,
             marked: 0,
             end: start,
@@ -333,7 +333,7 @@ impl Scan {
                     let mut changes = batch.changes.into_iter().peekable();
                     while let Some((offset, change)) = changes.next() {
                         let end = changes.peek().map_or(batch.end, |(next, _)| *next);
-                        if let Change::Snapshot(named) = &change {
+                        if let WalChange::Snapshot(named) = &change {
                             batches.snapshot_bytes = batches.snapshot_bytes.saturating_add(weight_of(named));
                         }
                         self.apply(change, number, offset as u64..end as u64)
@@ -342,11 +342,11 @@ impl Scan {
                     batches.marked = batches.marked.max(batch.synced);
                     batches.end = batch.end;
                 }
-                Err(Fault::Damage(offset, damage)) => {
+                Err(BatchError::Damage(offset, damage)) => {
                     batches.damage = Some((offset, damage));
                     break;
                 }
-                Err(Fault::Inconsistency(offset, reason)) => {
+                Err(BatchError::Inconsistency(offset, reason)) => {
                     return Err(self.inconsistent(number, offset, reason));
                 }
             }
@@ -357,32 +357,32 @@ impl Scan {
     /// `bytes` is the place of the record in its segment.
     fn apply(
         &mut self,
-        change: Change,
+        change: WalChange,
         segment: SegmentNumber,
         bytes: Range<u64>,
     ) -> Result<(), Inconsistency> {
         let before = self.state.known_after();
         match change {
-            Change::Metadata(metadata) => self.state.outline.metadata = metadata,
-            Change::Snapshot(named) => self.state.replace_snapshot(named)?,
-            Change::Compact(through) => match self.state.compact(through)? {
-                Compacted::Rest => {
+            WalChange::Metadata(metadata) => self.state.outline.metadata = metadata,
+            WalChange::Snapshot(named) => self.state.replace_snapshot(named)?,
+            WalChange::Compact(through) => match self.state.compact(through)? {
+                CompactionResult::Rest => {
                     let dropped = count(before, self.state.known_after()).min(self.entries.len());
                     self.entries.drain(..dropped);
                 }
-                Compacted::Nothing => self.entries.clear(),
+                CompactionResult::Nothing => self.entries.clear(),
             },
-            Change::Truncate(from) => {
+            WalChange::Truncate(from) => {
                 self.state.truncate(from)?;
                 self.entries.truncate(count(before, from.previous()));
             }
-            Change::Append(first, entries) => {
+            WalChange::Append(first, entries) => {
                 self.state.outline.append(first, &entries)?;
                 if !entries.is_empty() {
                     let last = self.state.outline.last().index;
-                    self.state.places.add(segment, bytes, first, last);
+                    self.state.locations.add(segment, bytes, first, last);
                 }
-                if self.wanted == Wanted::Everything {
+                if self.scope == ScanScope::Everything {
                     self.entries.extend(entries);
                 }
             }
@@ -413,30 +413,34 @@ impl Scan {
 }
 
 /// Reads a complete batch.
-pub(super) fn read_batch(seed: Seed, bytes: &[u8], start: usize) -> Result<Batch, Fault> {
-    let at = |offset| move |damage| Fault::Damage(offset, damage);
+pub(super) fn read_batch(
+    seed: ChecksumSeed,
+    bytes: &[u8],
+    start: usize,
+) -> Result<CompleteBatch, BatchError> {
+    let at = |offset| move |damage| BatchError::Damage(offset, damage);
     let first = record::read(seed, bytes, start).map_err(at(start))?;
     let header = first
         .batch_header(start)
-        .map_err(|reason| Fault::Inconsistency(start, reason))?;
+        .map_err(|reason| BatchError::Inconsistency(start, reason))?;
     let records = usize::try_from(header.bytes)
         .ok()
         .and_then(|records| first.end.checked_add(records));
     let whole = records
         .and_then(|end| bytes.get(..end))
-        .ok_or(Fault::Damage(start, Damage::Incomplete))?;
+        .ok_or(BatchError::Damage(start, Damage::Incomplete))?;
     let mut offset = first.end;
     let mut changes = Vec::new();
     while offset < whole.len() {
         let record = record::read(seed, whole, offset).map_err(at(offset))?;
         let change = record
             .change()
-            .map_err(|reason| Fault::Inconsistency(offset, reason))?;
+            .map_err(|reason| BatchError::Inconsistency(offset, reason))?;
         changes.push((offset, change));
         offset = record.end;
     }
     let synced = usize::try_from(header.synced).unwrap_or(usize::MAX);
-    Ok(Batch {
+    Ok(CompleteBatch {
         synced,
         changes,
         end: whole.len(),
@@ -444,7 +448,7 @@ pub(super) fn read_batch(seed: Seed, bytes: &[u8], start: usize) -> Result<Batch
 }
 
 /// Returns the highest mark in any batch header after `damaged`, or 0 if none can be found.
-fn highest_mark(seed: Seed, bytes: &[u8], damaged: usize) -> usize {
+fn highest_mark(seed: ChecksumSeed, bytes: &[u8], damaged: usize) -> usize {
     let places = (damaged..bytes.len()).step_by(record::ALIGNMENT);
     let marks = places.filter_map(|offset| record::find_batch(seed, bytes, offset));
     marks
@@ -464,7 +468,7 @@ fn count(after: LogIndex, through: LogIndex) -> usize {
 }
 
 /// Returns the last unbroken sequence of segments. Segments before a gap are left over from a
-/// removal that a power failure partly undid. If they are still needed, [`Scan::check_beginning`]
+/// removal that a power failure partly undid. If they are still needed, [`WalScan::check_beginning`]
 /// reports it.
 pub(super) fn segments(disk: &impl Disk) -> Result<Vec<SegmentNumber>, OpenError> {
     let names = disk.list().map_err(|source| OpenError::Disk {
@@ -478,7 +482,8 @@ pub(super) fn segments(disk: &impl Disk) -> Result<Vec<SegmentNumber>, OpenError
     numbers.sort_unstable();
     let gap = numbers.windows(2).rposition(|pair| pair[0].next() != pair[1]);
     numbers.drain(..gap.map_or(0, |place| place + 1));
-    let is_whole = |name: &String| matches!(SnapshotFile::of_file(name), Some(SnapshotFile::Whole(_)));
+    let is_whole =
+        |name: &String| matches!(SnapshotFileKind::of_file(name), Some(SnapshotFileKind::Whole(_)));
     if numbers.is_empty() && names.iter().any(is_whole) {
         return Err(OpenError::Missing {
             file: SegmentNumber::FIRST.file_name(),
@@ -487,10 +492,10 @@ pub(super) fn segments(disk: &impl Disk) -> Result<Vec<SegmentNumber>, OpenError
     Ok(numbers)
 }
 
-/// Returns how many bytes of the last segment are known to be synced, according to the [mark](Mark)
+/// Returns how many bytes of the last segment are known to be synced, according to the [mark](SyncMark)
 /// file.
 fn synced_of_last(disk: &impl Disk, last: Option<&SegmentNumber>) -> Result<usize, OpenError> {
-    let mark = Mark::read(disk).map_err(|source| OpenError::Disk {
+    let mark = SyncMark::read(disk).map_err(|source| OpenError::Disk {
         file: ".".into(),
         source,
     })?;

@@ -31,7 +31,7 @@ use raft_consensus::types::{
 use super::Identity;
 use super::checked_file::CheckedFile;
 use super::error::{OpenError, SnapshotDamage, WalError};
-use super::fixed::{u32_at, u64_at};
+use super::integers::{u32_at, u64_at};
 use super::payload::{read_configuration, whole, write_configuration};
 
 const MAGIC: [u8; 8] = *b"raftsnap";
@@ -73,14 +73,14 @@ impl SnapshotNumber {
 
 /// Kind of a snapshot file, by its name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum SnapshotFile {
+pub(super) enum SnapshotFileKind {
     /// A finished file.
     Whole(SnapshotNumber),
     /// A file that was being written.
     Temporary(SnapshotNumber),
 }
 
-impl SnapshotFile {
+impl SnapshotFileKind {
     /// Parses a file name. Returns `None` if it is not the name of a snapshot file.
     pub(super) fn of_file(name: &str) -> Option<Self> {
         let (digits, extension) = name.strip_prefix("snapshot-")?.split_once('.')?;
@@ -146,14 +146,14 @@ const SYNC_BYTES: u64 = 8 << 20;
 
 /// The part of the file before the data.
 #[derive(Clone, Debug)]
-pub(super) struct Front {
+pub(super) struct SnapshotHeader {
     identity: Identity,
     number: SnapshotNumber,
     last: LogPosition,
     configuration: Vec<u8>,
 }
 
-impl Front {
+impl SnapshotHeader {
     pub(super) fn new(
         identity: Identity,
         number: SnapshotNumber,
@@ -210,8 +210,8 @@ impl Front {
 ///
 /// The first part is written last, because it contains the checksum and the length of the data.
 #[derive(Debug)]
-pub(super) struct SnapshotWriter {
-    front: Front,
+pub(super) struct SnapshotFileWriter {
+    header: SnapshotHeader,
     /// The beginning of the data: up to one part.
     first: Vec<u8>,
     /// Data after the first part that is not written yet.
@@ -221,11 +221,11 @@ pub(super) struct SnapshotWriter {
     unsynced: u64,
 }
 
-impl SnapshotWriter {
-    pub(super) fn create(disk: &mut impl Disk, front: Front) -> io::Result<Self> {
-        disk.create(&front.number.temporary_name())?;
+impl SnapshotFileWriter {
+    pub(super) fn create(disk: &mut impl Disk, header: SnapshotHeader) -> io::Result<Self> {
+        disk.create(&header.number.temporary_name())?;
         Ok(Self {
-            front,
+            header,
             first: Vec::new(),
             pending: Vec::new(),
             data_bytes: 0,
@@ -259,8 +259,8 @@ impl SnapshotWriter {
         if self.pending.is_empty() {
             return Ok(());
         }
-        let file = self.front.number.temporary_name();
-        let start = self.front.len() as u64 + end - self.pending.len() as u64;
+        let file = self.header.number.temporary_name();
+        let start = self.header.len() as u64 + end - self.pending.len() as u64;
         disk.write_at(&file, start, &self.pending)?;
         self.unsynced += self.pending.len() as u64;
         self.pending.clear();
@@ -275,8 +275,8 @@ impl SnapshotWriter {
     /// position of the data in the file.
     pub(super) fn finish(mut self, disk: &mut impl Disk) -> io::Result<(NamedSnapshot, Range<u64>)> {
         self.write_pending(disk, self.data_bytes)?;
-        let named = self.front.named(self.data_bytes, self.data_checksum);
-        let mut bytes = self.front.encode(self.data_bytes);
+        let named = self.header.named(self.data_bytes, self.data_checksum);
+        let mut bytes = self.header.encode(self.data_bytes);
         bytes[CHECKSUM..NUMBERS].copy_from_slice(&named.checksum.to_le_bytes());
         bytes.append(&mut self.first);
         let (temporary, file) = (named.number.temporary_name(), named.number.file_name());
@@ -284,25 +284,25 @@ impl SnapshotWriter {
         disk.sync_now(&temporary)?;
         disk.rename(&temporary, &file)?;
         disk.sync_directory()?;
-        Ok((named, self.front.len() as u64..named.bytes))
+        Ok((named, self.header.len() as u64..named.bytes))
     }
 }
 
 /// Writes a snapshot file on another thread than the log.
-pub(super) struct BackgroundWriter<D: Disk> {
+pub(super) struct BackgroundSnapshotWriter<D: Disk> {
     disk: D,
     /// `None` after `finish`.
-    writer: Option<SnapshotWriter>,
+    writer: Option<SnapshotFileWriter>,
 }
 
-impl<D: Disk> BackgroundWriter<D> {
-    pub(super) fn create(mut disk: D, front: Front) -> io::Result<Self> {
-        let writer = Some(SnapshotWriter::create(&mut disk, front)?);
+impl<D: Disk> BackgroundSnapshotWriter<D> {
+    pub(super) fn create(mut disk: D, header: SnapshotHeader) -> io::Result<Self> {
+        let writer = Some(SnapshotFileWriter::create(&mut disk, header)?);
         Ok(Self { disk, writer })
     }
 }
 
-impl<D: Disk> durable::SnapshotWriter for BackgroundWriter<D> {
+impl<D: Disk> durable::SnapshotWriter for BackgroundSnapshotWriter<D> {
     fn write(&mut self, data: &[u8]) -> io::Result<()> {
         match &mut self.writer {
             Some(writer) => writer.write(&mut self.disk, data),
@@ -314,7 +314,7 @@ impl<D: Disk> durable::SnapshotWriter for BackgroundWriter<D> {
         let writer = self.writer.take().ok_or(ErrorKind::BrokenPipe)?;
         let (named, range) = writer.finish(&mut self.disk)?;
         let file = named.number.file_name();
-        let (opened, checksum) = Opened::open(&self.disk, &file)?;
+        let (opened, checksum) = OpenedSnapshot::open(&self.disk, &file)?;
         if checksum != named.checksum {
             return Err(io::Error::new(
                 ErrorKind::InvalidData,
@@ -325,11 +325,11 @@ impl<D: Disk> durable::SnapshotWriter for BackgroundWriter<D> {
     }
 }
 
-impl<D: Disk> Drop for BackgroundWriter<D> {
+impl<D: Disk> Drop for BackgroundSnapshotWriter<D> {
     fn drop(&mut self) {
         if let Some(writer) = &self.writer {
             // If this fails, the file is removed when the log is opened again.
-            drop(self.disk.remove(&writer.front.number.temporary_name()));
+            drop(self.disk.remove(&writer.header.number.temporary_name()));
         }
     }
 }
@@ -339,7 +339,7 @@ pub(super) enum NewSnapshot<'a> {
     /// The file is durable already.
     Stored(NamedSnapshot),
     /// The file must be written first.
-    Memory(NamedSnapshot, Front, &'a Bytes),
+    Memory(NamedSnapshot, SnapshotHeader, &'a Bytes),
 }
 
 impl<'a> NewSnapshot<'a> {
@@ -352,9 +352,9 @@ impl<'a> NewSnapshot<'a> {
                 checksum: stored.checksum,
             }),
             SnapshotData::Memory(data) => {
-                let front = Front::new(identity, number, snapshot.last, &snapshot.configuration);
-                let named = front.named(data.len() as u64, crc32c::crc32c(data));
-                Self::Memory(named, front, data)
+                let header = SnapshotHeader::new(identity, number, snapshot.last, &snapshot.configuration);
+                let named = header.named(data.len() as u64, crc32c::crc32c(data));
+                Self::Memory(named, header, data)
             }
         }
     }
@@ -367,10 +367,10 @@ impl<'a> NewSnapshot<'a> {
 
     /// Makes the file durable, if it is not yet.
     pub(super) fn write_file(self, disk: &mut impl Disk) -> Result<(), WalError> {
-        let Self::Memory(named, front, data) = self else {
+        let Self::Memory(named, header, data) = self else {
             return Ok(());
         };
-        let written = SnapshotWriter::create(disk, front).and_then(|mut writer| {
+        let written = SnapshotFileWriter::create(disk, header).and_then(|mut writer| {
             writer.write(disk, data)?;
             writer.finish(disk)
         });
@@ -399,7 +399,7 @@ pub(super) fn read(
             source,
         },
     };
-    let (opened, checksum) = Opened::open(disk, &file).map_err(failed)?;
+    let (opened, checksum) = OpenedSnapshot::open(disk, &file).map_err(failed)?;
     let damaged = |(offset, damage)| OpenError::SnapshotDamaged {
         file: file.clone(),
         offset,
@@ -445,12 +445,12 @@ pub(super) fn read(
 }
 
 /// A snapshot file that is open for reading: in parts, or completely if the disk can't read parts.
-enum Opened {
+enum OpenedSnapshot {
     Parts(Arc<dyn ReadAt>),
     Whole(Bytes),
 }
 
-impl Opened {
+impl OpenedSnapshot {
     /// Also returns the checksum of all bytes except the checksum itself.
     fn open(disk: &impl Disk, name: &str) -> io::Result<(Self, u32)> {
         let mut sum = 0;

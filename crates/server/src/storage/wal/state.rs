@@ -6,9 +6,9 @@ use raft_consensus::types::disk::Disk;
 use raft_consensus::types::{LogIndex, LogPosition};
 
 use super::error::OutOfPlace;
-use super::kept::{KeptSegments, old_files};
-use super::outline::{Compacted, Outline};
-use super::places::Places;
+use super::locations::EntryLocations;
+use super::outline::{CompactionResult, WalOutline};
+use super::retention::{KeptSegments, old_files};
 use super::segment::SegmentNumber;
 use super::snapshot_file::{NamedSnapshot, SnapshotNumber};
 
@@ -16,9 +16,9 @@ use super::snapshot_file::{NamedSnapshot, SnapshotNumber};
 /// to the same value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct LogState {
-    pub outline: Outline,
+    pub outline: WalOutline,
     pub kept: KeptSegments,
-    pub places: Places,
+    pub locations: EntryLocations,
 }
 
 impl LogState {
@@ -49,21 +49,21 @@ impl LogState {
         self.outline.replace_snapshot(snapshot)
     }
 
-    pub(super) fn compact(&mut self, through: LogPosition) -> Result<Compacted, OutOfPlace> {
+    pub(super) fn compact(&mut self, through: LogPosition) -> Result<CompactionResult, OutOfPlace> {
         let compacted = self.outline.compact(through)?;
-        if compacted == Compacted::Nothing {
+        if compacted == CompactionResult::Nothing {
             self.kept.cut(through.index);
-            self.places = Places::default();
+            self.locations = EntryLocations::default();
         }
-        self.places.drop_through(through.index);
+        self.locations.drop_through(through.index);
         Ok(compacted)
     }
 
     pub(super) fn truncate(&mut self, from: LogIndex) -> Result<(), OutOfPlace> {
         self.outline.truncate(from)?;
         self.kept.cut(from.previous());
-        self.places.cut(from.previous());
-        self.places.drop_through(self.outline.base().index);
+        self.locations.cut(from.previous());
+        self.locations.drop_through(self.outline.base().index);
         Ok(())
     }
 }

@@ -18,7 +18,7 @@ use raft_consensus::types::{
 use super::{HELLO, decode, encode, envelope};
 use crate::wire::client_request::{OutcomeCode, RequestCode};
 use crate::wire::code::{CLUSTER, HELLO as HELLO_KIND, Presence};
-use crate::wire::entries::{Form, Lengths, belong_together};
+use crate::wire::entries::{CommandLengths, Form, belong_together};
 use crate::wire::message::Kind;
 
 const DOCUMENT: &str = include_str!("../../../../../docs/WIRE.md");
@@ -263,7 +263,7 @@ fn every_kind_and_form_has_an_example() {
     for message in &messages {
         if let Message::AppendEntries(request) = message {
             let runs = request.entries.as_slice().chunk_by(belong_together);
-            forms.extend(runs.map(|run| Form::of(&run[0].payload, Lengths::of(run))));
+            forms.extend(runs.map(|run| Form::of(&run[0].payload, CommandLengths::of(run))));
         }
     }
     assert_eq!(forms, Form::ALL.iter().copied().collect());

@@ -10,14 +10,14 @@ use super::document::example_envelopes;
 use super::strategies::envelopes;
 use super::{CLUSTER, HELLO, RECEIVER, decode, decoder, drain, encode, envelope, opened, outbound};
 use crate::wire::message::Kind;
-use crate::wire::writer::Writer;
+use crate::wire::writer::FrameWriter;
 use crate::wire::{
     Decoder, Encoder, Fault, Hello, HelloFault, Limits, PROTOCOL_VERSION, Versions, WireError, frame,
 };
 
 /// Returns a frame with this body and a correct checksum.
 fn frame_with(kind: u8, body: &[u8]) -> Bytes {
-    let mut writer = Writer::new(Limits::default());
+    let mut writer = FrameWriter::new(Limits::default());
     let frame = frame::write(&mut writer, kind, u32::MAX, |writer| {
         writer.bytes(body);
         Ok(())

@@ -5,7 +5,7 @@ use std::io::Read;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::{Records, Store, Value};
+use super::{SnapshotRecords, Store, Value};
 use crate::service::tags::BASE_KEY;
 
 /// No key from HTTP begins like this, because it is not UTF-8.
@@ -14,7 +14,8 @@ const BACKUP_PART_BYTES: u64 = 1 << 20;
 
 /// All answers are JSON, except for the parts of a backup.
 #[derive(Serialize, Deserialize)]
-pub(in crate::service) enum Question {
+#[serde(rename = "Question")]
+pub(in crate::service) enum StoreQuestion {
     /// The size of the store in bytes.
     Size,
     /// The size, and the [`News`](super::News) after this number of changes.
@@ -25,7 +26,7 @@ pub(in crate::service) enum Question {
     Tags,
     /// The last [`Deletion`](super::Deletion) of a key.
     Deletion(Vec<u8>),
-    /// [`Listed`] keys in ascending order, from `start` on.
+    /// [`ListedKey`] keys in ascending order, from `start` on.
     List {
         prefix: String,
         start: String,
@@ -39,13 +40,14 @@ pub(in crate::service) enum Question {
 }
 
 #[derive(Serialize, Deserialize)]
-pub(in crate::service) struct Listed {
+#[serde(rename = "Listed")]
+pub(in crate::service) struct ListedKey {
     pub(in crate::service) key: String,
     etag: String,
     bytes: usize,
 }
 
-impl Question {
+impl StoreQuestion {
     pub(in crate::service) fn encode(&self) -> Bytes {
         [PREFIX, &json(self)].concat().into()
     }
@@ -58,7 +60,7 @@ impl Question {
         match self {
             Self::Size => json(&store.size),
             Self::News { seen } => json(&(store.size, store.recent.news(seen))),
-            Self::Tags => json(&(store.tags(), !store.values.is_empty())),
+            Self::Tags => json(&(store.etags(), !store.values.is_empty())),
             Self::Deletion(key) => json(&store.recent.deletion(&key)),
             Self::List { prefix, start, count } => {
                 let pairs = store.values.range(Bytes::from(start.max(prefix.clone()))..);
@@ -66,19 +68,21 @@ impl Question {
                     .take_while(|(key, _)| key.starts_with(prefix.as_bytes()))
                     .filter(|(key, _)| **key != BASE_KEY)
                     .take(count);
-                let tags = store.tags().unwrap_or_default();
+                let etags = store.etags().unwrap_or_default();
                 let listed = pairs.filter_map(|(key, value)| {
                     let value = Value::decode(value.clone())?;
-                    Some(Listed {
+                    Some(ListedKey {
                         key: String::from_utf8_lossy(key).into_owned(),
-                        etag: tags.tag(value.written),
+                        etag: etags.tag(value.written),
                         bytes: value.bytes.len(),
                     })
                 });
                 json(&listed.collect::<Vec<_>>())
             }
             Self::BeginBackup => {
-                store.backup.send_replace(Records::of(store.values.clone()));
+                store
+                    .backup
+                    .send_replace(SnapshotRecords::of(store.values.clone()));
                 json(&())
             }
             Self::BackupPart => {
@@ -92,7 +96,7 @@ impl Question {
                 part.into()
             }
             Self::EndBackup => {
-                store.backup.send_replace(Records::default());
+                store.backup.send_replace(SnapshotRecords::default());
                 json(&())
             }
         }

@@ -15,7 +15,7 @@ pub(in crate::service) fn bucket_of(key: &[u8]) -> usize {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Recent {
+pub(super) struct RecentChanges {
     /// Number of all changes. A restore counts as one.
     count: u64,
     buckets: VecDeque<usize>,
@@ -26,7 +26,8 @@ pub(super) struct Recent {
 }
 
 #[derive(Serialize, Deserialize)]
-pub(in crate::service) struct News {
+#[serde(rename = "News")]
+pub(in crate::service) struct ChangeCounters {
     pub(in crate::service) count: u64,
     /// The buckets of the changed keys. `None` if any key may have changed.
     pub(in crate::service) buckets: Option<Vec<usize>>,
@@ -34,7 +35,8 @@ pub(in crate::service) struct News {
 
 /// The last deletion of a key.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(in crate::service) enum Deletion {
+#[serde(rename = "Deletion")]
+pub(in crate::service) enum LastDeletion {
     At(LogIndex),
     NotAfter {
         /// The last deletion for which there was no room.
@@ -44,7 +46,7 @@ pub(in crate::service) enum Deletion {
     },
 }
 
-impl Recent {
+impl RecentChanges {
     pub(super) fn note_change(&mut self, index: LogIndex, key: &[u8]) {
         self.count += 1;
         self.restored = self.restored.min(index.previous());
@@ -75,24 +77,24 @@ impl Recent {
     }
 
     /// Returns the changes after the first `seen`.
-    pub(super) fn news(&self, seen: u64) -> News {
+    pub(super) fn news(&self, seen: u64) -> ChangeCounters {
         let new = usize::try_from(self.count.saturating_sub(seen)).ok();
         let first = new.and_then(|new| self.buckets.len().checked_sub(new));
-        News {
+        ChangeCounters {
             count: self.count,
             buckets: first.map(|first| self.buckets.range(first..).copied().collect()),
         }
     }
 
-    pub(super) fn deletion(&self, key: &[u8]) -> Deletion {
-        let unknown = Deletion::NotAfter {
+    pub(super) fn deletion(&self, key: &[u8]) -> LastDeletion {
+        let unknown = LastDeletion::NotAfter {
             forgotten: self.forgotten,
             restored: self.restored,
         };
         self.last_deletions
             .get(key)
             .copied()
-            .map_or(unknown, Deletion::At)
+            .map_or(unknown, LastDeletion::At)
     }
 }
 
@@ -102,17 +104,17 @@ mod tests {
 
     #[test]
     fn forgotten_changes_are_admitted() {
-        let (mut recent, last) = (Recent::default(), REMEMBERED as u64 + 1);
+        let (mut recent, last) = (RecentChanges::default(), REMEMBERED as u64 + 1);
         for number in 1..=last {
             recent.note_change(LogIndex::new(number), b"x");
             recent.note_deletion(LogIndex::new(number), number.to_string().into());
         }
         assert_eq!(recent.news(0).buckets, None);
         assert_eq!(recent.news(1).buckets, Some(vec![bucket_of(b"x"); REMEMBERED]));
-        assert_eq!(recent.deletion(b"2"), Deletion::At(LogIndex::new(2)));
+        assert_eq!(recent.deletion(b"2"), LastDeletion::At(LogIndex::new(2)));
         assert_eq!(
             recent.deletion(b"1"),
-            Deletion::NotAfter {
+            LastDeletion::NotAfter {
                 forgotten: LogIndex::new(1),
                 restored: LogIndex::GENESIS
             }

@@ -6,7 +6,7 @@ use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term, majority_of};
 use smallvec::SmallVec;
 
 use crate::check::Checker;
-use crate::check::server::Server;
+use crate::check::server::ObservedServer;
 use crate::check::violation::{Property, Violation};
 
 impl Checker {
@@ -55,7 +55,7 @@ impl Checker {
     /// term is skipped, because that term's leader can have overwritten them.
     fn check_copy(&mut self, (node, term): (NodeId, Term), follower: NodeId, through: LogIndex) {
         let own = self.servers[&node].log.term_at(through);
-        let has_it = |server: &Server, own: Term| {
+        let has_it = |server: &ObservedServer, own: Term| {
             let disk = &server.disk.log;
             !server.knows_disk(through)
                 || (through <= disk.last_index() && disk.holds(LogPosition::new(through, own)))

@@ -7,19 +7,19 @@ use raft_consensus::types::{
     Configuration, Entries, Entry, LogIndex, LogPosition, NodeId, Payload, Term, WriteSequence, majority_of,
 };
 
-use crate::check::archive::Fit;
+use crate::check::archive::EntryComparison;
 use crate::check::fact::{Ballot, Fact, Kept};
 use crate::check::outline::Outline;
-use crate::check::server::Removals;
+use crate::check::server::WriteRemovals;
 use crate::check::violation::{Property, Violation};
-use crate::check::{Change, Checker};
+use crate::check::{Checker, ConfigurationChange};
 
 impl Checker {
     pub(in crate::check) fn on_wrote(
         &mut self,
         node: NodeId,
         sequence: WriteSequence,
-        removals: Removals,
+        removals: WriteRemovals,
         append: &Entries,
     ) {
         self.server(node).write(sequence, removals);
@@ -42,7 +42,7 @@ impl Checker {
         snapshot: Option<Kept<'_>>,
         compact: Option<LogPosition>,
         truncate: Option<LogIndex>,
-    ) -> Removals {
+    ) -> WriteRemovals {
         if let Some(ballot) = ballot {
             self.check_ballot(node, ballot);
         }
@@ -55,7 +55,7 @@ impl Checker {
         if let Some(base) = compact {
             self.check_compaction(node, base.index);
         }
-        Removals {
+        WriteRemovals {
             ballot,
             compact: compact.map(|base| Box::new((base, self.covered_log(base)))),
             truncate,
@@ -79,7 +79,7 @@ impl Checker {
             self.check_overlap(leader, &log, index, after);
             self.forget_changed_members(leader, &log, after);
         }
-        self.change = Some(Change {
+        self.change = Some(ConfigurationChange {
             leader,
             term,
             index,
@@ -128,7 +128,7 @@ impl Checker {
         if is_same_step {
             return;
         }
-        let Some(Change {
+        let Some(ConfigurationChange {
             leader,
             term,
             index,
@@ -240,12 +240,12 @@ impl Checker {
     pub(super) fn record_log(&mut self, node: NodeId, before: LogPosition, entries: &Entries) {
         let mut previous = before;
         for (index, entry) in entries.iter() {
-            let fit = self.archive.add(previous, entry);
+            let comparison = self.archive.add(previous, entry);
             previous = LogPosition::new(index, entry.term);
             if let Payload::Configuration(configuration) = &entry.payload {
                 self.configurations.insert(previous, Arc::clone(configuration));
             }
-            if fit == Fit::Different {
+            if comparison == EntryComparison::Different {
                 return self.report_mismatch(node, previous);
             }
         }

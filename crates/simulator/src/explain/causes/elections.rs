@@ -10,47 +10,49 @@ use std::collections::{BTreeMap, BTreeSet};
 use raft_consensus::types::{ElectionOrigin, Envelope, NodeId, Term};
 use raft_consensus::{Event, IgnoreReason, RoleName, Tally};
 
-use super::Context;
-use crate::explain::cause::{Cause, Failure, FailureKind, LineId, Reason, Silence, Timeout};
+use super::CauseContext;
+use crate::explain::cause::{
+    ElectionFailure, ElectionFailureKind, EventReason, LeaderSilence, LineCause, StoryLineId, TimeoutReasons,
+};
 use crate::explain::faults::FaultKind;
 use crate::explain::memory::is_of_leader;
-use crate::explain::memory::traffic::{Mishap, Setback};
-use crate::playground::{Command, RoleView, Snapshot};
+use crate::explain::memory::traffic::{DeliveryIncident, DeliveryProblem};
+use crate::playground::{ClusterView, Command, RoleView};
 
 /// The events of one server that can lead to an election.
 #[derive(Clone, Debug, Default)]
-struct Server {
+struct ServerTriggers {
     /// The last leader that it has heard since its start.
     leader: Option<NodeId>,
     /// The position of the record at which it has last heard a leader, or has started.
-    heard: LineId,
-    /// For each leader and mishap, the number of messages to it since then, and the line of the last fault.
-    missed: BTreeMap<(NodeId, Mishap), (u32, Option<LineId>)>,
+    heard: StoryLineId,
+    /// For each leader and delivery problem, the number of messages to it since then, and the line of the last fault.
+    missed: BTreeMap<(NodeId, DeliveryProblem), (u32, Option<StoryLineId>)>,
     /// The candidate that has its vote, or else the last one that has asked for it, with that term.
     candidate: Option<(NodeId, Term)>,
     /// The line with which its time without a leader has begun. It can be that of another server.
-    unrest: Option<LineId>,
+    trigger: Option<StoryLineId>,
     /// The line at which it has last stopped to lead, and how.
-    fall: Option<(Option<LineId>, Silence)>,
+    fall: Option<(Option<StoryLineId>, LeaderSilence)>,
     /// The line of its restart, until it hears a leader or times out.
-    restart: Option<LineId>,
+    restart: Option<StoryLineId>,
     /// The line of the entry that has removed it.
-    removal: Option<LineId>,
+    removal: Option<StoryLineId>,
 }
 
 /// The events of all servers that can lead to an election.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Unrest {
-    servers: BTreeMap<NodeId, Server>,
+pub(super) struct ElectionTriggers {
+    servers: BTreeMap<NodeId, ServerTriggers>,
 
     /// The latest line at which a candidate's term has deposed a leader.
-    deposal: Option<LineId>,
+    deposal: Option<StoryLineId>,
 }
 
-impl Unrest {
-    pub(super) fn of(snapshot: &Snapshot) -> Self {
+impl ElectionTriggers {
+    pub(super) fn of(cluster: &ClusterView) -> Self {
         let mut elections = Self::default();
-        for node in &snapshot.nodes {
+        for node in &cluster.nodes {
             if let RoleView::Follower { leader } = node.role {
                 elections.server(node.id).leader = leader;
             }
@@ -58,49 +60,49 @@ impl Unrest {
         elections
     }
 
-    fn server(&mut self, id: NodeId) -> &mut Server {
+    fn server(&mut self, id: NodeId) -> &mut ServerTriggers {
         self.servers.entry(id).or_default()
     }
 
-    pub(super) fn removal_of(&self, id: NodeId) -> Option<LineId> {
+    pub(super) fn removal_of(&self, id: NodeId) -> Option<StoryLineId> {
         self.servers.get(&id)?.removal
     }
 
     /// Returns the line that tells why a server knows no leader.
-    pub(super) fn why_no_leader(&self, cx: Context<'_>, id: NodeId) -> Option<LineId> {
+    pub(super) fn why_no_leader(&self, cx: CauseContext<'_>, id: NodeId) -> Option<StoryLineId> {
         let server = self.servers.get(&id)?;
 
-        match server.unrest {
-            Some(_) => server.unrest.max(cx.campaign(id)),
+        match server.trigger {
+            Some(_) => server.trigger.max(cx.campaign(id)),
             None => self.silence(cx, id)?.1,
         }
     }
 
-    fn hear(&mut self, cx: Context<'_>, id: NodeId, leader: Option<NodeId>) {
+    fn hear(&mut self, cx: CauseContext<'_>, id: NodeId, leader: Option<NodeId>) {
         let server = self.server(id);
         (server.leader, server.heard) = (leader, cx.line);
-        (server.unrest, server.restart) = (None, None);
+        (server.trigger, server.restart) = (None, None);
         server.missed.clear();
     }
 
-    pub(super) fn note_delivery(&mut self, cx: Context<'_>, envelope: &Envelope) {
+    pub(super) fn note_delivery(&mut self, cx: CauseContext<'_>, envelope: &Envelope) {
         if is_of_leader(envelope) && cx.memory.is_contact(envelope) {
             self.hear(cx, envelope.to, Some(envelope.from));
         }
     }
 
-    pub(super) fn note_setback(&mut self, envelope: &Envelope, setback: Setback) {
+    pub(super) fn note_setback(&mut self, envelope: &Envelope, incident: DeliveryIncident) {
         if is_of_leader(envelope) {
             let missed = self
                 .server(envelope.to)
                 .missed
-                .entry((envelope.from, setback.mishap));
+                .entry((envelope.from, incident.problem));
             let (count, origin) = missed.or_default();
-            (*count, *origin) = (*count + 1, setback.origin);
+            (*count, *origin) = (*count + 1, incident.origin);
         }
     }
 
-    pub(super) fn note_start(&mut self, cx: Context<'_>, id: NodeId) {
+    pub(super) fn note_start(&mut self, cx: CauseContext<'_>, id: NodeId) {
         let server = self.server(id);
         (server.leader, server.heard) = (None, cx.line);
         server.missed.clear();
@@ -109,21 +111,26 @@ impl Unrest {
             .just_given(cx.at, |command| *command == Command::Restart(id));
     }
 
-    pub(super) fn note_stop(&mut self, cx: Context<'_>, id: NodeId) {
+    pub(super) fn note_stop(&mut self, cx: CauseContext<'_>, id: NodeId) {
         if cx.memory.node(id).role() == RoleName::Leader {
             let line = cx.faults.origin_of(&FaultKind::Down(id)).or(Some(cx.line));
-            self.server(id).fall = Some((line, Silence::Down(id)));
+            self.server(id).fall = Some((line, LeaderSilence::Down(id)));
         }
     }
 
-    pub(super) fn note_removal(&mut self, removed: &BTreeSet<NodeId>, line: LineId) {
+    pub(super) fn note_removal(&mut self, removed: &BTreeSet<NodeId>, line: StoryLineId) {
         for id in removed {
             self.server(*id).removal = Some(line);
         }
     }
 
     /// Notes an event. Returns its cause if it is a part of an election.
-    pub(super) fn note_event(&mut self, cx: Context<'_>, own: NodeId, event: &Event) -> Option<Cause> {
+    pub(super) fn note_event(
+        &mut self,
+        cx: CauseContext<'_>,
+        own: NodeId,
+        event: &Event,
+    ) -> Option<LineCause> {
         match event {
             Event::PreVoteStarted { .. } => return Some(self.time_out(cx, own)),
             Event::ElectionStarted { origin, .. } => return Some(self.start_election(cx, own, *origin)),
@@ -133,19 +140,19 @@ impl Unrest {
 
             Event::VoteGranted { candidate, .. } | Event::PreVoteGranted { candidate, .. } => {
                 self.server(own).candidate = Some((*candidate, cx.memory.node(own).term));
-                return Some(Cause::after([cx.campaign(*candidate)]));
+                return Some(LineCause::after([cx.campaign(*candidate)]));
             }
             Event::VoteRefused { candidate, .. } | Event::PreVoteRefused { candidate, .. } => {
                 let term = cx.memory.node(own).term;
                 let known = &mut self.server(own).candidate;
                 *known = known.filter(|(_, of)| *of == term).or(Some((*candidate, term)));
-                return Some(Cause::after([cx.campaign(*candidate)]));
+                return Some(LineCause::after([cx.campaign(*candidate)]));
             }
             Event::Ignored {
                 from: Some(candidate),
                 reason: IgnoreReason::Quiet(_),
                 ..
-            } => return Some(Cause::after([cx.campaign(*candidate)])),
+            } => return Some(LineCause::after([cx.campaign(*candidate)])),
 
             Event::RecognisedLeader { leader, .. } => self.hear(cx, own, Some(*leader)),
             Event::RemovedItself { .. } => self.step_down(cx, own),
@@ -154,9 +161,9 @@ impl Unrest {
         None
     }
 
-    fn start_election(&mut self, cx: Context<'_>, own: NodeId, origin: ElectionOrigin) -> Cause {
+    fn start_election(&mut self, cx: CauseContext<'_>, own: NodeId, origin: ElectionOrigin) -> LineCause {
         if origin == ElectionOrigin::Transfer {
-            self.server(own).unrest = Some(cx.line);
+            self.server(own).trigger = Some(cx.line);
 
             // A leader that has removed itself hands over, too.
             let sender = cx
@@ -166,15 +173,15 @@ impl Unrest {
                 .as_ref()
                 .map(|envelope| envelope.from);
             let fall = sender.and_then(|sender| self.servers.get(&sender)?.fall?.0);
-            return Cause::after([fall.max(cx.commands.transfer)]);
+            return LineCause::after([fall.max(cx.commands.transfer)]);
         }
         if cx.memory.node(own).role() == RoleName::PreCandidate {
-            return Cause::after([cx.campaign(own)]);
+            return LineCause::after([cx.campaign(own)]);
         }
         self.time_out(cx, own)
     }
 
-    fn time_out(&mut self, cx: Context<'_>, own: NodeId) -> Cause {
+    fn time_out(&mut self, cx: CauseContext<'_>, own: NodeId) -> LineCause {
         let node = cx.memory.node(own);
         let fired = cx.commands.just_given(cx.at, |command| match command {
             Command::FireTimer(id) => *id == own,
@@ -184,43 +191,43 @@ impl Unrest {
 
         // A time without a leader ends with a win, also for a server that has not heard of that.
         let newest = cx.memory.elections.newest_win().map(|win| (win.term, win.line));
-        let unrest = self.server(own).unrest;
-        let is_first = unrest.is_none() || newest.is_some_and(|(term, _)| term >= node.term);
-        let is_after_win = newest.is_some_and(|(term, line)| term >= node.term && line > unrest);
+        let trigger = self.server(own).trigger;
+        let is_first = trigger.is_none() || newest.is_some_and(|(term, _)| term >= node.term);
+        let is_after_win = newest.is_some_and(|(term, line)| term >= node.term && line > trigger);
 
         let (silence, main) = match (fired, is_first) {
-            (Some(_), _) => (Some(Silence::Fired), fired),
+            (Some(_), _) => (Some(LeaderSilence::Fired), fired),
             (None, true) => match self.silence(cx, own) {
                 Some((silence, line)) => (Some(silence), line),
                 None => (None, None),
             },
-            (None, false) => (None, unrest),
+            (None, false) => (None, trigger),
         };
         let (failure, obstacles) = self.failure(cx, own).unzip();
-        if unrest.is_none() || is_after_win {
-            self.server(own).unrest = Some(cx.line);
+        if trigger.is_none() || is_after_win {
+            self.server(own).trigger = Some(cx.line);
         }
 
         // Without a leader, the timer would have expired soon after the command.
         let fall = fired.and_then(|_| self.silence(cx, own)?.1);
         let obstacles = obstacles.unwrap_or_default();
         let restart = self.server(own).restart.take().filter(|_| is_first);
-        let timeout = Timeout {
+        let timeout = TimeoutReasons {
             waited: node.waited,
             silence,
             failure,
             obstacle: obstacles.first().copied(),
         };
-        Cause::after(
+        LineCause::after(
             [main, fall, restart]
                 .into_iter()
                 .chain(obstacles.into_iter().map(Some)),
         )
-        .because(Reason::Timeout(timeout))
+        .because(EventReason::Timeout(timeout))
     }
 
     /// Returns why the last election of a server that times out had no winner, and the lines of the faults.
-    fn failure(&self, cx: Context<'_>, own: NodeId) -> Option<(Failure, Vec<LineId>)> {
+    fn failure(&self, cx: CauseContext<'_>, own: NodeId) -> Option<(ElectionFailure, Vec<StoryLineId>)> {
         let (node, elections) = (cx.memory.node(own), &cx.memory.elections);
         let (failure, lines) = if matches!(node.role(), RoleName::Candidate | RoleName::PreCandidate) {
             elections.latest(own)?.failure(cx.memory, Some(cx.at))?
@@ -235,34 +242,36 @@ impl Unrest {
         };
 
         match failure.kind {
-            FailureKind::Removed => Some((failure, self.removal_of(failure.candidate).into_iter().collect())),
+            ElectionFailureKind::Removed => {
+                Some((failure, self.removal_of(failure.candidate).into_iter().collect()))
+            }
             _ => Some((failure, lines)),
         }
     }
 
-    fn win(&mut self, cx: Context<'_>, own: NodeId, tally: &Tally) -> Cause {
+    fn win(&mut self, cx: CauseContext<'_>, own: NodeId, tally: &Tally) -> LineCause {
         let server = self.server(own);
 
-        let unrest = server.unrest.take();
+        let trigger = server.trigger.take();
         (server.fall, server.leader) = (None, None);
 
         let deposal = self
             .deposal
-            .filter(|line| unrest.is_some_and(|unrest| *line > unrest));
+            .filter(|line| trigger.is_some_and(|trigger| *line > trigger));
         let repairs = tally.granted.iter().filter_map(|voter| {
-            let (_, end) = cx.faults.repair(own, *voter, unrest?)?;
+            let (_, end) = cx.faults.repair(own, *voter, trigger?)?;
             Some(end)
         });
-        Cause::after([cx.campaign(own), deposal, repairs.max()])
+        LineCause::after([cx.campaign(own), deposal, repairs.max()])
     }
 
-    fn step_down(&mut self, cx: Context<'_>, own: NodeId) {
+    fn step_down(&mut self, cx: CauseContext<'_>, own: NodeId) {
         let server = self.server(own);
-        server.fall = Some((Some(cx.line), Silence::SteppedDown(own)));
-        (server.unrest, server.heard) = (Some(cx.line), cx.line);
+        server.fall = Some((Some(cx.line), LeaderSilence::SteppedDown(own)));
+        (server.trigger, server.heard) = (Some(cx.line), cx.line);
     }
 
-    fn lose_quorum(&mut self, cx: Context<'_>, own: NodeId, heard: &Tally) -> Cause {
+    fn lose_quorum(&mut self, cx: CauseContext<'_>, own: NodeId, heard: &Tally) -> LineCause {
         self.step_down(cx, own);
 
         let reach = cx.faults.reach(own, &heard.configuration);
@@ -275,15 +284,15 @@ impl Unrest {
                 .filter_map(|voter| cx.obstacle(own, *voter))
                 .collect(),
         };
-        Cause::after(obstacles.into_iter().map(Some).chain([cx.commands.check_quorum]))
+        LineCause::after(obstacles.into_iter().map(Some).chain([cx.commands.check_quorum]))
     }
 
-    fn adopt_term(&mut self, cx: Context<'_>, own: NodeId, role: RoleName, from: NodeId) -> Cause {
+    fn adopt_term(&mut self, cx: CauseContext<'_>, own: NodeId, role: RoleName, from: NodeId) -> LineCause {
         let received = cx.memory.node(own).received.as_ref();
         let term = received.map_or_else(|| cx.memory.node(from).term, |envelope| envelope.term);
         let win = cx.memory.elections.win_of(term);
         let is_won = win.is_some();
-        let origin = win.map_or(self.server(from).unrest, |win| win.line);
+        let origin = win.map_or(self.server(from).trigger, |win| win.line);
 
         let has_heard_leader = received.is_some_and(is_of_leader);
         if role == RoleName::Leader {
@@ -292,19 +301,19 @@ impl Unrest {
         }
         let server = self.server(own);
         if is_won || has_heard_leader {
-            server.unrest = None;
+            server.trigger = None;
         } else if role != RoleName::Leader {
-            server.unrest = server.unrest.or(origin);
+            server.trigger = server.trigger.or(origin);
         }
 
         let repair = origin.and_then(|origin| cx.faults.repair(own, from, origin));
         let (fault, end) = repair.map(|(fault, end)| (fault.origin, end)).unzip();
 
         // The election is long over. The server hears of it only now, because of that fault.
-        let cause = Cause::after([fault.flatten().filter(|_| is_won), origin, end]);
+        let cause = LineCause::after([fault.flatten().filter(|_| is_won), origin, end]);
         match cx.memory.elections.candidates_of(term)[..] {
             [only] if role == RoleName::Leader && cx.memory.is_removed(only) && !is_won => {
-                cause.because(Reason::Outsider(only))
+                cause.because(EventReason::Outsider(only))
             }
             _ => cause,
         }

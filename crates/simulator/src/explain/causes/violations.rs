@@ -6,41 +6,41 @@ use raft_consensus::types::{LogPosition, NodeId, Term};
 use raft_consensus::{Event, Rule};
 use raft_server::machine::readable;
 
-use super::{Context, Line};
+use super::{CauseContext, RecordLine};
 use crate::check::Property;
-use crate::explain::cause::{Cause, LineId, Misstep, Reason, Violation, harm_of};
-use crate::explain::election::Elections;
-use crate::explain::faults::{Fault, FaultKind};
-use crate::explain::memory::Memory;
+use crate::explain::cause::{EventReason, ExplainedViolation, LineCause, StoryLineId, UnsafeStep, harm_of};
+use crate::explain::election::ElectionTracker;
+use crate::explain::faults::{FaultKind, InjectedFault};
+use crate::explain::memory::NarratorMemory;
 use crate::explain::story::StoryLine;
 
 /// The votes of a server in its latest term, each with its line.
-type Votes = (Term, Vec<(NodeId, LineId)>);
+type VotesWithLines = (Term, Vec<(NodeId, StoryLineId)>);
 
 /// A rule, with the line that has switched it off.
-type RuleOff = (Rule, Option<LineId>);
+type DisabledRule = (Rule, Option<StoryLineId>);
 
 /// The steps that only a broken rule allows.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Missteps {
-    votes: BTreeMap<NodeId, Votes>,
+pub(super) struct UnsafeSteps {
+    votes: BTreeMap<NodeId, VotesWithLines>,
     /// The latest one that has a name, with its line and the rules that can have allowed it.
-    latest: Option<(Misstep, LineId, &'static [Rule])>,
+    latest: Option<(UnsafeStep, StoryLineId, &'static [Rule])>,
     /// The latest line that quotes a rule that is off.
-    quoted: Option<(LineId, Rule)>,
+    quoted: Option<(StoryLineId, Rule)>,
 }
 
 /// A restart can lose a vote that is not on disk.
 const RULES_OF_VOTES: &[Rule] = &[Rule::OneVotePerTerm, Rule::PersistVoteBeforeAnswering];
 
-impl Missteps {
-    pub(super) fn note_line(&mut self, line: Line<'_>, memory: &Memory) {
+impl UnsafeSteps {
+    pub(super) fn note_line(&mut self, line: RecordLine<'_>, memory: &NarratorMemory) {
         if let Some(rule) = line.rule.filter(|rule| !memory.keeps(*rule)) {
-            self.quoted = Some((LineId(line.words.ordinal), rule));
+            self.quoted = Some((StoryLineId(line.words.ordinal), rule));
         }
     }
 
-    pub(super) fn note_event(&mut self, cx: Context<'_>, own: NodeId, event: &Event) {
+    pub(super) fn note_event(&mut self, cx: CauseContext<'_>, own: NodeId, event: &Event) {
         let term = cx.memory.node(own).term;
         match *event {
             Event::ElectionStarted { term, .. } => self.note_vote(cx, own, own, term),
@@ -51,27 +51,27 @@ impl Missteps {
             } => {
                 self.note_vote(cx, own, candidate, term);
                 if theirs < its {
-                    let misstep = Misstep::OldLog {
+                    let unsafe_step = UnsafeStep::OldLog {
                         voter: own,
                         candidate,
                     };
-                    self.latest = Some((misstep, cx.line, &[Rule::UpToDateCheck]));
+                    self.latest = Some((unsafe_step, cx.line, &[Rule::UpToDateCheck]));
                 }
             }
             Event::CommittedByCounting { through, .. } if !cx.memory.keeps(Rule::CommitOwnTermOnly) => {
                 if let Some(entry) = cx.memory.entry(own, through).filter(|entry| entry.term < term) {
-                    let misstep = Misstep::OldTerm {
+                    let unsafe_step = UnsafeStep::OldTerm {
                         leader: own,
                         entry: LogPosition::new(through, entry.term),
                     };
-                    self.latest = Some((misstep, cx.line, &[Rule::CommitOwnTermOnly]));
+                    self.latest = Some((unsafe_step, cx.line, &[Rule::CommitOwnTermOnly]));
                 }
             }
             _ => {}
         }
     }
 
-    fn note_vote(&mut self, cx: Context<'_>, voter: NodeId, candidate: NodeId, term: Term) {
+    fn note_vote(&mut self, cx: CauseContext<'_>, voter: NodeId, candidate: NodeId, term: Term) {
         let (of_term, given) = self.votes.entry(voter).or_default();
         if std::mem::replace(of_term, term) != term {
             given.clear();
@@ -81,18 +81,18 @@ impl Missteps {
         }
 
         if let Some(&(first, _)) = given.first() {
-            let misstep = Misstep::TwoVotes {
+            let unsafe_step = UnsafeStep::TwoVotes {
                 voter,
                 candidates: [first, candidate],
                 term,
             };
-            self.latest = Some((misstep, cx.line, RULES_OF_VOTES));
+            self.latest = Some((unsafe_step, cx.line, RULES_OF_VOTES));
         }
         given.push((candidate, cx.line));
     }
 
     /// Names a voter that the two leaders of the latest term have in common.
-    fn note_common_voter(&mut self, elections: &Elections) -> Option<[Option<LineId>; 2]> {
+    fn note_common_voter(&mut self, elections: &ElectionTracker) -> Option<[Option<StoryLineId>; 2]> {
         let mut wins = elections.wins().rev();
         let second = wins.next()?;
         let first = wins.find(|win| win.term == second.term)?;
@@ -102,19 +102,19 @@ impl Missteps {
         if let Some(&voter) = common.iter().min_by_key(|voter| candidates.contains(voter)) {
             let votes = self.votes.get(&voter).into_iter().flat_map(|(_, votes)| votes);
             let lines = votes.filter(|(own, _)| candidates.contains(own));
-            let misstep = Misstep::TwoVotes {
+            let unsafe_step = UnsafeStep::TwoVotes {
                 voter,
                 candidates,
                 term: second.term,
             };
             let line = lines.map(|(_, line)| *line).max();
-            self.latest = line.map(|line| (misstep, line, RULES_OF_VOTES));
+            self.latest = line.map(|line| (unsafe_step, line, RULES_OF_VOTES));
         }
         Some([second.line, first.line])
     }
 
     /// Returns the rule behind a violation, among those that are or were off. `None` if several could be.
-    fn blamed<'r>(&self, property: Option<Property>, off: &'r [RuleOff]) -> Option<&'r RuleOff> {
+    fn blamed<'r>(&self, property: Option<Property>, off: &'r [DisabledRule]) -> Option<&'r DisabledRule> {
         let only = |is_suspect: &dyn Fn(&Rule) -> bool| {
             let mut suspects = off.iter().filter(|(rule, _)| is_suspect(rule));
             let first = suspects.next()?;
@@ -130,7 +130,7 @@ impl Missteps {
         only(&|rule| suspects.contains(rule)).or_else(|| only(&|_| true))
     }
 
-    pub(super) fn of_violation(&mut self, cx: Context<'_>, name: &str, line: &StoryLine) -> Cause {
+    pub(super) fn of_violation(&mut self, cx: CauseContext<'_>, name: &str, line: &StoryLine) -> LineCause {
         let elections = &cx.memory.elections;
         let property = Property::of_name(name);
         let wins = match property {
@@ -142,8 +142,11 @@ impl Missteps {
         };
 
         // The harm can come after the rule is restored.
-        let ended = cx.faults.ended_after(LineId::default()).map(|(fault, _)| fault);
-        let of_rule = |fault: &Fault| match fault.kind {
+        let ended = cx
+            .faults
+            .ended_after(StoryLineId::default())
+            .map(|(fault, _)| fault);
+        let of_rule = |fault: &InjectedFault| match fault.kind {
             FaultKind::RuleOff(rule) => Some((rule, fault.origin)),
             _ => None,
         };
@@ -169,20 +172,20 @@ impl Missteps {
             .map(|(_, line, _)| *line)
             .or(quoted.map(|(line, _)| line));
         if is_side_effect && self.latest.is_none() {
-            self.latest = Some((Misstep::Other(detail.clone()), cx.line, &[]));
+            self.latest = Some((UnsafeStep::Other(detail.clone()), cx.line, &[]));
         }
 
-        let violation = Violation {
+        let violation = ExplainedViolation {
             at: cx.at,
             property,
             title: property.map_or_else(|| readable(name.as_bytes()), |known| known.title().to_owned()),
             detail,
             rule: blamed.map(|(rule, _)| cx.memory.restored_by(*rule).word()),
-            misstep: latest.map(|(misstep, ..)| misstep),
+            unsafe_step: latest.map(|(unsafe_step, ..)| unsafe_step),
             line: step,
             is_side_effect,
         };
         let lines = [blamed.and_then(|(_, origin)| *origin), step];
-        Cause::after(lines.into_iter().chain(wins)).because(Reason::Violation(violation))
+        LineCause::after(lines.into_iter().chain(wins)).because(EventReason::Violation(violation))
     }
 }

@@ -4,25 +4,25 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use raft_consensus::types::{Configuration, NodeId, majority_of};
 
-use super::Faults;
-use crate::explain::cause::LineId;
+use super::FaultHistory;
+use crate::explain::cause::StoryLineId;
 
 /// The voters with which a server can exchange messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Reach {
+pub struct ReachableVoters {
     /// These voters. A voter that runs reaches itself.
     pub reached: BTreeSet<NodeId>,
     /// The direction that keeps the others away.
-    pub way: Way,
+    pub direction: LostDirection,
     /// True if they are every majority that the server needs.
     pub is_enough: bool,
     /// The lines of the faults that block the other voters. The decisive one is first.
-    pub origins: Vec<LineId>,
+    pub origins: Vec<StoryLineId>,
 }
 
 /// The direction in which a server has lost its contact with some voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Way {
+pub enum LostDirection {
     /// Its messages reach none of them.
     Out,
     /// It reaches some of them, but hears none.
@@ -44,7 +44,7 @@ pub(crate) fn decisive<K: Copy + Ord>(members: &Configuration, obstacles: &BTree
     kinds.into_iter().find(is_decisive)
 }
 
-impl Faults {
+impl FaultHistory {
     /// True if a message of one server can have an effect on another.
     pub fn carries(&self, from: NodeId, to: NodeId) -> bool {
         self.blocking(from, to).next().is_none()
@@ -56,32 +56,32 @@ impl Faults {
     }
 
     /// Returns the voters that a server reaches and hears, and the causes for the others.
-    pub fn reach(&self, server: NodeId, members: &Configuration) -> Reach {
+    pub fn reach(&self, server: NodeId, members: &Configuration) -> ReachableVoters {
         let voters = members.all_voters().into_iter();
         let (reached, others): (BTreeSet<_>, BTreeSet<_>) = voters.partition(|id| self.connects(server, *id));
-        let way = if !others.iter().any(|id| self.carries(server, *id)) {
-            Way::Out
+        let direction = if !others.iter().any(|id| self.carries(server, *id)) {
+            LostDirection::Out
         } else if !others.iter().any(|id| self.carries(*id, server)) {
-            Way::In
+            LostDirection::In
         } else {
-            Way::Mixed
+            LostDirection::Mixed
         };
 
         // The decisive fault is the latest one without which the server would have its majority.
         let blockers = |voter| self.blocking(server, voter).chain(self.blocking(voter, server));
         let all = others.iter().copied().flat_map(blockers);
-        let origins: BTreeSet<LineId> = all.filter_map(|fault| fault.origin).collect();
-        let mut origins: Vec<LineId> = origins.into_iter().rev().collect();
+        let origins: BTreeSet<StoryLineId> = all.filter_map(|fault| fault.origin).collect();
+        let mut origins: Vec<StoryLineId> = origins.into_iter().rev().collect();
         origins.sort_by_cached_key(|origin| {
             !is_majority(members, |id| {
                 blockers(id).all(|fault| fault.origin == Some(*origin))
             })
         });
 
-        Reach {
+        ReachableVoters {
             is_enough: is_majority(members, |id| reached.contains(&id)),
             reached,
-            way,
+            direction,
             origins,
         }
     }

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
 
-use super::{Fault, FaultKind, Faults, SLOW_SYNC, is_delayed};
-use crate::explain::cause::LineId;
+use super::{FaultHistory, FaultKind, InjectedFault, SLOW_SYNC, is_delayed};
+use crate::explain::cause::StoryLineId;
 use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings};
 
 /// A partition has replaced another one.
@@ -17,14 +17,14 @@ pub(crate) struct Reconnection {
     pub(crate) groups: Vec<Vec<NodeId>>,
 }
 
-impl Faults {
-    fn ended_by(&self, line: LineId) -> impl Iterator<Item = &FaultKind> {
+impl FaultHistory {
+    fn ended_by(&self, line: StoryLineId) -> impl Iterator<Item = &FaultKind> {
         let ended = self.ended.iter().filter(move |(_, end)| *end == line);
         ended.map(|(fault, _)| &fault.kind)
     }
 
     /// Returns which of these servers the partition of a line has reconnected.
-    pub(crate) fn reconnection(&self, line: LineId, all: &[NodeId]) -> Option<Reconnection> {
+    pub(crate) fn reconnection(&self, line: StoryLineId, all: &[NodeId]) -> Option<Reconnection> {
         let is_partition = |kind: &&FaultKind| matches!(kind, FaultKind::Partition(_));
         let old = self.ended_by(line).find(is_partition)?;
         let new = self.on().map(|fault| &fault.kind).find(is_partition)?;
@@ -57,7 +57,7 @@ impl Faults {
     }
 
     /// Returns the servers whose own disk settings a line has replaced.
-    pub(crate) fn replaced_disks(&self, line: LineId) -> Vec<NodeId> {
+    pub(crate) fn replaced_disks(&self, line: StoryLineId) -> Vec<NodeId> {
         let server = |kind: &FaultKind| match *kind {
             FaultKind::DiskLatency(Some(id), span) if span != self.sync_time(id) => Some(id),
             _ => None,
@@ -66,7 +66,7 @@ impl Faults {
     }
 
     /// True if a line has replaced the settings of a single link.
-    pub(crate) fn has_replaced_links(&self, line: LineId) -> bool {
+    pub(crate) fn has_replaced_links(&self, line: StoryLineId) -> bool {
         self.ended_by(line)
             .any(|kind| matches!(kind, FaultKind::Loss(Some(_), _)))
     }
@@ -74,7 +74,7 @@ impl Faults {
     /// Names what is still wrong after a command that sounds like a complete repair.
     pub(crate) fn left_by(&self, command: &Command) -> Option<&'static str> {
         let usual_link = LinkSettings::default().latency;
-        let of_network = |fault: &Fault| match fault.kind {
+        let of_network = |fault: &InjectedFault| match fault.kind {
             FaultKind::Loss(_, 1..) => Some("links still lose messages"),
             FaultKind::Latency(_, span) if is_delayed(span, usual_link) => Some("delay stays"),
             _ => None,

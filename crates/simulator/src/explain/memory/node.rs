@@ -10,7 +10,7 @@ use raft_consensus::types::{
 };
 use raft_consensus::{Event, IgnoreReason, IgnoredInput, RoleName};
 
-use crate::explain::decision::Check;
+use crate::explain::decision::ConsistencyCheck;
 use crate::explain::faults::SLOW_SYNC;
 use crate::explain::faults::reach::is_majority;
 use crate::playground::{Condition, NodeView, RoleView, Timer};
@@ -23,7 +23,7 @@ const ENTRIES_KEPT: usize = 1024;
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
 pub(crate) struct NodeMemory {
     pub(crate) term: Term,
-    pub(crate) standing: Standing,
+    pub(crate) role: RoleDetails,
     pub(crate) is_down: bool,
     pub(super) is_frozen: bool,
     /// Its vote in this term. `None` also if that is unknown.
@@ -57,8 +57,8 @@ pub(crate) struct NodeMemory {
     /// True if the election timer expired without an election, and no message has arrived since.
     pub(crate) has_stayed: bool,
     /// The check that let the first unsaved entries in, unless a line has told it.
-    pub(crate) untold_check: Option<Check>,
-    pub(super) repair: Repair,
+    pub(crate) untold_check: Option<ConsistencyCheck>,
+    pub(super) repair: RepairStep,
     /// The old term of the last heartbeat that it has refused.
     pub(super) stale_term: Option<Term>,
     pub(super) entries: BTreeMap<LogIndex, Entry>,
@@ -66,7 +66,7 @@ pub(crate) struct NodeMemory {
 
 /// The latest step in the repair of a follower's log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Repair {
+pub(super) enum RepairStep {
     /// Nothing has happened since it last appended entries.
     #[default]
     None,
@@ -78,7 +78,7 @@ pub(super) enum Repair {
 
 /// The role of a server, with details.
 #[derive(Clone, Debug, Default)]
-pub(crate) enum Standing {
+pub(crate) enum RoleDetails {
     /// A follower.
     #[default]
     Follower,
@@ -105,11 +105,11 @@ fn if_known(configuration: Arc<Configuration>) -> Option<Arc<Configuration>> {
 
 impl NodeMemory {
     pub(super) fn of(view: &NodeView) -> Self {
-        let standing = match &view.role {
-            RoleView::Follower { .. } => Standing::Follower,
-            RoleView::PreCandidate { .. } => Standing::PreCandidate,
-            RoleView::Candidate { .. } => Standing::Candidate { asking: None },
-            RoleView::Leader { peers, .. } => Standing::Leader {
+        let role = match &view.role {
+            RoleView::Follower { .. } => RoleDetails::Follower,
+            RoleView::PreCandidate { .. } => RoleDetails::PreCandidate,
+            RoleView::Candidate { .. } => RoleDetails::Candidate { asking: None },
+            RoleView::Leader { peers, .. } => RoleDetails::Leader {
                 matched: peers.iter().map(|(&id, peer)| (id, peer.matched)).collect(),
                 withheld: None,
             },
@@ -124,7 +124,7 @@ impl NodeMemory {
                 .map(|(_, done)| *done)
                 .max()
                 .unwrap_or_default(),
-            standing,
+            role,
             is_down: view.condition == Condition::Down,
             is_frozen: view.condition == Condition::Frozen,
             members: if_known(Arc::clone(view.log.configuration())),
@@ -148,18 +148,18 @@ impl NodeMemory {
 
     /// Returns the name of the role.
     pub(crate) fn role(&self) -> RoleName {
-        match self.standing {
-            Standing::Follower => RoleName::Follower,
-            Standing::PreCandidate => RoleName::PreCandidate,
-            Standing::Candidate { .. } => RoleName::Candidate,
-            Standing::Leader { .. } => RoleName::Leader,
+        match self.role {
+            RoleDetails::Follower => RoleName::Follower,
+            RoleDetails::PreCandidate => RoleName::PreCandidate,
+            RoleDetails::Candidate { .. } => RoleName::Candidate,
+            RoleDetails::Leader { .. } => RoleName::Leader,
         }
     }
 
     /// Returns the servers that have acknowledged the entry at `index`. Includes the leader itself
     /// if the entry is on its disk.
     pub(crate) fn holders_of(&self, own: NodeId, index: LogIndex) -> BTreeSet<NodeId> {
-        let Standing::Leader { matched, .. } = &self.standing else {
+        let RoleDetails::Leader { matched, .. } = &self.role else {
             return BTreeSet::new();
         };
         let others = matched.iter().filter(|(_, through)| **through >= index);
@@ -169,9 +169,9 @@ impl NodeMemory {
 
     /// Returns true if the story already says that this entry can't be committed yet.
     pub(crate) fn is_withholding(&self, position: LogPosition) -> bool {
-        match self.standing {
-            Standing::Leader { withheld, .. } => withheld == Some(position),
-            Standing::Follower | Standing::PreCandidate | Standing::Candidate { .. } => false,
+        match self.role {
+            RoleDetails::Leader { withheld, .. } => withheld == Some(position),
+            RoleDetails::Follower | RoleDetails::PreCandidate | RoleDetails::Candidate { .. } => false,
         }
     }
 
@@ -194,8 +194,8 @@ impl NodeMemory {
 
     /// Returns the last entry that this leader knows a follower to have.
     pub(super) fn matched(&self, follower: NodeId) -> LogIndex {
-        match &self.standing {
-            Standing::Leader { matched, .. } => matched.get(&follower).copied().unwrap_or_default(),
+        match &self.role {
+            RoleDetails::Leader { matched, .. } => matched.get(&follower).copied().unwrap_or_default(),
             _ => LogIndex::GENESIS,
         }
     }
@@ -225,13 +225,13 @@ impl NodeMemory {
     }
 
     /// Returns the check of the request that the server is accepting.
-    pub(crate) fn passed_check(&self) -> Option<Check> {
+    pub(crate) fn passed_check(&self) -> Option<ConsistencyCheck> {
         let (leader, request) = self.request()?;
         let previous = request.previous;
 
         // An entry that the narrator has forgotten is committed, so it matches.
         let own = self.entries.get(&previous.index);
-        Some(Check {
+        Some(ConsistencyCheck {
             leader,
             previous,
             own: Some(own.map_or(previous.term, |entry| entry.term)),
@@ -243,12 +243,12 @@ impl NodeMemory {
         let is_heartbeat = self
             .request()
             .is_some_and(|(_, request)| request.entries.is_empty());
-        is_heartbeat && self.repair == Repair::Refused(self.term, previous)
+        is_heartbeat && self.repair == RepairStep::Refused(self.term, previous)
     }
 
     /// True if the server has refused requests, and has neither deleted nor appended entries since.
     pub(crate) fn ends_repair(&self) -> bool {
-        matches!(self.repair, Repair::Refused(..))
+        matches!(self.repair, RepairStep::Refused(..))
     }
 
     /// True for the first refusal of a heartbeat of some earlier term.
@@ -299,7 +299,7 @@ impl NodeMemory {
             }
             Event::ElectionStarted { term, asked, .. } => {
                 (self.term, self.vote, self.vote_saved_at) = (*term, Some(own), None);
-                self.standing = Standing::Candidate {
+                self.role = RoleDetails::Candidate {
                     asking: Some(asked.clone()),
                 };
                 (self.waited, self.is_forced) = (None, false);
@@ -307,7 +307,7 @@ impl NodeMemory {
             Event::BecameLeader { tally, .. } => {
                 self.answered.clear();
                 self.members = if_known(Arc::new(tally.configuration.clone()));
-                self.standing = Standing::Leader {
+                self.role = RoleDetails::Leader {
                     matched: BTreeMap::new(),
                     withheld: None,
                 };
@@ -315,11 +315,11 @@ impl NodeMemory {
             Event::AdoptedTerm { .. } => {
                 self.vote = None;
                 self.term = self.received.as_ref().map_or(self.term, |envelope| envelope.term);
-                self.standing = Standing::Follower;
+                self.role = RoleDetails::Follower;
             }
             Event::Stayed { .. } => (self.has_stayed, self.is_forced) = (true, false),
             Event::PreVoteStarted { .. } => {
-                self.standing = Standing::PreCandidate;
+                self.role = RoleDetails::PreCandidate;
                 (self.waited, self.is_forced) = (None, false);
             }
             Event::ReadAppended { index } => self.keep(*index, Entry::noop(self.term)),
@@ -332,19 +332,19 @@ impl NodeMemory {
                 self.keep(*index, entry);
             }
             Event::RecognisedLeader { .. } | Event::LostQuorum { .. } | Event::RemovedItself { .. } => {
-                self.standing = Standing::Follower;
+                self.role = RoleDetails::Follower;
             }
             Event::Stored { first, last, .. } => self.note_stored(*first, *last),
             Event::Ignored { .. } => self.stale_term = stale_heartbeat(event).or(self.stale_term),
-            Event::CheckFailed { previous, .. } => self.repair = Repair::Refused(self.term, *previous),
+            Event::CheckFailed { previous, .. } => self.repair = RepairStep::Refused(self.term, *previous),
             Event::Truncated { from, .. } => {
-                (self.repair, self.untold_check) = (Repair::Deleted, None);
+                (self.repair, self.untold_check) = (RepairStep::Deleted, None);
                 self.entries.split_off(from);
                 self.durable = self.durable.min(from.previous());
             }
             Event::SnapshotInstalled { last, kept, .. } => self.note_installed(last.index, *kept),
             Event::MatchAdvanced { follower, matched } => {
-                if let Standing::Leader { matched: known, .. } = &mut self.standing {
+                if let RoleDetails::Leader { matched: known, .. } = &mut self.role {
                     known.insert(*follower, *matched);
                 }
             }
@@ -352,7 +352,7 @@ impl NodeMemory {
                 self.commit = *through;
             }
             Event::CommitWithheld { position } => {
-                if let Standing::Leader { withheld, .. } = &mut self.standing {
+                if let RoleDetails::Leader { withheld, .. } = &mut self.role {
                     *withheld = Some(*position);
                 }
             }
@@ -366,7 +366,7 @@ impl NodeMemory {
     }
 
     fn note_installed(&mut self, last: LogIndex, kept: Option<(LogIndex, LogIndex)>) {
-        (self.repair, self.untold_check) = (Repair::None, None);
+        (self.repair, self.untold_check) = (RepairStep::None, None);
         self.entries = match kept {
             Some((first, _)) => self.entries.split_off(&first),
             None => BTreeMap::new(),
@@ -379,7 +379,7 @@ impl NodeMemory {
     }
 
     fn note_stored(&mut self, first: LogIndex, last: LogIndex) {
-        let is_told = std::mem::take(&mut self.repair) != Repair::None;
+        let is_told = std::mem::take(&mut self.repair) != RepairStep::None;
         if !is_told && first == self.durable.next() {
             self.untold_check = self.passed_check();
         }

@@ -7,8 +7,8 @@ use raft_consensus::types::{
     AppendEntriesResponse, Envelope, LogIndex, Message, NodeId, ProposalId, Term, VirtualTime,
 };
 
-use crate::explain::cause::LineId;
-use crate::explain::faults::{Faults, SLOW_MESSAGE};
+use crate::explain::cause::StoryLineId;
+use crate::explain::faults::{FaultHistory, SLOW_MESSAGE};
 use crate::playground::{Handling, Loss, Record, TraceEvent};
 
 /// Maximum number of remembered requests that were forwarded.
@@ -16,7 +16,7 @@ const FORWARDS_KEPT: usize = 64;
 
 /// The way in which a message has failed to arrive in the usual time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Mishap {
+pub enum DeliveryProblem {
     /// The network has lost it by chance.
     Lost,
     /// It is slow.
@@ -31,22 +31,22 @@ pub enum Mishap {
     Cut,
 }
 
-/// A mishap of one message.
+/// A delivery problem of one message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Setback {
-    pub(crate) mishap: Mishap,
+pub(crate) struct DeliveryIncident {
+    pub(crate) problem: DeliveryProblem,
     /// The line of the fault that has done it.
-    pub(crate) origin: Option<LineId>,
+    pub(crate) origin: Option<StoryLineId>,
     pub(crate) at: VirtualTime,
     /// The travel time of a late message.
     pub(crate) delay: Duration,
 }
 
-impl Setback {
-    /// Returns the mishap that a record tells of, with its message.
-    pub(crate) fn of<'r>(record: &'r Record, faults: &Faults) -> Option<(&'r Envelope, Self)> {
+impl DeliveryIncident {
+    /// Returns the delivery problem that a record tells of, with its message.
+    pub(crate) fn of<'r>(record: &'r Record, faults: &FaultHistory) -> Option<(&'r Envelope, Self)> {
         let mut delay = Duration::ZERO;
-        let (envelope, mishap, origin) = match &record.what {
+        let (envelope, problem, origin) = match &record.what {
             TraceEvent::Sent {
                 envelope,
                 due: Some(due),
@@ -55,7 +55,7 @@ impl Setback {
                 delay = due.since(record.at);
                 (
                     envelope,
-                    Mishap::Late,
+                    DeliveryProblem::Late,
                     faults.origin_of_delay(envelope.from, envelope.to),
                 )
             }
@@ -63,21 +63,27 @@ impl Setback {
                 envelope,
                 how: Handling::Held,
                 ..
-            } => (envelope, Mishap::Held, Some(LineId(record.ordinal))),
+            } => (envelope, DeliveryProblem::Held, Some(StoryLineId(record.ordinal))),
             TraceEvent::Lost {
                 envelope,
                 reason: Loss::ByHand,
                 ..
-            } => (envelope, Mishap::Dropped, Some(LineId(record.ordinal))),
+            } => (
+                envelope,
+                DeliveryProblem::Dropped,
+                Some(StoryLineId(record.ordinal)),
+            ),
             TraceEvent::Lost { envelope, reason, .. } => {
                 let Envelope { from, to, .. } = *envelope;
                 let fault = faults.behind_loss(from, to, *reason);
-                let mishap = match reason {
-                    Loss::ReceiverDown => Mishap::Down,
-                    Loss::Chance if fault.is_none_or(|fault| !fault.kind.blocks(from, to)) => Mishap::Lost,
-                    _ => Mishap::Cut,
+                let problem = match reason {
+                    Loss::ReceiverDown => DeliveryProblem::Down,
+                    Loss::Chance if fault.is_none_or(|fault| !fault.kind.blocks(from, to)) => {
+                        DeliveryProblem::Lost
+                    }
+                    _ => DeliveryProblem::Cut,
                 };
-                (envelope, mishap, fault.and_then(|fault| fault.origin))
+                (envelope, problem, fault.and_then(|fault| fault.origin))
             }
             _ => return None,
         };
@@ -86,7 +92,7 @@ impl Setback {
         Some((
             envelope,
             Self {
-                mishap,
+                problem,
                 origin,
                 at,
                 delay,
@@ -97,60 +103,60 @@ impl Setback {
 
 /// Entries, or answers about them, that have not arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Gap {
+pub(crate) struct ReplicationGap {
     pub(crate) term: Term,
     pub(crate) first: LogIndex,
     pub(crate) last: LogIndex,
     /// The latest one.
-    pub(crate) setback: Setback,
+    pub(crate) incident: DeliveryIncident,
 }
 
-/// The latest mishaps, by sender and receiver.
+/// The latest delivery problems, by sender and receiver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Traffic {
-    latest: BTreeMap<(NodeId, NodeId), Setback>,
-    pub(crate) gaps: BTreeMap<(NodeId, NodeId), Gap>,
+pub(crate) struct TrafficMemory {
+    latest: BTreeMap<(NodeId, NodeId), DeliveryIncident>,
+    pub(crate) gaps: BTreeMap<(NodeId, NodeId), ReplicationGap>,
     /// The line of the latest command that has held a message.
-    pub(crate) holds: BTreeMap<(NodeId, NodeId), LineId>,
-    /// The latest forwarded requests, each with its or its answer's mishap. `None` after an arrival.
-    pub(crate) forwards: BTreeMap<ProposalId, Option<Setback>>,
+    pub(crate) holds: BTreeMap<(NodeId, NodeId), StoryLineId>,
+    /// The latest forwarded requests, each with its or its answer's delivery problem. `None` after an arrival.
+    pub(crate) forwards: BTreeMap<ProposalId, Option<DeliveryIncident>>,
 }
 
-impl Traffic {
+impl TrafficMemory {
     /// Returns the line of the fault that has last hit a message between two servers, from a time on.
-    pub(crate) fn obstacle(&self, one: NodeId, other: NodeId, since: VirtualTime) -> Option<LineId> {
+    pub(crate) fn obstacle(&self, one: NodeId, other: NodeId, since: VirtualTime) -> Option<StoryLineId> {
         let both = [(one, other), (other, one)].map(|link| self.latest.get(&link));
         let recent = both.into_iter().flatten().filter(|own| own.at >= since);
-        recent.max_by_key(|own| own.mishap)?.origin
+        recent.max_by_key(|own| own.problem)?.origin
     }
 
-    pub(super) fn note_forward(&mut self, id: ProposalId, setback: Option<Setback>) {
-        let known = self.forwards.entry(id).or_insert(setback);
-        *known = known.and(setback);
+    pub(super) fn note_forward(&mut self, id: ProposalId, incident: Option<DeliveryIncident>) {
+        let known = self.forwards.entry(id).or_insert(incident);
+        *known = known.and(incident);
         if self.forwards.len() > FORWARDS_KEPT {
             self.forwards.pop_first();
         }
     }
 
     /// `matched` is the last entry that the leader on this link knows its follower to have.
-    pub(super) fn note(&mut self, envelope: &Envelope, setback: Setback, matched: LogIndex) {
+    pub(super) fn note(&mut self, envelope: &Envelope, incident: DeliveryIncident, matched: LogIndex) {
         let (link, term) = ((envelope.from, envelope.to), envelope.term);
-        self.latest.insert(link, setback);
-        if setback.mishap == Mishap::Late {
+        self.latest.insert(link, incident);
+        if incident.problem == DeliveryProblem::Late {
             return;
         }
 
         match &envelope.message {
-            Message::Forward(forward) => self.note_forward(forward.id, Some(setback)),
+            Message::Forward(forward) => self.note_forward(forward.id, Some(incident)),
             Message::ForwardResponse(answer) => {
                 self.forwards
                     .entry(answer.id)
-                    .and_modify(|own| *own = Some(setback));
+                    .and_modify(|own| *own = Some(incident));
             }
             _ => {}
         }
-        if setback.mishap == Mishap::Held {
-            return self.holds.extend(setback.origin.map(|line| (link, line)));
+        if incident.problem == DeliveryProblem::Held {
+            return self.holds.extend(incident.origin.map(|line| (link, line)));
         }
 
         if let Some((mut first, mut last)) = concerned(&envelope.message).filter(|(_, last)| *last > matched)
@@ -164,11 +170,11 @@ impl Traffic {
             }
             self.gaps.insert(
                 link,
-                Gap {
+                ReplicationGap {
                     term,
                     first,
                     last,
-                    setback,
+                    incident,
                 },
             );
         }

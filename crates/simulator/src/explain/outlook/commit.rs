@@ -7,16 +7,16 @@ use raft_consensus::__private::is_plain_figure_2;
 use raft_consensus::Rule;
 use raft_consensus::types::{AppendEntriesResponse, Envelope, LogIndex, Message, NodeId};
 
-use super::Outlook;
-use crate::explain::cause::LineId;
+use super::ClusterOutlook;
+use crate::explain::cause::StoryLineId;
 use crate::explain::faults::reach::is_majority;
 use crate::explain::faults::{FaultKind, SLOW_MESSAGE, SLOW_SYNC};
-use crate::explain::memory::traffic::{Gap, concerned};
+use crate::explain::memory::traffic::{ReplicationGap, concerned};
 use crate::playground::{Condition, MessageView, NodeView, RoleView, Whereabouts};
 
 /// The state of the first entry after a server's commit index.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Commit {
+pub enum CommitProgress {
     /// The server knows that its whole log is committed.
     Complete,
     /// The server is down.
@@ -32,12 +32,12 @@ pub enum Commit {
     /// The server leads, and must commit it with an entry of its own term (§5.4.2). This is the first one.
     EarlierTerm(Option<LogIndex>),
     /// The server leads, and these voters have not confirmed it.
-    Awaits(BTreeMap<NodeId, Stage>),
+    Awaits(BTreeMap<NodeId, ReplicationStage>),
 }
 
 /// The place that an entry has reached on its way to a voter and back. A time is the rest of that step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Stage {
+pub enum ReplicationStage {
     /// The voter has it, and waits for its disk.
     Disk(Duration),
     /// The confirmation travels.
@@ -69,7 +69,7 @@ pub enum Stage {
 /// The reason why a confirmation takes longer than usual. A kind is to blame only if the earlier kinds have
 /// left a majority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Holdup {
+pub enum ReplicationHoldup {
     /// The voter has stopped, or its link carries nothing.
     Blocked,
     /// The voter is in a later term.
@@ -109,34 +109,34 @@ const fn is_held(message: &MessageView) -> bool {
     matches!(message.whereabouts, Whereabouts::Held { .. })
 }
 
-impl<'a> Outlook<'a> {
+impl<'a> ClusterOutlook<'a> {
     /// Returns the state of the first entry that a server does not know to be committed.
-    pub fn commit(&self, node: &'a NodeView) -> Commit {
+    pub fn commit(&self, node: &'a NodeView) -> CommitProgress {
         let index = node.commit.next();
         match node.role {
-            _ if index > node.log.last_index() => Commit::Complete,
-            _ if node.condition == Condition::Down => Commit::Down,
-            RoleView::Leader { .. } if self.counts_copies(node, index) => Commit::Awaits(
+            _ if index > node.log.last_index() => CommitProgress::Complete,
+            _ if node.condition == Condition::Down => CommitProgress::Down,
+            RoleView::Leader { .. } if self.counts_copies(node, index) => CommitProgress::Awaits(
                 self.awaited(node, index)
                     .map(|own| (own.voter.id, own.stage()))
                     .collect(),
             ),
-            RoleView::Leader { .. } => Commit::EarlierTerm(first_of_own_term(node)),
+            RoleView::Leader { .. } => CommitProgress::EarlierTerm(first_of_own_term(node)),
             RoleView::Follower { leader: Some(id) } => {
-                let Some(leader) = self.snapshot.node(id) else {
-                    return Commit::NoLeader;
+                let Some(leader) = self.cluster.node(id) else {
+                    return CommitProgress::NoLeader;
                 };
 
                 let is_same = leader.log.term_at(index) == node.log.term_at(index);
-                if self.snapshot.is_committed(node, index) || (is_same && leader.commit >= index) {
-                    Commit::Unannounced(id)
+                if self.cluster.is_committed(node, index) || (is_same && leader.commit >= index) {
+                    CommitProgress::Unannounced(id)
                 } else if is_same {
-                    Commit::AtLeader(id)
+                    CommitProgress::AtLeader(id)
                 } else {
-                    Commit::Differs(id)
+                    CommitProgress::Differs(id)
                 }
             }
-            _ => Commit::NoLeader,
+            _ => CommitProgress::NoLeader,
         }
     }
 
@@ -154,13 +154,13 @@ impl<'a> Outlook<'a> {
         }
 
         // Without a no-op, old entries wait as long as no client writes, and the first one is of no interest.
-        if is_plain_figure_2(self.snapshot.settings.rules) {
+        if is_plain_figure_2(self.cluster.settings.rules) {
             return first_of_own_term(leader);
         }
 
         let known = acknowledged(leader, first);
         if is_majority(&self.members(leader), |id| known.contains(&id))
-            && !self.snapshot.is_committed(leader, first)
+            && !self.cluster.is_committed(leader, first)
         {
             return Some(first);
         }
@@ -175,16 +175,11 @@ impl<'a> Outlook<'a> {
         let has_entry = |leader: &&NodeView| leader.log.term_at(index) == node.log.term_at(index);
         let counter = match node.role {
             RoleView::Leader { .. } => node,
-            _ => self
-                .snapshot
-                .leaders()
-                .into_iter()
-                .find(has_entry)
-                .unwrap_or(node),
+            _ => self.cluster.leaders().into_iter().find(has_entry).unwrap_or(node),
         };
 
         // If the disks can't be seen, or only with a delay, an acknowledgement proves a copy.
-        let mut holders = self.snapshot.holders(node, index);
+        let mut holders = self.cluster.holders(node, index);
         if !self.sees_all() {
             holders.extend(acknowledged(counter, index));
         }
@@ -192,11 +187,15 @@ impl<'a> Outlook<'a> {
     }
 
     /// Returns the confirmations that a leader lacks for an entry.
-    pub(super) fn awaited(&self, leader: &'a NodeView, index: LogIndex) -> impl Iterator<Item = Awaited<'_>> {
+    pub(super) fn awaited(
+        &self,
+        leader: &'a NodeView,
+        index: LogIndex,
+    ) -> impl Iterator<Item = AwaitedConfirmation<'_>> {
         let (known, members) = (acknowledged(leader, index), self.members(leader));
         let is_awaited = move |node: &&NodeView| members.is_voter(node.id) && !known.contains(&node.id);
-        let voters = self.snapshot.nodes.iter().filter(is_awaited);
-        voters.map(move |voter| Awaited {
+        let voters = self.cluster.nodes.iter().filter(is_awaited);
+        voters.map(move |voter| AwaitedConfirmation {
             outlook: self,
             leader,
             voter,
@@ -206,14 +205,14 @@ impl<'a> Outlook<'a> {
 }
 
 /// A confirmation that a leader lacks.
-pub(super) struct Awaited<'a> {
-    outlook: &'a Outlook<'a>,
+pub(super) struct AwaitedConfirmation<'a> {
+    outlook: &'a ClusterOutlook<'a>,
     leader: &'a NodeView,
     pub(super) voter: &'a NodeView,
     index: LogIndex,
 }
 
-impl<'a> Awaited<'a> {
+impl<'a> AwaitedConfirmation<'a> {
     fn matched(&self) -> LogIndex {
         match &self.leader.role {
             RoleView::Leader { peers, .. } => peers
@@ -249,12 +248,13 @@ impl<'a> Awaited<'a> {
     }
 
     /// Returns the lost entries that come before the confirmation, or else the lost answers.
-    fn gap(&self) -> Option<&'a Gap> {
+    fn gap(&self) -> Option<&'a ReplicationGap> {
         let (leader, voter) = (self.leader.id, self.voter.id);
         let gaps =
-            [(leader, voter), (voter, leader)].map(|link| self.outlook.account().traffic.gaps.get(&link));
-        let is_open =
-            |gap: &&Gap| gap.term == self.leader.term && gap.first <= self.index && gap.last > self.matched();
+            [(leader, voter), (voter, leader)].map(|link| self.outlook.trace_facts().traffic.gaps.get(&link));
+        let is_open = |gap: &&ReplicationGap| {
+            gap.term == self.leader.term && gap.first <= self.index && gap.last > self.matched()
+        };
         gaps.into_iter().flatten().find(is_open)
     }
 
@@ -262,7 +262,7 @@ impl<'a> Awaited<'a> {
         self.voter.log.base().index > index || self.voter.log.term_at(index) == self.leader.log.term_at(index)
     }
 
-    pub(super) fn stage(&self) -> Stage {
+    pub(super) fn stage(&self) -> ReplicationStage {
         let Self {
             outlook,
             leader,
@@ -272,12 +272,12 @@ impl<'a> Awaited<'a> {
         if !outlook.sees_all() {
             // A foreign log can lack entries, and still tell of crashes and cuts.
             return match voter.condition {
-                _ if outlook.snapshot.is_observed => Stage::Unknown,
-                Condition::Down => Stage::Down,
-                Condition::Frozen => Stage::Frozen,
-                Condition::Up if outlook.faults().is_cut(leader.id, voter.id) => Stage::Unreached,
-                Condition::Up if outlook.faults().is_cut(voter.id, leader.id) => Stage::Unheard,
-                Condition::Up => Stage::Unknown,
+                _ if outlook.cluster.is_observed => ReplicationStage::Unknown,
+                Condition::Down => ReplicationStage::Down,
+                Condition::Frozen => ReplicationStage::Frozen,
+                Condition::Up if outlook.faults().is_cut(leader.id, voter.id) => ReplicationStage::Unreached,
+                Condition::Up if outlook.faults().is_cut(voter.id, leader.id) => ReplicationStage::Unheard,
+                Condition::Up => ReplicationStage::Unknown,
             };
         }
 
@@ -285,7 +285,7 @@ impl<'a> Awaited<'a> {
         let left =
             |message: Option<&MessageView>| Some(outlook.until(message.filter(|own| !is_held(own))?.due));
         if let Some(left) = left(answer) {
-            return Stage::Answer(left);
+            return ReplicationStage::Answer(left);
         }
 
         // A frozen leader is no fault of its links.
@@ -297,83 +297,90 @@ impl<'a> Awaited<'a> {
         };
         let (is_reached, is_heard) = (is_open(leader.id, voter.id), is_open(voter.id, leader.id));
         match (voter.condition, outlook.busy(voter), left(request)) {
-            (Condition::Down, ..) => Stage::Down,
-            (Condition::Frozen, ..) => Stage::Frozen,
-            _ if !is_heard && is_reached => Stage::Unheard,
-            _ if !is_heard => Stage::Unreached,
-            (_, Some(left), _) if self.has(self.index) => Stage::Disk(left),
-            (.., None) if !is_reached => Stage::Unreached,
-            _ if voter.term > leader.term => Stage::LaterTerm,
-            _ if outlook.ignores_term(voter, leader.term) => Stage::IgnoresTerm,
-            (.., Some(left)) => Stage::Request(left),
-            _ if request.or(answer).is_some() => Stage::Held,
-            _ if self.gap().is_some() => Stage::Lost,
-            _ => Stage::Unsent,
+            (Condition::Down, ..) => ReplicationStage::Down,
+            (Condition::Frozen, ..) => ReplicationStage::Frozen,
+            _ if !is_heard && is_reached => ReplicationStage::Unheard,
+            _ if !is_heard => ReplicationStage::Unreached,
+            (_, Some(left), _) if self.has(self.index) => ReplicationStage::Disk(left),
+            (.., None) if !is_reached => ReplicationStage::Unreached,
+            _ if voter.term > leader.term => ReplicationStage::LaterTerm,
+            _ if outlook.ignores_term(voter, leader.term) => ReplicationStage::IgnoresTerm,
+            (.., Some(left)) => ReplicationStage::Request(left),
+            _ if request.or(answer).is_some() => ReplicationStage::Held,
+            _ if self.gap().is_some() => ReplicationStage::Lost,
+            _ => ReplicationStage::Unsent,
         }
     }
 
     /// Returns the least time that it still needs from its stage on.
-    pub(super) fn rest(&self, stage: Stage) -> Duration {
+    pub(super) fn rest(&self, stage: ReplicationStage) -> Duration {
         let (leader, voter) = (self.leader.id, self.voter.id);
         let back = if voter == leader {
             Duration::ZERO
         } else {
-            self.outlook.snapshot.link(voter, leader).latency.min()
+            self.outlook.cluster.link(voter, leader).latency.min()
         };
         match stage {
-            Stage::Answer(left) => left,
-            Stage::Disk(left) => left + back,
-            Stage::Request(left) => left + self.outlook.faults().sync_time(voter).min() + back,
+            ReplicationStage::Answer(left) => left,
+            ReplicationStage::Disk(left) => left + back,
+            ReplicationStage::Request(left) => left + self.outlook.faults().sync_time(voter).min() + back,
             _ => Duration::MAX,
         }
     }
 
     /// Returns what holds it up at its stage, with the line of the fault.
-    pub(super) fn holdup(&self, stage: Stage) -> Option<(Holdup, Option<LineId>)> {
+    pub(super) fn holdup(&self, stage: ReplicationStage) -> Option<(ReplicationHoldup, Option<StoryLineId>)> {
         let faults = self.outlook.faults();
         let slow = |message: Option<&MessageView>| {
             let Envelope { from, to, .. } = message?.envelope;
             match message? {
                 own if is_held(own) => Some((
-                    Holdup::Held,
-                    self.outlook.account().traffic.holds.get(&(from, to)).copied(),
+                    ReplicationHoldup::Held,
+                    self.outlook.trace_facts().traffic.holds.get(&(from, to)).copied(),
                 )),
                 own => (own.due.since(own.sent) > SLOW_MESSAGE)
-                    .then(|| (Holdup::SlowNetwork, faults.origin_of_delay(from, to))),
+                    .then(|| (ReplicationHoldup::SlowNetwork, faults.origin_of_delay(from, to))),
             }
         };
         let slow_disk = || {
-            (self.outlook.busy(self.voter)? > SLOW_SYNC)
-                .then(|| (Holdup::SlowDisk, faults.origin_of_slow_disk(self.voter.id)))
+            (self.outlook.busy(self.voter)? > SLOW_SYNC).then(|| {
+                (
+                    ReplicationHoldup::SlowDisk,
+                    faults.origin_of_slow_disk(self.voter.id),
+                )
+            })
         };
 
         // A loss has cost time only if the message that travels now has left after it.
         let lost_before = |message: Option<&MessageView>| {
             let gap = self
                 .gap()
-                .filter(|gap| message.is_none_or(|own| gap.setback.at < own.sent))?;
-            Some((Holdup::Lost, gap.setback.origin))
+                .filter(|gap| message.is_none_or(|own| gap.incident.at < own.sent))?;
+            Some((ReplicationHoldup::Lost, gap.incident.origin))
         };
 
         match stage {
-            Stage::Down | Stage::Frozen | Stage::Unreached | Stage::Unheard => Some((Holdup::Blocked, None)),
-            Stage::LaterTerm => Some((Holdup::LaterTerm, None)),
-            Stage::IgnoresTerm => Some((
-                Holdup::IgnoredTerm,
+            ReplicationStage::Down
+            | ReplicationStage::Frozen
+            | ReplicationStage::Unreached
+            | ReplicationStage::Unheard => Some((ReplicationHoldup::Blocked, None)),
+            ReplicationStage::LaterTerm => Some((ReplicationHoldup::LaterTerm, None)),
+            ReplicationStage::IgnoresTerm => Some((
+                ReplicationHoldup::IgnoredTerm,
                 faults.origin_of(&FaultKind::RuleOff(Rule::StepDownOnHigherTerm)),
             )),
-            Stage::Held => slow(self.answer().or(self.request())),
-            Stage::Disk(_) => slow_disk(),
-            Stage::Answer(_) => slow(self.answer()),
-            Stage::Request(_) => slow(self.request()).or_else(|| lost_before(self.request())),
-            Stage::Lost => lost_before(None),
-            Stage::Unsent => {
+            ReplicationStage::Held => slow(self.answer().or(self.request())),
+            ReplicationStage::Disk(_) => slow_disk(),
+            ReplicationStage::Answer(_) => slow(self.answer()),
+            ReplicationStage::Request(_) => slow(self.request()).or_else(|| lost_before(self.request())),
+            ReplicationStage::Lost => lost_before(None),
+            ReplicationStage::Unsent => {
                 // A leader sends an entry only when it knows where the voter's log ends.
                 let earlier = self.next(|own| concerned(own).is_some_and(|(_, last)| last > self.matched()));
-                let behind = (!self.has(self.index.previous())).then_some((Holdup::Behind, None));
+                let behind = (!self.has(self.index.previous())).then_some((ReplicationHoldup::Behind, None));
                 slow(earlier).or_else(slow_disk).or(behind)
             }
-            Stage::Unknown => None,
+            ReplicationStage::Unknown => None,
         }
     }
 }

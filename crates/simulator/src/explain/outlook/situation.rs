@@ -3,13 +3,13 @@
 use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, Term};
 
-use super::Outlook;
-use super::candidacy::Chance;
-use super::wait::WaitKind;
-use crate::explain::cause::{Failure, FailureKind};
-use crate::explain::faults::reach::{Reach, is_majority};
-use crate::explain::story::chronicle::Chronicle;
-use crate::explain::story::outcome::Outcome;
+use super::ClusterOutlook;
+use super::forecast::Feasibility;
+use super::wait::WaitReasonKind;
+use crate::explain::cause::{ElectionFailure, ElectionFailureKind};
+use crate::explain::faults::reach::{ReachableVoters, is_majority};
+use crate::explain::story::history::StoryHistory;
+use crate::explain::story::row_content::RowContent;
 use crate::playground::{NodeView, Place, RoleView};
 
 /// The number of rows in which the latest election is searched.
@@ -17,9 +17,9 @@ const SEARCHED_ROWS: usize = 8;
 
 /// The most important fact about a cluster.
 #[derive(Clone, Debug)]
-pub enum Situation<'a> {
+pub enum ClusterSituation<'a> {
     /// No server leads. If waiting will not help, this is the reason.
-    NoLeader(Option<Leaderless>),
+    NoLeader(Option<NoLeaderReason>),
     /// The only leader can't go on, because too many voters have left its term. This is the highest term.
     Outdated(&'a NodeView, Term),
     /// The only leader is frozen.
@@ -27,12 +27,12 @@ pub enum Situation<'a> {
     /// The only leader works, but this removed server forces elections.
     Disturbed(&'a NodeView, NodeId),
     /// These servers lead, the highest term first. Each has the voters that it reaches.
-    Led(Vec<(&'a NodeView, Reach)>),
+    Led(Vec<(&'a NodeView, ReachableVoters)>),
 }
 
 /// The reason why a cluster gets no leader that lasts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Leaderless {
+pub enum NoLeaderReason {
     /// All servers are down or frozen.
     NoneRuns,
     /// No server can exchange messages with a majority.
@@ -40,30 +40,30 @@ pub enum Leaderless {
     /// This server was removed and does not know it.
     Outsider(NodeId),
     /// Elections have failed again and again, and no server is sure to win the next one.
-    Failing(Failure),
+    Failing(ElectionFailure),
 }
 
-impl<'a> Outlook<'a> {
+impl<'a> ClusterOutlook<'a> {
     /// Returns the situation. `passed` lines of the Story have happened.
-    pub fn situation(&self, story: &Chronicle, passed: usize) -> Situation<'a> {
-        let leaders = self.snapshot.leaders();
+    pub fn situation(&self, story: &StoryHistory, passed: usize) -> ClusterSituation<'a> {
+        let leaders = self.cluster.leaders();
         match leaders[..] {
-            [] => return Situation::NoLeader(self.leaderless(story, passed)),
+            [] => return ClusterSituation::NoLeader(self.leaderless(story, passed)),
             [leader] if self.is_outdated(leader) => {
-                let terms = self.snapshot.nodes.iter().map(|node| node.term);
-                return Situation::Outdated(leader, terms.fold(leader.term, Term::max));
+                let terms = self.cluster.nodes.iter().map(|node| node.term);
+                return ClusterSituation::Outdated(leader, terms.fold(leader.term, Term::max));
             }
-            [leader] if !leader.is_up() => return Situation::Frozen(leader),
+            [leader] if !leader.is_up() => return ClusterSituation::Frozen(leader),
             [leader] => {
                 if let Some(outsider) = self.outsider()
                     && self.reaches_majority(leader)
                 {
-                    return Situation::Disturbed(leader, outsider);
+                    return ClusterSituation::Disturbed(leader, outsider);
                 }
             }
             _ => {}
         }
-        Situation::Led(
+        ClusterSituation::Led(
             leaders
                 .into_iter()
                 .map(|leader| (leader, self.reach(leader)))
@@ -74,50 +74,55 @@ impl<'a> Outlook<'a> {
     /// True if a leader's reach keeps it from committing its last entry. Confirmations can be under way.
     pub fn is_stalled(&self, leader: &'a NodeView) -> bool {
         let wait = self.wait_at(leader, leader.log.last_index());
-        wait.is_some_and(|wait| matches!(wait.kind, WaitKind::OutOfReach(..) | WaitKind::Frozen(_)))
+        wait.is_some_and(|wait| {
+            matches!(
+                wait.kind,
+                WaitReasonKind::OutOfReach(..) | WaitReasonKind::Frozen(_)
+            )
+        })
     }
 
     fn is_outdated(&self, leader: &'a NodeView) -> bool {
-        let follows = |id| self.snapshot.node(id).is_none_or(|node| node.term <= leader.term);
+        let follows = |id| self.cluster.node(id).is_none_or(|node| node.term <= leader.term);
 
         // Until another server has won, a cut says more than the terms behind it.
         let is_cut_off = || leader.is_up() && !self.reaches_majority(leader);
-        self.snapshot.current_leader().is_none()
+        self.cluster.current_leader().is_none()
             || (!is_majority(&self.members(leader), follows) && !is_cut_off())
     }
 
     /// Returns why waiting will bring no leader.
-    pub fn leaderless(&self, story: &Chronicle, passed: usize) -> Option<Leaderless> {
-        let nodes = || self.snapshot.nodes.iter().filter(|node| node.is_up());
+    pub fn leaderless(&self, story: &StoryHistory, passed: usize) -> Option<NoLeaderReason> {
+        let nodes = || self.cluster.nodes.iter().filter(|node| node.is_up());
         if nodes().next().is_none() {
-            return Some(Leaderless::NoneRuns);
+            return Some(NoLeaderReason::NoneRuns);
         }
 
         // The votes for a candidate can have left before the fault.
         let has_hope = |node: &'a NodeView| {
             let has_asked = matches!(node.role, RoleView::Candidate { .. }) && self.sees_all();
-            has_asked && self.candidacy(node).chance != Chance::No
+            has_asked && self.forecast_election(node).chance != Feasibility::No
         };
         if !nodes().any(|node| self.reaches_majority(node)) {
-            return (!nodes().any(has_hope)).then_some(Leaderless::NoMajority);
+            return (!nodes().any(has_hope)).then_some(NoLeaderReason::NoMajority);
         }
         if let Some(outsider) = self.outsider() {
-            return Some(Leaderless::Outsider(outsider));
+            return Some(NoLeaderReason::Outsider(outsider));
         }
 
         let failure = repeated_failure(story, passed)?;
         nodes()
-            .all(|node| self.candidacy(node).chance != Chance::Yes)
-            .then_some(Leaderless::Failing(failure))
+            .all(|node| self.forecast_election(node).chance != Feasibility::Yes)
+            .then_some(NoLeaderReason::Failing(failure))
     }
 
     /// Returns a running server that the others have removed without its knowledge, if it can disturb them.
     fn outsider(&self) -> Option<NodeId> {
-        let snapshot = self.snapshot;
-        let protections = snapshot.settings.protections;
+        let cluster = self.cluster;
+        let protections = cluster.settings.protections;
         let is_ignored =
             protections.check_quorum || protections.pre_vote || !self.keeps(Rule::StepDownOnHigherTerm);
-        if is_ignored || snapshot.is_observed {
+        if is_ignored || cluster.is_observed {
             return None;
         }
 
@@ -126,23 +131,23 @@ impl<'a> Outlook<'a> {
             matches!(
                 node.role,
                 RoleView::Candidate { .. } | RoleView::Follower { leader: None }
-            ) && snapshot.place(node.id) == Place::Outsider
-                && snapshot.place_in(node.id, node) == Place::Voter
+            ) && cluster.place(node.id) == Place::Outsider
+                && cluster.place_in(node.id, node) == Place::Voter
                 && self.reaches_majority(node)
         };
-        snapshot.nodes.iter().find(disturbs).map(|node| node.id)
+        cluster.nodes.iter().find(disturbs).map(|node| node.id)
     }
 }
 
 /// Returns why the elections since the last command have failed, if that can hit any candidate.
-fn repeated_failure(story: &Chronicle, passed: usize) -> Option<Failure> {
-    use FailureKind::{IgnoredTerm, Lost, ShortTimeout, SlowDisk, SlowNetwork};
+fn repeated_failure(story: &StoryHistory, passed: usize) -> Option<ElectionFailure> {
+    use ElectionFailureKind::{IgnoredTerm, Lost, ShortTimeout, SlowDisk, SlowNetwork};
 
     let rows = story.rows().all()[..story.begun(passed)].iter().rev();
-    let outcomes = rows.take(SEARCHED_ROWS).map(|row| row.after(passed));
-    let mut since_command = outcomes.take_while(|outcome| !matches!(outcome, Outcome::Actions(_)));
-    let election = since_command.find_map(|outcome| match outcome {
-        Outcome::Election(election) => Some(election),
+    let contents = rows.take(SEARCHED_ROWS).map(|row| row.after(passed));
+    let mut since_command = contents.take_while(|content| !matches!(content, RowContent::Actions(_)));
+    let election = since_command.find_map(|content| match content {
+        RowContent::Election(election) => Some(election),
         _ => None,
     })?;
 

@@ -5,27 +5,27 @@ use std::collections::BTreeMap;
 
 use raft_consensus::types::{LogIndex, LogPosition, Message, NodeId};
 
-use super::Outlook;
-use super::commit::{Holdup, Stage, first_of_own_term};
-use crate::explain::cause::LineId;
-use crate::explain::faults::reach::{Reach, decisive, is_majority};
-use crate::explain::faults::{FaultKind, Faults, SLOW_MESSAGE};
-use crate::explain::meaning::{Ask, Meaning, Standing};
-use crate::explain::story::outcome::Request;
+use super::ClusterOutlook;
+use super::commit::{ReplicationHoldup, ReplicationStage, first_of_own_term};
+use crate::explain::cause::StoryLineId;
+use crate::explain::faults::reach::{ReachableVoters, decisive, is_majority};
+use crate::explain::faults::{FaultHistory, FaultKind, SLOW_MESSAGE};
+use crate::explain::line_facts::{LifelineRole, LineFacts, RequestContent};
+use crate::explain::story::row_content::TrackedRequest;
 use crate::playground::{Condition, MessageView, NodeView, RoleView, Whereabouts};
 
 /// The obstacle of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Wait {
+pub struct WaitReason {
     /// Its kind.
-    pub kind: WaitKind,
+    pub kind: WaitReasonKind,
     /// The lines that have caused it. The main one is first.
-    pub causes: Vec<LineId>,
+    pub causes: Vec<StoryLineId>,
 }
 
 /// The thing that a request waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum WaitKind {
+pub enum WaitReasonKind {
     /// This server must handle it, but is frozen.
     Frozen(NodeId),
     /// No server leads its term or a later one.
@@ -33,44 +33,47 @@ pub enum WaitKind {
     /// No leader has its entry. This is the newest one.
     NotInLog(NodeId),
     /// This leader can exchange messages with no majority.
-    OutOfReach(NodeId, Reach),
+    OutOfReach(NodeId, ReachableVoters),
     /// This leader must commit an entry of its own term first (§5.4.2).
     EarlierTerm(NodeId),
     /// It is a read, and no majority has confirmed this leader since.
     Unconfirmed(NodeId),
     /// This server waits for answers, which are held up.
-    HeldUp(NodeId, Holdup),
+    HeldUp(NodeId, ReplicationHoldup),
     /// This server has forwarded it, and that message or its answer was lost or is held.
     NotForwarded(NodeId),
     /// All that it needs is under way.
     OnTheWay,
 }
 
-impl Wait {
-    fn new(kind: WaitKind, causes: impl IntoIterator<Item = LineId>) -> Self {
+impl WaitReason {
+    fn new(kind: WaitReasonKind, causes: impl IntoIterator<Item = StoryLineId>) -> Self {
         let causes = causes.into_iter().collect();
         Self { kind, causes }
     }
 
-    fn frozen(id: NodeId, faults: &Faults) -> Self {
-        Self::new(WaitKind::Frozen(id), faults.origin_of(&FaultKind::Frozen(id)))
+    fn frozen(id: NodeId, faults: &FaultHistory) -> Self {
+        Self::new(
+            WaitReasonKind::Frozen(id),
+            faults.origin_of(&FaultKind::Frozen(id)),
+        )
     }
 
-    fn out_of_reach(leader: NodeId, reach: Reach) -> Self {
+    fn out_of_reach(leader: NodeId, reach: ReachableVoters) -> Self {
         let causes = reach.origins.clone();
-        Self::new(WaitKind::OutOfReach(leader, reach), causes)
+        Self::new(WaitReasonKind::OutOfReach(leader, reach), causes)
     }
 
     /// Returns why a request waited at a line of the past. A line does not say where the messages were, so
     /// only an obstacle that has stopped all of them counts.
-    pub fn at_line(request: &Request, then: &Meaning) -> Option<Self> {
+    pub fn at_line(request: &TrackedRequest, then: &LineFacts) -> Option<Self> {
         let leaders = then
             .lifelines
             .iter()
-            .filter(|own| own.standing == Standing::Leader);
+            .filter(|own| own.role == LifelineRole::Leader);
         if request.is_withheld() {
             return Some(Self::new(
-                WaitKind::EarlierTerm(leaders.max_by_key(|own| own.term)?.id),
+                WaitReasonKind::EarlierTerm(leaders.max_by_key(|own| own.term)?.id),
                 None,
             ));
         }
@@ -85,64 +88,67 @@ impl Wait {
 
         let reach = then.faults.reach(server.id, &request.voters(&then.lifelines));
         let is_from_start = reach.origins.iter().all(|origin| *origin < request.lines.sent);
-        (server.standing == Standing::Leader && !reach.is_enough && is_from_start)
+        (server.role == LifelineRole::Leader && !reach.is_enough && is_from_start)
             .then(|| Self::out_of_reach(server.id, reach))
     }
 }
 
-impl<'a> Outlook<'a> {
+impl<'a> ClusterOutlook<'a> {
     /// Returns why a request waits now. `None` if neither the cluster nor the record shows a reason.
-    pub fn wait(&self, request: &Request) -> Option<Wait> {
+    pub fn wait(&self, request: &TrackedRequest) -> Option<WaitReason> {
         if let Some(entry) = &request.entry {
             return self.wait_of_entry(entry.position, request.is_withheld());
         }
 
-        let server = self.snapshot.node(request.server()?)?;
+        let server = self.cluster.node(request.server()?)?;
         if server.condition == Condition::Frozen {
-            return Some(Wait::frozen(server.id, self.faults()));
+            return Some(WaitReason::frozen(server.id, self.faults()));
         }
         if let Some(wait) = self.wait_of_forwarded(request, server.id) {
             return Some(wait);
         }
         if !matches!(
-            (&request.ask, &server.role),
-            (Ask::Read(..), RoleView::Leader { .. })
+            (&request.content, &server.role),
+            (RequestContent::Read(..), RoleView::Leader { .. })
         ) {
             return None;
         }
 
         let reach = self.reach(server);
         if !reach.is_enough && reach.origins.iter().all(|origin| *origin < request.lines.sent) {
-            return Some(Wait::out_of_reach(server.id, reach));
+            return Some(WaitReason::out_of_reach(server.id, reach));
         }
-        Some(Wait::new(WaitKind::Unconfirmed(server.id), None))
+        Some(WaitReason::new(WaitReasonKind::Unconfirmed(server.id), None))
     }
 
-    fn wait_of_forwarded(&self, request: &Request, server: NodeId) -> Option<Wait> {
+    fn wait_of_forwarded(&self, request: &TrackedRequest, server: NodeId) -> Option<WaitReason> {
         let is_it = |own: &&MessageView| {
             matches!(&own.envelope.message, Message::Forward(forward) if forward.id == request.id)
                 && !matches!(own.whereabouts, Whereabouts::Held { .. })
         };
-        let Some(message) = self.snapshot.messages.iter().find(is_it) else {
-            let setback = (*self.account().traffic.forwards.get(&request.id)?)?;
-            return Some(Wait::new(WaitKind::NotForwarded(server), setback.origin));
+        let Some(message) = self.cluster.messages.iter().find(is_it) else {
+            let incident = (*self.trace_facts().traffic.forwards.get(&request.id)?)?;
+            return Some(WaitReason::new(
+                WaitReasonKind::NotForwarded(server),
+                incident.origin,
+            ));
         };
 
         let leader = message.envelope.to;
         Some(if message.whereabouts == Whereabouts::Arrived {
-            Wait::frozen(leader, self.faults())
+            WaitReason::frozen(leader, self.faults())
         } else if message.due.since(message.sent) > SLOW_MESSAGE {
-            Wait::new(
-                WaitKind::HeldUp(server, Holdup::SlowNetwork),
+            WaitReason::new(
+                WaitReasonKind::HeldUp(server, ReplicationHoldup::SlowNetwork),
                 self.faults().origin_of_delay(server, leader),
             )
         } else {
-            Wait::new(WaitKind::OnTheWay, None)
+            WaitReason::new(WaitReasonKind::OnTheWay, None)
         })
     }
 
-    fn wait_of_entry(&self, entry: LogPosition, is_withheld: bool) -> Option<Wait> {
-        let mut leaders = self.snapshot.leaders();
+    fn wait_of_entry(&self, entry: LogPosition, is_withheld: bool) -> Option<WaitReason> {
+        let mut leaders = self.cluster.leaders();
         leaders.retain(|leader| leader.term >= entry.term);
         let has_it = |leader: &&&NodeView| leader.log.term_at(entry.index) == Some(entry.term);
         let leader = match (leaders.iter().find(has_it), leaders.first()) {
@@ -150,24 +156,24 @@ impl<'a> Outlook<'a> {
             (None, Some(newest)) => {
                 return self
                     .sees_all()
-                    .then(|| Wait::new(WaitKind::NotInLog(newest.id), None));
+                    .then(|| WaitReason::new(WaitReasonKind::NotInLog(newest.id), None));
             }
-            (None, None) => return Some(Wait::new(WaitKind::NoLeader, None)),
+            (None, None) => return Some(WaitReason::new(WaitReasonKind::NoLeader, None)),
         };
         if self.counts_copies(leader, entry.index) {
             return self.wait_at(leader, entry.index);
         }
 
-        let earlier_term = Wait::new(WaitKind::EarlierTerm(leader.id), None);
+        let earlier_term = WaitReason::new(WaitReasonKind::EarlierTerm(leader.id), None);
         let of_own = first_of_own_term(leader).and_then(|own| self.wait_at(leader, own));
-        let of_own = of_own.filter(|own| own.kind != WaitKind::OnTheWay || !is_withheld);
+        let of_own = of_own.filter(|own| own.kind != WaitReasonKind::OnTheWay || !is_withheld);
         Some(of_own.unwrap_or(earlier_term))
     }
 
     /// Returns why a leader has too few confirmations of an entry.
-    pub(super) fn wait_at(&self, leader: &'a NodeView, index: LogIndex) -> Option<Wait> {
+    pub(super) fn wait_at(&self, leader: &'a NodeView, index: LogIndex) -> Option<WaitReason> {
         if leader.condition == Condition::Frozen {
-            return Some(Wait::frozen(leader.id, self.faults()));
+            return Some(WaitReason::frozen(leader.id, self.faults()));
         }
 
         let (mut stages, mut holdups) = (BTreeMap::new(), BTreeMap::new());
@@ -177,8 +183,8 @@ impl<'a> Outlook<'a> {
             if let Some((kind, origin)) = awaited.holdup(stage) {
                 // A leader does not wait for its slowest voters, so those are left out first.
                 let rank = match kind {
-                    Holdup::SlowNetwork | Holdup::SlowDisk => {
-                        (Holdup::SlowNetwork, Reverse(awaited.rest(stage)))
+                    ReplicationHoldup::SlowNetwork | ReplicationHoldup::SlowDisk => {
+                        (ReplicationHoldup::SlowNetwork, Reverse(awaited.rest(stage)))
                     }
                     _ => (kind, Reverse::default()),
                 };
@@ -188,15 +194,22 @@ impl<'a> Outlook<'a> {
 
         let (members, reach) = (self.members(leader), self.reach(leader));
         let holdup = decisive(&members, &holdups);
-        if !reach.is_enough && (matches!(holdup, Some((_, Holdup::Blocked, _))) || !self.sees_all()) {
-            return Some(Wait::out_of_reach(leader.id, reach));
+        if !reach.is_enough
+            && (matches!(holdup, Some((_, ReplicationHoldup::Blocked, _))) || !self.sees_all())
+        {
+            return Some(WaitReason::out_of_reach(leader.id, reach));
         }
         if let Some((_, kind, origin)) = holdup {
-            return Some(Wait::new(WaitKind::HeldUp(leader.id, kind), origin));
+            return Some(WaitReason::new(WaitReasonKind::HeldUp(leader.id, kind), origin));
         }
 
-        let moves = |stage: &Stage| matches!(stage, Stage::Request(_) | Stage::Disk(_) | Stage::Answer(_));
+        let moves = |stage: &ReplicationStage| {
+            matches!(
+                stage,
+                ReplicationStage::Request(_) | ReplicationStage::Disk(_) | ReplicationStage::Answer(_)
+            )
+        };
         is_majority(&members, |id| stages.get(&id).is_none_or(moves))
-            .then(|| Wait::new(WaitKind::OnTheWay, None))
+            .then(|| WaitReason::new(WaitReasonKind::OnTheWay, None))
     }
 }

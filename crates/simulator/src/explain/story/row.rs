@@ -4,17 +4,17 @@ use std::sync::Arc;
 
 use raft_consensus::types::{NodeId, VirtualTime};
 
-use super::outcome::{Outcome, Status};
+use super::row_content::{RequestStatus, RowContent};
 use super::{StoryLine, Weight};
-use crate::explain::cause::LineId;
-use crate::explain::faults::Faults;
+use crate::explain::cause::StoryLineId;
+use crate::explain::faults::FaultHistory;
 use crate::explain::faults::side_effects::Reconnection;
-use crate::explain::meaning::Lifeline;
-use crate::playground::names::Names;
+use crate::explain::line_facts::LifelineState;
+use crate::playground::names::ServerNames;
 
 /// An outcome at its place. It keeps its earlier states, so that a frame in the past only looks them up.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Row {
+pub struct StoryRow {
     /// The index of the line that has begun it. One line can begin several rows.
     pub first: usize,
     /// That line.
@@ -22,21 +22,21 @@ pub struct Row {
     /// The lines that are folded beneath it, by index. Each line is in one row.
     pub lines: Vec<usize>,
     /// The servers as they are when the next row begins.
-    pub lifelines: Arc<[Lifeline]>,
-    pub(super) names: Arc<Names>,
+    pub lifelines: Arc<[LifelineState]>,
+    pub(super) names: Arc<ServerNames>,
     /// The faults after its first line.
-    pub(super) faults: Arc<Faults>,
+    pub(super) faults: Arc<FaultHistory>,
     /// True if a script has given its command, and not the user.
     pub(super) is_scripted: bool,
     /// The index of the line that has closed it.
     pub(super) closed_by: Option<usize>,
     /// Each state with the line that caused it. There is at least one.
-    pub(super) states: Vec<(usize, Outcome)>,
+    pub(super) states: Vec<(usize, RowContent)>,
 }
 
-impl Row {
+impl StoryRow {
     /// Returns its state when this number of lines had happened. A later row has its last state.
-    pub fn after(&self, passed: usize) -> &Outcome {
+    pub fn after(&self, passed: usize) -> &RowContent {
         let known = self.states.partition_point(|(line, _)| *line < passed);
         &self.states[known.checked_sub(1).unwrap_or(self.states.len() - 1)].1
     }
@@ -49,28 +49,28 @@ impl Row {
     /// Returns the servers that its partition has reconnected.
     pub(super) fn reconnection(&self) -> Option<Reconnection> {
         let all: Vec<NodeId> = self.lifelines.iter().map(|own| own.id).collect();
-        self.faults.reconnection(LineId(self.head.ordinal), &all)
+        self.faults.reconnection(StoryLineId(self.head.ordinal), &all)
     }
 
     /// Returns its last state.
-    pub fn latest(&self) -> &Outcome {
+    pub fn latest(&self) -> &RowContent {
         &self.states[self.states.len() - 1].1
     }
 
     /// Returns its importance. Its first line can be a command that has only caused it.
     pub fn weight(&self) -> Weight {
         match self.latest() {
-            Outcome::Results(_) => Weight::Turn,
-            Outcome::Workload(_) | Outcome::Omitted(_) => Weight::Step,
+            RowContent::Results(_) => Weight::Turn,
+            RowContent::Workload(_) | RowContent::Omitted(_) => Weight::Step,
             _ => self.head.weight,
         }
     }
 
     /// Returns the time and the server at which it stands after `passed` lines.
     pub fn place(&self, passed: usize) -> (VirtualTime, Option<NodeId>) {
-        let outcome = self.after(passed);
-        match (outcome, outcome.winner()) {
-            (Outcome::Violation(violation), _) => (violation.at, None),
+        let content = self.after(passed);
+        match (content, content.winner()) {
+            (RowContent::Violation(violation), _) => (violation.at, None),
             (_, Some(winner)) => (winner.at, Some(winner.id)),
             (_, None) => (self.head.at, self.head.node),
         }
@@ -78,28 +78,30 @@ impl Row {
 
     /// Returns the line that explains its state after `passed` lines: the one that has decided it.
     pub fn deciding_line(&self, passed: usize) -> usize {
-        let first_with = |is_decided: &dyn Fn(&Outcome) -> bool| {
+        let first_with = |is_decided: &dyn Fn(&RowContent) -> bool| {
             let mut states = self.states.iter();
             states.find(|(_, state)| is_decided(state)).map(|(line, _)| *line)
         };
         let line = match self.after(passed) {
-            outcome if outcome.winner().is_some() => first_with(&|state| state.winner().is_some()),
-            Outcome::Request(request) if request.status() != Status::Waits => {
+            content if content.winner().is_some() => first_with(&|state| state.winner().is_some()),
+            RowContent::Request(request) if request.status() != RequestStatus::Waits => {
                 let decided = first_with(
-                    &|state| matches!(state, Outcome::Request(own) if own.status() == request.status()),
+                    &|state| matches!(state, RowContent::Request(own) if own.status() == request.status()),
                 );
-                if request.status() == Status::Refused && request.entry.is_none() {
+                if request.status() == RequestStatus::Refused && request.entry.is_none() {
                     // The server gives its reason before its answer leaves.
                     self.lines.iter().copied().rfind(|line| Some(*line) < decided)
                 } else {
                     decided
                 }
             }
-            Outcome::Repair(repair) if !repair.deleted.named.is_empty() => {
-                first_with(&|state| matches!(state, Outcome::Repair(own) if !own.deleted.named.is_empty()))
+            RowContent::Repair(repair) if !repair.deleted.named.is_empty() => {
+                first_with(&|state| matches!(state, RowContent::Repair(own) if !own.deleted.named.is_empty()))
             }
-            outcome @ (Outcome::Violation(_) | Outcome::Actions(_)) => first_with(&|state| state == outcome),
-            Outcome::Event(..) | Outcome::Results(_) | Outcome::Omitted(_) => Some(self.first),
+            content @ (RowContent::Violation(_) | RowContent::Actions(_)) => {
+                first_with(&|state| state == content)
+            }
+            RowContent::Event(..) | RowContent::Results(_) | RowContent::Omitted(_) => Some(self.first),
             _ => None,
         };
 

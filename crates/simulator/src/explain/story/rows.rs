@@ -1,4 +1,4 @@
-//! Sorts the lines of the Story into rows, one for each [`Outcome`].
+//! Sorts the lines of the Story into rows, one for each [`RowContent`].
 //!
 //! A line finds its row by identities: a candidate, the ID of a request, the index and term of an entry.
 //!
@@ -20,34 +20,36 @@ use std::sync::Arc;
 
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, ProposalId, Term, VirtualTime};
 
-use self::requests::Requests;
-use super::outcome::{EventKind, Outcome, repaired_by, verb_and_server};
-use super::row::Row;
+use self::requests::TrackedRequests;
+use super::row::StoryRow;
+use super::row_content::{RowContent, RowEventKind, repaired_by, verb_and_server};
 use super::{StoryLine, Weight};
-use crate::explain::cause::Reason;
-use crate::explain::meaning::{Ask, Fact, Lifeline, Meaning, NamedEntry, Purpose, Standing};
+use crate::explain::cause::EventReason;
+use crate::explain::line_facts::{
+    AppendPurpose, LifelineRole, LifelineState, LineFacts, NamedEntry, RequestContent, StoryEvent,
+};
 use crate::playground::Command;
 
 /// Maximum number of open rows. It bounds the memory of a long run in which nothing closes them.
 const OPEN_MAX: usize = 256;
 
 /// The identity of an entry. Unlike a `LogPosition`, it is ordered by index.
-type Key = (LogIndex, Term);
+type EntryKey = (LogIndex, Term);
 
-const fn key(position: LogPosition) -> Key {
+const fn key(position: LogPosition) -> EntryKey {
     (position.index, position.term)
 }
 
 /// The line that is being added.
 #[derive(Clone, Copy)]
-struct Now<'a> {
+struct CurrentLine<'a> {
     line: &'a StoryLine,
-    meaning: &'a Meaning,
+    facts: &'a LineFacts,
 }
 
 /// The rows that repeats can join while they are open. A request ends that, too.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct Joinable {
+struct JoinableRows {
     election: Option<usize>,
     workload: Option<usize>,
     /// By the leader of the [`Entries`](super::outcome::Entries).
@@ -60,8 +62,8 @@ struct Joinable {
 
 /// The rows of a run, in the order of their first lines. The maps lead to rows by their numbers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Rows {
-    kept: Vec<Row>,
+pub struct StoryRows {
+    kept: Vec<StoryRow>,
     /// The number of rows before `kept`. Invariant: `taken <= closed`.
     taken: usize,
     /// The number of closed rows.
@@ -71,8 +73,8 @@ pub struct Rows {
     /// True if rows keep neither their lines nor their earlier states.
     forgets: bool,
     /// The servers after the last line.
-    lifelines: Arc<[Lifeline]>,
-    joinable: Joinable,
+    lifelines: Arc<[LifelineState]>,
+    joinable: JoinableRows,
 
     /// The latest election of each candidate.
     of_candidate: BTreeMap<NodeId, usize>,
@@ -84,7 +86,7 @@ pub struct Rows {
     /// When a vote request last deposed a leader. The election's row tells that, and stays open.
     deposed_at: Option<VirtualTime>,
 
-    requests: Requests,
+    requests: TrackedRequests,
     /// The lines that have changed one of them.
     request_lines: Vec<usize>,
     /// The workload's requests that have no answer yet.
@@ -92,16 +94,16 @@ pub struct Rows {
     latest_request: Option<usize>,
 
     /// The latest entries.
-    of_entry: BTreeMap<Key, usize>,
+    of_entry: BTreeMap<EntryKey, usize>,
     /// The entries without a request that are neither committed nor lost.
-    unasked: BTreeMap<Key, (usize, NamedEntry)>,
+    unasked: BTreeMap<EntryKey, (usize, NamedEntry)>,
 
     /// The latest restart or repair of each server.
     of_follower: BTreeMap<NodeId, usize>,
     behind: BTreeSet<NodeId>,
 }
 
-impl Rows {
+impl StoryRows {
     /// Creates rows for a reader that never goes back. If it [takes](Self::take_closed) them, their memory
     /// does not grow with the time of the run.
     pub fn without_past() -> Self {
@@ -112,7 +114,7 @@ impl Rows {
     }
 
     /// Returns the rows that were not taken.
-    pub fn all(&self) -> &[Row] {
+    pub fn all(&self) -> &[StoryRow] {
         &self.kept
     }
 
@@ -129,32 +131,32 @@ impl Rows {
     }
 
     /// Removes the closed rows, and returns them.
-    pub fn take_closed(&mut self) -> Vec<Row> {
+    pub fn take_closed(&mut self) -> Vec<StoryRow> {
         let rows = self.kept.drain(..self.closed - self.taken).collect();
         self.taken = self.closed;
         rows
     }
 
     /// Adds the next line, and returns the place of its row in [`all`](Self::all).
-    pub fn add(&mut self, line: &StoryLine, meaning: &Meaning) -> usize {
-        let now = Now { line, meaning };
+    pub fn add(&mut self, line: &StoryLine, facts: &LineFacts) -> usize {
+        let current = CurrentLine { line, facts };
         let count = self.count();
-        self.close_above(now);
+        self.close_above(current);
         if line.weight == Weight::Act {
-            self.joinable = Joinable::default();
+            self.joinable = JoinableRows::default();
         }
 
-        let found = match self.row_for(now) {
+        let found = match self.row_for(current) {
             // The beginning of its outcome is unknown, for example because it is before a save.
-            None if line.weight >= Weight::Act || count == 0 => Some(self.event(now)),
+            None if line.weight >= Weight::Act || count == 0 => Some(self.event(current)),
             found => found,
         };
-        self.note_answer(now);
-        self.tell_requests(now);
-        if self.count() == self.closed && self.has_changed_servers(now) {
-            self.event(now);
+        self.note_answer(current);
+        self.tell_requests(current);
+        if self.count() == self.closed && self.has_changed_servers(current) {
+            self.event(current);
         }
-        self.follow_candidates(now);
+        self.follow_candidates(current);
 
         // A line is folded where it has happened, so not into a closed row.
         let last = self.count() - 1;
@@ -163,9 +165,9 @@ impl Rows {
         if !self.forgets {
             self.kept[row - self.taken].lines.push(self.passed);
         }
-        self.show_servers_in_last_row(now);
+        self.show_servers_in_last_row(current);
 
-        self.lifelines = Arc::clone(&meaning.lifelines);
+        self.lifelines = Arc::clone(&facts.lifelines);
         self.passed += 1;
         row.saturating_sub(self.taken)
     }
@@ -179,119 +181,122 @@ impl Rows {
     }
 
     /// Returns the last row with its number, if it is open.
-    fn last_open(&self) -> Option<(usize, &Row)> {
+    fn last_open(&self) -> Option<(usize, &StoryRow)> {
         self.if_open(self.count().checked_sub(1)).zip(self.kept.last())
     }
 
-    fn show_servers_in_last_row(&mut self, now: Now<'_>) {
+    fn show_servers_in_last_row(&mut self, current: CurrentLine<'_>) {
         if let Some((row, _)) = self.last_open() {
-            self.kept[row - self.taken].lifelines = Arc::clone(&now.meaning.lifelines);
+            self.kept[row - self.taken].lifelines = Arc::clone(&current.facts.lifelines);
         }
     }
 
     /// Closes the rows above a line that changes what can happen.
-    fn close_above(&mut self, now: Now<'_>) {
-        let is_turning_point = match &now.meaning.fact {
-            Fact::Action(_) | Fact::Failed | Fact::Won { .. } => true,
-            Fact::Appended { purpose, .. } => matches!(purpose, Purpose::Members(_)),
+    fn close_above(&mut self, current: CurrentLine<'_>) {
+        let is_turning_point = match &current.facts.event {
+            StoryEvent::Action(_) | StoryEvent::Failed | StoryEvent::Won { .. } => true,
+            StoryEvent::Appended { purpose, .. } => matches!(purpose, AppendPurpose::Members(_)),
             _ => false,
         };
-        if is_turning_point || self.has_changed_servers(now) {
-            self.close_up_to(self.count() - usize::from(self.continues_last_row(now)));
-            self.show_servers_in_last_row(now);
-            self.deposed_at = matches!(now.meaning.fact, Fact::OfElection(_)).then_some(now.line.at);
+        if is_turning_point || self.has_changed_servers(current) {
+            self.close_up_to(self.count() - usize::from(self.continues_last_row(current)));
+            self.show_servers_in_last_row(current);
+            self.deposed_at =
+                matches!(current.facts.event, StoryEvent::OfElection(_)).then_some(current.line.at);
         }
         self.close_up_to(self.count().saturating_sub(OPEN_MAX));
     }
 
     /// True if other servers run or lead than at the line before.
-    fn has_changed_servers(&self, now: Now<'_>) -> bool {
-        let shape = |own: &Lifeline| {
+    fn has_changed_servers(&self, current: CurrentLine<'_>) -> bool {
+        let shape = |own: &LifelineState| {
             (
                 own.id,
-                own.standing == Standing::Down,
-                own.standing == Standing::Leader,
+                own.role == LifelineRole::Down,
+                own.role == LifelineRole::Leader,
             )
         };
-        let after = now.meaning.lifelines.iter().map(shape);
+        let after = current.facts.lifelines.iter().map(shape);
         !self.lifelines.is_empty() && !self.lifelines.iter().map(shape).eq(after)
     }
 
-    fn new_server(&self, now: Now<'_>) -> Option<NodeId> {
+    fn new_server(&self, current: CurrentLine<'_>) -> Option<NodeId> {
         let highest = self.lifelines.last()?.id;
-        Some(now.meaning.lifelines.last()?.id).filter(|id| *id > highest)
+        Some(current.facts.lifelines.last()?.id).filter(|id| *id > highest)
     }
 
     /// True if the last row itself tells this turning point.
-    fn continues_last_row(&self, now: Now<'_>) -> bool {
+    fn continues_last_row(&self, current: CurrentLine<'_>) -> bool {
         let Some((_, row)) = self.last_open() else {
             return false;
         };
-        let is_same_moment = row.head.at == now.line.at;
+        let is_same_moment = row.head.at == current.line.at;
 
-        match (row.latest(), &now.meaning.fact) {
-            (Outcome::Actions(_), Fact::Started { .. }) => is_same_moment,
-            (Outcome::Actions(earlier), Fact::Action(command)) => {
+        match (row.latest(), &current.facts.event) {
+            (RowContent::Actions(_), StoryEvent::Started { .. }) => is_same_moment,
+            (RowContent::Actions(earlier), StoryEvent::Action(command)) => {
                 let is_alike =
                     discriminant(&earlier[0]) == discriminant(command) && verb_and_server(command).is_some();
                 let are_repairs = repaired_by(&earlier[0]).and(repaired_by(command)).is_some();
-                is_same_moment && row.is_scripted == now.meaning.is_scripted && (is_alike || are_repairs)
+                is_same_moment && row.is_scripted == current.facts.is_scripted && (is_alike || are_repairs)
             }
-            (Outcome::Election(election), Fact::Won { .. }) => {
-                let is_candidate = now
+            (RowContent::Election(election), StoryEvent::Won { .. }) => {
+                let is_candidate = current
                     .line
                     .node
                     .is_some_and(|id| election.candidates.contains_key(&id));
                 election.winner.is_none() && is_candidate
             }
             // The old leader steps down when it is asked for its vote.
-            (Outcome::Election(election), Fact::OfElection(_)) => election.winner.is_none(),
-            (Outcome::Request(request), Fact::Appended { purpose, .. }) => {
-                *purpose == Purpose::Members(Some(request.id))
+            (RowContent::Election(election), StoryEvent::OfElection(_)) => election.winner.is_none(),
+            (RowContent::Request(request), StoryEvent::Appended { purpose, .. }) => {
+                *purpose == AppendPurpose::Members(Some(request.id))
             }
-            (outcome, _) => {
-                let is_change = outcome
+            (content, _) => {
+                let is_change = content
                     .requests()
                     .iter()
-                    .any(|own| matches!(own.ask, Ask::Members(_)));
-                is_change && self.new_server(now).is_some()
+                    .any(|own| matches!(own.content, RequestContent::Members(_)));
+                is_change && self.new_server(current).is_some()
             }
         }
     }
 
     /// Applies a fact to all that it concerns. Returns the row that it belongs to, which can be closed.
-    fn row_for(&mut self, now: Now<'_>) -> Option<usize> {
-        match now.meaning.cause.reason.as_deref() {
-            Some(Reason::Violation(violation)) => return Some(self.violation(now, violation)),
-            Some(Reason::Outsider(id)) => self.outsider = Some(*id),
+    fn row_for(&mut self, current: CurrentLine<'_>) -> Option<usize> {
+        match current.facts.cause.reason.as_deref() {
+            Some(EventReason::Violation(violation)) => return Some(self.violation(current, violation)),
+            Some(EventReason::Outsider(id)) => self.outsider = Some(*id),
             _ => {}
         }
 
-        let node = now.line.node;
-        match &now.meaning.fact {
-            Fact::Detail => None,
-            Fact::Other | Fact::Failed => Some(self.event(now)),
-            Fact::Action(command) => Some(self.action(now, command)),
-            Fact::Request { id, ask } => Some(self.request(now, *id, ask)),
-            Fact::OfWorkload(id) => Some(self.request_of_workload(now, *id)),
-            Fact::OfRequest(id) => id.map_or(self.latest_request, |id| self.row_of_request(id)),
+        let node = current.line.node;
+        match &current.facts.event {
+            StoryEvent::Detail => None,
+            StoryEvent::Other | StoryEvent::Failed => Some(self.event(current)),
+            StoryEvent::Action(command) => Some(self.action(current, command)),
+            StoryEvent::Request { id, content } => Some(self.request(current, *id, content)),
+            StoryEvent::OfWorkload(id) => Some(self.request_of_workload(current, *id)),
+            StoryEvent::OfRequest(id) => id.map_or(self.latest_request, |id| self.row_of_request(id)),
 
-            Fact::Campaign { term, is_pre_vote } => Some(self.campaign(now, node?, *term, *is_pre_vote)),
-            Fact::OfElection(candidate) => self.of_candidate.get(candidate).copied(),
-            Fact::Vote { candidate, term } => self.vote(node?, *candidate, *term),
-            Fact::Won { term, votes } => Some(self.win(now, node?, *term, votes)),
+            StoryEvent::Campaign { term, is_pre_vote } => {
+                Some(self.campaign(current, node?, *term, *is_pre_vote))
+            }
+            StoryEvent::OfElection(candidate) => self.of_candidate.get(candidate).copied(),
+            StoryEvent::Vote { candidate, term } => self.vote(node?, *candidate, *term),
+            StoryEvent::Won { term, votes } => Some(self.win(current, node?, *term, votes)),
 
-            Fact::Appended {
+            StoryEvent::Appended {
                 entry,
                 purpose,
                 members,
-            } => Some(self.append(now, node?, entry, *purpose, members.as_ref())),
-            Fact::OfEntries(entries) => self.row_of_copy(None, entries),
-            Fact::Withheld(entries) => {
+            } => Some(self.append(current, node?, entry, *purpose, members.as_ref())),
+            StoryEvent::OfEntries(entries) => self.row_of_copy(None, entries),
+            StoryEvent::Withheld(entries) => {
                 self.requests.withhold(entries);
                 self.row_of_copy(None, entries)
             }
-            Fact::Saved {
+            StoryEvent::Saved {
                 entries,
                 snapshot,
                 is_caught_up,
@@ -299,91 +304,94 @@ impl Rows {
                 if let Some(last) = snapshot {
                     self.requests.save_snapshot(node?, *last);
                 }
-                self.save(now, node?, entries, *is_caught_up)
+                self.save(current, node?, entries, *is_caught_up)
             }
-            Fact::Committed(entries) => self.commit(now, entries),
+            StoryEvent::Committed(entries) => self.commit(current, entries),
 
-            Fact::Started { unsynced, last } => Some(self.start(now, node?, unsynced, *last)),
-            Fact::Behind(follower) => Some(self.repair(now, *follower, |_| {})),
-            Fact::OfRepair(follower) => self.of_follower.get(follower).copied(),
-            Fact::Deleted(entries) => Some(self.delete(now, node?, entries)),
-            Fact::Installed { last, keeps_rest } => Some(self.install(now, node?, *last, *keeps_rest)),
-            Fact::Snapshot => Some(self.snapshot(now, node?)),
+            StoryEvent::Started { unsynced, last } => Some(self.start(current, node?, unsynced, *last)),
+            StoryEvent::Behind(follower) => Some(self.repair(current, *follower, |_| {})),
+            StoryEvent::OfRepair(follower) => self.of_follower.get(follower).copied(),
+            StoryEvent::Deleted(entries) => Some(self.delete(current, node?, entries)),
+            StoryEvent::Installed { last, keeps_rest } => {
+                Some(self.install(current, node?, *last, *keeps_rest))
+            }
+            StoryEvent::Snapshot => Some(self.snapshot(current, node?)),
         }
     }
 
-    fn begin(&mut self, now: Now<'_>, outcome: Outcome) -> usize {
+    fn begin(&mut self, current: CurrentLine<'_>, content: RowContent) -> usize {
         // This row tells an effect of the step down, such as a refused read. So the election is above it.
-        if self.deposed_at.take() == Some(now.line.at) {
+        if self.deposed_at.take() == Some(current.line.at) {
             self.close();
         }
 
-        self.kept.push(Row {
+        self.kept.push(StoryRow {
             first: self.passed,
-            head: now.line.clone(),
+            head: current.line.clone(),
             lines: Vec::new(),
-            lifelines: Arc::clone(&now.meaning.lifelines),
-            names: Arc::clone(&now.meaning.names),
-            is_scripted: now.meaning.is_scripted,
-            faults: Arc::clone(&now.meaning.faults),
+            lifelines: Arc::clone(&current.facts.lifelines),
+            names: Arc::clone(&current.facts.names),
+            is_scripted: current.facts.is_scripted,
+            faults: Arc::clone(&current.facts.faults),
             closed_by: None,
-            states: vec![(self.passed, outcome)],
+            states: vec![(self.passed, content)],
         });
         self.count() - 1
     }
 
     /// Returns the state of a row, if it is open.
-    fn open_outcome(&self, row: usize) -> Option<&Outcome> {
+    fn open_outcome(&self, row: usize) -> Option<&RowContent> {
         (row >= self.closed).then(|| self.kept[row - self.taken].latest())
     }
 
     /// Gives a row a new state from the current line on, if it is open.
-    fn change(&mut self, row: usize, change: impl FnOnce(&mut Outcome)) {
-        let Some(mut outcome) = self.open_outcome(row).cloned() else {
+    fn change(&mut self, row: usize, change: impl FnOnce(&mut RowContent)) {
+        let Some(mut content) = self.open_outcome(row).cloned() else {
             return;
         };
-        change(&mut outcome);
+        change(&mut content);
 
         let row = &mut self.kept[row - self.taken];
-        if outcome != *row.latest() {
+        if content != *row.latest() {
             row.states
                 .pop_if(|(line, _)| self.forgets || *line == self.passed);
-            row.states.push((self.passed, outcome));
+            row.states.push((self.passed, content));
         }
     }
 
-    fn action(&mut self, now: Now<'_>, command: &Command) -> usize {
+    fn action(&mut self, current: CurrentLine<'_>, command: &Command) -> usize {
         // The command has closed each row that it does not continue.
         let Some((row, _)) = self.last_open() else {
-            return self.begin(now, Outcome::Actions(vec![command.clone()]));
+            return self.begin(current, RowContent::Actions(vec![command.clone()]));
         };
-        self.change(row, |outcome| {
-            if let Outcome::Actions(commands) = outcome {
+        self.change(row, |content| {
+            if let RowContent::Actions(commands) = content {
                 commands.push(command.clone());
             }
         });
         row
     }
 
-    fn event(&mut self, now: Now<'_>) -> usize {
+    fn event(&mut self, current: CurrentLine<'_>) -> usize {
         if let Some((number, row)) = self.last_open()
-            && let &Outcome::Event(kind, count) = row.latest()
-            && row.head.long == now.line.long
+            && let &RowContent::Event(kind, count) = row.latest()
+            && row.head.long == current.line.long
         {
-            self.change(number, |outcome| *outcome = Outcome::Event(kind, count + 1));
+            self.change(number, |content| *content = RowContent::Event(kind, count + 1));
             return number;
         }
 
-        let leads = |own: &Lifeline| Some(own.id) == now.line.node && own.standing == Standing::Leader;
-        let is_deposed = self.lifelines.iter().any(leads) && !now.meaning.lifelines.iter().any(leads);
-        let kind = match now.meaning.fact {
-            Fact::Failed => EventKind::Failure,
-            _ if is_deposed => EventKind::Deposed,
-            Fact::Other | Fact::Started { .. } => EventKind::Other,
+        let leads =
+            |own: &LifelineState| Some(own.id) == current.line.node && own.role == LifelineRole::Leader;
+        let is_deposed = self.lifelines.iter().any(leads) && !current.facts.lifelines.iter().any(leads);
+        let kind = match current.facts.event {
+            StoryEvent::Failed => RowEventKind::Failure,
+            _ if is_deposed => RowEventKind::Deposed,
+            StoryEvent::Other | StoryEvent::Started { .. } => RowEventKind::Other,
             _ => self
-                .new_server(now)
-                .map_or(EventKind::Other, EventKind::NewServer),
+                .new_server(current)
+                .map_or(RowEventKind::Other, RowEventKind::NewServer),
         };
-        self.begin(now, Outcome::Event(kind, 1))
+        self.begin(current, RowContent::Event(kind, 1))
     }
 }

@@ -8,31 +8,32 @@ use raft_consensus::types::{NodeId, Term};
 use serde::Serialize;
 
 use self::request::{heads, of_request, of_results};
-use super::outcome::{
-    Election, Entries, EventKind, Outcome, Repair, Status, Workload, repaired_by, verb_and_server,
+use super::row::StoryRow;
+use super::row_content::{
+    AnonymousEntries, ElectionSummary, LogRepair, RequestStatus, RowContent, RowEventKind, WorkloadSummary,
+    repaired_by, verb_and_server,
 };
-use super::row::Row;
-use crate::explain::cause::Violation;
-use crate::explain::meaning::{Fact, Meaning, NamedEntry};
+use crate::explain::cause::ExplainedViolation;
+use crate::explain::line_facts::{LineFacts, NamedEntry, StoryEvent};
 use crate::explain::words::list_of;
 use crate::explain::words::naming::by_position;
-use crate::playground::names::Names;
+use crate::playground::names::ServerNames;
 use crate::playground::{Command, StoryLine, Weight};
 
 /// A part of a sentence.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Piece {
+pub struct SentencePart {
     /// Its words.
     pub text: String,
     /// Its look.
     #[serde(flatten)]
-    pub tone: Tone,
+    pub tone: SentenceTone,
 }
 
 /// The look of a part of a sentence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(tag = "tone", rename_all = "camelCase", rename_all_fields = "camelCase")]
-pub enum Tone {
+pub enum SentenceTone {
     /// Like its row.
     Plain,
     /// A success.
@@ -51,56 +52,56 @@ pub enum Tone {
 }
 
 /// The parts of a sentence, with their spaces.
-pub type Sentence = Vec<Piece>;
+pub type StyledSentence = Vec<SentencePart>;
 
 /// Returns the words of a sentence.
-pub fn text_of(sentence: &[Piece]) -> String {
-    sentence.iter().map(|piece| piece.text.as_str()).collect()
+pub fn text_of(sentence: &[SentencePart]) -> String {
+    sentence.iter().map(|part| part.text.as_str()).collect()
 }
 
 /// Creates a part of a sentence.
-pub fn piece(text: impl Into<String>, tone: Tone) -> Piece {
-    Piece {
+pub fn piece(text: impl Into<String>, tone: SentenceTone) -> SentencePart {
+    SentencePart {
         text: text.into(),
         tone,
     }
 }
 
 /// Creates a part without a look of its own.
-pub fn plain(text: impl Into<String>) -> Piece {
-    piece(text, Tone::Plain)
+pub fn plain(text: impl Into<String>) -> SentencePart {
+    piece(text, SentenceTone::Plain)
 }
 
-fn entry(entry: &NamedEntry, is_committed: bool) -> Piece {
+fn entry(entry: &NamedEntry, is_committed: bool) -> SentencePart {
     let term = entry.position.term;
-    piece(&entry.name, Tone::Entry { term, is_committed })
+    piece(&entry.name, SentenceTone::Entry { term, is_committed })
 }
 
-impl Row {
+impl StoryRow {
     /// Describes its state after `passed` lines in several lengths, longest first.
-    pub fn sentences(&self, passed: usize) -> Vec<Sentence> {
+    pub fn sentences(&self, passed: usize) -> Vec<StyledSentence> {
         let names = &*self.names;
         let texts = match self.after(passed) {
-            Outcome::Event(EventKind::NewServer(id), _) => {
+            RowContent::Event(RowEventKind::NewServer(id), _) => {
                 vec![format!("{} starts as a new server", names.of(*id))]
             }
-            Outcome::Event(_, 1) => forms(&self.head, names).to_vec(),
-            Outcome::Event(_, count) => forms(&self.head, names)
+            RowContent::Event(_, 1) => forms(&self.head, names).to_vec(),
+            RowContent::Event(_, count) => forms(&self.head, names)
                 .map(|text| format!("{text} ({count} times)"))
                 .to_vec(),
-            Outcome::Actions(commands) => of_actions(commands, self),
-            Outcome::Election(election) => of_election(election, names),
-            Outcome::Omitted(count) => vec![
+            RowContent::Actions(commands) => of_actions(commands, self),
+            RowContent::Election(election) => of_election(election, names),
+            RowContent::Omitted(count) => vec![
                 format!("{count} rows are left out here, to save memory"),
                 format!("{count} rows are left out"),
             ],
-            Outcome::Workload(workload) => of_workload(*workload),
-            Outcome::Snapshots(nodes) => vec![subject(names, nodes, "takes a snapshot", "take snapshots")],
-            Outcome::Violation(violation) => of_violation(violation),
-            Outcome::Request(request) => return of_request(request, self),
-            Outcome::Results(requests) => return of_results(requests, self),
-            Outcome::Entries(entries) => return of_entries(entries, names),
-            Outcome::Repair(repair) => return of_repair(repair, names),
+            RowContent::Workload(workload) => of_workload(*workload),
+            RowContent::Snapshots(nodes) => vec![subject(names, nodes, "takes a snapshot", "take snapshots")],
+            RowContent::Violation(violation) => of_violation(violation),
+            RowContent::Request(request) => return of_request(request, self),
+            RowContent::Results(requests) => return of_results(requests, self),
+            RowContent::Entries(entries) => return of_entries(entries, names),
+            RowContent::Repair(repair) => return of_repair(repair, names),
         };
         texts.into_iter().map(|text| vec![plain(text)]).collect()
     }
@@ -109,29 +110,29 @@ impl Row {
     pub fn reason(&self, passed: usize) -> Option<String> {
         let names = &*self.names;
         match self.after(passed) {
-            Outcome::Election(election) => match (&election.winner, election.outsider) {
+            RowContent::Election(election) => match (&election.winner, election.outsider) {
                 (Some(_), Some(outsider)) => Some(format!(
                     "{} was removed and doesn't know it, so it forced this election",
                     names.of(outsider)
                 )),
                 (Some(_), None) => None,
                 (None, _) => match &election.second_vote {
-                    Some(misstep) => Some(misstep.words(names)),
+                    Some(unsafe_step) => Some(unsafe_step.words(names)),
                     None => Some(election.failure?.words(names)),
                 },
             },
-            Outcome::Violation(violation) => Some(match &violation.misstep {
-                Some(misstep) if !violation.is_side_effect => misstep.words(names),
+            RowContent::Violation(violation) => Some(match &violation.unsafe_step {
+                Some(unsafe_step) if !violation.is_side_effect => unsafe_step.words(names),
                 Some(_) | None => violation.detail.clone(),
             }),
-            Outcome::Actions(commands) => self.way_to_keep_cuts(commands),
-            Outcome::Event(EventKind::NewServer(id), _) => {
+            RowContent::Actions(commands) => self.way_to_keep_cuts(commands),
+            RowContent::Event(RowEventKind::NewServer(id), _) => {
                 let mut others = self.lifelines.iter().filter(|own| own.id != *id);
                 others
                     .all(|own| self.faults.is_cut(own.id, *id))
                     .then(|| "it is in no group of the partition, so it is cut off".to_owned())
             }
-            outcome => outcome.requests().last()?.refusal.clone(),
+            content => content.requests().last()?.refusal.clone(),
         }
     }
 
@@ -156,7 +157,7 @@ impl Row {
     /// Describes the command that has begun it.
     pub fn action(&self) -> String {
         match self.latest() {
-            Outcome::Request(request) => text_of(&heads(request, self)[0]),
+            RowContent::Request(request) => text_of(&heads(request, self)[0]),
             _ => text_of(&self.sentences(usize::MAX)[0]),
         }
     }
@@ -165,11 +166,11 @@ impl Row {
     pub fn text(&self) -> String {
         let text = text_of(&self.sentences(usize::MAX)[0]);
         match (self.latest(), self.reason(usize::MAX)) {
-            (Outcome::Violation(violation), _) => {
-                let misstep = violation.misstep.iter().filter(|_| !violation.is_side_effect);
-                let misstep = misstep.map(|own| own.words(&self.names));
+            (RowContent::Violation(violation), _) => {
+                let unsafe_step = violation.unsafe_step.iter().filter(|_| !violation.is_side_effect);
+                let unsafe_step = unsafe_step.map(|own| own.words(&self.names));
                 let rule = violation.rule.map(|rule| format!("The rule {rule} was off"));
-                let parts: Vec<String> = [text].into_iter().chain(misstep).chain(rule).collect();
+                let parts: Vec<String> = [text].into_iter().chain(unsafe_step).chain(rule).collect();
                 parts.join(". ")
             }
             (_, Some(reason)) => format!("{text} ({reason})"),
@@ -179,7 +180,7 @@ impl Row {
 }
 
 /// Joins names: `a`, `a and b`, `a, b and c`.
-fn listed(names: Vec<Piece>) -> Sentence {
+fn listed(names: Vec<SentencePart>) -> StyledSentence {
     let count = names.len();
     let mut sentence = Vec::new();
     for (place, name) in names.into_iter().enumerate() {
@@ -191,7 +192,7 @@ fn listed(names: Vec<Piece>) -> Sentence {
     sentence
 }
 
-fn of_actions(commands: &[Command], row: &Row) -> Vec<String> {
+fn of_actions(commands: &[Command], row: &StoryRow) -> Vec<String> {
     let who = if row.is_scripted { "Script:" } else { "You" };
     match commands {
         [Command::Partition(groups)] => return of_partition(who, groups, row),
@@ -224,7 +225,7 @@ fn of_actions(commands: &[Command], row: &Row) -> Vec<String> {
     objects.map(|object| format!("{who} {verb} {object}")).to_vec()
 }
 
-fn of_partition(who: &str, groups: &[Vec<NodeId>], row: &Row) -> Vec<String> {
+fn of_partition(who: &str, groups: &[Vec<NodeId>], row: &StoryRow) -> Vec<String> {
     let is_named = |id: NodeId| groups.iter().any(|group| group.contains(&id));
     let unnamed = row.lifelines.iter().filter(|own| !is_named(own.id));
     let alone: Vec<Vec<NodeId>> = unnamed.map(|own| vec![own.id]).collect();
@@ -273,8 +274,8 @@ fn of_partition(who: &str, groups: &[Vec<NodeId>], row: &Row) -> Vec<String> {
     }
 }
 
-fn of_violation(violation: &Violation) -> Vec<String> {
-    let Violation { title, detail, .. } = violation;
+fn of_violation(violation: &ExplainedViolation) -> Vec<String> {
+    let ExplainedViolation { title, detail, .. } = violation;
     if violation.is_side_effect {
         return vec![
             format!("Violated, but no harm yet: {title}. {detail}"),
@@ -289,18 +290,18 @@ fn of_violation(violation: &Violation) -> Vec<String> {
 }
 
 /// Describes a single event in several lengths, and marks the entries that it names.
-pub fn of_event(line: &StoryLine, meaning: &Meaning) -> Vec<Sentence> {
-    let fact = &meaning.fact;
-    let named = match fact {
-        Fact::Appended { entry, .. } => std::slice::from_ref(entry),
-        Fact::OfEntries(entries)
-        | Fact::Saved { entries, .. }
-        | Fact::Withheld(entries)
-        | Fact::Deleted(entries)
-        | Fact::Committed(entries) => &entries.named[..],
+pub fn of_event(line: &StoryLine, facts: &LineFacts) -> Vec<StyledSentence> {
+    let event = &facts.event;
+    let named = match event {
+        StoryEvent::Appended { entry, .. } => std::slice::from_ref(entry),
+        StoryEvent::OfEntries(entries)
+        | StoryEvent::Saved { entries, .. }
+        | StoryEvent::Withheld(entries)
+        | StoryEvent::Deleted(entries)
+        | StoryEvent::Committed(entries) => &entries.named[..],
         _ => &[],
     };
-    let is_committed = matches!(fact, Fact::Committed(_));
+    let is_committed = matches!(event, StoryEvent::Committed(_));
 
     let marked = |text: String| {
         let mut sentence = Vec::new();
@@ -320,11 +321,11 @@ pub fn of_event(line: &StoryLine, meaning: &Meaning) -> Vec<Sentence> {
         sentence.push(plain(rest));
         sentence
     };
-    forms(line, &meaning.names).map(marked).to_vec()
+    forms(line, &facts.names).map(marked).to_vec()
 }
 
 /// Returns the long and the short text of a line, with a capital letter. A name keeps its spelling.
-fn forms(line: &StoryLine, names: &Names) -> [String; 2] {
+fn forms(line: &StoryLine, names: &ServerNames) -> [String; 2] {
     [&line.long, &line.short].map(|text| {
         // The line of a command never begins with a server, even if one is called `a` or `you`.
         let first_word = text.split([' ', '\'']).next();
@@ -340,7 +341,7 @@ fn forms(line: &StoryLine, names: &Names) -> [String; 2] {
 
 /// Names servers, and adds the form of a verb that fits their number.
 fn subject<'n>(
-    names: &Names,
+    names: &ServerNames,
     nodes: impl IntoIterator<Item = &'n NodeId>,
     singular: &str,
     plural: &str,
@@ -356,7 +357,7 @@ fn counted(count: usize, singular: &str, plural: &str) -> String {
     format!("{count} {}", if count == 1 { singular } else { plural })
 }
 
-fn of_election(election: &Election, names: &Names) -> Vec<String> {
+fn of_election(election: &ElectionSummary, names: &ServerNames) -> Vec<String> {
     if let Some(winner) = &election.winner {
         let wins = format!("{} wins term {}", names.of(winner.id), winner.term);
         let remark = match winner.failed_terms {
@@ -371,7 +372,7 @@ fn of_election(election: &Election, names: &Names) -> Vec<String> {
         return vec![format!("{wins}{remark}"), wins];
     }
 
-    let Election { first, last, .. } = *election;
+    let ElectionSummary { first, last, .. } = *election;
     let who = |singular, plural| subject(names, election.candidates.keys(), singular, plural);
     let many = counted(election.candidates.len(), "candidate loses", "candidates lose");
     let fail = who("fails", "fail");
@@ -415,8 +416,8 @@ fn tally(counts: &[(usize, &str)]) -> String {
     parts.join(", ")
 }
 
-fn of_workload(workload: Workload) -> Vec<String> {
-    let Workload {
+fn of_workload(workload: WorkloadSummary) -> Vec<String> {
+    let WorkloadSummary {
         done,
         refused,
         unknown,
@@ -436,8 +437,8 @@ fn of_workload(workload: Workload) -> Vec<String> {
     ]
 }
 
-fn of_entries(entries: &Entries, names: &Names) -> Vec<Sentence> {
-    let Entries {
+fn of_entries(entries: &AnonymousEntries, names: &ServerNames) -> Vec<StyledSentence> {
+    let AnonymousEntries {
         count,
         committed,
         lost,
@@ -451,9 +452,9 @@ fn of_entries(entries: &Entries, names: &Names) -> Vec<Sentence> {
     let first = entry(&entries.first, committed > 0);
     if count == 1 {
         let result = match (committed, lost) {
-            (1, _) => Status::Committed,
-            (_, 1) => Status::Lost,
-            _ => Status::Waits,
+            (1, _) => RequestStatus::Committed,
+            (_, 1) => RequestStatus::Lost,
+            _ => RequestStatus::Waits,
         };
         let short = vec![first, plain(": "), result.word()];
         return vec![[&[appends], &short[..]].concat(), short];
@@ -471,7 +472,7 @@ fn of_entries(entries: &Entries, names: &Names) -> Vec<Sentence> {
     ]
 }
 
-fn of_repair(repair: &Repair, names: &Names) -> Vec<Sentence> {
+fn of_repair(repair: &LogRepair, names: &ServerNames) -> Vec<StyledSentence> {
     let follower = names.of(repair.follower);
     let deleted = &repair.deleted;
     let progress = match (repair.is_done, repair.has_snapshot) {

@@ -5,11 +5,11 @@ use std::time::Duration;
 use raft_consensus::types::NodeId;
 
 use super::list_of;
-use crate::explain::cause::{Failure, FailureKind, Misstep, Silence};
-use crate::explain::faults::reach::Way;
-use crate::explain::outlook::commit::Holdup;
-use crate::explain::outlook::wait::WaitKind;
-use crate::playground::names::Names;
+use crate::explain::cause::{ElectionFailure, ElectionFailureKind, LeaderSilence, UnsafeStep};
+use crate::explain::faults::reach::LostDirection;
+use crate::explain::outlook::commit::ReplicationHoldup;
+use crate::explain::outlook::wait::WaitReasonKind;
+use crate::playground::names::ServerNames;
 
 const IGNORED_TERM: &str = "servers ignore new terms: step-down-on-higher-term is off";
 
@@ -18,17 +18,17 @@ fn millis(time: Duration) -> u128 {
     (time.as_micros() + 500) / 1000
 }
 
-impl crate::explain::cause::Timeout {
+impl crate::explain::cause::TimeoutReasons {
     /// Tells the event, for the server whose timer it is.
-    pub fn words(&self, own: NodeId, names: &Names) -> String {
+    pub fn words(&self, own: NodeId, names: &ServerNames) -> String {
         let name = names.of(own);
         let event = match (self.waited, self.silence) {
-            (Some(_), Some(Silence::Fired)) | (None, _) => format!("{name} times out"),
+            (Some(_), Some(LeaderSilence::Fired)) | (None, _) => format!("{name} times out"),
             (Some(waited), _) => format!("{name} times out after {} ms", millis(waited)),
         };
 
         match (self.silence, self.failure) {
-            (Some(Silence::Fired), _) => format!("{event}, and starts an election"),
+            (Some(LeaderSilence::Fired), _) => format!("{event}, and starts an election"),
             (Some(silence), _) => format!("{event}: {}", silence.words(names)),
             (None, Some(failure)) => format!("{event}. The last election failed: {}", failure.words(names)),
             (None, None) => format!("{event} without a leader"),
@@ -36,9 +36,9 @@ impl crate::explain::cause::Timeout {
     }
 }
 
-impl Silence {
+impl LeaderSilence {
     /// Says why a server, which is `it` here, has heard no leader.
-    pub fn words(self, names: &Names) -> String {
+    pub fn words(self, names: &ServerNames) -> String {
         let name = |id| names.of(id);
         match self {
             Self::NoLeaderYet => "a new cluster has no leader".to_owned(),
@@ -62,45 +62,60 @@ impl Silence {
     }
 }
 
-impl Failure {
+impl ElectionFailure {
     /// Says why the election had no winner.
-    pub fn words(self, names: &Names) -> String {
+    pub fn words(self, names: &ServerNames) -> String {
         let candidate = names.of(self.candidate);
         match self.kind {
-            FailureKind::Removed => format!("{candidate} was removed, and its log is not up-to-date"),
-            FailureKind::TooFew {
+            ElectionFailureKind::Removed => format!("{candidate} was removed, and its log is not up-to-date"),
+            ElectionFailureKind::TooFew {
                 reached: 1,
                 voters: 2..,
-                way: Way::Out,
+                direction: LostDirection::Out,
             } => format!("{candidate} can't reach any other voter"),
-            FailureKind::Stopped => format!("{candidate} has stopped"),
-            FailureKind::TooFew { reached, voters, way } if 2 * reached > voters => {
+            ElectionFailureKind::Stopped => format!("{candidate} has stopped"),
+            ElectionFailureKind::TooFew {
+                reached,
+                voters,
+                direction,
+            } if 2 * reached > voters => {
                 format!(
                     "{candidate} {} no majority of both the old and the new voters",
-                    way.verb()
+                    direction.verb()
                 )
             }
-            FailureKind::TooFew { reached, voters, way } => {
-                format!("{candidate} {} only {reached} of {voters} voters", way.verb())
+            ElectionFailureKind::TooFew {
+                reached,
+                voters,
+                direction,
+            } => {
+                format!(
+                    "{candidate} {} only {reached} of {voters} voters",
+                    direction.verb()
+                )
             }
-            FailureKind::WasCutOff => format!("{candidate} was not connected to a majority when it asked"),
-            FailureKind::IgnoredTerm => IGNORED_TERM.to_owned(),
-            FailureKind::Taken => format!("{candidate} asks for a term that is already taken"),
-            FailureKind::SlowNetwork => "the network is too slow, so votes come too late".to_owned(),
-            FailureKind::Intercepted => "a request or a vote was dropped or held".to_owned(),
-            FailureKind::OldLog => format!("the log of {candidate} is not up-to-date"),
-            FailureKind::Ignored => format!("the voters have just heard a leader, and ignore {candidate}"),
-            FailureKind::ShortTimeout(timeout) => {
+            ElectionFailureKind::WasCutOff => {
+                format!("{candidate} was not connected to a majority when it asked")
+            }
+            ElectionFailureKind::IgnoredTerm => IGNORED_TERM.to_owned(),
+            ElectionFailureKind::Taken => format!("{candidate} asks for a term that is already taken"),
+            ElectionFailureKind::SlowNetwork => "the network is too slow, so votes come too late".to_owned(),
+            ElectionFailureKind::Intercepted => "a request or a vote was dropped or held".to_owned(),
+            ElectionFailureKind::OldLog => format!("the log of {candidate} is not up-to-date"),
+            ElectionFailureKind::Ignored => {
+                format!("the voters have just heard a leader, and ignore {candidate}")
+            }
+            ElectionFailureKind::ShortTimeout(timeout) => {
                 format!("a timeout of {} ms is shorter than a round trip", millis(timeout))
             }
-            FailureKind::SlowDisk => "a slow disk takes too long to save a vote".to_owned(),
-            FailureKind::Lost => "too many messages are lost".to_owned(),
-            FailureKind::Split => "the candidates split the vote".to_owned(),
+            ElectionFailureKind::SlowDisk => "a slow disk takes too long to save a vote".to_owned(),
+            ElectionFailureKind::Lost => "too many messages are lost".to_owned(),
+            ElectionFailureKind::Split => "the candidates split the vote".to_owned(),
         }
     }
 }
 
-impl Way {
+impl LostDirection {
     /// Returns the verb for the voters with which a server still has contact.
     pub const fn verb(self) -> &'static str {
         match self {
@@ -111,9 +126,9 @@ impl Way {
     }
 }
 
-impl WaitKind {
+impl WaitReasonKind {
     /// Says why a request, which is `it` here, waits.
-    pub fn words(&self, names: &Names) -> String {
+    pub fn words(&self, names: &ServerNames) -> String {
         let name = |id: &NodeId| names.of(*id);
         match self {
             Self::Frozen(id) => format!("{} is frozen", name(id)),
@@ -124,9 +139,9 @@ impl WaitKind {
             Self::OutOfReach(leader, reach) => {
                 let others = list_of(names, reach.reached.iter().filter(|id| *id != leader));
                 if others.is_empty() {
-                    format!("{} {} no other voter", name(leader), reach.way.verb())
+                    format!("{} {} no other voter", name(leader), reach.direction.verb())
                 } else {
-                    format!("{} {} only {others}", name(leader), reach.way.verb())
+                    format!("{} {} only {others}", name(leader), reach.direction.verb())
                 }
             }
             Self::EarlierTerm(leader) => format!(
@@ -134,16 +149,24 @@ impl WaitKind {
                 name(leader)
             ),
             Self::Unconfirmed(leader) => format!("{} must first confirm that it still leads", name(leader)),
-            Self::HeldUp(leader, Holdup::LaterTerm) => {
+            Self::HeldUp(leader, ReplicationHoldup::LaterTerm) => {
                 format!("{} doesn't know yet that its term is over", name(leader))
             }
-            Self::HeldUp(_, Holdup::IgnoredTerm) => IGNORED_TERM.to_owned(),
-            Self::HeldUp(_, Holdup::Blocked) => "the servers that it needs can't answer".to_owned(),
-            Self::HeldUp(_, Holdup::SlowNetwork) => "the network is slow".to_owned(),
-            Self::HeldUp(_, Holdup::SlowDisk) => "a server must first wait for its slow disk".to_owned(),
-            Self::HeldUp(_, Holdup::Held) => "a message is held".to_owned(),
-            Self::HeldUp(_, Holdup::Lost) => "messages were lost, and must be sent again".to_owned(),
-            Self::HeldUp(_, Holdup::Behind) => "followers must get earlier entries first".to_owned(),
+            Self::HeldUp(_, ReplicationHoldup::IgnoredTerm) => IGNORED_TERM.to_owned(),
+            Self::HeldUp(_, ReplicationHoldup::Blocked) => {
+                "the servers that it needs can't answer".to_owned()
+            }
+            Self::HeldUp(_, ReplicationHoldup::SlowNetwork) => "the network is slow".to_owned(),
+            Self::HeldUp(_, ReplicationHoldup::SlowDisk) => {
+                "a server must first wait for its slow disk".to_owned()
+            }
+            Self::HeldUp(_, ReplicationHoldup::Held) => "a message is held".to_owned(),
+            Self::HeldUp(_, ReplicationHoldup::Lost) => {
+                "messages were lost, and must be sent again".to_owned()
+            }
+            Self::HeldUp(_, ReplicationHoldup::Behind) => {
+                "followers must get earlier entries first".to_owned()
+            }
             Self::NotForwarded(server) => format!(
                 "{} has forwarded it, but that or the answer has not arrived",
                 name(server)
@@ -153,9 +176,9 @@ impl WaitKind {
     }
 }
 
-impl Misstep {
+impl UnsafeStep {
     /// Tells the step.
-    pub fn words(&self, names: &Names) -> String {
+    pub fn words(&self, names: &ServerNames) -> String {
         match self {
             Self::TwoVotes {
                 voter,

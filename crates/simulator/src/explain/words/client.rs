@@ -4,59 +4,59 @@ use raft_consensus::types::{LogPosition, Payload};
 use raft_server::machine::Execution;
 use raft_server::node::ClientAnswer;
 
+use super::forwarding::refusal;
+use super::line_draft::LineDraft;
 use super::naming::{answer_for, briefly};
-use super::rerouting::refusal;
-use super::telling::Telling;
-use super::{label, last_label, reading, session};
-use crate::explain::memory::Memory;
-use crate::explain::narrator::Describe;
-use crate::playground::names::Name;
+use super::{label, last_label, reads, session};
+use crate::explain::memory::NarratorMemory;
+use crate::explain::narrator::Wording;
+use crate::playground::names::ServerName;
 
 pub(crate) fn applied(
-    memory: &Memory,
-    describe: Describe<'_>,
-    own: Name<'_>,
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
     position: LogPosition,
     payload: &Payload,
     execution: &Execution,
-) -> Telling {
+) -> LineDraft {
     let index = position.index;
     match (execution, payload) {
-        (Execution::Opened(opened), _) => return session::opened(describe, own, index, *opened),
-        (Execution::Closed(closed), _) => return session::closed(describe, own, index, *closed),
-        (Execution::Expired(expired), _) => return session::expired(describe, memory, own, index, expired),
+        (Execution::Opened(opened), _) => return session::opened(wording, own, index, *opened),
+        (Execution::Closed(closed), _) => return session::closed(wording, own, index, *closed),
+        (Execution::Expired(expired), _) => return session::expired(wording, memory, own, index, expired),
         (Execution::Refused(_), Payload::CloseSession(closed)) => {
-            return session::was_closed(describe, own, index, *closed);
+            return session::was_closed(wording, own, index, *closed);
         }
         (Execution::Repeated(answer), Payload::SessionCommand(guarded)) => {
-            return session::repeated(describe, own, index, guarded, answer);
+            return session::repeated(wording, own, index, guarded, answer);
         }
         (Execution::Refused(reason), Payload::SessionCommand(guarded)) => {
-            return session::not_executed(describe, own, index, guarded, *reason);
+            return session::not_executed(wording, own, index, guarded, *reason);
         }
         (Execution::Executed(_) | Execution::Nothing | Execution::Repeated(_) | Execution::Refused(_), _) => {
         }
     }
     let what = match payload {
-        Payload::Configuration(configuration) => label(&describe.change_at(position, configuration)),
-        _ => describe.entry(payload),
+        Payload::Configuration(configuration) => label(&wording.change_at(position, configuration)),
+        _ => wording.entry(payload),
     };
-    let telling = Telling::routine(own, format!("{own} applies entry {index} ({what})"))
+    let draft = LineDraft::routine(own, format!("{own} applies entry {index} ({what})"))
         .because("Every server applies the committed entries in log order", "§5.3")
         .value(format!("the entry: {position}"))
         .otherwise("An uncommitted entry could still be overwritten, so it would have to wait.")
         .about(index);
     match execution {
-        Execution::Executed(answer) => telling.value(format!(
+        Execution::Executed(answer) => draft.value(format!(
             "the answer of the state machine: {}",
-            describe.played.answer(answer)
+            wording.machine_vtable.answer(answer)
         )),
-        _ => telling,
+        _ => draft,
     }
 }
 
 /// Describes a response that never arrives, because the server crashed or stopped waiting.
-fn unknown(own: Name<'_>, is_down: bool) -> Telling {
+fn unknown(own: ServerName<'_>, is_down: bool) -> LineDraft {
     let (short, long) = if is_down {
         (
             format!("{own}'s client gets no answer"),
@@ -68,7 +68,7 @@ fn unknown(own: Name<'_>, is_down: bool) -> Telling {
             format!("{own} answers its client: the outcome is unknown"),
         )
     };
-    Telling::step(own, short)
+    LineDraft::step(own, short)
         .long(long)
         .because(
             "If its server crashes or can't commit in time, a client can't know if its command was committed",
@@ -79,42 +79,42 @@ fn unknown(own: Name<'_>, is_down: bool) -> Telling {
 
 /// Describes an answer for which [`answered`] has no line. The Story needs one, because the answer can
 /// leave long after the server's decision, or when a time limit ends without any other event.
-pub(crate) fn decision_sent(own: Name<'_>, answer: &ClientAnswer) -> Telling {
+pub(crate) fn decision_sent(own: ServerName<'_>, answer: &ClientAnswer) -> LineDraft {
     if matches!(answer, ClientAnswer::TransferStarted) {
-        return Telling::step(own, format!("{own} answers: the transfer has begun"))
+        return LineDraft::step(own, format!("{own} answers: the transfer has begun"))
             .because("The new leader must still win an election", "thesis §3.10");
     }
 
-    let telling = Telling::step(own, format!("{own} answers: refused"))
+    let draft = LineDraft::step(own, format!("{own} answers: refused"))
         .long(format!("{own} answers its client: refused"))
         .because(
             "A server refuses what it can't serve, or can't confirm in time. Then the client asks another one",
             "§8",
         );
     match answer {
-        ClientAnswer::Refused(reason) => telling.value(refusal(own.names, *reason)),
-        _ => telling,
+        ClientAnswer::Refused(reason) => draft.value(refusal(own.names, *reason)),
+        _ => draft,
     }
 }
 
 pub(crate) fn answered(
-    memory: &Memory,
-    describe: Describe<'_>,
-    own: Name<'_>,
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
     answer: &ClientAnswer,
-) -> Option<Telling> {
+) -> Option<LineDraft> {
     match answer {
         ClientAnswer::Done { index, answer } => {
             let what = memory
                 .request_at(own.id, *index)
-                .map(|request| describe.entry(request));
+                .map(|request| wording.entry(request));
             let what = what.map_or_else(String::new, |text| format!(" ({text})"));
             let what = format!("entry {index}{what}");
             let entry = memory.entry(own.id, *index);
-            let answer = answer_for(describe, entry, answer);
-            let short = briefly(describe, *index, *index, entry);
+            let answer = answer_for(wording, entry, answer);
+            let short = briefly(wording, *index, *index, entry);
             Some(
-                Telling::step(own, format!("{own} answers {short}: {}", label(&answer)))
+                LineDraft::step(own, format!("{own} answers {short}: {}", label(&answer)))
                     .long(format!(
                         "{own} has applied {what}, and answers its client: {}",
                         last_label(&answer)
@@ -136,12 +136,12 @@ pub(crate) fn answered(
         | ClientAnswer::ChangeRefused(_)
         | ClientAnswer::TransferStarted
         | ClientAnswer::TransferRefused(_) => None,
-        ClientAnswer::SessionOpened(opened) => Some(session::told_opened(describe, own, *opened)),
-        ClientAnswer::SessionClosed(closed) => Some(session::told_closed(describe, own, *closed)),
+        ClientAnswer::SessionOpened(opened) => Some(session::told_opened(wording, own, *opened)),
+        ClientAnswer::SessionClosed(closed) => Some(session::told_closed(wording, own, *closed)),
         ClientAnswer::SessionRefused { index, reason } => Some(session::told_refused(own, *index, *reason)),
-        ClientAnswer::Read { applied, answer } => Some(reading::answered(describe, own, *applied, answer)),
+        ClientAnswer::Read { applied, answer } => Some(reads::answered(wording, own, *applied, answer)),
         ClientAnswer::Joined(node) => Some(
-            Telling::step(own, format!("{own} answers: you are {}", own.names.of(*node)))
+            LineDraft::step(own, format!("{own} answers: you are {}", own.names.of(*node)))
                 .because(
                     "A server that repeats its request to join gets the same ID",
                     "thesis §4.4",
@@ -149,7 +149,7 @@ pub(crate) fn answered(
                 .otherwise("Its first request or the answer was lost. A new token would have got a new ID."),
         ),
         ClientAnswer::Overwritten { index } => Some(
-            Telling::turn(own, format!("{own} tells its client: no effect"))
+            LineDraft::turn(own, format!("{own} tells its client: no effect"))
                 .long(format!(
                     "{own} tells its client: the command was overwritten and had no effect"
                 ))

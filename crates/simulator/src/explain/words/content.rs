@@ -3,11 +3,15 @@
 use raft_consensus::types::{Configuration, NodeId, Payload};
 
 use super::list_of;
-use crate::playground::names::Names;
+use crate::playground::names::ServerNames;
 
 /// Names a change of the members: `add S6`, `old + new`. Without the configuration before it, or if several
 /// servers change, it names the voters.
-pub fn change_of_members(before: Option<&Configuration>, after: &Configuration, names: &Names) -> String {
+pub fn change_of_members(
+    before: Option<&Configuration>,
+    after: &Configuration,
+    names: &ServerNames,
+) -> String {
     let voters = || format!("voters {}", list_of(names, &after.voters));
     let before = match before {
         _ if after.is_joint() => return "old + new".to_owned(),
@@ -35,7 +39,7 @@ pub fn change_of_members(before: Option<&Configuration>, after: &Configuration, 
 }
 
 /// Names the content of any entry. `describe` words a command.
-pub fn content_of(payload: &Payload, names: &Names, describe: impl Fn(&[u8]) -> String) -> String {
+pub fn content_of(payload: &Payload, names: &ServerNames, describe: impl Fn(&[u8]) -> String) -> String {
     match payload {
         Payload::Noop | Payload::Command(_) => payload.brief(describe),
         Payload::Configuration(after) => change_of_members(None, after, names),
@@ -75,7 +79,7 @@ mod tests {
             (Some(&usual), of(&[3, 4], &[]), "voters S3 S4"),
             (None, of(&[1], &[]), "voters S1"),
         ] {
-            assert_eq!(change_of_members(before, &after, Names::usual()), name);
+            assert_eq!(change_of_members(before, &after, ServerNames::usual()), name);
         }
     }
 }

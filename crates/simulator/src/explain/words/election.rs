@@ -6,20 +6,20 @@ use std::collections::BTreeSet;
 use raft_consensus::types::{ElectionOrigin, Envelope, LogPosition, Message, MessageKind, NodeId, Term};
 use raft_consensus::{RoleName, Rule, Tally, Verdict, VoteRefusal};
 
+use super::line_draft::LineDraft;
 use super::protection::{briefly, reason_of, rule_of};
-use super::telling::Telling;
 use super::{duration, nodes, share};
-use crate::explain::memory::{Memory, NodeMemory, Standing};
+use crate::explain::memory::{NarratorMemory, NodeMemory, RoleDetails};
 use crate::explain::story::Mark;
-use crate::playground::names::{Name, Names};
+use crate::playground::names::{ServerName, ServerNames};
 
 pub(crate) fn started(
-    memory: &Memory,
-    own: Name<'_>,
+    memory: &NarratorMemory,
+    own: ServerName<'_>,
     term: Term,
     origin: ElectionOrigin,
     last: LogPosition,
-) -> Telling {
+) -> LineDraft {
     let node = memory.node(own.id);
     match origin {
         ElectionOrigin::Transfer => return asked_to_stand(own, term, last),
@@ -35,7 +35,7 @@ pub(crate) fn started(
     } else {
         format!("{own} timed out: candidate, term {term}")
     };
-    let telling = Telling::turn(own, short)
+    let draft = LineDraft::turn(own, short)
         .long(long_start(node, own, term, again))
         .mark(Mark::Election)
         .because(
@@ -46,20 +46,20 @@ pub(crate) fn started(
         .value(format!("{own}'s last entry: {last}"))
         .value(format!("{own}'s own vote counts once it is saved to disk"));
     if node.is_forced {
-        return telling
+        return draft
             .value("its timer was made to expire".to_owned())
             .otherwise("Without that command, its timer would still be running.");
     }
 
-    let telling = match node.waited {
-        Some(waited) => telling.value(format!("its election timeout was {}", duration(waited))),
-        None => telling,
+    let draft = match node.waited {
+        Some(waited) => draft.value(format!("its election timeout was {}", duration(waited))),
+        None => draft,
     };
-    telling.otherwise("With a heartbeat in that time, it would have remained a follower.")
+    draft.otherwise("With a heartbeat in that time, it would have remained a follower.")
 }
 
-fn asked_to_stand(own: Name<'_>, term: Term, last: LogPosition) -> Telling {
-    Telling::turn(own, format!("{own} is asked to lead: term {term}"))
+fn asked_to_stand(own: ServerName<'_>, term: Term, last: LogPosition) -> LineDraft {
+    LineDraft::turn(own, format!("{own} is asked to lead: term {term}"))
         .long(format!(
             "{own} starts an election for term {term}, as the leader asked"
         ))
@@ -72,8 +72,8 @@ fn asked_to_stand(own: Name<'_>, term: Term, last: LogPosition) -> Telling {
         .otherwise("Without the leader's last entry, it would not have started an election.")
 }
 
-fn sure_to_win(own: Name<'_>, term: Term, last: LogPosition) -> Telling {
-    Telling::step(own, format!("{own} is a candidate, term {term}"))
+fn sure_to_win(own: ServerName<'_>, term: Term, last: LogPosition) -> LineDraft {
+    LineDraft::step(own, format!("{own} is a candidate, term {term}"))
         .long(format!(
             "{own} has a majority of pre-votes, and is now a candidate in term {term}"
         ))
@@ -85,7 +85,7 @@ fn sure_to_win(own: Name<'_>, term: Term, last: LogPosition) -> Telling {
         .value(format!("{own}'s own vote counts once it is saved to disk"))
 }
 
-fn long_start(node: &NodeMemory, own: Name<'_>, term: Term, again: bool) -> String {
+fn long_start(node: &NodeMemory, own: ServerName<'_>, term: Term, again: bool) -> String {
     match (node.waited, again) {
         (_, _) if node.is_forced => {
             format!("{own} was made to time out, and is now a candidate in term {term}")
@@ -111,14 +111,14 @@ fn rounded(exact: std::time::Duration) -> std::time::Duration {
 
 /// Describes a vote request. Only the first request of a candidate is reported, because it lists
 /// all voters.
-pub(crate) fn asks(memory: &Memory, names: &Names, envelope: &Envelope) -> Option<Telling> {
+pub(crate) fn asks(memory: &NarratorMemory, names: &ServerNames, envelope: &Envelope) -> Option<LineDraft> {
     let own = names.of(envelope.from);
     let (
         Message::RequestVote(request),
-        Standing::Candidate {
+        RoleDetails::Candidate {
             asking: Some(asked), ..
         },
-    ) = (&envelope.message, &memory.node(own.id).standing)
+    ) = (&envelope.message, &memory.node(own.id).role)
     else {
         return None;
     };
@@ -138,7 +138,7 @@ pub(crate) fn asks(memory: &Memory, names: &Names, envelope: &Envelope) -> Optio
             ),
         )
     };
-    let mut telling = Telling::step(own, format!("{own} asks {} for votes", nodes(names, asked)))
+    let mut draft = LineDraft::step(own, format!("{own} asks {} for votes", nodes(names, asked)))
         .rule(Rule::PersistVoteBeforeAnswering)
         .value(format!("{own}'s term {term} and its vote for itself: {disk}"))
         .value(format!(
@@ -150,7 +150,7 @@ pub(crate) fn asks(memory: &Memory, names: &Names, envelope: &Envelope) -> Optio
     let cut: BTreeSet<NodeId> = &memory.unreachable_from(own.id, asked) - &down;
     for (some, state) in [(&cut, "cut off"), (&down, "down")] {
         if !some.is_empty() {
-            telling = telling.value(format!("{state}: {}", nodes(names, some)));
+            draft = draft.value(format!("{state}: {}", nodes(names, some)));
         }
     }
     let out_of_reach = match (cut.is_empty(), down.is_empty()) {
@@ -162,7 +162,7 @@ pub(crate) fn asks(memory: &Memory, names: &Names, envelope: &Envelope) -> Optio
         (true, false) => format!(", but {} {} down", nodes(names, &down), is_or_are(&down)),
         (false, false) => format!(", but can't reach {}", nodes(names, &(&cut | &down))),
     };
-    Some(telling.long(format!(
+    Some(draft.long(format!(
         "{own} asks {} for votes{out_of_reach}",
         nodes(names, asked)
     )))
@@ -172,19 +172,19 @@ fn is_or_are(nodes: &BTreeSet<NodeId>) -> &'static str {
     if nodes.len() == 1 { "is" } else { "are" }
 }
 
-pub(crate) fn own_vote(own: Name<'_>, tally: &Tally) -> Telling {
-    Telling::routine(own, format!("{own} has its own vote on disk"))
+pub(crate) fn own_vote(own: ServerName<'_>, tally: &Tally) -> LineDraft {
+    LineDraft::routine(own, format!("{own} has its own vote on disk"))
         .counting(own.names, tally)
         .rule(Rule::PersistVoteBeforeAnswering)
 }
 
 pub(crate) fn vote_granted(
-    memory: &Memory,
-    own: Name<'_>,
-    candidate: Name<'_>,
+    memory: &NarratorMemory,
+    own: ServerName<'_>,
+    candidate: ServerName<'_>,
     theirs: LogPosition,
     its: LogPosition,
-) -> Telling {
+) -> LineDraft {
     let (short, long) = match theirs.cmp(&its) {
         Ordering::Equal if its == LogPosition::GENESIS => ("empty logs", "both logs are empty".to_owned()),
         Ordering::Equal => ("equal logs", format!("both logs end with entry {its}")),
@@ -198,7 +198,7 @@ pub(crate) fn vote_granted(
             format!("{candidate}'s log is older than {own}'s, but the rule that checks this is off"),
         ),
     };
-    Telling::step(own, format!("{own} votes for {candidate}: {short}"))
+    LineDraft::step(own, format!("{own} votes for {candidate}: {short}"))
         .long(format!("{own} votes for {candidate}: {long}"))
         .rule(Rule::UpToDateCheck)
         .value(format!("{candidate}'s last entry: {theirs}"))
@@ -219,10 +219,10 @@ pub(crate) fn vote_granted(
         .about(its.index)
 }
 
-pub(crate) fn vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteRefusal) -> Telling {
+pub(crate) fn vote_refused(own: ServerName<'_>, candidate: ServerName<'_>, reason: VoteRefusal) -> LineDraft {
     match reason {
         VoteRefusal::StaleTerm { theirs, own: its } => {
-            Telling::step(own, format!("{own} denies {candidate}: old term {theirs}"))
+            LineDraft::step(own, format!("{own} denies {candidate}: old term {theirs}"))
                 .long(format!(
                     "{own} denies {candidate} its vote: term {theirs} is over, the current term is {its}"
                 ))
@@ -235,7 +235,7 @@ pub(crate) fn vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteRefus
         }
         VoteRefusal::AlreadyVoted { vote } => {
             let vote = own.names.of(vote);
-            Telling::step(own, format!("{own} denies {candidate}: voted for {vote}"))
+            LineDraft::step(own, format!("{own} denies {candidate}: voted for {vote}"))
                 .long(format!(
                     "{own} denies {candidate} its vote: it already voted for {} in this term",
                     if vote.id == own.id {
@@ -252,7 +252,7 @@ pub(crate) fn vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteRefus
                 ))
         }
         VoteRefusal::Quiet(quiet) => {
-            Telling::step(own, format!("{own} denies {candidate}: {}", briefly(quiet)))
+            LineDraft::step(own, format!("{own} denies {candidate}: {}", briefly(quiet)))
                 .long(format!(
                     "{own} denies {candidate} its vote: {}",
                     reason_of(own, quiet)
@@ -261,7 +261,7 @@ pub(crate) fn vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteRefus
                 .value(reason_of(own, quiet))
         }
         VoteRefusal::LogBehind { theirs, own: its } => {
-            Telling::step(own, format!("{own} denies {candidate}: old log"))
+            LineDraft::step(own, format!("{own} denies {candidate}: old log"))
                 .long(format!(
                     "{own} denies {candidate} its vote: {candidate}'s last entry {theirs} is older than {own}'s entry {its}"
                 ))
@@ -278,25 +278,35 @@ pub(crate) fn vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteRefus
 
 /// Describes a counted vote. Granted votes are routine, because the line about the new leader lists
 /// them. A refusal is only reported if the candidate can't win any more.
-pub(crate) fn vote_counted(own: Name<'_>, from: Name<'_>, verdict: Verdict, tally: &Tally) -> Telling {
+pub(crate) fn vote_counted(
+    own: ServerName<'_>,
+    from: ServerName<'_>,
+    verdict: Verdict,
+    tally: &Tally,
+) -> LineDraft {
     let has = share(&tally.configuration, &tally.granted);
-    let telling = match verdict {
-        Verdict::Granted => Telling::routine(own, format!("{own} has {from}'s vote: {has}")),
+    let draft = match verdict {
+        Verdict::Granted => LineDraft::routine(own, format!("{own} has {from}'s vote: {has}")),
         Verdict::Refused if tally.is_lost_by(from.id) => {
-            Telling::step(own, format!("{own} can't win term {} any more", tally.term)).long(format!(
+            LineDraft::step(own, format!("{own} can't win term {} any more", tally.term)).long(format!(
                 "{own} can't win term {}: {} voters have refused it",
                 tally.term,
                 share(&tally.configuration, &tally.refused)
             ))
         }
-        Verdict::Refused => Telling::routine(own, format!("{from} denied {own} its vote: {own} has {has}")),
+        Verdict::Refused => LineDraft::routine(own, format!("{from} denied {own} its vote: {own} has {has}")),
     };
-    telling
+    draft
         .counting(own.names, tally)
         .because("A candidate needs the votes of a majority", "§5.2")
 }
 
-pub(crate) fn leads(memory: &Memory, own: Name<'_>, tally: &Tally, last: LogPosition) -> Telling {
+pub(crate) fn leads(
+    memory: &NarratorMemory,
+    own: ServerName<'_>,
+    tally: &Tally,
+    last: LogPosition,
+) -> LineDraft {
     let term = tally.term;
     if tally.granted.is_empty() {
         // The log of another implementation does not contain the votes.
@@ -306,7 +316,7 @@ pub(crate) fn leads(memory: &Memory, own: Name<'_>, tally: &Tally, last: LogPosi
         } else {
             format!("{own} leads term {term}")
         };
-        return Telling::turn(own, sentence).mark(Mark::Leader).because(
+        return LineDraft::turn(own, sentence).mark(Mark::Leader).because(
             "A candidate with the votes of a majority becomes the leader of its term",
             "§5.2",
         );
@@ -317,8 +327,8 @@ pub(crate) fn leads(memory: &Memory, own: Name<'_>, tally: &Tally, last: LogPosi
         tally.configuration.all_voters().intersection(&tally.granted),
     );
     let count = share(&tally.configuration, &tally.granted);
-    let telling =
-        Telling::turn(own, format!("{own} leads term {term}, elected by {votes}")).mark(Mark::Leader);
+    let draft =
+        LineDraft::turn(own, format!("{own} leads term {term}, elected by {votes}")).mark(Mark::Leader);
     let rivals = if memory.keeps(Rule::OneVotePerTerm) && memory.keeps(Rule::PersistVoteBeforeAnswering) {
         format!(
             "No other server can win term {term}: any two majorities share a server, and it votes only once."
@@ -326,8 +336,8 @@ pub(crate) fn leads(memory: &Memory, own: Name<'_>, tally: &Tally, last: LogPosi
     } else {
         format!("A rule is off, so a server may vote twice, and another one may win term {term}, too.")
     };
-    let telling = if tally.configuration.is_joint() {
-        telling
+    let draft = if tally.configuration.is_joint() {
+        draft
             .long(format!("{own} leads term {term}, elected by {votes} ({count}, §6)"))
             .because(
                 "While the configuration is joint, a candidate needs the majority of the new voters and of the old",
@@ -335,7 +345,7 @@ pub(crate) fn leads(memory: &Memory, own: Name<'_>, tally: &Tally, last: LogPosi
             )
             .otherwise("With only one of the two majorities, it would still be waiting.")
     } else {
-        telling
+        draft
             .long(format!("{own} leads term {term}, elected by {votes} ({count})"))
             .because(
                 "A candidate with the votes of a majority becomes the leader of its term",
@@ -346,20 +356,20 @@ pub(crate) fn leads(memory: &Memory, own: Name<'_>, tally: &Tally, last: LogPosi
                 tally.configuration.majority()
             ))
     };
-    telling
+    draft
         .counting(own.names, tally)
         .value(format!("{own}'s last entry: {last}"))
         .about(last.index.next())
 }
 
 pub(crate) fn adopted(
-    memory: &Memory,
-    own: Name<'_>,
+    memory: &NarratorMemory,
+    own: ServerName<'_>,
     before: Term,
     role: RoleName,
-    from: Name<'_>,
+    from: ServerName<'_>,
     kind: MessageKind,
-) -> Telling {
+) -> LineDraft {
     let node = memory.node(own.id);
     let term = node
         .received
@@ -370,20 +380,20 @@ pub(crate) fn adopted(
         MessageKind::RequestVoteResponse => "reply",
         other => other.name(),
     };
-    let telling = match role {
-        RoleName::Follower => Telling::routine(own, format!("{own} adopts term {term} from {from}")),
+    let draft = match role {
+        RoleName::Follower => LineDraft::routine(own, format!("{own} adopts term {term} from {from}")),
         RoleName::PreCandidate | RoleName::Candidate => {
-            Telling::step(own, format!("{own} gives up: {from} is in term {term}")).long(format!(
+            LineDraft::step(own, format!("{own} gives up: {from} is in term {term}")).long(format!(
                 "{own} is no longer a candidate: {from}'s {message} has a higher term ({term})"
             ))
         }
         RoleName::Leader => {
-            Telling::turn(own, format!("{own} sees term {term}, and steps down")).long(format!(
+            LineDraft::turn(own, format!("{own} sees term {term}, and steps down")).long(format!(
                 "{own} steps down: {from}'s {message} has term {term}, and {own} was still in term {before}"
             ))
         }
     };
-    telling
+    draft
         .rule(Rule::StepDownOnHigherTerm)
         .value(format!("{own}'s term: {before}, as {}", role_name(role)))
         .value(format!("{from}'s term: {term}, in its {}", kind.name()))
@@ -392,19 +402,24 @@ pub(crate) fn adopted(
         ))
 }
 
-pub(crate) fn recognised(memory: &Memory, own: Name<'_>, leader: Name<'_>, role: RoleName) -> Telling {
+pub(crate) fn recognised(
+    memory: &NarratorMemory,
+    own: ServerName<'_>,
+    leader: ServerName<'_>,
+    role: RoleName,
+) -> LineDraft {
     let term = memory.node(own.id).term;
-    let telling = match role {
+    let draft = match role {
         RoleName::Follower | RoleName::Leader => {
-            Telling::routine(own, format!("{own} follows {leader}, term {term}"))
+            LineDraft::routine(own, format!("{own} follows {leader}, term {term}"))
         }
         RoleName::PreCandidate | RoleName::Candidate => {
-            Telling::step(own, format!("{own} gives up: {leader} leads term {term}")).long(format!(
+            LineDraft::step(own, format!("{own} gives up: {leader} leads term {term}")).long(format!(
                 "{own} is no longer a candidate: {leader} leads term {term}"
             ))
         }
     };
-    telling
+    draft
         .because("A server follows the leader of its term", "§5.2")
         .value(format!("{own} was {}, term {term}", role_name(role)))
         .value(format!("{leader} sends as the leader of term {term}"))

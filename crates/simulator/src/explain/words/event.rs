@@ -3,24 +3,29 @@
 use raft_consensus::Event;
 use raft_consensus::types::{LogIndex, NodeId};
 
-use super::telling::Telling;
-use super::{election, membership, naming, protection, reading, replication, rerouting, session, snapshots};
-use crate::explain::memory::Memory;
-use crate::explain::narrator::Describe;
-use crate::playground::names::Name;
+use super::line_draft::LineDraft;
+use super::{election, forwarding, membership, naming, protection, reads, replication, session, snapshots};
+use crate::explain::memory::NarratorMemory;
+use crate::explain::narrator::Wording;
+use crate::playground::names::ServerName;
 
 /// Describes an event. Events that only concern a time stamp are routine, because the leader
 /// appends one every second.
-pub(crate) fn line(memory: &Memory, describe: Describe<'_>, own: Name<'_>, event: &Event) -> Option<Telling> {
-    let telling = words(memory, describe, own, event)?;
+pub(crate) fn line(
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
+    event: &Event,
+) -> Option<LineDraft> {
+    let draft = words(memory, wording, own, event)?;
     let is_of_stamp =
         |index: LogIndex| memory.is_stamp(own.id, index) || memory.is_received_stamp(own.id, index);
-    let is_routine = telling.index().is_some_and(is_of_stamp) && !is_about_several(memory, own, event);
-    Some(telling.folded_if(is_routine))
+    let is_routine = draft.index().is_some_and(is_of_stamp) && !is_about_several(memory, own, event);
+    Some(draft.folded_if(is_routine))
 }
 
 /// Returns true if the event concerns more entries than the one that its line names.
-fn is_about_several(memory: &Memory, own: Name<'_>, event: &Event) -> bool {
+fn is_about_several(memory: &NarratorMemory, own: ServerName<'_>, event: &Event) -> bool {
     if let Event::Stored { first, last, .. } = event {
         first != last
     } else if let Event::CommittedByCounting { through, .. } | Event::CommitLearned { through, .. } = event {
@@ -33,8 +38,13 @@ fn is_about_several(memory: &Memory, own: Name<'_>, event: &Event) -> bool {
 }
 
 #[expect(clippy::too_many_lines, reason = "one arm for each event, and nothing else")]
-fn words(memory: &Memory, describe: Describe<'_>, own: Name<'_>, event: &Event) -> Option<Telling> {
-    let name = |id: &NodeId| describe.names.of(*id);
+fn words(
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
+    event: &Event,
+) -> Option<LineDraft> {
+    let name = |id: &NodeId| wording.names.of(*id);
     Some(match event {
         Event::ElectionStarted {
             term, origin, last, ..
@@ -82,12 +92,10 @@ fn words(memory: &Memory, describe: Describe<'_>, own: Name<'_>, event: &Event) 
             kind,
         } => election::adopted(memory, own, *before, *role, name(from), *kind),
         Event::RecognisedLeader { leader, role } => election::recognised(memory, own, name(leader), *role),
-        Event::Proposed { index, proposal } => {
-            replication::proposed(memory, describe, own, *index, *proposal)
-        }
-        Event::ProposalRefused { reason, .. } => replication::refused(memory, describe, own, *reason),
+        Event::Proposed { index, proposal } => replication::proposed(memory, wording, own, *index, *proposal),
+        Event::ProposalRefused { reason, .. } => replication::refused(memory, wording, own, *reason),
         Event::Stored { leader, first, last } => {
-            replication::stored(memory, describe, own, name(leader), *first, *last)
+            replication::stored(memory, wording, own, name(leader), *first, *last)
         }
         Event::Truncated {
             leader,
@@ -96,8 +104,8 @@ fn words(memory: &Memory, describe: Describe<'_>, own: Name<'_>, event: &Event) 
             own: its,
             theirs,
         } => {
-            let what = naming::contents(memory, describe, own.id, *from, *through);
-            let short = naming::briefly(describe, *from, *through, memory.entry(own.id, *from));
+            let what = naming::contents(memory, wording, own.id, *from, *through);
+            let short = naming::briefly(wording, *from, *through, memory.entry(own.id, *from));
             replication::truncated(own, name(leader), (&short, &what), *from, (*its, *theirs))
         }
         Event::CheckFailed {
@@ -124,32 +132,32 @@ fn words(memory: &Memory, describe: Describe<'_>, own: Name<'_>, event: &Event) 
             copies,
             voters,
             outgoing,
-        } => replication::committed(memory, describe, own, *through, (*copies, *voters), *outgoing),
+        } => replication::committed(memory, wording, own, *through, (*copies, *voters), *outgoing),
         Event::ConfigurationAppended {
             index,
             before,
             after,
             cause,
-        } => membership::appended(describe, own, *index, before, after, *cause),
-        Event::PassedOn { leader, request, .. } => rerouting::passed_on(describe, own, name(leader), request),
-        Event::AnswerCame { leader, outcome, .. } => rerouting::answer_came(own, name(leader), *outcome),
-        Event::AnswerLost { leader, .. } => rerouting::answer_lost(own, name(leader)),
+        } => membership::appended(wording, own, *index, before, after, *cause),
+        Event::PassedOn { leader, request, .. } => forwarding::passed_on(wording, own, name(leader), request),
+        Event::AnswerCame { leader, outcome, .. } => forwarding::answer_came(own, name(leader), *outcome),
+        Event::AnswerLost { leader, .. } => forwarding::answer_lost(own, name(leader)),
         Event::WaitsEnded {
             requests,
             commit,
             is_removed,
-        } => rerouting::waits_ended(own, *requests, *commit, *is_removed),
+        } => forwarding::waits_ended(own, *requests, *commit, *is_removed),
         Event::Stamped { index, time } => session::stamped(own, *index, *time),
-        Event::ReadAppended { index } => reading::appended(own, *index),
-        Event::ReadWaits { round, index } => reading::waits(describe, own, *round, *index),
-        Event::RoundConfirmed { round, by } => reading::round_confirmed(describe, own, *round, by),
-        Event::ReadConfirmed { index } => reading::confirmed(own, *index),
-        Event::ReadByLease { index, left_nanos } => reading::by_lease(own, *index, *left_nanos),
-        Event::NoLease => reading::no_lease(own),
-        Event::ReadRefused { reason } => reading::refused(own, *reason),
-        Event::WaitingReadsRefused { count } => reading::waiting_refused(own, *count),
+        Event::ReadAppended { index } => reads::appended(own, *index),
+        Event::ReadWaits { round, index } => reads::waits(wording, own, *round, *index),
+        Event::RoundConfirmed { round, by } => reads::round_confirmed(wording, own, *round, by),
+        Event::ReadConfirmed { index } => reads::confirmed(own, *index),
+        Event::ReadByLease { index, left_nanos } => reads::by_lease(own, *index, *left_nanos),
+        Event::NoLease => reads::no_lease(own),
+        Event::ReadRefused { reason } => reads::refused(own, *reason),
+        Event::WaitingReadsRefused { count } => reads::waiting_refused(own, *count),
         Event::ChangeRefused { reason } => membership::refused(own, *reason),
-        Event::ConfigurationChanged { before, after } => membership::changed(describe, own, before, after),
+        Event::ConfigurationChanged { before, after } => membership::changed(wording, own, before, after),
         Event::RemovedItself { index } => membership::removed_itself(own, *index),
         Event::CaughtUp {
             learner,
@@ -198,13 +206,13 @@ fn words(memory: &Memory, describe: Describe<'_>, own: Name<'_>, event: &Event) 
         Event::SnapshotNotNeeded { leader, last, commit } => {
             snapshots::not_needed(own, name(leader), *last, *commit)
         }
-        Event::CommitWithheld { position } => return replication::withheld(memory, describe, own, *position),
+        Event::CommitWithheld { position } => return replication::withheld(memory, wording, own, *position),
         Event::CommitLearned {
             leader,
             through,
             leaders,
-        } => replication::commit_learned(memory, describe, own, name(leader), (*through, *leaders)),
-        Event::Flushed { through, .. } => return replication::flushed(memory, describe, own, *through),
+        } => replication::commit_learned(memory, wording, own, name(leader), (*through, *leaders)),
+        Event::Flushed { through, .. } => return replication::flushed(memory, wording, own, *through),
         Event::Ignored { from, what, reason } => {
             replication::ignored(own, from.as_ref().map(name), *what, *reason)
         }

@@ -5,27 +5,27 @@ use raft_consensus::types::{
 };
 use raft_server::machine::{plain, readable};
 
+use super::line_draft::LineDraft;
 use super::naming::{self, briefly, contents};
-use super::telling::Telling;
-use super::{gossip, hand};
+use super::{gossip, manual_delivery};
 use crate::check::Property;
-use crate::explain::memory::Memory;
-use crate::explain::narrator::Describe;
+use crate::explain::memory::NarratorMemory;
+use crate::explain::narrator::Wording;
 use crate::explain::story::Mark;
-use crate::playground::names::Name;
-use crate::playground::names::frozen::detail_with_names;
+use crate::playground::names::ServerName;
+use crate::playground::names::released_texts::detail_with_names;
 use crate::playground::{Loss, Stop};
 
 pub(crate) fn started(
-    own: Name<'_>,
+    own: ServerName<'_>,
     term: Term,
     last: LogPosition,
     snapshot: LogIndex,
     torn_bytes: u64,
-) -> Telling {
+) -> LineDraft {
     let is_new = term == Term::default() && last == LogPosition::GENESIS && torn_bytes == 0;
-    let telling = if is_new {
-        Telling::routine(own, format!("{own} starts with an empty disk"))
+    let draft = if is_new {
+        LineDraft::routine(own, format!("{own} starts with an empty disk"))
     } else {
         // The log of another implementation can leave out the entries.
         let entry = if last == LogPosition::GENESIS {
@@ -38,9 +38,9 @@ pub(crate) fn started(
             0 => String::new(),
             bytes => format!(". It removes {bytes} bytes of an incomplete write"),
         };
-        Telling::turn(own, short.clone()).long(format!("{short}{torn}"))
+        LineDraft::turn(own, short.clone()).long(format!("{short}{torn}"))
     };
-    telling
+    draft
         .because(
             "A server starts with the term, vote and log on its disk, and as a follower",
             "Figure 2",
@@ -54,13 +54,18 @@ pub(crate) fn started(
 
 /// Describes how a server stopped, and what it lost. Returns `None` if the line about the command
 /// already says everything.
-pub(crate) fn stopped(memory: &Memory, describe: Describe<'_>, own: Name<'_>, how: &Stop) -> Option<Telling> {
+pub(crate) fn stopped(
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
+    how: &Stop,
+) -> Option<LineDraft> {
     match how {
         Stop::Crash { unsynced_from: None } | Stop::PowerCut { lost: None } => None,
         Stop::Crash {
             unsynced_from: Some(first),
         } => Some(
-            Telling::step(own, format!("{own} keeps {first}, not synced yet"))
+            LineDraft::step(own, format!("{own} keeps {first}, not synced yet"))
                 .long(format!(
                     "{own} keeps its entries from {first} on, but they are not synced. A power failure would lose them"
                 ))
@@ -73,9 +78,9 @@ pub(crate) fn stopped(memory: &Memory, describe: Describe<'_>, own: Name<'_>, ho
         ),
         Stop::PowerCut {
             lost: Some((first, last)),
-        } => Some(lost(memory, describe, own, *first, *last)),
+        } => Some(lost(memory, wording, own, *first, *last)),
         Stop::Failed { reason } => Some(
-            Telling::turn(own, format!("{own} fails: {}", readable(reason.as_bytes())))
+            LineDraft::turn(own, format!("{own} fails: {}", readable(reason.as_bytes())))
                 .mark(Mark::Crash)
                 .because("A server with a failed disk stops", "")
                 .value(readable(reason.as_bytes())),
@@ -83,11 +88,17 @@ pub(crate) fn stopped(memory: &Memory, describe: Describe<'_>, own: Name<'_>, ho
     }
 }
 
-fn lost(memory: &Memory, describe: Describe<'_>, own: Name<'_>, first: LogIndex, last: LogIndex) -> Telling {
-    let what = contents(memory, describe, own.id, first, last);
-    let short = briefly(describe, first, last, memory.entry(own.id, last));
+fn lost(
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
+    first: LogIndex,
+    last: LogIndex,
+) -> LineDraft {
+    let what = contents(memory, wording, own.id, first, last);
+    let short = briefly(wording, first, last, memory.entry(own.id, last));
     let was = if first == last { "it was" } else { "they were" };
-    Telling::turn(own, format!("{own} loses {short}: not synced"))
+    LineDraft::turn(own, format!("{own} loses {short}: not synced"))
         .long(format!("{own} loses {what}: {was} not synced"))
         .because("A power failure erases data that is not synced yet", "")
         .value(format!(
@@ -102,13 +113,13 @@ fn lost(memory: &Memory, describe: Describe<'_>, own: Name<'_>, first: LogIndex,
 /// Describes a lost message. If a link delivers nothing, only the first important message is
 /// reported.
 pub(crate) fn message_lost(
-    memory: &Memory,
-    describe: Describe<'_>,
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
     envelope: &Envelope,
     reason: Loss,
-) -> Telling {
-    let (from, to) = describe.ends(envelope);
-    let what = named(describe, envelope);
+) -> LineDraft {
+    let (from, to) = wording.ends(envelope);
+    let what = named(wording, envelope);
     let (cause, is_known) = match reason {
         Loss::Cut => ("the link is cut", is_known_lost(memory, envelope)),
         Loss::ReceiverDown => (
@@ -118,29 +129,29 @@ pub(crate) fn message_lost(
         Loss::Chance => ("the network lost it", false),
         Loss::NoRoute => ("the address is unknown", memory.is_told(from.id, to.id)),
         Loss::NobodyThere => ("the address is outdated", memory.is_told(from.id, to.id)),
-        Loss::ByHand => return hand::dropped(describe, envelope),
+        Loss::ByHand => return manual_delivery::dropped(wording, envelope),
     };
     let short = format!("{what} to {to} is lost");
     // If the sender has no valid address, heartbeats are reported too. They can be the only
     // messages that show the problem.
     let is_want_of_route = matches!(reason, Loss::NoRoute | Loss::NobodyThere);
     let is_routine = memory.is_idle(envelope) || confirms_committed(memory, envelope);
-    let telling = if is_known || (is_routine && !is_want_of_route) {
-        Telling::routine(from, short)
+    let draft = if is_known || (is_routine && !is_want_of_route) {
+        LineDraft::routine(from, short)
     } else {
-        Telling::step(from, short)
+        LineDraft::step(from, short)
     };
-    let telling = telling
+    let draft = draft
         .long(format!(
             "{} does not reach {to}: {cause}",
-            named_in_full(memory, describe, envelope)
+            named_in_full(memory, wording, envelope)
         ))
         .because(
             "Messages can be lost. Raft sends important ones again",
             "§5.3, §5.5",
         )
         .value(format!("{from} to {to}, term {}: {cause}", envelope.term));
-    gossip::want_of_route(telling, from, to, reason, memory.gossip())
+    gossip::want_of_route(draft, from, to, reason, memory.gossip())
 }
 
 /// Returns true if the leader sends the message again until there is an answer.
@@ -150,13 +161,13 @@ fn is_repeated(message: &Message) -> bool {
 
 /// Returns true if an earlier line already says that the message can't arrive. For vote requests,
 /// this is the line about the start of the election.
-fn is_known_lost(memory: &Memory, envelope: &Envelope) -> bool {
+fn is_known_lost(memory: &NarratorMemory, envelope: &Envelope) -> bool {
     let is_request = envelope.message.kind() == MessageKind::RequestVote;
     is_request || memory.is_told(envelope.from, envelope.to)
 }
 
 /// Returns true for an acknowledgement of entries that the follower already knows to be committed.
-fn confirms_committed(memory: &Memory, envelope: &Envelope) -> bool {
+fn confirms_committed(memory: &NarratorMemory, envelope: &Envelope) -> bool {
     if let Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) = &envelope.message
     {
         *through <= memory.node(envelope.from).commit
@@ -165,43 +176,43 @@ fn confirms_committed(memory: &Memory, envelope: &Envelope) -> bool {
     }
 }
 
-fn named_in_full(memory: &Memory, describe: Describe<'_>, envelope: &Envelope) -> String {
-    let from = describe.names.of(envelope.from);
+fn named_in_full(memory: &NarratorMemory, wording: Wording<'_>, envelope: &Envelope) -> String {
+    let from = wording.names.of(envelope.from);
     match &envelope.message {
         Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
-            let entry = contents(memory, describe, from.id, *through, *through);
+            let entry = contents(memory, wording, from.id, *through, *through);
             format!("{from}'s acknowledgement of {entry}")
         }
         Message::AppendEntries(AppendEntries { entries, .. }) if !entries.is_empty() => {
             let range = (entries.first_index(), entries.last_index());
-            let entries = naming::named(describe, range, |index| entries.entry(index));
+            let entries = naming::named(wording, range, |index| entries.entry(index));
             format!("{from}'s {entries}")
         }
-        _ => named(describe, envelope),
+        _ => named(wording, envelope),
     }
 }
 
 /// Names a message by its sender and its content: `S1's x=5`.
-pub(crate) fn named(describe: Describe<'_>, envelope: &Envelope) -> String {
-    let from = describe.names.of(envelope.from);
+pub(crate) fn named(wording: Wording<'_>, envelope: &Envelope) -> String {
+    let from = wording.names.of(envelope.from);
     match &envelope.message {
         Message::AppendEntries(AppendEntries { entries, .. }) if !entries.is_empty() => {
             let (first, last) = (entries.first_index(), entries.last_index());
-            format!("{from}'s {}", briefly(describe, first, last, entries.entry(last)))
+            format!("{from}'s {}", briefly(wording, first, last, entries.entry(last)))
         }
         message => format!("{from}'s {}", message.kind().name()),
     }
 }
 
 /// A line of a program's standard error.
-pub(crate) fn printed(node: Name<'_>, text: &str) -> Telling {
+pub(crate) fn printed(node: ServerName<'_>, text: &str) -> LineDraft {
     if node.id == crate::playground::RecordedPrint::NOBODY {
-        return Telling::act(None, plain(text));
+        return LineDraft::act(None, plain(text));
     }
-    Telling::step(node, format!("{node} prints: {}", plain(text)))
+    LineDraft::step(node, format!("{node} prints: {}", plain(text)))
 }
 
-pub(crate) fn violated(describe: Describe<'_>, property: &str, detail: &str) -> Telling {
+pub(crate) fn violated(wording: Wording<'_>, property: &str, detail: &str) -> LineDraft {
     let detail = plain(detail);
     let known = Property::of_name(property);
     let title = known.map_or_else(|| readable(property.as_bytes()), |known| known.title().to_owned());
@@ -212,7 +223,7 @@ pub(crate) fn violated(describe: Describe<'_>, property: &str, detail: &str) -> 
         known,
         Some(Property::StateMachineSafety | Property::SnapshotEqualsPrefix | Property::ClientsSeeOneLog)
     );
-    let is_own = is_about_states && describe.played.is_own();
+    let is_own = is_about_states && wording.machine_vtable.is_own();
     let (sentence, section) = if is_own {
         (
             "The same commands must lead to the same valid state and answers on every server",
@@ -228,7 +239,7 @@ pub(crate) fn violated(describe: Describe<'_>, property: &str, detail: &str) -> 
         Some(_) | None => detail,
     };
     let detail = match known {
-        Some(known) => detail_with_names(known, &detail, describe.names),
+        Some(known) => detail_with_names(known, &detail, wording.names),
         None => detail,
     };
 
@@ -241,7 +252,7 @@ pub(crate) fn violated(describe: Describe<'_>, property: &str, detail: &str) -> 
     } else {
         "This can't happen if every rule of Raft is kept."
     };
-    Telling::violation(format!("Violated: {title}"))
+    LineDraft::violation(format!("Violated: {title}"))
         .because(sentence, section)
         .long(format!("Violated: {title}. {detail}"))
         .value(detail)

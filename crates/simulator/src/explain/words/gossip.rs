@@ -4,21 +4,21 @@ use raft_consensus::types::{Address, ClusterId, Gossip, MessageKind, NodeId, Rou
 use raft_server::node::{RouteEvent, RouteRefusal};
 
 use super::duration;
-use super::telling::Telling;
-use crate::playground::names::Name;
+use super::line_draft::LineDraft;
+use crate::playground::names::ServerName;
 use crate::playground::{Loss, Switch};
 
-pub(crate) fn switched(switch: Switch) -> Telling {
+pub(crate) fn switched(switch: Switch) -> LineDraft {
     let text = match switch {
         Switch::Off => "you switch gossip off",
         Switch::On => "you switch gossip on",
     };
-    Telling::act(None, text.to_owned())
+    LineDraft::act(None, text.to_owned())
         .because("With gossip, servers exchange the addresses that they know", "")
 }
 
-pub(crate) fn route_lost(at: Name<'_>, of: Name<'_>) -> Telling {
-    Telling::act(Some(at), format!("you make {at} forget {of}'s address"))
+pub(crate) fn route_lost(at: ServerName<'_>, of: ServerName<'_>) -> LineDraft {
+    LineDraft::act(Some(at), format!("you make {at} forget {of}'s address"))
         .because(
             "Without the address, messages are lost, but no guarantee is violated",
             "",
@@ -28,8 +28,8 @@ pub(crate) fn route_lost(at: Name<'_>, of: Name<'_>) -> Telling {
         ))
 }
 
-pub(crate) fn moved(node: Name<'_>) -> Telling {
-    Telling::act(Some(node), format!("you give {node} a new address"))
+pub(crate) fn moved(node: ServerName<'_>) -> LineDraft {
+    LineDraft::act(Some(node), format!("you give {node} a new address"))
         .long(format!(
             "you give {node} a new address. Messages to the old one are lost"
         ))
@@ -42,15 +42,15 @@ pub(crate) fn moved(node: Name<'_>) -> Telling {
         ))
 }
 
-pub(crate) fn now(node: Name<'_>) -> Telling {
-    Telling::act(Some(node), format!("you make {node} gossip")).because(
+pub(crate) fn now(node: ServerName<'_>) -> LineDraft {
+    LineDraft::act(Some(node), format!("you make {node} gossip")).because(
         "A server that gossips sends all addresses that it knows to another server",
         "",
     )
 }
 
-pub(crate) fn join_via(seed: Name<'_>) -> Telling {
-    Telling::act(Some(seed), format!("a new server asks {seed} to join"))
+pub(crate) fn join_via(seed: ServerName<'_>) -> LineDraft {
+    LineDraft::act(Some(seed), format!("a new server asks {seed} to join"))
         .long(format!(
             "a new server asks {seed} to join, the only server that it knows"
         ))
@@ -60,8 +60,8 @@ pub(crate) fn join_via(seed: Name<'_>) -> Telling {
         )
 }
 
-pub(crate) fn join_sent_on(seed: Name<'_>, leader: Name<'_>) -> Telling {
-    Telling::step(seed, format!("{seed} names {leader} to the new server"))
+pub(crate) fn join_sent_on(seed: ServerName<'_>, leader: ServerName<'_>) -> LineDraft {
+    LineDraft::step(seed, format!("{seed} names {leader} to the new server"))
         .long(format!(
             "{seed} is not the leader and names {leader}. The new server asks there"
         ))
@@ -73,14 +73,14 @@ pub(crate) fn join_sent_on(seed: Name<'_>, leader: Name<'_>) -> Telling {
         .otherwise("The request has the same token, so the server gets only one ID.")
 }
 
-pub(crate) fn event(own: Name<'_>, event: &RouteEvent) -> Telling {
+pub(crate) fn event(own: ServerName<'_>, event: &RouteEvent) -> LineDraft {
     match event {
         RouteEvent::Learned { news, from, before } => {
             learned(own, news, own.names.of(*from), before.as_ref())
         }
         RouteEvent::Defended { from, wrong, version } => {
             let from = own.names.of(*from);
-            Telling::step(own, format!("{own} renews its address"))
+            LineDraft::step(own, format!("{own} renews its address"))
                 .long(format!(
                     "{from} has the wrong address {wrong} for {own}, which answers with version {version}"
                 ))
@@ -92,7 +92,12 @@ pub(crate) fn event(own: Name<'_>, event: &RouteEvent) -> Telling {
     }
 }
 
-fn learned(own: Name<'_>, news: &RouteNews, from: Name<'_>, before: Option<&Address>) -> Telling {
+fn learned(
+    own: ServerName<'_>,
+    news: &RouteNews,
+    from: ServerName<'_>,
+    before: Option<&Address>,
+) -> LineDraft {
     let RouteNews { node, route, age } = news;
     let node = own.names.of(*node);
     let address = &route.address;
@@ -102,7 +107,7 @@ fn learned(own: Name<'_>, news: &RouteNews, from: Name<'_>, before: Option<&Addr
         node.to_string()
     };
     let known = before.map_or_else(|| "unknown".to_owned(), |before| format!("{before}"));
-    Telling::step(own, format!("{own} learns: {node} is at {address}"))
+    LineDraft::step(own, format!("{own} learns: {node} is at {address}"))
         .long(format!(
             "{own} learns from {from} that {whose} is at {address}; before: {known}"
         ))
@@ -115,22 +120,22 @@ fn learned(own: Name<'_>, news: &RouteNews, from: Name<'_>, before: Option<&Addr
         ))
 }
 
-fn refused(own: Name<'_>, from: Name<'_>, reason: RouteRefusal) -> Telling {
+fn refused(own: ServerName<'_>, from: ServerName<'_>, reason: RouteRefusal) -> LineDraft {
     let why = match reason {
         RouteRefusal::TooMany => "it names too many servers",
         RouteRefusal::Version => "it contains an impossible version",
         RouteRefusal::NotForUs => "it is for another server",
     };
-    Telling::step(own, format!("{own} ignores {from}'s gossip"))
+    LineDraft::step(own, format!("{own} ignores {from}'s gossip"))
         .long(format!("{own} ignores {from}'s gossip: {why}"))
         .because("Invalid messages are ignored", "")
         .value(why.to_owned())
 }
 
 /// The sender has no name in this cluster, whatever its ID.
-fn foreign(own: Name<'_>, from: NodeId, cluster: ClusterId, kind: MessageKind) -> Telling {
+fn foreign(own: ServerName<'_>, from: NodeId, cluster: ClusterId, kind: MessageKind) -> LineDraft {
     let what = kind.name();
-    Telling::turn(own, format!("{own} ignores another cluster's {what}"))
+    LineDraft::turn(own, format!("{own} ignores another cluster's {what}"))
         .long(format!(
             "{own} ignores a {what} from {from} of another cluster ({cluster})"
         ))
@@ -143,13 +148,13 @@ fn foreign(own: Name<'_>, from: NodeId, cluster: ClusterId, kind: MessageKind) -
 }
 
 /// Describes received gossip. New addresses have their own lines.
-pub(crate) fn came(from: Name<'_>, to: Name<'_>, gossip: &Gossip) -> Telling {
+pub(crate) fn came(from: ServerName<'_>, to: ServerName<'_>, gossip: &Gossip) -> LineDraft {
     let count = gossip.news().len();
     let text = match gossip {
         Gossip::Push(_) => format!("{from} gossips with {to}: {count} addresses"),
         Gossip::Reply(_) => format!("{to} answers {from}: {count} addresses"),
     };
-    Telling::routine(to, text)
+    LineDraft::routine(to, text)
         .because(
             "Each server sends its addresses to another one, and receives those that it lacks",
             "",
@@ -159,21 +164,21 @@ pub(crate) fn came(from: Name<'_>, to: Name<'_>, gossip: &Gossip) -> Telling {
 
 /// Adds an explanation and a hint if a message was lost because of a missing or outdated address.
 pub(crate) fn want_of_route(
-    telling: Telling,
-    from: Name<'_>,
-    to: Name<'_>,
+    draft: LineDraft,
+    from: ServerName<'_>,
+    to: ServerName<'_>,
     reason: Loss,
     is_gossip_on: bool,
-) -> Telling {
+) -> LineDraft {
     let what = match reason {
         Loss::NoRoute => format!("{from} does not know {to}'s address"),
         Loss::NobodyThere => format!("{from} has an old address of {to}"),
-        Loss::Cut | Loss::Chance | Loss::ReceiverDown | Loss::ByHand => return telling,
+        Loss::Cut | Loss::Chance | Loss::ReceiverDown | Loss::ByHand => return draft,
     };
     let help = if is_gossip_on {
         "Gossip will bring the address, from any server that knows it."
     } else {
         "Gossip is off. With :gossip on, servers exchange addresses."
     };
-    telling.value(what).otherwise(help)
+    draft.value(what).otherwise(help)
 }

@@ -5,20 +5,20 @@ use std::time::Duration;
 use raft_consensus::types::{Configuration, LogIndex};
 use raft_consensus::{CatchUpVerdict, ChangeCause, ChangeRefusal, Rule};
 
-use super::telling::Telling;
+use super::line_draft::LineDraft;
 use super::{duration, nodes};
-use crate::explain::narrator::Describe;
-use crate::playground::names::frozen::configuration_with_names;
-use crate::playground::names::{Name, Names};
+use crate::explain::narrator::Wording;
+use crate::playground::names::released_texts::configuration_with_names;
+use crate::playground::names::{ServerName, ServerNames};
 
 pub(crate) fn appended(
-    describe: Describe<'_>,
-    own: Name<'_>,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
     index: LogIndex,
     before: &Configuration,
     after: &Configuration,
     cause: ChangeCause,
-) -> Telling {
+) -> LineDraft {
     let (brief, why) = match cause {
         ChangeCause::Proposal(_) if after.is_joint() => (
             ": joint consensus",
@@ -37,10 +37,10 @@ pub(crate) fn appended(
 
     let needed = needed(own.names, after);
     let members = in_words(own.names, after);
-    let change = describe.change(Some(before), after);
-    let before = listed(describe, before);
-    let after = listed(describe, after);
-    Telling::turn(own, format!("{own} appends entry {index}: {change}"))
+    let change = wording.change(Some(before), after);
+    let before = listed(wording, before);
+    let after = listed(wording, after);
+    LineDraft::turn(own, format!("{own} appends entry {index}: {change}"))
         .long(format!(
             "{own} appends entry {index}, a new configuration with {members}{brief}"
         ))
@@ -53,16 +53,16 @@ pub(crate) fn appended(
         .about(index)
 }
 
-fn listed(describe: Describe<'_>, configuration: &Configuration) -> String {
-    if describe.has_words {
-        in_words(describe.names, configuration)
+fn listed(wording: Wording<'_>, configuration: &Configuration) -> String {
+    if wording.has_words {
+        in_words(wording.names, configuration)
     } else {
-        configuration_with_names(configuration, describe.names)
+        configuration_with_names(configuration, wording.names)
     }
 }
 
 /// Names the members with their roles: `voters S1 S2, and non-voting S3`.
-fn in_words(names: &Names, configuration: &Configuration) -> String {
+fn in_words(names: &ServerNames, configuration: &Configuration) -> String {
     let voters: Vec<String> = configuration
         .electorates()
         .map(|voters| nodes(names, voters))
@@ -80,7 +80,7 @@ fn in_words(names: &Names, configuration: &Configuration) -> String {
 }
 
 /// Formats the required majorities: `2 of S1 S2 S3`, or `2 of S2 S3 S4 and 2 of S1 S2 S3`.
-pub(crate) fn needed(names: &Names, configuration: &Configuration) -> String {
+pub(crate) fn needed(names: &ServerNames, configuration: &Configuration) -> String {
     let shares: Vec<String> = configuration
         .electorates()
         .map(|voters| {
@@ -95,11 +95,11 @@ pub(crate) fn needed(names: &Names, configuration: &Configuration) -> String {
 }
 
 pub(crate) fn changed(
-    describe: Describe<'_>,
-    own: Name<'_>,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
     before: &Configuration,
     after: &Configuration,
-) -> Telling {
+) -> LineDraft {
     let place = if after.is_voter(own.id) {
         "a voter"
     } else if after.is_member(own.id) {
@@ -110,13 +110,13 @@ pub(crate) fn changed(
 
     let needed = needed(own.names, after);
     let members = in_words(own.names, after);
-    let before = listed(describe, before);
-    let short = if describe.has_words {
+    let before = listed(wording, before);
+    let short = if wording.has_words {
         format!("{own} changes its list of members")
     } else {
-        format!("{own} uses {} now", listed(describe, after))
+        format!("{own} uses {} now", listed(wording, after))
     };
-    Telling::step(own, short)
+    LineDraft::step(own, short)
         .long(format!("{own} now uses the configuration with {members}. It is {place}"))
         .rule(Rule::ConfigurationAtAppend)
         .value(format!("before: {before}"))
@@ -124,14 +124,14 @@ pub(crate) fn changed(
         .otherwise("It does not wait until the entry is committed. Otherwise two majorities could decide independently.")
 }
 
-pub(crate) fn refused(own: Name<'_>, reason: ChangeRefusal) -> Telling {
+pub(crate) fn refused(own: ServerName<'_>, reason: ChangeRefusal) -> LineDraft {
     let why = own.names.apply(&reason.to_string());
-    let telling = Telling::step(own, format!("{own} refuses the change: {why}")).value(why.clone());
+    let draft = LineDraft::step(own, format!("{own} refuses the change: {why}")).value(why.clone());
     match reason {
-        ChangeRefusal::NothingCommitted { .. } => telling.rule(Rule::OwnTermCommitBeforeChange).otherwise(
+        ChangeRefusal::NothingCommitted { .. } => draft.rule(Rule::OwnTermCommitBeforeChange).otherwise(
             "Without this rule, a leader that was cut off could return and win with its own change.",
         ),
-        ChangeRefusal::NotAnswering { .. } | ChangeRefusal::LagsBehind { .. } => telling
+        ChangeRefusal::NotAnswering { .. } | ChangeRefusal::LagsBehind { .. } => draft
             .long(format!(
                 "{own} refuses the change: {why}. Add `force` to do it anyway"
             ))
@@ -147,15 +147,15 @@ pub(crate) fn refused(own: Name<'_>, reason: ChangeRefusal) -> Telling {
         | ChangeRefusal::NothingToChange
         | ChangeRefusal::NoVoters
         | ChangeRefusal::TwoPlaces(_)
-        | ChangeRefusal::NoMoreIds => telling.because(
+        | ChangeRefusal::NoMoreIds => draft.because(
             "Only a leader changes the configuration, one change at a time",
             "§6, thesis §4.1",
         ),
     }
 }
 
-pub(crate) fn removed_itself(own: Name<'_>, index: LogIndex) -> Telling {
-    Telling::turn(own, format!("{own} steps down: no longer a voter"))
+pub(crate) fn removed_itself(own: ServerName<'_>, index: LogIndex) -> LineDraft {
+    LineDraft::turn(own, format!("{own} steps down: no longer a voter"))
         .long(format!(
             "{own} steps down: it is no longer a voter, now that entry {index} is committed"
         ))
@@ -169,18 +169,18 @@ pub(crate) fn removed_itself(own: Name<'_>, index: LogIndex) -> Telling {
 }
 
 pub(crate) fn caught_up(
-    own: Name<'_>,
-    learner: Name<'_>,
+    own: ServerName<'_>,
+    learner: ServerName<'_>,
     round: u32,
     took_nanos: u64,
     verdict: CatchUpVerdict,
-) -> Telling {
+) -> LineDraft {
     let took = duration(Duration::from_millis(took_nanos / 1_000_000));
     let judged = match verdict {
         CatchUpVerdict::Quick => "fast enough to become a voter",
         CatchUpVerdict::Slow => "too slow to become a voter yet",
     };
-    Telling::step(own, format!("{learner} catches up, round {round}: {took}"))
+    LineDraft::step(own, format!("{learner} catches up, round {round}: {took}"))
         .long(format!("{learner} caught up with {own}'s log in {took}. That is {judged}"))
         .because(
             "A new server receives the log in rounds. It can vote once a round takes less than an election timeout",

@@ -3,24 +3,24 @@
 use raft_consensus::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
 
 use super::entries;
-use crate::explain::meaning::NamedEntry;
-use crate::explain::memory::Memory;
-use crate::explain::narrator::Describe;
-use crate::playground::names::frozen::configuration_with_names;
+use crate::explain::line_facts::NamedEntry;
+use crate::explain::memory::NarratorMemory;
+use crate::explain::narrator::Wording;
+use crate::playground::names::released_texts::configuration_with_names;
 
 /// Maximum number of entries of a range that are all named.
 pub(crate) const NAMED_MAX: usize = 3;
 
 /// Describes the content of an entry in a few characters.
-fn payload(describe: Describe<'_>, index: LogIndex, entry: &Entry) -> String {
+fn payload(wording: Wording<'_>, index: LogIndex, entry: &Entry) -> String {
     match &entry.payload {
-        Payload::Configuration(after) => describe.change_at(LogPosition::new(index, entry.term), after),
-        _ => describe.entry(&entry.payload),
+        Payload::Configuration(after) => wording.change_at(LogPosition::new(index, entry.term), after),
+        _ => wording.entry(&entry.payload),
     }
 }
 
-pub(crate) fn is_named_by_term(describe: Describe<'_>, entry: &Entry) -> bool {
-    describe.names_terms && entry.payload == Payload::Noop
+pub(crate) fn is_named_by_term(wording: Wording<'_>, entry: &Entry) -> bool {
+    wording.names_terms && entry.payload == Payload::Noop
 }
 
 /// Names entries without commands: `entry 3 (term 4)`, `entries 3–5 (terms 2 to 4)`.
@@ -34,13 +34,13 @@ pub fn by_position(first: LogPosition, last: LogPosition) -> String {
 }
 
 /// Names one entry for the rows of the Story.
-pub(crate) fn named_entry(describe: Describe<'_>, index: LogIndex, entry: &Entry) -> NamedEntry {
+pub(crate) fn named_entry(wording: Wording<'_>, index: LogIndex, entry: &Entry) -> NamedEntry {
     let position = LogPosition::new(index, entry.term);
-    let is_empty = is_named_by_term(describe, entry);
+    let is_empty = is_named_by_term(wording, entry);
     let name = if is_empty {
         by_position(position, position)
     } else {
-        payload(describe, index, entry)
+        payload(wording, index, entry)
     };
     NamedEntry {
         position,
@@ -51,7 +51,7 @@ pub(crate) fn named_entry(describe: Describe<'_>, index: LogIndex, entry: &Entry
 
 /// Formats a range of entries with their commands: `entry 6 (x=4)`, `entries 5–6 (x=3, x=4)`.
 pub(crate) fn named<'e>(
-    describe: Describe<'_>,
+    wording: Wording<'_>,
     (first, last): (LogIndex, LogIndex),
     entry: impl Fn(LogIndex) -> Option<&'e Entry>,
 ) -> String {
@@ -68,7 +68,7 @@ pub(crate) fn named<'e>(
         return range;
     };
 
-    let is_empty = |entry: &&Entry| is_named_by_term(describe, entry);
+    let is_empty = |entry: &&Entry| is_named_by_term(wording, entry);
     if shown.iter().all(is_empty) {
         let (first_term, last_term) = (shown[0].term, shown[shown.len() - 1].term);
         return by_position(
@@ -81,7 +81,7 @@ pub(crate) fn named<'e>(
     let mut names: Vec<Option<String>> = shown
         .iter()
         .zip(indices)
-        .map(|(entry, index)| (!is_empty(entry)).then(|| payload(describe, index, entry)))
+        .map(|(entry, index)| (!is_empty(entry)).then(|| payload(wording, index, entry)))
         .collect();
     if !are_few {
         names.insert(1, None);
@@ -95,37 +95,37 @@ pub(crate) fn named<'e>(
 
 /// Like [`named`], for the log of a server.
 pub(super) fn contents(
-    memory: &Memory,
-    describe: Describe<'_>,
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
     own: NodeId,
     first: LogIndex,
     last: LogIndex,
 ) -> String {
-    named(describe, (first, last), |index| memory.entry(own, index))
+    named(wording, (first, last), |index| memory.entry(own, index))
 }
 
 /// Formats a range of entries for a short form: `x=4`, `3 entries`, `entry 3 (t4)`.
 pub(crate) fn briefly(
-    describe: Describe<'_>,
+    wording: Wording<'_>,
     first: LogIndex,
     last: LogIndex,
     entry: Option<&Entry>,
 ) -> String {
     match entry {
         _ if first < last => format!("{} entries", (last.number() - first.number()).saturating_add(1)),
-        Some(entry) if is_named_by_term(describe, entry) => format!("entry {last} (t{})", entry.term),
-        Some(entry) => payload(describe, last, entry),
+        Some(entry) if is_named_by_term(wording, entry) => format!("entry {last} (t{})", entry.term),
+        Some(entry) => payload(wording, last, entry),
         None => entries(last, last),
     }
 }
 
 /// Words a server's answer for an entry. A server answers a change of members with their numbers.
-pub(crate) fn answer_for(describe: Describe<'_>, entry: Option<&Entry>, answer: &[u8]) -> String {
+pub(crate) fn answer_for(wording: Wording<'_>, entry: Option<&Entry>, answer: &[u8]) -> String {
     match entry.map(|entry| &entry.payload) {
-        Some(Payload::Configuration(_)) if describe.has_words => "ok".to_owned(),
-        Some(Payload::Configuration(configuration)) if !describe.names.is_empty() => {
-            configuration_with_names(configuration, describe.names)
+        Some(Payload::Configuration(_)) if wording.has_words => "ok".to_owned(),
+        Some(Payload::Configuration(configuration)) if !wording.names.is_empty() => {
+            configuration_with_names(configuration, wording.names)
         }
-        _ => describe.played.answer(answer),
+        _ => wording.machine_vtable.answer(answer),
     }
 }

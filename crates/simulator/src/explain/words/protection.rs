@@ -6,20 +6,20 @@ use std::time::Duration;
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term};
 use raft_consensus::{Quiet, Rule, Tally, TransferRefusal, Verdict, VoteRefusal};
 
+use super::line_draft::LineDraft;
 use super::membership::needed;
-use super::telling::Telling;
 use super::{duration, nodes, share};
-use crate::explain::memory::Memory;
+use crate::explain::memory::NarratorMemory;
 use crate::explain::story::Mark;
-use crate::playground::names::Name;
+use crate::playground::names::ServerName;
 
 pub(crate) fn pre_vote_started(
-    own: Name<'_>,
+    own: ServerName<'_>,
     asked: Term,
     last: LogPosition,
     voters: &BTreeSet<NodeId>,
-) -> Telling {
-    Telling::turn(own, format!("{own} asks for pre-votes, term {asked}"))
+) -> LineDraft {
+    LineDraft::turn(own, format!("{own} asks for pre-votes, term {asked}"))
         .long(format!(
             "{own} timed out, and asks {} if they would vote for it in term {asked} (pre-votes)",
             nodes(own.names, voters)
@@ -40,13 +40,13 @@ pub(crate) fn pre_vote_started(
 }
 
 pub(crate) fn pre_vote_granted(
-    own: Name<'_>,
-    candidate: Name<'_>,
+    own: ServerName<'_>,
+    candidate: ServerName<'_>,
     asked: Term,
     theirs: LogPosition,
     its: LogPosition,
-) -> Telling {
-    Telling::step(own, format!("{own} would vote for {candidate}"))
+) -> LineDraft {
+    LineDraft::step(own, format!("{own} would vote for {candidate}"))
         .long(format!("{own} would vote for {candidate} in term {asked}"))
         .because(
             "A pre-vote follows the rules of a vote, but is not binding",
@@ -60,7 +60,11 @@ pub(crate) fn pre_vote_granted(
         )
 }
 
-pub(crate) fn pre_vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteRefusal) -> Telling {
+pub(crate) fn pre_vote_refused(
+    own: ServerName<'_>,
+    candidate: ServerName<'_>,
+    reason: VoteRefusal,
+) -> LineDraft {
     let (short, why) = match reason {
         VoteRefusal::StaleTerm { theirs, own: its } => (
             format!("{own} denies a pre-vote: term {its}"),
@@ -79,7 +83,7 @@ pub(crate) fn pre_vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteR
             format!("{candidate}'s last entry {theirs} is older than {own}'s entry {its}"),
         ),
     };
-    Telling::step(own, short)
+    LineDraft::step(own, short)
         .long(format!("{own} denies {candidate} its pre-vote: {why}"))
         .because(
             "A pre-vote is denied for the same reasons as a vote, and also by servers that hear from a leader",
@@ -91,14 +95,19 @@ pub(crate) fn pre_vote_refused(own: Name<'_>, candidate: Name<'_>, reason: VoteR
         ))
 }
 
-pub(crate) fn pre_vote_counted(own: Name<'_>, from: Name<'_>, verdict: Verdict, tally: &Tally) -> Telling {
+pub(crate) fn pre_vote_counted(
+    own: ServerName<'_>,
+    from: ServerName<'_>,
+    verdict: Verdict,
+    tally: &Tally,
+) -> LineDraft {
     let has = share(&tally.configuration, &tally.granted);
-    let telling = match verdict {
-        Verdict::Granted if tally.is_won() => Telling::step(own, format!("{own} has pre-votes from {has}")),
-        Verdict::Granted => Telling::routine(own, format!("{own} has {from}'s pre-vote: {has}")),
-        Verdict::Refused => Telling::routine(own, format!("{from} denied {own}: it has {has}")),
+    let draft = match verdict {
+        Verdict::Granted if tally.is_won() => LineDraft::step(own, format!("{own} has pre-votes from {has}")),
+        Verdict::Granted => LineDraft::routine(own, format!("{own} has {from}'s pre-vote: {has}")),
+        Verdict::Refused => LineDraft::routine(own, format!("{from} denied {own}: it has {has}")),
     };
-    telling.counting(own.names, tally).because(
+    draft.counting(own.names, tally).because(
         "A pre-candidate starts an election once a majority would vote for it",
         "thesis §9.6",
     )
@@ -116,7 +125,7 @@ pub(crate) fn briefly(quiet: Quiet) -> String {
     }
 }
 
-pub(crate) fn reason_of(own: Name<'_>, quiet: Quiet) -> String {
+pub(crate) fn reason_of(own: ServerName<'_>, quiet: Quiet) -> String {
     match quiet {
         Quiet::HeardLeader {
             ago_nanos,
@@ -157,12 +166,12 @@ pub(crate) fn rule_of(quiet: Quiet) -> Rule {
 
 /// Describes the expired election timer of a server without a vote. Without messages, the timer
 /// expires again and again, so only the first time is reported.
-fn stayed_without_vote(memory: &Memory, own: Name<'_>) -> Telling {
+fn stayed_without_vote(memory: &NarratorMemory, own: ServerName<'_>) -> LineDraft {
     let node = memory.node(own.id);
     let line = if node.has_stayed && !node.is_forced {
-        Telling::routine
+        LineDraft::routine
     } else {
-        Telling::step
+        LineDraft::step
     };
     line(own, format!("{own} is not a voter: no election"))
         .long(format!(
@@ -175,14 +184,14 @@ fn stayed_without_vote(memory: &Memory, own: Name<'_>) -> Telling {
         .otherwise("A voter would start an election.")
 }
 
-pub(crate) fn stayed(memory: &Memory, own: Name<'_>, quiet: Quiet) -> Telling {
+pub(crate) fn stayed(memory: &NarratorMemory, own: ServerName<'_>, quiet: Quiet) -> LineDraft {
     let line = match quiet {
         Quiet::NoVoter => return stayed_without_vote(memory, own),
         Quiet::HeardLeader { .. }
         | Quiet::Leads
         | Quiet::NoTermLeft
         | Quiet::Installing
-        | Quiet::Restarted { .. } => Telling::step,
+        | Quiet::Restarted { .. } => LineDraft::step,
     };
     let otherwise = match quiet {
         Quiet::NoVoter => "As a voter, it would start an election.",
@@ -202,9 +211,9 @@ pub(crate) fn stayed(memory: &Memory, own: Name<'_>, quiet: Quiet) -> Telling {
         .otherwise(otherwise)
 }
 
-pub(crate) fn lost_quorum(own: Name<'_>, tally: &Tally) -> Telling {
+pub(crate) fn lost_quorum(own: ServerName<'_>, tally: &Tally) -> LineDraft {
     let (heard, share) = (&tally.granted, share(&tally.configuration, &tally.granted));
-    Telling::turn(own, format!("{own} steps down: it hears {share}"))
+    LineDraft::turn(own, format!("{own} steps down: it hears {share}"))
     .long(format!(
         "{own} steps down: it has not heard from a majority recently"
     ))
@@ -219,13 +228,13 @@ pub(crate) fn lost_quorum(own: Name<'_>, tally: &Tally) -> Telling {
 }
 
 pub(crate) fn transfer_started(
-    own: Name<'_>,
-    target: Name<'_>,
+    own: ServerName<'_>,
+    target: ServerName<'_>,
     matched: LogIndex,
     last: LogIndex,
-) -> Telling {
+) -> LineDraft {
     let missing = last.since(matched);
-    Telling::turn(own, format!("{own} transfers to {target}"))
+    LineDraft::turn(own, format!("{own} transfers to {target}"))
         .long(match missing {
             0 => format!("{own} starts to transfer its leadership to {target}, which has all of its entries"),
             missing => {
@@ -242,8 +251,8 @@ pub(crate) fn transfer_started(
         .otherwise("If the target does not become leader within an election timeout, the old leader continues.")
 }
 
-pub(crate) fn transfer_asked(own: Name<'_>, target: Name<'_>) -> Telling {
-    Telling::step(own, format!("{own} asks {target} to start an election now"))
+pub(crate) fn transfer_asked(own: ServerName<'_>, target: ServerName<'_>) -> LineDraft {
+    LineDraft::step(own, format!("{own} asks {target} to start an election now"))
         .because(
             "The target starts an election at once, so that the cluster is without a leader only briefly",
             "thesis §3.10",
@@ -252,17 +261,21 @@ pub(crate) fn transfer_asked(own: Name<'_>, target: Name<'_>) -> Telling {
         .otherwise("Without a transfer, the cluster would have waited for an election timeout.")
 }
 
-pub(crate) fn transfer_aborted(own: Name<'_>, target: Name<'_>) -> Telling {
-    Telling::turn(own, format!("{own} still leads, not {target}"))
+pub(crate) fn transfer_aborted(own: ServerName<'_>, target: ServerName<'_>) -> LineDraft {
+    LineDraft::turn(own, format!("{own} still leads, not {target}"))
         .long(format!(
             "{own} is still the leader: {target} did not take over in time"
         ))
         .because("A transfer fails after an election timeout", "thesis §3.10")
 }
 
-pub(crate) fn transfer_refused(memory: &Memory, own: Name<'_>, reason: TransferRefusal) -> Telling {
+pub(crate) fn transfer_refused(
+    memory: &NarratorMemory,
+    own: ServerName<'_>,
+    reason: TransferRefusal,
+) -> LineDraft {
     let reason = own.names.apply(&reason.to_string());
-    Telling::step(own, format!("{own} refuses the transfer: {reason}"))
+    LineDraft::step(own, format!("{own} refuses the transfer: {reason}"))
         .because(
             "Only a leader can transfer its leadership, to one voter at a time",
             "thesis §3.10",

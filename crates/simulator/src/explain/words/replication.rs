@@ -7,33 +7,33 @@ use raft_consensus::types::{
 use raft_consensus::{IgnoreReason, IgnoredInput, ProposalRefusal, RoleName, Rule};
 
 use super::election::role_name;
+use super::line_draft::LineDraft;
 use super::naming::{briefly, contents, is_named_by_term, named};
 use super::protection::{reason_of, rule_of};
-use super::telling::Telling;
 use super::{entries, gossip, nodes, snapshots};
-use crate::explain::memory::Memory;
-use crate::explain::narrator::Describe;
+use crate::explain::memory::NarratorMemory;
+use crate::explain::narrator::Wording;
 use crate::explain::story::{Made, Mark};
-use crate::playground::names::Name;
+use crate::playground::names::ServerName;
 
 pub(crate) fn proposed(
-    memory: &Memory,
-    describe: Describe<'_>,
-    own: Name<'_>,
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
     index: LogIndex,
     proposal: Option<ProposalId>,
-) -> Telling {
+) -> LineDraft {
     let term = memory.node(own.id).term;
-    let telling = if proposal.is_some() {
+    let draft = if proposal.is_some() {
         // The entry itself is known only if a real server was observed.
         let request = memory.request_at(own.id, index);
         let request = request.or_else(|| memory.proposal_for(own.id));
-        let carried = request.map(|request| describe.entry(request));
+        let carried = request.map(|request| wording.entry(request));
         command_appended(memory, own, index, carried)
     } else {
         noop_appended(own, index, term)
     };
-    telling
+    draft
         .value(format!("{own} leads term {term}"))
         .value(format!("the entry: index {index}, term {term}"))
         .value(format!(
@@ -43,8 +43,8 @@ pub(crate) fn proposed(
         .about(index)
 }
 
-fn noop_appended(own: Name<'_>, index: LogIndex, term: Term) -> Telling {
-    Telling::step(own, format!("{own} appends entry {index} (no-op, term {term})"))
+fn noop_appended(own: ServerName<'_>, index: LogIndex, term: Term) -> LineDraft {
+    LineDraft::step(own, format!("{own} appends entry {index} (no-op, term {term})"))
         .because(
             "A leader begins its term with an entry of its own, because it can count copies only for such entries",
             "§8, §5.4.2",
@@ -52,7 +52,12 @@ fn noop_appended(own: Name<'_>, index: LogIndex, term: Term) -> Telling {
         .otherwise("Without it, entries of earlier terms would stay uncommitted until the next proposal.")
 }
 
-fn command_appended(memory: &Memory, own: Name<'_>, index: LogIndex, carried: Option<String>) -> Telling {
+fn command_appended(
+    memory: &NarratorMemory,
+    own: ServerName<'_>,
+    index: LogIndex,
+    carried: Option<String>,
+) -> LineDraft {
     let range = entries(index, index);
     let named = carried
         .as_ref()
@@ -62,7 +67,7 @@ fn command_appended(memory: &Memory, own: Name<'_>, index: LogIndex, carried: Op
     } else {
         " and sends it. It is not on disk yet"
     };
-    Telling::step(own, format!("{own} appends {}", carried.unwrap_or(range)))
+    LineDraft::step(own, format!("{own} appends {}", carried.unwrap_or(range)))
         .long(format!("{own} appends {named}{rest}"))
         .because(
             "A leader sends a new entry to the followers while it saves the entry to its own disk",
@@ -73,15 +78,15 @@ fn command_appended(memory: &Memory, own: Name<'_>, index: LogIndex, carried: Op
         ))
 }
 
-pub(crate) fn heartbeat_due(own: Name<'_>) -> Telling {
-    Telling::routine(own, format!("{own} sends heartbeats"))
+pub(crate) fn heartbeat_due(own: ServerName<'_>) -> LineDraft {
+    LineDraft::routine(own, format!("{own} sends heartbeats"))
         .because("Heartbeats keep the followers from starting an election", "§5.2")
 }
 
 /// Describes a refusal because the server, or the server that forwarded the request, is not a
 /// member.
-pub(crate) fn refused_by_outsider(own: Name<'_>, what: &str) -> Telling {
-    Telling::step(own, format!("{own} refuses {what}: not a member"))
+pub(crate) fn refused_by_outsider(own: ServerName<'_>, what: &str) -> LineDraft {
+    LineDraft::step(own, format!("{own} refuses {what}: not a member"))
         .long(format!("{own} refuses {what}: the server asked is not a member"))
         .because(
             "A removed server gets no more entries, so it could never answer",
@@ -91,11 +96,11 @@ pub(crate) fn refused_by_outsider(own: Name<'_>, what: &str) -> Telling {
 }
 
 pub(crate) fn refused(
-    memory: &Memory,
-    describe: Describe<'_>,
-    own: Name<'_>,
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
     reason: ProposalRefusal,
-) -> Telling {
+) -> LineDraft {
     let leader = match reason {
         ProposalRefusal::NotLeader { leader } => leader.map(|id| own.names.of(id)),
         ProposalRefusal::NotAMember => return refused_by_outsider(own, "a request"),
@@ -105,7 +110,7 @@ pub(crate) fn refused(
     };
     let what = memory
         .proposal_for(own.id)
-        .map_or_else(|| "a proposal".to_owned(), |request| describe.entry(request));
+        .map_or_else(|| "a proposal".to_owned(), |request| wording.entry(request));
     let (short, knows) = match leader {
         Some(leader) => (
             format!("{own} refuses: the leader is {leader}"),
@@ -116,7 +121,7 @@ pub(crate) fn refused(
             "it knows of no leader".to_owned(),
         ),
     };
-    Telling::step(own, short)
+    LineDraft::step(own, short)
         .long(format!(
             "{own} refuses {what}, because it is not the leader: {knows}"
         ))
@@ -130,8 +135,8 @@ pub(crate) fn refused(
         .otherwise("The leader of this term would have appended it.")
 }
 
-fn overloaded(own: Name<'_>, weight: u64, limit: u64) -> Telling {
-    Telling::step(own, format!("{own} refuses: {weight} bytes waiting"))
+fn overloaded(own: ServerName<'_>, weight: u64, limit: u64) -> LineDraft {
+    LineDraft::step(own, format!("{own} refuses: {weight} bytes waiting"))
         .long(format!(
             "{own} refuses the command: {weight} of {limit} bytes are uncommitted"
         ))
@@ -144,8 +149,8 @@ fn overloaded(own: Name<'_>, weight: u64, limit: u64) -> Telling {
         .otherwise("After the next commit, it accepts commands again.")
 }
 
-fn too_long(own: Name<'_>, bytes: u64, limit: u64) -> Telling {
-    Telling::step(own, format!("{own} refuses: the command is too long"))
+fn too_long(own: ServerName<'_>, bytes: u64, limit: u64) -> LineDraft {
+    LineDraft::step(own, format!("{own} refuses: the command is too long"))
         .long(format!(
             "{own} refuses a command of {bytes} bytes: the limit is {limit}"
         ))
@@ -155,8 +160,8 @@ fn too_long(own: Name<'_>, bytes: u64, limit: u64) -> Telling {
         .otherwise("It would have accepted a shorter one.")
 }
 
-fn refused_for_transfer(own: Name<'_>, target: Name<'_>) -> Telling {
-    Telling::step(own, format!("{own} refuses: transfer to {target}"))
+fn refused_for_transfer(own: ServerName<'_>, target: ServerName<'_>) -> LineDraft {
+    LineDraft::step(own, format!("{own} refuses: transfer to {target}"))
         .long(format!(
             "{own} refuses the command: it is transferring its leadership to {target}"
         ))
@@ -166,30 +171,30 @@ fn refused_for_transfer(own: Name<'_>, target: Name<'_>) -> Telling {
 }
 
 pub(crate) fn stored(
-    memory: &Memory,
-    describe: Describe<'_>,
-    own: Name<'_>,
-    leader: Name<'_>,
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
+    leader: ServerName<'_>,
     first: LogIndex,
     last: LogIndex,
-) -> Telling {
+) -> LineDraft {
     let carried = match &memory.node(own.id).received {
         Some(Envelope {
             message: Message::AppendEntries(request),
             ..
-        }) if first == last || describe.names_terms => Some(&request.entries),
+        }) if first == last || wording.names_terms => Some(&request.entries),
         Some(_) | None => None,
     };
     let what = carried.map_or_else(
         || entries(first, last),
-        |carried| named(describe, (first, last), |index| carried.entry(index)),
+        |carried| named(wording, (first, last), |index| carried.entry(index)),
     );
     let rest = if memory.are_disks_unknown {
         ""
     } else {
         "; not on disk yet"
     };
-    Telling::routine(own, format!("{own} appends {what} from {leader}"))
+    LineDraft::routine(own, format!("{own} appends {what} from {leader}"))
         .long(format!("{own} appends {what} from {leader}{rest}"))
         .rule(Rule::CheckPreviousEntry)
         .value(format!(
@@ -201,26 +206,26 @@ pub(crate) fn stored(
 }
 
 pub(crate) fn flushed(
-    memory: &Memory,
-    describe: Describe<'_>,
-    own: Name<'_>,
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
     through: LogIndex,
-) -> Option<Telling> {
+) -> Option<LineDraft> {
     let node = memory.node(own.id);
     if through <= node.durable {
         return None;
     }
     let first = node.durable.next();
     let what = match node.installing.filter(|last| *last <= through) {
-        None => contents(memory, describe, own.id, first, through),
+        None => contents(memory, wording, own.id, first, through),
         Some(last) if last == through => "the snapshot".to_owned(),
         Some(last) => {
-            let others = contents(memory, describe, own.id, last.next(), through);
+            let others = contents(memory, wording, own.id, last.next(), through);
             format!("the snapshot, {others}")
         }
     };
     let short = match node.installing {
-        None => briefly(describe, first, through, memory.entry(own.id, through)),
+        None => briefly(wording, first, through, memory.entry(own.id, through)),
         Some(_) => what.clone(),
     };
     let (acknowledged, otherwise) = if memory.keeps(Rule::PersistEntriesBeforeAcknowledging) {
@@ -241,8 +246,8 @@ pub(crate) fn flushed(
     } else {
         "its copy was already counted"
     };
-    let telling = match node.role() {
-        RoleName::Leader => Telling::step(own, format!("{own}'s own disk has {short}"))
+    let draft = match node.role() {
+        RoleName::Leader => LineDraft::step(own, format!("{own}'s own disk has {short}"))
             .long(format!("{own}'s own disk has {what}: {counts}"))
             .rule(Rule::LeaderCountsFlushedOnly)
             .value(format!(
@@ -254,7 +259,7 @@ pub(crate) fn flushed(
             ))
             .otherwise("Until now, a power failure could have lost this copy."),
         RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => {
-            Telling::step(own, format!("{own} has {short} on disk"))
+            LineDraft::step(own, format!("{own} has {short} on disk"))
                 .long(format!("{own} has {what} on disk"))
                 .rule(Rule::PersistEntriesBeforeAcknowledging)
                 // The line about receiving the entries is routine, so this line explains where they
@@ -266,7 +271,7 @@ pub(crate) fn flushed(
     };
     let before = node.durable;
     Some(
-        telling
+        draft
             .value(format!(
                 "{own}'s last entry on disk: was {before}, is now {through}"
             ))
@@ -280,40 +285,40 @@ fn with(mut holders: std::collections::BTreeSet<NodeId>, own: NodeId) -> std::co
 }
 
 pub(crate) fn truncated(
-    own: Name<'_>,
-    leader: Name<'_>,
+    own: ServerName<'_>,
+    leader: ServerName<'_>,
     (short, what): (&str, &str),
     from: LogIndex,
     (its, theirs): (Term, Term),
-) -> Telling {
+) -> LineDraft {
     let conflicts = its != theirs;
     let long = if conflicts {
         format!("{own} deletes {what}: its entry {from} has term {its}, but {leader}'s has term {theirs}")
     } else {
         format!("{own} deletes {what}, without a conflict")
     };
-    let telling = Telling::turn(own, format!("{own} deletes {short}"))
+    let draft = LineDraft::turn(own, format!("{own} deletes {short}"))
         .long(long)
         .rule(Rule::TruncateOnlyOnConflict)
         .value(format!("{own}'s entry {from}: term {its}"))
         .about(from);
     if conflicts {
-        telling
+        draft
             .value(format!("{leader}'s entry {from}: term {theirs}"))
             .value(format!("all entries after {from} are deleted too"))
             .otherwise("With the same term, it would be the same entry, and would stay.")
     } else {
-        telling.otherwise("The rule is broken on purpose. Otherwise nothing would have been deleted.")
+        draft.otherwise("The rule is broken on purpose. Otherwise nothing would have been deleted.")
     }
 }
 
 pub(crate) fn check_failed(
-    own: Name<'_>,
-    leader: Name<'_>,
+    own: ServerName<'_>,
+    leader: ServerName<'_>,
     previous: LogPosition,
     its: Option<Term>,
     hint: LogPosition,
-) -> Telling {
+) -> LineDraft {
     let at = previous.index;
     let (short, long, value) = match its {
         // Only a program of the user does that.
@@ -336,7 +341,7 @@ pub(crate) fn check_failed(
             format!("{own}'s log does not reach {at}"),
         ),
     };
-    Telling::step(own, short)
+    LineDraft::step(own, short)
         .long(long)
         .rule(Rule::CheckPreviousEntry)
         .value(format!("{leader}'s entry before those sent: {previous}"))
@@ -349,14 +354,14 @@ pub(crate) fn check_failed(
 }
 
 pub(crate) fn match_advanced(
-    memory: &Memory,
-    own: Name<'_>,
-    follower: Name<'_>,
+    memory: &NarratorMemory,
+    own: ServerName<'_>,
+    follower: ServerName<'_>,
     matched: LogIndex,
-) -> Telling {
+) -> LineDraft {
     let mut holders = memory.node(own.id).holders_of(own.id, matched);
     holders.insert(follower.id);
-    Telling::routine(own, format!("{own} knows: {follower} has up to {matched}"))
+    LineDraft::routine(own, format!("{own} knows: {follower} has up to {matched}"))
         .long(format!(
             "{own} knows that {} acknowledged entry {matched}",
             nodes(own.names, &holders)
@@ -369,8 +374,13 @@ pub(crate) fn match_advanced(
         .about(matched)
 }
 
-pub(crate) fn backed(own: Name<'_>, follower: Name<'_>, rejected: LogIndex, next: LogIndex) -> Telling {
-    Telling::step(own, format!("{own} resends to {follower} from entry {next}"))
+pub(crate) fn backed(
+    own: ServerName<'_>,
+    follower: ServerName<'_>,
+    rejected: LogIndex,
+    next: LogIndex,
+) -> LineDraft {
+    LineDraft::step(own, format!("{own} resends to {follower} from entry {next}"))
         .long(format!(
             "{own} resends its log to {follower}, starting at entry {next} (nextIndex = {next})"
         ))
@@ -387,12 +397,12 @@ pub(crate) fn backed(own: Name<'_>, follower: Name<'_>, rejected: LogIndex, next
 }
 
 pub(crate) fn data_lost(
-    own: Name<'_>,
-    follower: Name<'_>,
+    own: ServerName<'_>,
+    follower: ServerName<'_>,
     acknowledged: LogIndex,
     rejected: LogIndex,
-) -> Telling {
-    Telling::turn(own, format!("{follower} lost acknowledged entries"))
+) -> LineDraft {
+    LineDraft::turn(own, format!("{follower} lost acknowledged entries"))
         .long(format!(
             "{follower} lost data: it had acknowledged entries up to {acknowledged}, and now rejects entry {rejected}"
         ))
@@ -409,30 +419,30 @@ pub(crate) fn data_lost(
 }
 
 pub(crate) fn committed(
-    memory: &Memory,
-    describe: Describe<'_>,
-    own: Name<'_>,
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
     through: LogIndex,
     (copies, voters): (usize, usize),
     outgoing: Option<(usize, usize)>,
-) -> Telling {
+) -> LineDraft {
     let node = memory.node(own.id);
     let (first, term) = (node.commit.next(), node.term);
     let of = memory.entry(own.id, through).map_or(term, |entry| entry.term);
-    let what = contents(memory, describe, own.id, first, through);
-    let short = briefly(describe, first, through, memory.entry(own.id, through));
+    let what = contents(memory, wording, own.id, first, through);
+    let short = briefly(wording, first, through, memory.entry(own.id, through));
     let it = if first == through { "it" } else { "them" };
-    let telling = if let Some((old_copies, old_voters)) = outgoing {
+    let draft = if let Some((old_copies, old_voters)) = outgoing {
         let counted = format!("{old_copies} of {old_voters} old and {copies} of {voters} new voters");
-        Telling::turn(own, format!("{own} commits {short}: 2 majorities"))
+        LineDraft::turn(own, format!("{own} commits {short}: 2 majorities"))
             .long(format!("{own} commits {what}: {counted} have {it} (§6)"))
             .value(format!("acknowledged by {counted}"))
             .otherwise("In a joint configuration, a single majority commits nothing.")
     } else if copies == 0 {
         // The log of another implementation does not say which servers have it.
-        Telling::turn(own, format!("{own} commits {short}")).long(format!("{own} commits {what}"))
+        LineDraft::turn(own, format!("{own} commits {short}")).long(format!("{own} commits {what}"))
     } else if of == term {
-        Telling::turn(own, format!("{own} commits {short}: {copies} of {voters}"))
+        LineDraft::turn(own, format!("{own} commits {short}: {copies} of {voters}"))
             .long(format!(
                 "{own} commits {what}: {copies} of {voters} voters acknowledged {it} (§5.4.2)"
             ))
@@ -441,7 +451,7 @@ pub(crate) fn committed(
                 voters / 2 + 1
             ))
     } else {
-        Telling::turn(own, format!("{own} commits {short}: unsafe"))
+        LineDraft::turn(own, format!("{own} commits {short}: unsafe"))
             .long(format!(
                 "{own} commits {what} of term {of}, because {copies} of {voters} voters acknowledged {it}: unsafe"
             ))
@@ -450,21 +460,21 @@ pub(crate) fn committed(
             )
     };
     let has_earlier = memory.entry(own.id, first).is_some_and(|entry| entry.term < of);
-    let telling = if of == term {
+    let draft = if of == term {
         let rule = if has_earlier {
             "An entry of the leader's own term is committed once a majority has it, and commits all before it"
         } else {
             "An entry of the leader's own term is committed once a majority has it"
         };
-        telling.because(rule, Rule::CommitOwnTermOnly.section())
+        draft.because(rule, Rule::CommitOwnTermOnly.section())
     } else {
-        telling.rule(Rule::CommitOwnTermOnly)
+        draft.rule(Rule::CommitOwnTermOnly)
     };
-    telling
+    draft
         .mark(Mark::Commit)
         .value(format!(
             "term of {}: {of}",
-            contents(memory, describe, own.id, through, through)
+            contents(memory, wording, own.id, through, through)
         ))
         .value(format!("{own}'s own term: {term}"))
         .value(format!(
@@ -483,24 +493,24 @@ pub(crate) fn committed(
 /// Describes why an entry of an earlier term can't be committed yet. The leader checks this
 /// repeatedly, but it is only reported once per entry.
 pub(crate) fn withheld(
-    memory: &Memory,
-    describe: Describe<'_>,
-    own: Name<'_>,
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
     position: LogPosition,
-) -> Option<Telling> {
+) -> Option<LineDraft> {
     let node = memory.node(own.id);
     if node.is_withholding(position) {
         return None;
     }
     let (index, of, term) = (position.index, position.term, node.term);
     let holders = node.holders_of(own.id, index);
-    let what = contents(memory, describe, own.id, index, index);
+    let what = contents(memory, wording, own.id, index, index);
     let entry = memory
         .entry(own.id, index)
-        .filter(|entry| !is_named_by_term(describe, entry));
-    let short = briefly(describe, index, index, entry);
+        .filter(|entry| !is_named_by_term(wording, entry));
+    let short = briefly(wording, index, index, entry);
     Some(
-        Telling::step(own, format!("{own} waits: {short} has term {of}"))
+        LineDraft::step(own, format!("{own} waits: {short} has term {of}"))
             .long(format!(
                 "{own} can't commit {what} yet: it is from term {of}, not {term} (§5.4.2)"
             ))
@@ -520,17 +530,17 @@ pub(crate) fn withheld(
 }
 
 pub(crate) fn commit_learned(
-    memory: &Memory,
-    describe: Describe<'_>,
-    own: Name<'_>,
-    leader: Name<'_>,
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
+    leader: ServerName<'_>,
     (through, leaders): (LogIndex, LogIndex),
-) -> Telling {
+) -> LineDraft {
     let first = memory.node(own.id).commit.next();
-    let what = contents(memory, describe, own.id, first, through);
+    let what = contents(memory, wording, own.id, first, through);
     let is = if first < through { "are" } else { "is" };
-    let short = briefly(describe, first, through, memory.entry(own.id, through));
-    Telling::step(own, format!("{own} learns: {short} committed"))
+    let short = briefly(wording, first, through, memory.entry(own.id, through));
+    LineDraft::step(own, format!("{own} learns: {short} committed"))
         .long(format!("{own} learns from {leader} that {what} {is} committed"))
         .because(
             "The leader's messages tell the followers what is committed",
@@ -543,11 +553,11 @@ pub(crate) fn commit_learned(
 }
 
 pub(crate) fn ignored(
-    own: Name<'_>,
-    from: Option<Name<'_>>,
+    own: ServerName<'_>,
+    from: Option<ServerName<'_>>,
     what: IgnoredInput,
     reason: IgnoreReason,
-) -> Telling {
+) -> LineDraft {
     let (name, is_append) = match what {
         IgnoredInput::Message(kind) => (kind.name(), kind == MessageKind::Append),
         IgnoredInput::ElectionTimeout => ("election timeout", false),
@@ -624,12 +634,12 @@ pub(crate) fn ignored(
         ),
     };
     let short = format!("{own} ignores {whose}");
-    let telling = if matters {
-        Telling::step(own, short)
+    let draft = if matters {
+        LineDraft::step(own, short)
     } else {
-        Telling::routine(own, short)
+        LineDraft::routine(own, short)
     };
-    telling
+    draft
         .long(format!("{own} ignores {whose}: {why}"))
         .because(rule.0, rule.1)
         .value(why)
@@ -644,12 +654,16 @@ fn with_article(role: RoleName) -> String {
 }
 
 /// Describes a delivered message. Returns `None` if the receiver's reaction has its own line.
-pub(crate) fn delivered(memory: &Memory, describe: Describe<'_>, envelope: &Envelope) -> Option<Telling> {
-    let (from, to) = describe.ends(envelope);
+pub(crate) fn delivered(
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    envelope: &Envelope,
+) -> Option<LineDraft> {
+    let (from, to) = wording.ends(envelope);
     match &envelope.message {
-        Message::AppendEntries(request) => append_delivered(memory, describe, envelope, request),
+        Message::AppendEntries(request) => append_delivered(memory, wording, envelope, request),
         Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
-            reply_delivered(memory, describe, envelope, *through)
+            reply_delivered(memory, wording, envelope, *through)
         }
         Message::InstallSnapshot(request) => snapshots::delivered(to, from, request),
         Message::Gossip(news) => Some(gossip::came(from, to, news)),
@@ -658,12 +672,12 @@ pub(crate) fn delivered(memory: &Memory, describe: Describe<'_>, envelope: &Enve
 }
 
 fn append_delivered(
-    memory: &Memory,
-    describe: Describe<'_>,
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
     envelope: &Envelope,
     request: &AppendEntries,
-) -> Option<Telling> {
-    let (from, own) = describe.ends(envelope);
+) -> Option<LineDraft> {
+    let (from, own) = wording.ends(envelope);
     let last = request.entries.last_position();
     let is_known = |last: LogPosition| {
         memory
@@ -676,7 +690,7 @@ fn append_delivered(
         Some(_) => return None,
     };
     Some(
-        Telling::routine(own, short)
+        LineDraft::routine(own, short)
             .because(
                 "A leader's message restarts its followers' election timers",
                 "§5.2",
@@ -687,9 +701,9 @@ fn append_delivered(
     )
 }
 
-pub(crate) fn late_request(describe: Describe<'_>, envelope: &Envelope) -> Telling {
-    let (from, own) = describe.ends(envelope);
-    Telling::step(own, format!("{own} gets a late request"))
+pub(crate) fn late_request(wording: Wording<'_>, envelope: &Envelope) -> LineDraft {
+    let (from, own) = wording.ends(envelope);
+    LineDraft::step(own, format!("{own} gets a late request"))
         .long(format!(
             "{own} gets a late request from {from}, and deletes nothing"
         ))
@@ -699,17 +713,17 @@ pub(crate) fn late_request(describe: Describe<'_>, envelope: &Envelope) -> Telli
 }
 
 fn reply_delivered(
-    memory: &Memory,
-    describe: Describe<'_>,
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
     envelope: &Envelope,
     through: LogIndex,
-) -> Option<Telling> {
-    let (from, own) = describe.ends(envelope);
+) -> Option<LineDraft> {
+    let (from, own) = wording.ends(envelope);
     if !memory.is_idle(envelope) {
         return None;
     }
     Some(
-        Telling::routine(own, format!("{own} hears that {from} has up to {through}"))
+        LineDraft::routine(own, format!("{own} hears that {from} has up to {through}"))
             .because("A follower acknowledges the entries on its disk", "§5.3")
             .value(format!("{from} acknowledged up to {through}, as before")),
     )

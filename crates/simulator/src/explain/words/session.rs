@@ -7,14 +7,14 @@ use raft_consensus::{RoleName, Rule};
 use raft_server::machine::SessionRefusal;
 
 use super::duration;
-use super::telling::Telling;
-use crate::explain::memory::Memory;
-use crate::explain::narrator::Describe;
-use crate::playground::names::Name;
+use super::line_draft::LineDraft;
+use crate::explain::memory::NarratorMemory;
+use crate::explain::narrator::Wording;
+use crate::playground::names::ServerName;
 
-pub(crate) fn you_open(to: Option<Name<'_>>, timeout_ms: u64) -> Telling {
+pub(crate) fn you_open(to: Option<ServerName<'_>>, timeout_ms: u64) -> LineDraft {
     let timeout = duration(Duration::from_millis(timeout_ms));
-    Telling::act(to, format!("you open a session {}", place(to)))
+    LineDraft::act(to, format!("you open a session {}", place(to)))
         .long(format!(
             "you open a session {}. It expires after {timeout} without use",
             place(to)
@@ -26,9 +26,9 @@ pub(crate) fn you_open(to: Option<Name<'_>>, timeout_ms: u64) -> Telling {
         .value("the session's ID will be the index of its entry".to_owned())
 }
 
-pub(crate) fn you_close(describe: Describe<'_>, to: Option<Name<'_>>, session: SessionId) -> Telling {
-    let session = describe.session(session);
-    Telling::act(to, format!("you close session {session} {}", place(to)))
+pub(crate) fn you_close(wording: Wording<'_>, to: Option<ServerName<'_>>, session: SessionId) -> LineDraft {
+    let session = wording.session(session);
+    LineDraft::act(to, format!("you close session {session} {}", place(to)))
         .because(
             "A client closes its session at the end. Unused sessions expire",
             "thesis §6.3",
@@ -40,24 +40,24 @@ pub(crate) fn you_close(describe: Describe<'_>, to: Option<Name<'_>>, session: S
 }
 
 pub(crate) fn you_propose_in(
-    describe: Describe<'_>,
-    to: Option<Name<'_>>,
+    wording: Wording<'_>,
+    to: Option<ServerName<'_>>,
     (session, serial): (SessionId, Option<SerialNumber>),
     command: &str,
-) -> Telling {
-    let what = describe.typed(command);
+) -> LineDraft {
+    let what = wording.typed(command);
     let serial = serial.map_or_else(String::new, |serial| serial.to_string());
-    let session = describe.session(session);
-    let telling = if describe.has_words {
-        Telling::act(to, format!("you send {what} in session {session}")).long(format!(
+    let session = wording.session(session);
+    let draft = if wording.has_words {
+        LineDraft::act(to, format!("you send {what} in session {session}")).long(format!(
             "you send {what} as command {serial} of session {session}, {}",
             place(to)
         ))
     } else {
-        Telling::act(to, format!("you propose {session}{serial} {what} {}", place(to)))
+        LineDraft::act(to, format!("you propose {session}{serial} {what} {}", place(to)))
     };
 
-    telling
+    draft
         .because(
             "Clients assign unique serial numbers to every command; the state machine tracks the latest of each client",
             "§8",
@@ -66,28 +66,32 @@ pub(crate) fn you_propose_in(
         .otherwise("Sent without a session, a retry would be executed again.")
 }
 
-pub(crate) fn you_retry(memory: &Memory, describe: Describe<'_>, to: Option<Name<'_>>) -> Telling {
+pub(crate) fn you_retry(
+    memory: &NarratorMemory,
+    wording: Wording<'_>,
+    to: Option<ServerName<'_>>,
+) -> LineDraft {
     let last = memory.last_proposed();
-    let what = last.map_or_else(|| "it".to_owned(), |payload| describe.entry(payload));
-    let telling = Telling::act(to, format!("you repeat {what} {}", place(to)))
+    let what = last.map_or_else(|| "it".to_owned(), |payload| wording.entry(payload));
+    let draft = LineDraft::act(to, format!("you repeat {what} {}", place(to)))
         .because("A client without an answer repeats its command", "§8");
     match last {
         Some(Payload::SessionCommand(_)) => {
-            telling.value("it has the same session and serial number as before".to_owned())
+            draft.value("it has the same session and serial number as before".to_owned())
         }
         Some(_) | None => {
-            telling.value("it is not a command of a session, so it can be executed twice".to_owned())
+            draft.value("it is not a command of a session, so it can be executed twice".to_owned())
         }
     }
 }
 
-fn place(to: Option<Name<'_>>) -> String {
+fn place(to: Option<ServerName<'_>>) -> String {
     to.map_or_else(|| "at the leader".to_owned(), |to| format!("at {to}"))
 }
 
-pub(crate) fn stamped(own: Name<'_>, index: LogIndex, time: ClusterTime) -> Telling {
+pub(crate) fn stamped(own: ServerName<'_>, index: LogIndex, time: ClusterTime) -> LineDraft {
     let seconds = duration(Duration::from_millis(time.nanos() / 1_000_000));
-    Telling::routine(own, format!("{own} appends the time: entry {index}"))
+    LineDraft::routine(own, format!("{own} appends the time: entry {index}"))
         .long(format!(
             "{own} appends the cluster's time as entry {index}: {seconds}"
         ))
@@ -100,9 +104,14 @@ pub(crate) fn stamped(own: Name<'_>, index: LogIndex, time: ClusterTime) -> Tell
         .about(index)
 }
 
-pub(crate) fn opened(describe: Describe<'_>, own: Name<'_>, index: LogIndex, session: SessionId) -> Telling {
-    let session = describe.session(session);
-    Telling::routine(
+pub(crate) fn opened(
+    wording: Wording<'_>,
+    own: ServerName<'_>,
+    index: LogIndex,
+    session: SessionId,
+) -> LineDraft {
+    let session = wording.session(session);
+    LineDraft::routine(
         own,
         format!("{own} applies entry {index}: session {session} is open"),
     )
@@ -111,9 +120,14 @@ pub(crate) fn opened(describe: Describe<'_>, own: Name<'_>, index: LogIndex, ses
     .about(index)
 }
 
-pub(crate) fn closed(describe: Describe<'_>, own: Name<'_>, index: LogIndex, session: SessionId) -> Telling {
-    let session = describe.session(session);
-    Telling::routine(
+pub(crate) fn closed(
+    wording: Wording<'_>,
+    own: ServerName<'_>,
+    index: LogIndex,
+    session: SessionId,
+) -> LineDraft {
+    let session = wording.session(session);
+    LineDraft::routine(
         own,
         format!("{own} applies entry {index}: session {session} is closed"),
     )
@@ -126,13 +140,13 @@ pub(crate) fn closed(describe: Describe<'_>, own: Name<'_>, index: LogIndex, ses
 /// Describes expired sessions. All servers expire a session at the same entry, so only the leader's
 /// line is not routine.
 pub(crate) fn expired(
-    describe: Describe<'_>,
-    memory: &Memory,
-    own: Name<'_>,
+    wording: Wording<'_>,
+    memory: &NarratorMemory,
+    own: ServerName<'_>,
     index: LogIndex,
     sessions: &[SessionId],
-) -> Telling {
-    let names: Vec<String> = sessions.iter().map(|id| describe.session(*id)).collect();
+) -> LineDraft {
+    let names: Vec<String> = sessions.iter().map(|id| wording.session(*id)).collect();
     let (what, verb) = if sessions.len() == 1 {
         ("session", "has")
     } else {
@@ -140,8 +154,8 @@ pub(crate) fn expired(
     };
     let names = names.join(" ");
     let line = match memory.node(own.id).role() {
-        RoleName::Leader => Telling::step,
-        RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => Telling::routine,
+        RoleName::Leader => LineDraft::step,
+        RoleName::Follower | RoleName::PreCandidate | RoleName::Candidate => LineDraft::routine,
     };
     line(own, format!("{what} {names} {verb} expired"))
         .long(format!(
@@ -157,13 +171,13 @@ pub(crate) fn expired(
 }
 
 pub(crate) fn was_closed(
-    describe: Describe<'_>,
-    own: Name<'_>,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
     index: LogIndex,
     session: SessionId,
-) -> Telling {
-    let session = describe.session(session);
-    Telling::routine(
+) -> LineDraft {
+    let session = wording.session(session);
+    LineDraft::routine(
         own,
         format!("{own} applies entry {index}: session {session} was not open"),
     )
@@ -173,15 +187,15 @@ pub(crate) fn was_closed(
 }
 
 pub(crate) fn repeated(
-    describe: Describe<'_>,
-    own: Name<'_>,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
     index: LogIndex,
     guarded: &SessionCommand,
     answer: &[u8],
-) -> Telling {
-    let name = name(describe, guarded);
-    let what = describe.entry(&Payload::Command(guarded.command.clone()));
-    Telling::step(own, format!("{own} already executed {name}"))
+) -> LineDraft {
+    let name = name(wording, guarded);
+    let what = wording.entry(&Payload::Command(guarded.command.clone()));
+    LineDraft::step(own, format!("{own} already executed {name}"))
         .long(format!(
             "{own} already executed {name} ({what}): entry {index} returns the stored answer"
         ))
@@ -189,27 +203,30 @@ pub(crate) fn repeated(
         .value(format!(
             "the serial number: {} of session {}",
             guarded.serial,
-            describe.session(guarded.session)
+            wording.session(guarded.session)
         ))
-        .value(format!("the stored answer: {}", describe.played.answer(answer)))
+        .value(format!(
+            "the stored answer: {}",
+            wording.machine_vtable.answer(answer)
+        ))
         .otherwise("Without the serial number, it would have been executed twice.")
         .about(index)
 }
 
 pub(crate) fn not_executed(
-    describe: Describe<'_>,
-    own: Name<'_>,
+    wording: Wording<'_>,
+    own: ServerName<'_>,
     index: LogIndex,
     guarded: &SessionCommand,
     reason: SessionRefusal,
-) -> Telling {
-    let name = name(describe, guarded);
+) -> LineDraft {
+    let name = name(wording, guarded);
     let why = match reason {
         SessionRefusal::NoSession => "its session is not open",
         SessionRefusal::Acknowledged => "its answer was already acknowledged",
         SessionRefusal::WindowFull => "too many answers are not acknowledged",
     };
-    Telling::step(own, format!("{own} does not execute {name}"))
+    LineDraft::step(own, format!("{own} does not execute {name}"))
         .long(format!("{own} does not execute entry {index} ({name}): {why}"))
         .because(
             "A command of a closed session is not executed, because it might have been executed before",
@@ -219,17 +236,17 @@ pub(crate) fn not_executed(
         .about(index)
 }
 
-fn name(describe: Describe<'_>, guarded: &SessionCommand) -> String {
-    if describe.has_words {
+fn name(wording: Wording<'_>, guarded: &SessionCommand) -> String {
+    if wording.has_words {
         format!("command {}", guarded.serial)
     } else {
         format!("{}{}", guarded.session, guarded.serial)
     }
 }
 
-pub(crate) fn told_opened(describe: Describe<'_>, own: Name<'_>, session: SessionId) -> Telling {
-    let session = describe.session(session);
-    Telling::step(own, format!("{own} answers: session {session} is open"))
+pub(crate) fn told_opened(wording: Wording<'_>, own: ServerName<'_>, session: SessionId) -> LineDraft {
+    let session = wording.session(session);
+    LineDraft::step(own, format!("{own} answers: session {session} is open"))
         .because(
             "A session's ID is the index of the entry that opened it",
             "thesis §6.3",
@@ -237,9 +254,9 @@ pub(crate) fn told_opened(describe: Describe<'_>, own: Name<'_>, session: Sessio
         .otherwise("If this answer were lost, the session would expire without use.")
 }
 
-pub(crate) fn told_closed(describe: Describe<'_>, own: Name<'_>, session: SessionId) -> Telling {
-    let session = describe.session(session);
-    Telling::step(own, format!("{own} answers: session {session} is closed"))
+pub(crate) fn told_closed(wording: Wording<'_>, own: ServerName<'_>, session: SessionId) -> LineDraft {
+    let session = wording.session(session);
+    LineDraft::step(own, format!("{own} answers: session {session} is closed"))
         .because(
             "A client is answered when its request is applied",
             "§5.3, thesis §6.3",
@@ -249,8 +266,8 @@ pub(crate) fn told_closed(describe: Describe<'_>, own: Name<'_>, session: Sessio
         )
 }
 
-pub(crate) fn told_refused(own: Name<'_>, index: LogIndex, reason: SessionRefusal) -> Telling {
-    Telling::turn(own, format!("{own} tells its client: not executed"))
+pub(crate) fn told_refused(own: ServerName<'_>, index: LogIndex, reason: SessionRefusal) -> LineDraft {
+    LineDraft::turn(own, format!("{own} tells its client: not executed"))
         .long(format!(
             "{own} tells its client: entry {index} is in the log, but was not executed"
         ))

@@ -4,11 +4,11 @@ use raft_consensus::Rule;
 use raft_consensus::types::{InstallSnapshot, LogIndex, LogPosition};
 
 use super::entries;
-use super::telling::Telling;
-use crate::playground::names::Name;
+use super::line_draft::LineDraft;
+use crate::playground::names::ServerName;
 
-pub(crate) fn begun(own: Name<'_>, index: LogIndex) -> Telling {
-    Telling::routine(own, format!("{own} begins a snapshot up to {index}"))
+pub(crate) fn begun(own: ServerName<'_>, index: LogIndex) -> LineDraft {
+    LineDraft::routine(own, format!("{own} begins a snapshot up to {index}"))
         .because("Each server takes snapshots of its own applied state", "§7")
         .value(format!("applied: up to {index}"))
         .otherwise("It does not include entries that are applied meanwhile.")
@@ -16,17 +16,17 @@ pub(crate) fn begun(own: Name<'_>, index: LogIndex) -> Telling {
 }
 
 pub(crate) fn taken(
-    own: Name<'_>,
+    own: ServerName<'_>,
     last: LogPosition,
     bytes: u64,
     dropped: Option<(LogIndex, LogIndex)>,
-) -> Telling {
+) -> LineDraft {
     let short = format!("{own} has a snapshot up to {}", last.index);
     let gone = dropped.map_or_else(
         || "the log stays as it is".to_owned(),
         |(first, through)| format!("it discards {}", entries(first, through)),
     );
-    Telling::step(own, short.clone())
+    LineDraft::step(own, short.clone())
         .long(format!("{own} takes a snapshot up to entry {} ({bytes} bytes): {gone}", last.index))
         .because(
             "After a snapshot, a server can discard the entries that it covers",
@@ -39,14 +39,14 @@ pub(crate) fn taken(
         .about(last.index)
 }
 
-pub(crate) fn outdated(own: Name<'_>, index: LogIndex) -> Telling {
-    Telling::routine(own, format!("{own} discards an old snapshot"))
+pub(crate) fn outdated(own: ServerName<'_>, index: LogIndex) -> LineDraft {
+    LineDraft::routine(own, format!("{own} discards an old snapshot"))
         .because("A newer snapshot replaces an older one", "§7")
         .value(format!("it covered the entries up to {index}"))
 }
 
-pub(crate) fn failed(own: Name<'_>, reason: &str) -> Telling {
-    Telling::step(own, format!("{own} can't take a snapshot"))
+pub(crate) fn failed(own: ServerName<'_>, reason: &str) -> LineDraft {
+    LineDraft::step(own, format!("{own} can't take a snapshot"))
         .long(format!("{own} can't take a snapshot: {reason}"))
         .because("A server without a snapshot keeps its log", "§7")
         .value(reason.to_owned())
@@ -54,13 +54,13 @@ pub(crate) fn failed(own: Name<'_>, reason: &str) -> Telling {
 }
 
 pub(crate) fn needed(
-    own: Name<'_>,
-    follower: Name<'_>,
+    own: ServerName<'_>,
+    follower: ServerName<'_>,
     next: LogIndex,
     base: LogIndex,
     (last, bytes): (LogPosition, u64),
-) -> Telling {
-    Telling::step(own, format!("{own} sends {follower} its snapshot"))
+) -> LineDraft {
+    LineDraft::step(own, format!("{own} sends {follower} its snapshot"))
         .long(format!(
             "{follower} needs entry {next}, which {own} has discarded, so {own} sends its snapshot"
         ))
@@ -80,8 +80,8 @@ fn share(bytes: u64, total: u64) -> String {
     format!("{bytes} of {total} bytes")
 }
 
-pub(crate) fn progressed(own: Name<'_>, follower: Name<'_>, bytes: u64, total: u64) -> Telling {
-    Telling::routine(own, format!("{own} hears: {follower} has {bytes} of {total}"))
+pub(crate) fn progressed(own: ServerName<'_>, follower: ServerName<'_>, bytes: u64, total: u64) -> LineDraft {
+    LineDraft::routine(own, format!("{own} hears: {follower} has {bytes} of {total}"))
         .long(format!(
             "{own} hears that {follower} has {} of its snapshot",
             share(bytes, total)
@@ -93,8 +93,8 @@ pub(crate) fn progressed(own: Name<'_>, follower: Name<'_>, bytes: u64, total: u
         .value(share(bytes, total))
 }
 
-pub(crate) fn resumed(own: Name<'_>, follower: Name<'_>, bytes: u64, total: u64) -> Telling {
-    Telling::step(own, format!("{own} resends from byte {bytes} to {follower}"))
+pub(crate) fn resumed(own: ServerName<'_>, follower: ServerName<'_>, bytes: u64, total: u64) -> LineDraft {
+    LineDraft::step(own, format!("{own} resends from byte {bytes} to {follower}"))
         .long(format!(
             "{own} resends a piece to {follower}, which has {}",
             share(bytes, total)
@@ -110,12 +110,12 @@ pub(crate) fn resumed(own: Name<'_>, follower: Name<'_>, bytes: u64, total: u64)
 }
 
 pub(crate) fn piece(
-    own: Name<'_>,
-    leader: Name<'_>,
+    own: ServerName<'_>,
+    leader: ServerName<'_>,
     last: LogPosition,
     (bytes, total): (u64, u64),
-) -> Telling {
-    Telling::step(own, format!("{own} gets a piece of the snapshot"))
+) -> LineDraft {
+    LineDraft::step(own, format!("{own} gets a piece of the snapshot"))
         .long(format!(
             "{own} has received {} of {leader}'s snapshot, which ends at entry {}",
             share(bytes, total),
@@ -128,20 +128,20 @@ pub(crate) fn piece(
 }
 
 pub(crate) fn installed(
-    own: Name<'_>,
-    leader: Name<'_>,
+    own: ServerName<'_>,
+    leader: ServerName<'_>,
     (last, bytes): (LogPosition, u64),
     kept: Option<(LogIndex, LogIndex)>,
     discarded: Option<(LogIndex, LogIndex)>,
-) -> Telling {
+) -> LineDraft {
     let short = format!("{own} installs a snapshot up to {}", last.index);
-    let telling = Telling::turn(own, short.clone())
+    let draft = LineDraft::turn(own, short.clone())
         .rule(Rule::SnapshotCarriesConfiguration)
         .value(format!("last included: index {}, term {}", last.index, last.term))
         .value(format!("the state: {bytes} bytes, from {leader}"))
         .about(last.index);
     match (kept, discarded) {
-        (Some((first, through)), _) => telling
+        (Some((first, through)), _) => draft
             .long(format!("{short}, and keeps {}", entries(first, through)))
             .because(
                 "If the log contains the snapshot's last entry, the following entries stay",
@@ -152,7 +152,7 @@ pub(crate) fn installed(
                 entries(first, through)
             ))
             .otherwise("With a different entry there, its whole log would be deleted."),
-        (None, Some((first, through))) => telling
+        (None, Some((first, through))) => draft
             .long(format!(
                 "{short}, and deletes its own {}",
                 entries(first, through)
@@ -166,7 +166,7 @@ pub(crate) fn installed(
                 entries(first, through)
             ))
             .otherwise("The snapshot contains the committed ones. The others can never be committed."),
-        (None, None) => telling
+        (None, None) => draft
             .long(format!("{short}, and its log continues after that entry"))
             .because(
                 "A snapshot replaces the log up to its last entry, including the state and the configuration",
@@ -176,8 +176,13 @@ pub(crate) fn installed(
     }
 }
 
-pub(crate) fn not_needed(own: Name<'_>, leader: Name<'_>, last: LogPosition, commit: LogIndex) -> Telling {
-    Telling::routine(own, format!("{own} needs no snapshot up to {}", last.index))
+pub(crate) fn not_needed(
+    own: ServerName<'_>,
+    leader: ServerName<'_>,
+    last: LogPosition,
+    commit: LogIndex,
+) -> LineDraft {
+    LineDraft::routine(own, format!("{own} needs no snapshot up to {}", last.index))
         .long(format!(
             "{own} does not need the snapshot up to {}: its commit index is {commit}",
             last.index
@@ -189,9 +194,13 @@ pub(crate) fn not_needed(own: Name<'_>, leader: Name<'_>, last: LogPosition, com
 
 /// Describes a chunk without data, which is a heartbeat. Other chunks are reported by their
 /// receiver.
-pub(crate) fn delivered(own: Name<'_>, from: Name<'_>, request: &InstallSnapshot) -> Option<Telling> {
+pub(crate) fn delivered(
+    own: ServerName<'_>,
+    from: ServerName<'_>,
+    request: &InstallSnapshot,
+) -> Option<LineDraft> {
     request.data.is_empty().then(|| {
-        Telling::routine(own, format!("{from} asks {own} for its progress"))
+        LineDraft::routine(own, format!("{from} asks {own} for its progress"))
             .because(
                 "During a snapshot transfer, heartbeats ask for the follower's progress",
                 "§7",

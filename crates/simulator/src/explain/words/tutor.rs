@@ -2,20 +2,20 @@
 
 use raft_server::machine::plain;
 
-use super::telling::Telling;
+use super::line_draft::LineDraft;
 use crate::explain::story::Mark;
 use crate::playground::Difference;
-use crate::playground::names::Name;
+use crate::playground::names::ServerName;
 
-pub(crate) fn compared(own: Name<'_>, difference: &Difference) -> Telling {
+pub(crate) fn compared(own: ServerName<'_>, difference: &Difference) -> LineDraft {
     // The sentence is a part of the trace, so it has the usual names. It quotes no command.
     let sentence = own.names.apply(&plain(&difference.sentence));
     let Some(rule) = difference.broken else {
-        return Telling::routine(own, sentence.clone())
+        return LineDraft::routine(own, sentence.clone())
             .long(format!("Allowed: {sentence}"))
             .because("The paper leaves this open", "");
     };
-    Telling::turn(own, format!("{own} {}", rule.short()))
+    LineDraft::turn(own, format!("{own} {}", rule.short()))
         .long(format!("Wrong: {sentence} ({})", rule.section()))
         .mark(Mark::Violation)
         .because(rule.sentence(), rule.section())

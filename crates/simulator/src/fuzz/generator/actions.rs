@@ -3,39 +3,39 @@
 use raft_consensus::ReadWay;
 use raft_consensus::types::{NodeId, SerialNumber};
 
-use super::{Generator, REMEMBERED};
+use super::{REMEMBERED, RunGenerator};
 use crate::fuzz::Workload;
-use crate::fuzz::profile::ActionKind;
+use crate::fuzz::profile::FuzzActionKind;
 use crate::playground::{Command, Condition, DiskFault, DiskSettings, LinkSettings, Span, Switch};
 
-impl<M: Workload> Generator<'_, M> {
-    pub(super) fn perform(&mut self, action: ActionKind) {
+impl<M: Workload> RunGenerator<'_, M> {
+    pub(super) fn perform(&mut self, action: FuzzActionKind) {
         match action {
-            ActionKind::Propose => self.propose(),
-            ActionKind::Session => self.use_session(),
-            ActionKind::Read => self.read_somewhere(),
-            ActionKind::Crash => self.take_down(Command::Crash),
-            ActionKind::PowerCut => {
+            FuzzActionKind::Propose => self.propose(),
+            FuzzActionKind::Session => self.use_session(),
+            FuzzActionKind::Read => self.read_somewhere(),
+            FuzzActionKind::Crash => self.take_down(Command::Crash),
+            FuzzActionKind::PowerCut => {
                 let how = self.power_cut();
                 self.take_down(how);
             }
-            ActionKind::Blackout => self.black_out(),
-            ActionKind::Freeze => self.freeze(),
-            ActionKind::Partition => self.partition_network(),
-            ActionKind::OneWay => self.cut_one_way(),
-            ActionKind::Bridge => self.bridge(),
-            ActionKind::Hold => self.hold(),
-            ActionKind::Network => self.change_network(),
-            ActionKind::SlowDisk => self.slow_disk(),
-            ActionKind::BadDisk => self.break_disk(),
-            ActionKind::Drift => self.drift(),
-            ActionKind::Change => drop(self.change()),
-            ActionKind::Transfer => self.transfer(),
-            ActionKind::Snapshot => self.snapshot(),
-            ActionKind::Timers => self.timers(),
-            ActionKind::Switches => self.switch(),
-            ActionKind::Rival => self.set_up_rival(),
-            ActionKind::Routes => self.routes(),
+            FuzzActionKind::Blackout => self.black_out(),
+            FuzzActionKind::Freeze => self.freeze(),
+            FuzzActionKind::Partition => self.partition_network(),
+            FuzzActionKind::OneWay => self.cut_one_way(),
+            FuzzActionKind::Bridge => self.bridge(),
+            FuzzActionKind::Hold => self.hold(),
+            FuzzActionKind::Network => self.change_network(),
+            FuzzActionKind::SlowDisk => self.slow_disk(),
+            FuzzActionKind::BadDisk => self.break_disk(),
+            FuzzActionKind::Drift => self.drift(),
+            FuzzActionKind::Change => drop(self.change()),
+            FuzzActionKind::Transfer => self.transfer(),
+            FuzzActionKind::Snapshot => self.snapshot(),
+            FuzzActionKind::Timers => self.timers(),
+            FuzzActionKind::Switches => self.switch(),
+            FuzzActionKind::Rival => self.set_up_rival(),
+            FuzzActionKind::Routes => self.routes(),
         }
     }
 
@@ -311,7 +311,7 @@ impl<M: Workload> Generator<'_, M> {
         let has_room = (all.len() as u64) < self.profile.most_nodes;
         let command = match self.random.below(10) {
             0 if has_room => Command::Join,
-            1 if has_room && self.profile.has(ActionKind::Routes) => Command::JoinVia(one),
+            1 if has_room && self.profile.has(FuzzActionKind::Routes) => Command::JoinVia(one),
             2 => Command::Promote(one),
             3 => Command::ForcePromote(one),
             4 => Command::Demote(one),

@@ -9,9 +9,9 @@ use std::time::Duration;
 use raft_consensus::types::{MessageKind, NodeId, VirtualTime};
 use raft_consensus::{Quiet, ReadWay};
 
-use super::{Generator, Step};
+use super::{PlannedStep, RunGenerator};
 use crate::fuzz::Workload;
-use crate::fuzz::profile::ActionKind;
+use crate::fuzz::profile::FuzzActionKind;
 use crate::playground::{Command, Condition, Switch};
 
 /// Minimum time before a timer is made to expire again.
@@ -26,7 +26,7 @@ const BETWEEN_READS: Duration = Duration::from_millis(3);
 
 /// Messages to one server that are held as soon as they are sent.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Collection {
+pub(super) struct MessageCollection {
     /// Sender of the messages. `None` means all senders.
     from: Option<NodeId>,
     to: NodeId,
@@ -44,7 +44,7 @@ pub(super) struct OldLeaderAttempt {
     next_try: VirtualTime,
 }
 
-impl<M: Workload> Generator<'_, M> {
+impl<M: Workload> RunGenerator<'_, M> {
     /// True if a message must be held: a collected response, or the answer to a forwarded request.
     pub(super) fn is_collected(&mut self, from: NodeId, to: NodeId, kind: MessageKind) -> bool {
         if kind == MessageKind::ForwardResponse && self.answer_to_hold == Some((from, to)) {
@@ -106,28 +106,28 @@ impl<M: Workload> Generator<'_, M> {
         let others = self.others(leader);
         self.plan(
             at,
-            Step::Do(Command::Partition(vec![vec![leader], others.clone()])),
+            PlannedStep::Do(Command::Partition(vec![vec![leader], others.clone()])),
         );
         if self.random.one_in(4) {
             for id in others {
-                self.plan(at, Step::Do(Command::Crash(id)));
-                self.plan(at, Step::Do(Command::Restart(id)));
+                self.plan(at, PlannedStep::Do(Command::Crash(id)));
+                self.plan(at, PlannedStep::Do(Command::Restart(id)));
             }
         }
-        self.plan(at, Step::Do(Command::FireTimer(rival)));
+        self.plan(at, PlannedStep::Do(Command::FireTimer(rival)));
         let timeout = self.profile.election_ms;
         if self.random.one_in(2) {
             // The leader receives the last responses only now.
             let at = self.random.within(at, (timeout / 4, timeout));
-            self.plan(at, Step::Deliver(leader));
+            self.plan(at, PlannedStep::Deliver(leader));
         }
         let at = self.random.within(at, (2 * timeout, 4 * timeout));
-        self.plan(at, Step::Do(Command::Heal));
+        self.plan(at, PlannedStep::Do(Command::Heal));
     }
 
     fn collect(&mut self, from: Option<NodeId>, to: NodeId, rival: Option<NodeId>) {
         let until = self.world.now().after(COLLECTED);
-        self.collecting = Some(Collection {
+        self.collecting = Some(MessageCollection {
             from,
             to,
             until,
@@ -191,14 +191,14 @@ impl<M: Workload> Generator<'_, M> {
         let at = self.random.within(self.world.now(), (100, 500));
         self.plan(
             at,
-            Step::Do(Command::Partition(vec![alone.to_vec(), rest(&alone)])),
+            PlannedStep::Do(Command::Partition(vec![alone.to_vec(), rest(&alone)])),
         );
         for span in [(30, 100), (100, 200), (200, 400)] {
             let at = self.random.within(at, span);
-            self.plan(at, Step::Do(Command::Transfer(leader)));
+            self.plan(at, PlannedStep::Do(Command::Transfer(leader)));
         }
         let at = self.random.within(at, (400, 1_500));
-        self.plan(at, Step::Do(Command::Heal));
+        self.plan(at, PlannedStep::Do(Command::Heal));
     }
 
     /// Makes a server campaign again when leader stickiness no longer prevents it.
@@ -224,7 +224,7 @@ impl<M: Workload> Generator<'_, M> {
         let late = self.random.within(now.after(Duration::from_nanos(left)), (5, 15));
         self.attempt.next_try = now.after(early);
         for at in [self.attempt.next_try, late] {
-            self.plan(at, Step::Do(Command::FireTimer(node)));
+            self.plan(at, PlannedStep::Do(Command::FireTimer(node)));
         }
     }
 
@@ -241,7 +241,7 @@ impl<M: Workload> Generator<'_, M> {
 
     /// Gives the new leader commands if there is still an old one.
     pub(super) fn challenge_old_leader(&mut self, leader: NodeId) {
-        if self.profile.has(ActionKind::Rival) && self.nodes.len() > 3 && self.random.one_in(8) {
+        if self.profile.has(FuzzActionKind::Rival) && self.nodes.len() > 3 && self.random.one_in(8) {
             // In a new term, responses can be confused with those of the next term.
             return self.bring_back(leader);
         }
@@ -281,6 +281,6 @@ impl<M: Workload> Generator<'_, M> {
                 self.now(Command::Read { at, query, way });
             }
         }
-        self.plan(now, Step::Deliver(old));
+        self.plan(now, PlannedStep::Deliver(old));
     }
 }

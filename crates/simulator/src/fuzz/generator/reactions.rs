@@ -6,15 +6,15 @@ use raft_consensus::Event;
 use raft_consensus::types::{ElectionOrigin, NodeId, VirtualTime};
 use raft_server::node::ClientAnswer;
 
-use super::{Generator, Step};
+use super::{PlannedStep, RunGenerator};
 use crate::fuzz::Workload;
-use crate::fuzz::profile::ActionKind;
+use crate::fuzz::profile::FuzzActionKind;
 use crate::playground::{Command, TraceEvent};
 
 /// Minimum time between two reactions.
 const PAUSE: Duration = Duration::from_millis(40);
 
-impl<M: Workload> Generator<'_, M> {
+impl<M: Workload> RunGenerator<'_, M> {
     /// Reacts to some events with further commands.
     pub(super) fn react(&mut self, what: &TraceEvent) {
         match what {
@@ -107,7 +107,7 @@ impl<M: Workload> Generator<'_, M> {
     }
 
     pub(super) fn now(&mut self, command: Command) {
-        self.plan(self.world.now(), Step::Do(command));
+        self.plan(self.world.now(), PlannedStep::Do(command));
     }
 
     fn react_to_leader(&mut self, leader: NodeId) {
@@ -118,14 +118,14 @@ impl<M: Workload> Generator<'_, M> {
                 self.inject_fault(leader);
                 self.expire_another_timer(leader);
             }
-            2 if self.profile.has(ActionKind::Read) => {
+            2 if self.profile.has(FuzzActionKind::Read) => {
                 let at = Some(leader);
                 for way in self.profile.ways.clone() {
                     let query = M::question(&mut self.random);
                     self.now(Command::Read { at, query, way });
                 }
             }
-            3 if self.profile.has(ActionKind::Change) => drop(self.change()),
+            3 if self.profile.has(FuzzActionKind::Change) => drop(self.change()),
             4 => self.inject_fault(leader),
             2 | 3 | 5.. => self.expire_another_timer(leader),
         }
@@ -149,8 +149,8 @@ impl<M: Workload> Generator<'_, M> {
             }
             2 => {
                 // The leader keeps only servers that must not be enough for it.
-                let snapshot = self.world.snapshot();
-                let Some(configuration) = snapshot.node(leader).map(|node| node.log.configuration()) else {
+                let cluster = self.world.snapshot();
+                let Some(configuration) = cluster.node(leader).map(|node| node.log.configuration()) else {
                     return;
                 };
                 let sides: Vec<_> = configuration
@@ -174,7 +174,7 @@ impl<M: Workload> Generator<'_, M> {
     fn meet_change(&mut self, leader: NodeId) {
         self.read_soon(leader);
         let others = self.others(leader);
-        if self.profile.has(ActionKind::Transfer)
+        if self.profile.has(FuzzActionKind::Transfer)
             && self.random.one_in(2)
             && let Some(target) = self.random.any_of(&others)
         {
@@ -186,7 +186,7 @@ impl<M: Workload> Generator<'_, M> {
     }
 
     fn read_soon(&mut self, leader: NodeId) {
-        if self.profile.has(ActionKind::Read) {
+        if self.profile.has(FuzzActionKind::Read) {
             let at = Some(leader);
             for way in self.profile.ways.clone() {
                 let query = M::question(&mut self.random);
@@ -203,14 +203,14 @@ impl<M: Workload> Generator<'_, M> {
     }
 
     fn react_to_write(&mut self, node: NodeId, due: VirtualTime) {
-        if !self.profile.has(ActionKind::PowerCut) || !self.is_time(self.profile.reactions.write) {
+        if !self.profile.has(FuzzActionKind::PowerCut) || !self.is_time(self.profile.reactions.write) {
             return;
         }
         let takes = due.since(self.world.now()).as_nanos();
         let takes = u64::try_from(takes / 1_000).unwrap_or(u64::MAX);
         let at = Duration::from_micros(self.random.below(takes));
         let how = self.power_cut();
-        self.plan(self.world.now().after(at), Step::Do(how(node)));
+        self.plan(self.world.now().after(at), PlannedStep::Do(how(node)));
         self.undo(Command::Restart(node));
     }
 
@@ -219,16 +219,16 @@ impl<M: Workload> Generator<'_, M> {
         let soon = self.random.one_of(&[(0, 0), (0, 0), (0, 10), (0, 60)]);
         let others = self.others(node);
         match self.random.below(5) {
-            0 if self.profile.has(ActionKind::Crash) => {
+            0 if self.profile.has(FuzzActionKind::Crash) => {
                 self.later(soon, Command::Crash(node));
                 self.undo(Command::Restart(node));
             }
-            1 if self.profile.has(ActionKind::PowerCut) => {
+            1 if self.profile.has(FuzzActionKind::PowerCut) => {
                 let how = self.power_cut();
                 self.later(soon, how(node));
                 self.undo(Command::Restart(node));
             }
-            2 if self.profile.has(ActionKind::Freeze) => {
+            2 if self.profile.has(FuzzActionKind::Freeze) => {
                 self.later(soon, Command::Freeze(node));
                 self.undo(Command::Thaw(node));
             }

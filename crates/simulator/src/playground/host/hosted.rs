@@ -18,18 +18,18 @@ use raft_server::node::{
 use raft_server::storage::simulated::{SimulatedDisk, SimulatedSync};
 use raft_server::storage::wal::{Wal, WalSync};
 
-use crate::playground::caught::{Panic, caught};
 use crate::playground::clock::Clock;
-use crate::playground::mirror::Mirror;
+use crate::playground::cluster_view::{Condition, DiskView, NodeView, PeerView, RoleView, SnapshotView};
+use crate::playground::disk_writes::{DiskRecords, LISTED};
+use crate::playground::mirror::FileMirror;
+use crate::playground::panics::{CaughtPanic, caught};
 use crate::playground::recording::Unknown;
 use crate::playground::settings::DiskFault;
-use crate::playground::snapshot::{Condition, DiskView, NodeView, PeerView, RoleView, SnapshotView};
-use crate::playground::written::{DiskRecords, LISTED};
 
 /// A request to a node's host.
-pub(in crate::playground) enum Request {
+pub(in crate::playground) enum HostRequest {
     /// Executes an input. The node writes the effects to `Stepped`, whose memory is reused.
-    Step(LocalTime, HostInput, Box<Stepped>),
+    Step(LocalTime, HostInput, Box<StepEffects>),
     /// Returns the node's state for the screen.
     Inspect,
     /// Lists the records on its disk.
@@ -45,7 +45,7 @@ pub(in crate::playground) enum Request {
     /// Changes the node's own address.
     Readdress(Address),
     /// Mirrors its disk to these files from now on.
-    BeginMirror(Mirror),
+    BeginMirror(FileMirror),
     /// Makes the mirror of its disk durable.
     SyncMirror,
     /// Writes the files again if they were deleted or changed.
@@ -79,13 +79,13 @@ pub(in crate::playground) enum HostInput {
 }
 
 /// Response to a [`Request`].
-pub(in crate::playground) enum Response {
+pub(in crate::playground) enum HostResponse {
     /// Effects of an input.
-    Stepped(Box<Stepped>),
+    Stepped(Box<StepEffects>),
     /// The node panicked or its disk failed. The world must stop it.
     Failed(String),
     /// A state machine with a name panicked at this entry. The world must stop the node.
-    Panicked(Box<(LogIndex, Payload, Panic)>),
+    Panicked(Box<(LogIndex, Payload, CaughtPanic)>),
     /// State of the node for the screen. The world adds what only the world knows.
     Inspected(Box<NodeView>),
     /// Records on its disk.
@@ -98,7 +98,7 @@ pub(in crate::playground) enum Response {
 
 /// Effects of an input.
 #[derive(Default)]
-pub(in crate::playground) struct Stepped {
+pub(in crate::playground) struct StepEffects {
     pub(in crate::playground) events: Vec<Event>,
     pub(in crate::playground) write: Option<Write>,
     pub(in crate::playground) sent: Vec<Sent>,
@@ -128,27 +128,27 @@ pub(in crate::playground) struct NodeDump {
 /// A stopped node: its disk, and what the world needs to restart it.
 pub(in crate::playground) struct StoppedNode {
     pub(in crate::playground) disk: SimulatedDisk,
-    pub(in crate::playground) mirror: Option<Mirror>,
+    pub(in crate::playground) mirror: Option<FileMirror>,
     pub(in crate::playground) open_proposals: Vec<ProposalId>,
     /// Kept next to the disk. These are only hints.
     pub(in crate::playground) routes: Routes,
 }
 
 /// A running node, with its pending syncs and the files that mirror its disk.
-pub(in crate::playground) struct Hosted<M> {
+pub(in crate::playground) struct HostedNode<M> {
     id: NodeId,
     node: Node<M, Wal<SimulatedDisk>>,
     syncs: BTreeMap<WriteSequence, Pending<Wal<SimulatedDisk>>>,
-    mirror: Option<Mirror>,
+    mirror: Option<FileMirror>,
     /// Empty between two steps. Only its memory is reused.
     effects: Effects<Wal<SimulatedDisk>>,
 }
 
-impl<M: Inspect + Default> Hosted<M> {
+impl<M: Inspect + Default> HostedNode<M> {
     pub(in crate::playground) fn new(
         id: NodeId,
         node: Node<M, Wal<SimulatedDisk>>,
-        mirror: Option<Mirror>,
+        mirror: Option<FileMirror>,
     ) -> Self {
         Self {
             id,
@@ -171,15 +171,15 @@ impl<M: Inspect + Default> Hosted<M> {
     }
 
     /// Returns the effects of the node's start.
-    pub(in crate::playground) fn started(&mut self, effects: Effects<Wal<SimulatedDisk>>) -> Stepped {
-        let mut stepped = Stepped::default();
+    pub(in crate::playground) fn started(&mut self, effects: Effects<Wal<SimulatedDisk>>) -> StepEffects {
+        let mut step_effects = StepEffects::default();
         self.effects = effects;
-        self.move_effects(&mut stepped);
-        stepped
+        self.move_effects(&mut step_effects);
+        step_effects
     }
 
-    /// Moves the effects of a step to `stepped`, and takes its empty lists in exchange.
-    fn move_effects(&mut self, stepped: &mut Stepped) {
+    /// Moves the effects of a step to `effects`, and takes its empty lists in exchange.
+    fn move_effects(&mut self, effects: &mut StepEffects) {
         let Effects {
             write,
             sent,
@@ -195,34 +195,34 @@ impl<M: Inspect + Default> Hosted<M> {
             answers,
             waits_due,
         } = &mut self.effects;
-        stepped.write = write.take().map(|(write, pending)| {
+        effects.write = write.take().map(|(write, pending)| {
             self.syncs.insert(pending.sequence(), pending);
             write
         });
-        std::mem::swap(&mut stepped.sent, sent);
-        std::mem::swap(&mut stepped.routes, routes);
-        std::mem::swap(&mut stepped.applied, applied);
-        std::mem::swap(&mut stepped.answers, answers);
-        (stepped.election, stepped.heartbeat) = (election.take(), heartbeat.take());
-        (stepped.commit, stepped.taking) = (commit.take(), taking.take());
-        stepped.snapshot_failure = snapshot_failure.take();
-        stepped.waits_due = waits_due.take();
-        stepped.mirror_error = self.update_mirror();
+        std::mem::swap(&mut effects.sent, sent);
+        std::mem::swap(&mut effects.routes, routes);
+        std::mem::swap(&mut effects.applied, applied);
+        std::mem::swap(&mut effects.answers, answers);
+        (effects.election, effects.heartbeat) = (election.take(), heartbeat.take());
+        (effects.commit, effects.taking) = (commit.take(), taking.take());
+        effects.snapshot_failure = snapshot_failure.take();
+        effects.waits_due = waits_due.take();
+        effects.mirror_error = self.update_mirror();
         let state = self.node.state();
-        (stepped.term, stepped.role) = (state.persistent.metadata.term, state.role.name());
+        (effects.term, effects.role) = (state.persistent.metadata.term, state.role.name());
     }
 
     /// Executes a request. A panic stops the node, not the world.
-    pub(super) fn serve(&mut self, request: Request) -> Response {
+    pub(super) fn serve(&mut self, request: HostRequest) -> HostResponse {
         caught(|| self.execute(request)).unwrap_or_else(|panic| {
             if let Some((index, payload)) = M::machine_name().and_then(|_| self.fatal_entry()) {
-                return Response::Panicked(Box::new((index, payload, panic)));
+                return HostResponse::Panicked(Box::new((index, payload, panic)));
             }
             let text = panic
                 .message
                 .as_deref()
                 .unwrap_or("the node panicked without a message");
-            Response::Failed(format!("internal error: {text}"))
+            HostResponse::Failed(format!("internal error: {text}"))
         })
     }
 
@@ -245,43 +245,43 @@ impl<M: Inspect + Default> Hosted<M> {
         }
     }
 
-    fn execute(&mut self, request: Request) -> Response {
+    fn execute(&mut self, request: HostRequest) -> HostResponse {
         match request {
-            Request::Step(now, input, stepped) => self.step(now, input, stepped),
-            Request::Inspect => Response::Inspected(Box::new(self.inspect())),
-            Request::List => Response::Listed(Box::new(self.list())),
-            Request::Dump => Response::Dumped(self.image()),
-            Request::Settings(new) => {
+            HostRequest::Step(now, input, effects) => self.step(now, input, effects),
+            HostRequest::Inspect => HostResponse::Inspected(Box::new(self.inspect())),
+            HostRequest::List => HostResponse::Listed(Box::new(self.list())),
+            HostRequest::Dump => HostResponse::Dumped(self.image()),
+            HostRequest::Settings(new) => {
                 self.node.change_settings(|settings| *settings = *new);
-                Response::Done(None)
+                HostResponse::Done(None)
             }
-            Request::NoteRoute(now, news) => {
+            HostRequest::NoteRoute(now, news) => {
                 self.node.routes_mut().note(now, news);
-                Response::Done(None)
+                HostResponse::Done(None)
             }
-            Request::ForgetRoute(node) => {
+            HostRequest::ForgetRoute(node) => {
                 self.node.routes_mut().forget(node);
-                Response::Done(None)
+                HostResponse::Done(None)
             }
-            Request::Readdress(address) => {
+            HostRequest::Readdress(address) => {
                 self.node.routes_mut().readdress(address);
-                Response::Done(None)
+                HostResponse::Done(None)
             }
-            Request::BeginMirror(mirror) => Response::Done(self.begin_mirroring(mirror)),
-            Request::MendMirror => Response::Done(
+            HostRequest::BeginMirror(mirror) => HostResponse::Done(self.begin_mirroring(mirror)),
+            HostRequest::MendMirror => HostResponse::Done(
                 self.mirror
                     .as_mut()
                     .and_then(|mirror| mirror.mend(self.node.disk_mut())),
             ),
-            Request::SyncMirror => Response::Done(self.mirror.as_mut().and_then(Mirror::sync)),
-            Request::DiskFault(fault) => {
+            HostRequest::SyncMirror => HostResponse::Done(self.mirror.as_mut().and_then(FileMirror::sync)),
+            HostRequest::DiskFault(fault) => {
                 fault.apply_to(self.node.disk_mut());
-                Response::Done(None)
+                HostResponse::Done(None)
             }
         }
     }
 
-    fn step(&mut self, now: LocalTime, input: HostInput, mut stepped: Box<Stepped>) -> Response {
+    fn step(&mut self, now: LocalTime, input: HostInput, mut step_effects: Box<StepEffects>) -> HostResponse {
         let input = match input {
             HostInput::Receive(cluster, message) => NodeInput::Receive { cluster, message },
             HostInput::Gossip(draw) => NodeInput::Gossip { draw },
@@ -300,18 +300,18 @@ impl<M: Inspect + Default> Hosted<M> {
                 NodeInput::Synced(pending.sync())
             }
         };
-        let (effects, events) = (&mut self.effects, &mut stepped.events);
+        let (effects, events) = (&mut self.effects, &mut step_effects.events);
         let absorbed = self.node.absorb(now, input, effects, events);
         match absorbed.and_then(|()| self.node.act(now, effects, events)) {
             Ok(()) => {
-                self.move_effects(&mut stepped);
-                Response::Stepped(stepped)
+                self.move_effects(&mut step_effects);
+                HostResponse::Stepped(step_effects)
             }
-            Err(error) => Response::Failed(error.to_string()),
+            Err(error) => HostResponse::Failed(error.to_string()),
         }
     }
 
-    fn begin_mirroring(&mut self, mut mirror: Mirror) -> Option<String> {
+    fn begin_mirroring(&mut self, mut mirror: FileMirror) -> Option<String> {
         let disk = self.node.disk_mut();
         disk.enable_journal();
         disk.drain_journal();

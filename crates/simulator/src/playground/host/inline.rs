@@ -3,14 +3,14 @@
 use raft_consensus::types::{NodeId, NodeMap};
 use raft_server::machine::Inspect;
 
-use super::{Host, Hosted, Request, Response};
+use super::{HostRequest, HostResponse, HostedNode, NodeHost};
 
 /// Nodes that are called directly.
-pub(super) struct Inline<M> {
-    nodes: NodeMap<Hosted<M>>,
+pub(super) struct InlineHost<M> {
+    nodes: NodeMap<HostedNode<M>>,
 }
 
-impl<M> Default for Inline<M> {
+impl<M> Default for InlineHost<M> {
     fn default() -> Self {
         Self {
             nodes: NodeMap::new(),
@@ -18,19 +18,19 @@ impl<M> Default for Inline<M> {
     }
 }
 
-impl<M: Inspect + Default> Host<M> for Inline<M> {
-    fn start(&mut self, id: NodeId, hosted: Hosted<M>) {
+impl<M: Inspect + Default> NodeHost<M> for InlineHost<M> {
+    fn start(&mut self, id: NodeId, hosted: HostedNode<M>) {
         self.nodes.insert(id, hosted);
     }
 
-    fn call(&mut self, id: NodeId, request: Request) -> Response {
+    fn call(&mut self, id: NodeId, request: HostRequest) -> HostResponse {
         self.nodes
             .get_mut(&id)
             .expect("the world only calls running nodes")
             .serve(request)
     }
 
-    fn remove(&mut self, id: NodeId) -> Hosted<M> {
+    fn remove(&mut self, id: NodeId) -> HostedNode<M> {
         self.nodes
             .remove(&id)
             .expect("the world only removes running nodes")

@@ -7,13 +7,13 @@ use crossbeam_channel::{Receiver, Sender, bounded};
 use raft_consensus::types::NodeId;
 use raft_server::machine::Inspect;
 
-use super::{Host, Hosted, Request, Response};
+use super::{HostRequest, HostResponse, HostedNode, NodeHost};
 
-pub(super) struct Threads<M> {
-    workers: BTreeMap<NodeId, Worker<M>>,
+pub(super) struct ThreadHost<M> {
+    workers: BTreeMap<NodeId, NodeThread<M>>,
 }
 
-impl<M> Default for Threads<M> {
+impl<M> Default for ThreadHost<M> {
     fn default() -> Self {
         Self {
             workers: BTreeMap::new(),
@@ -22,15 +22,15 @@ impl<M> Default for Threads<M> {
 }
 
 /// The world's handle to a node's thread.
-struct Worker<M> {
-    requests: Sender<Request>,
-    responses: Receiver<Response>,
-    thread: JoinHandle<Hosted<M>>,
+struct NodeThread<M> {
+    requests: Sender<HostRequest>,
+    responses: Receiver<HostResponse>,
+    thread: JoinHandle<HostedNode<M>>,
 }
 
-impl<M: Inspect + Default> Worker<M> {
+impl<M: Inspect + Default> NodeThread<M> {
     /// Starts the node's thread. It ends when the world drops the sender, and returns the node.
-    fn spawn(id: NodeId, mut hosted: Hosted<M>) -> Self {
+    fn spawn(id: NodeId, mut hosted: HostedNode<M>) -> Self {
         let (requests, inbox) = bounded(1);
         let (outbox, responses) = bounded(1);
         let serve = move || {
@@ -52,7 +52,7 @@ impl<M: Inspect + Default> Worker<M> {
         }
     }
 
-    fn call(&self, request: Request) -> Response {
+    fn call(&self, request: HostRequest) -> HostResponse {
         self.requests
             .send(request)
             .expect("a node's thread catches its panics and waits for requests");
@@ -61,25 +61,25 @@ impl<M: Inspect + Default> Worker<M> {
             .expect("a node's thread answers every request")
     }
 
-    fn release(self) -> Hosted<M> {
+    fn release(self) -> HostedNode<M> {
         drop(self.requests);
         self.thread.join().expect("a node's thread catches its panics")
     }
 }
 
-impl<M: Inspect + Default> Host<M> for Threads<M> {
-    fn start(&mut self, id: NodeId, hosted: Hosted<M>) {
-        self.workers.insert(id, Worker::spawn(id, hosted));
+impl<M: Inspect + Default> NodeHost<M> for ThreadHost<M> {
+    fn start(&mut self, id: NodeId, hosted: HostedNode<M>) {
+        self.workers.insert(id, NodeThread::spawn(id, hosted));
     }
 
-    fn call(&mut self, id: NodeId, request: Request) -> Response {
+    fn call(&mut self, id: NodeId, request: HostRequest) -> HostResponse {
         self.workers
             .get(&id)
             .expect("the world only calls running nodes")
             .call(request)
     }
 
-    fn remove(&mut self, id: NodeId) -> Hosted<M> {
+    fn remove(&mut self, id: NodeId) -> HostedNode<M> {
         self.workers
             .remove(&id)
             .expect("the world only removes running nodes")
@@ -88,7 +88,7 @@ impl<M: Inspect + Default> Host<M> for Threads<M> {
 }
 
 /// Stops all threads together with the world.
-impl<M> Drop for Threads<M> {
+impl<M> Drop for ThreadHost<M> {
     fn drop(&mut self) {
         for (_, worker) in std::mem::take(&mut self.workers) {
             drop(worker.requests);

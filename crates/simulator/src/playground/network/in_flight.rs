@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use super::InFlight;
-use crate::playground::snapshot::MessageId;
+use super::MessageInFlight;
+use crate::playground::cluster_view::MessageId;
 
 /// Maximum length of the queue while at most a quarter of its slots is in use.
 const SPARSE_MOST: usize = 1_024;
@@ -16,17 +16,17 @@ const SPARSE_MOST: usize = 1_024;
 #[derive(Clone, Debug, Default)]
 pub(in crate::playground) struct InFlightMessages {
     /// Messages that were moved out of the queue. Their numbers are lower than all in the queue.
-    older: BTreeMap<MessageId, InFlight>,
+    older: BTreeMap<MessageId, MessageInFlight>,
     /// Message number of the first slot.
     first: u64,
-    queue: VecDeque<Option<InFlight>>,
+    queue: VecDeque<Option<MessageInFlight>>,
     /// Number of slots in use.
     used: usize,
 }
 
 impl InFlightMessages {
     /// Adds a message. Its number must be greater than all before it.
-    pub(super) fn push(&mut self, id: MessageId, message: InFlight) {
+    pub(super) fn push(&mut self, id: MessageId, message: MessageInFlight) {
         // A save can leave out any number of messages.
         while !self.queue.is_empty() && id.0.saturating_sub(self.end()) > SPARSE_MOST as u64 {
             self.move_first_to_older();
@@ -50,21 +50,21 @@ impl InFlightMessages {
         self.older.len() + self.used
     }
 
-    pub(in crate::playground) fn get(&self, id: MessageId) -> Option<&InFlight> {
+    pub(in crate::playground) fn get(&self, id: MessageId) -> Option<&MessageInFlight> {
         match self.place_of(id) {
             Some(place) => self.queue.get(place)?.as_ref(),
             None => self.older.get(&id),
         }
     }
 
-    pub(in crate::playground) fn get_mut(&mut self, id: MessageId) -> Option<&mut InFlight> {
+    pub(in crate::playground) fn get_mut(&mut self, id: MessageId) -> Option<&mut MessageInFlight> {
         match self.place_of(id) {
             Some(place) => self.queue.get_mut(place)?.as_mut(),
             None => self.older.get_mut(&id),
         }
     }
 
-    pub(super) fn remove(&mut self, id: MessageId) -> Option<InFlight> {
+    pub(super) fn remove(&mut self, id: MessageId) -> Option<MessageInFlight> {
         let Some(place) = self.place_of(id) else {
             return self.older.remove(&id);
         };
@@ -78,7 +78,7 @@ impl InFlightMessages {
     }
 
     /// Returns all messages, ordered by number.
-    pub(in crate::playground) fn iter(&self) -> impl Iterator<Item = (MessageId, &InFlight)> {
+    pub(in crate::playground) fn iter(&self) -> impl Iterator<Item = (MessageId, &MessageInFlight)> {
         let places = self.queue.iter().enumerate();
         let queue = places
             .filter_map(|(place, message)| Some((MessageId(self.first + place as u64), message.as_ref()?)));
@@ -115,8 +115,8 @@ impl PartialEq for InFlightMessages {
 
 impl Eq for InFlightMessages {}
 
-impl FromIterator<(MessageId, InFlight)> for InFlightMessages {
-    fn from_iter<I: IntoIterator<Item = (MessageId, InFlight)>>(messages: I) -> Self {
+impl FromIterator<(MessageId, MessageInFlight)> for InFlightMessages {
+    fn from_iter<I: IntoIterator<Item = (MessageId, MessageInFlight)>>(messages: I) -> Self {
         let mut in_flight = Self::default();
         for (id, message) in messages.into_iter().collect::<BTreeMap<_, _>>() {
             in_flight.push(id, message);
@@ -132,8 +132,8 @@ mod tests {
     use super::*;
     use crate::playground::network::CLUSTER;
 
-    fn message(number: u64) -> InFlight {
-        InFlight {
+    fn message(number: u64) -> MessageInFlight {
+        MessageInFlight {
             envelope: Envelope {
                 from: NodeId::new(1),
                 to: NodeId::new(2),

@@ -10,7 +10,7 @@ use crate::check::Ballot;
 
 /// A saved value, with the state that the program reported together with it.
 #[derive(Clone, Debug)]
-pub(in crate::playground) struct Save {
+pub(in crate::playground) struct SavedState {
     /// The value, as JSON.
     pub(super) text: Arc<str>,
     /// Number of changes of the reported state up to this save. The checks number them as writes.
@@ -23,18 +23,18 @@ pub(in crate::playground) struct Save {
 /// The disk of a program.
 #[derive(Clone, Debug, Default)]
 pub(in crate::playground) struct ProgramDisk {
-    durable: Option<Save>,
+    durable: Option<SavedState>,
     /// Values that are not durable yet, oldest first. A power failure can lose them, a crash of the
     /// program can't.
-    pending: VecDeque<(WriteSequence, Save)>,
+    pending: VecDeque<(WriteSequence, SavedState)>,
     begun: WriteSequence,
 }
 
 impl ProgramDisk {
     /// Begins to write a value, and returns the number of the write.
-    pub(super) fn begin(&mut self, save: Save) -> WriteSequence {
+    pub(super) fn begin(&mut self, state: SavedState) -> WriteSequence {
         self.begun = self.begun.next();
-        self.pending.push_back((self.begun, save));
+        self.pending.push_back((self.begun, state));
         self.begun
     }
 
@@ -46,7 +46,7 @@ impl ProgramDisk {
     /// Makes all writes up to this one durable.
     pub(super) fn finish(&mut self, through: WriteSequence) {
         while self.pending.front().is_some_and(|(first, _)| *first <= through) {
-            self.durable = self.pending.pop_front().map(|(_, save)| save);
+            self.durable = self.pending.pop_front().map(|(_, state)| state);
         }
     }
 
@@ -57,13 +57,13 @@ impl ProgramDisk {
     }
 
     /// Returns the durable value.
-    pub(super) fn durable(&self) -> Option<&Save> {
+    pub(super) fn durable(&self) -> Option<&SavedState> {
         self.durable.as_ref()
     }
 
     /// Returns the value that a restart reads.
-    pub(super) fn latest(&self) -> Option<&Save> {
-        let pending = self.pending.back().map(|(_, save)| save);
+    pub(super) fn latest(&self) -> Option<&SavedState> {
+        let pending = self.pending.back().map(|(_, state)| state);
         pending.or(self.durable.as_ref())
     }
 
@@ -82,7 +82,7 @@ impl ProgramDisk {
     /// Returns the last log index that a restart reads.
     pub(in crate::playground) fn last_index(&self) -> LogIndex {
         self.latest()
-            .map(|save| save.log.last_index())
+            .map(|state| state.log.last_index())
             .unwrap_or_default()
     }
 }

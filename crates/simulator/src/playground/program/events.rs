@@ -13,7 +13,7 @@ use super::{ProgramAnswer, ProgramState, Rpc, snapshots};
 use crate::check::Ballot;
 
 /// The reported state before an event.
-pub(super) struct Before {
+pub(super) struct StateBeforeEvent {
     pub(super) role: RoleName,
     pub(super) ballot: Ballot,
     pub(super) log: Log,
@@ -33,7 +33,7 @@ pub(super) fn role(role: RoleName) -> &'static str {
 
 /// Returns what happened between two reported states.
 pub(super) fn between(
-    before: &Before,
+    before: &StateBeforeEvent,
     after: &ProgramState,
     (received, proposal): (Option<&Envelope>, Option<ProposalId>),
     answer: &ProgramAnswer,
@@ -104,7 +104,7 @@ fn tally(state: &ProgramState) -> Tally {
 
 /// Returns how the program answered a vote request, if it did.
 fn vote(
-    before: &Before,
+    before: &StateBeforeEvent,
     after: &ProgramState,
     envelope: &Envelope,
     request: RequestVote,
@@ -141,7 +141,7 @@ fn vote(
 /// Adds what a follower did with the leader's entries.
 fn append(
     events: &mut Vec<Event>,
-    before: &Before,
+    before: &StateBeforeEvent,
     after: &ProgramState,
     envelope: &Envelope,
     request: &AppendEntries,
@@ -210,7 +210,7 @@ fn append(
 /// Adds what a leader did with its log.
 fn lead(
     events: &mut Vec<Event>,
-    before: &Before,
+    before: &StateBeforeEvent,
     after: &ProgramState,
     proposal: Option<ProposalId>,
     change: Option<&Write>,

@@ -9,14 +9,14 @@ use raft_consensus::{Durability, Follower, Leader, Role, RoleName, State, Volati
 use raft_server::machine::Inspect;
 
 use super::server::{ProgramServer, ProgramStep};
-use super::state::{Outgoing, RunningTimers};
+use super::state::{OutgoingMessage, RunningTimers};
 use super::{OriginalMessage, ProgramAnswer, ProgramEvent, ProgramMessage, Rpc};
 use crate::playground::recording::{Cause, RecordedMessage, RecordedStep};
 
 /// A step of a log, and the messages that the server sends in it.
 pub(in crate::playground) struct ReplayedStep<'a> {
     pub(in crate::playground) step: ProgramStep,
-    pub(in crate::playground) sent: Vec<(Outgoing, &'a RecordedMessage)>,
+    pub(in crate::playground) sent: Vec<(OutgoingMessage, &'a RecordedMessage)>,
 }
 
 impl<M: Inspect + Default> ProgramServer<M> {
@@ -158,7 +158,10 @@ impl<M: Inspect + Default> ProgramServer<M> {
 
     /// Returns a message that only its receiver has logged. Returns `None` if it is a response, and
     /// this server has no request to which it fits.
-    pub(in crate::playground) fn unlogged_message(&mut self, message: &RecordedMessage) -> Option<Outgoing> {
+    pub(in crate::playground) fn unlogged_message(
+        &mut self,
+        message: &RecordedMessage,
+    ) -> Option<OutgoingMessage> {
         let message = self.program_message(message, &BTreeSet::new())?;
         self.state_mut().outgoing(&message).ok()
     }

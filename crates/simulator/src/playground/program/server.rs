@@ -12,9 +12,9 @@ use raft_consensus::{Event, ProposalRefusal, RoleName, TimerChange};
 use raft_server::machine::{Inspect, SerialCheck, Sessions};
 use raft_server::node::{Applied, ClientAnswer};
 
-use super::disk::{ProgramDisk, Save};
+use super::disk::{ProgramDisk, SavedState};
 use super::events::{self};
-use super::state::{OpenRequest, Outgoing, ProgramState};
+use super::state::{OutgoingMessage, ProgramState, UnansweredRpc};
 use super::translation::{OriginalMessage, rpc_of};
 use super::tutor::Difference;
 use super::{MessageBody, Program, ProgramAnswer, ProgramEvent, ProgramFailure, Rpc, snapshots};
@@ -60,7 +60,7 @@ pub(in crate::playground) struct ProgramStep {
     pub(in crate::playground) heartbeat: Option<TimerChange>,
     pub(in crate::playground) applied: Vec<Applied>,
     pub(in crate::playground) answers: Vec<(ProposalId, ClientAnswer)>,
-    pub(in crate::playground) sent: Vec<Outgoing>,
+    pub(in crate::playground) sent: Vec<OutgoingMessage>,
 }
 
 impl<M: Inspect + Default> ProgramServer<M> {
@@ -154,12 +154,18 @@ impl<M: Inspect + Default> ProgramServer<M> {
         }
         state.started = state.now;
         state.disk.finish(state.disk.begun());
-        let snapshot = state.disk.durable().and_then(|save| save.snapshot.clone());
+        let snapshot = state
+            .disk
+            .durable()
+            .and_then(|saved_state| saved_state.snapshot.clone());
         state.given.extend(snapshot);
         let event = ProgramEvent::Start {
             id: state.id,
             servers: state.founders.voters.iter().copied().collect(),
-            saved: state.disk.durable().map(|save| Arc::clone(&save.text)),
+            saved: state
+                .disk
+                .durable()
+                .map(|saved_state| Arc::clone(&saved_state.text)),
         };
         let answer = self.ask(&event)?;
         self.state.is_running = true;
@@ -232,7 +238,11 @@ impl<M: Inspect + Default> ProgramServer<M> {
             return Some(ProgramEvent::ElectionTimeout);
         }
         let term = original.as_ref().and_then(|original| original.request_term);
-        let asked = || self.state.request_of_response(envelope).map(|asked| asked.term);
+        let asked = || {
+            self.state
+                .request_of_response(envelope)
+                .map(|sent_request| sent_request.term)
+        };
         self.state.evidence.request_term = term.or_else(asked);
         let from = envelope.from;
         let whole = match &envelope.message {
@@ -267,17 +277,17 @@ impl<M: Inspect + Default> ProgramServer<M> {
                     request,
                 });
             }
-            let asked = self.state.request_of_response(envelope)?;
+            let sent_request = self.state.request_of_response(envelope)?;
             // Our servers confirm a whole snapshot like entries.
             let message = match message {
                 MessageBody::Rpc(Rpc::AppendEntriesResponse { term, .. })
-                    if asked.kind == MessageKind::InstallSnapshot =>
+                    if sent_request.kind == MessageKind::InstallSnapshot =>
                 {
                     MessageBody::Rpc(Rpc::InstallSnapshotResponse { term })
                 }
                 message => message,
             };
-            let request = MessageBody::Text(Arc::clone(&asked.text));
+            let request = MessageBody::Text(Arc::clone(&sent_request.text));
             return Some(ProgramEvent::Response {
                 from,
                 message,
@@ -286,7 +296,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
         }
         self.state.last_request += 1;
         let request_id = self.state.last_request;
-        let open = OpenRequest {
+        let open = UnansweredRpc {
             envelope: envelope.clone(),
             body: message.clone(),
         };
@@ -306,7 +316,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
     fn answer_in_its_place(&mut self, envelope: &Envelope) -> ProgramStep {
         let mut step = ProgramStep::default();
         if let Message::InstallSnapshot(chunk) = &envelope.message {
-            let response = Outgoing {
+            let response = OutgoingMessage {
                 envelope: self.state.response_to_chunk(envelope, chunk),
                 original: None,
             };
@@ -321,7 +331,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
             } else {
                 RequestPreVoteResponse::Refused
             };
-            let response = Outgoing {
+            let response = OutgoingMessage {
                 envelope: Envelope {
                     from: *id,
                     to: envelope.from,
@@ -402,14 +412,14 @@ impl<M: Inspect + Default> ProgramServer<M> {
             ..ProgramStep::default()
         };
         if let Some(text) = &answer.save {
-            let save = Save {
+            let saved_state = SavedState {
                 text: Arc::clone(text),
                 changes: state.changes,
                 ballot: state.ballot,
                 log: state.log.clone(),
                 snapshot: state.snapshot.clone(),
             };
-            step.write = Some(state.disk.begin(save));
+            step.write = Some(state.disk.begin(saved_state));
         }
         if answer.send.len() > MESSAGES_MAX {
             let (id, count) = (state.id, answer.send.len());
@@ -517,9 +527,9 @@ impl<M: Inspect + Default> ProgramServer<M> {
         let state = &mut self.state;
         state.disk.finish(sequence);
         let mut step = ProgramStep::default();
-        if let Some(save) = state.disk.durable() {
-            step.durable = Some(WriteSequence::new(save.changes));
-            let through = save.log.last_index().min(state.log.last_index());
+        if let Some(saved_state) = state.disk.durable() {
+            step.durable = Some(WriteSequence::new(saved_state.changes));
+            let through = saved_state.log.last_index().min(state.log.last_index());
             step.events.push(Event::Flushed { sequence, through });
         }
         state.release(&mut step.sent);

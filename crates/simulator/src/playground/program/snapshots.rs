@@ -186,7 +186,7 @@ pub(super) fn restored<M: Inspect + Default>(data: &SnapshotData) -> Option<Sess
 /// Returns what happened to the snapshot in an answer: the program took the one that it was
 /// offered, or installed one of the leader.
 pub(super) fn event(
-    (before, after): (&super::events::Before, &ProgramState),
+    (before, after): (&super::events::StateBeforeEvent, &ProgramState),
     received: Option<&Envelope>,
     answer: &ProgramAnswer,
 ) -> Option<Event> {

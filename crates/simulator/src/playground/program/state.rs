@@ -13,9 +13,9 @@ use raft_consensus::types::{
 use raft_consensus::{Log, Persistent, RoleName, TimerChange};
 
 use super::disk::ProgramDisk;
-use super::events::Before;
+use super::events::StateBeforeEvent;
 use super::translation::{OriginalMessage, request_of, response_to};
-use super::tutor::{self, Difference, Evidence, Step};
+use super::tutor::{self, Difference, KnowableFacts, ReviewedStep};
 use super::{EventId, MessageBody, ProgramAnswer, ProgramClock, ProgramEvent, ProgramMessage, Rpc};
 use crate::check::{Ballot, Property};
 use crate::playground::recording::Unknown;
@@ -58,18 +58,18 @@ pub(in crate::playground) struct ProgramState {
     pub(super) changes: u64,
     pub(super) disk: ProgramDisk,
     /// Messages that wait for a write, oldest first.
-    pub(super) held: VecDeque<(WriteSequence, Outgoing)>,
+    pub(super) held: VecDeque<(WriteSequence, OutgoingMessage)>,
     /// Requests of other servers without a response.
-    pub(super) requests: BTreeMap<u64, OpenRequest>,
+    pub(super) requests: BTreeMap<u64, UnansweredRpc>,
     pub(super) last_request: u64,
     /// Own requests to servers that are not programs, for their responses.
-    pub(super) asked: BTreeMap<NodeId, VecDeque<Asked>>,
+    pub(super) asked: BTreeMap<NodeId, VecDeque<SentRequest>>,
     /// Number of requests that the program has sent.
     pub(super) rounds: u64,
     /// Clients that wait for an entry.
     pub(super) proposals: BTreeMap<LogIndex, Vec<(Term, ProposalId)>>,
     /// Earlier steps, as the tutor remembers them.
-    pub(super) evidence: Evidence,
+    pub(super) evidence: KnowableFacts,
     /// The parts of the state that the log of another implementation does not contain.
     pub(super) unknown: Unknown,
     /// True if the program can take snapshots.
@@ -86,14 +86,14 @@ pub(in crate::playground) struct ProgramState {
 
 /// A request of another server without a response.
 #[derive(Clone, Debug)]
-pub(super) struct OpenRequest {
+pub(super) struct UnansweredRpc {
     pub(super) envelope: Envelope,
     pub(super) body: MessageBody,
 }
 
 /// A request that the program has sent.
 #[derive(Clone, Debug)]
-pub(super) struct Asked {
+pub(super) struct SentRequest {
     pub(super) round: Round,
     pub(super) term: Term,
     pub(super) kind: MessageKind,
@@ -102,7 +102,7 @@ pub(super) struct Asked {
 
 /// A message that leaves the server.
 #[derive(Clone, Debug)]
-pub(in crate::playground) struct Outgoing {
+pub(in crate::playground) struct OutgoingMessage {
     pub(in crate::playground) envelope: Envelope,
     pub(in crate::playground) original: Option<Arc<OriginalMessage>>,
 }
@@ -159,7 +159,7 @@ impl ProgramState {
             asked: BTreeMap::new(),
             rounds: 0,
             proposals: BTreeMap::new(),
-            evidence: Evidence::default(),
+            evidence: KnowableFacts::default(),
             unknown: Unknown::default(),
             takes_snapshots: false,
             at_stake: Property::ProgramAnswers,
@@ -247,8 +247,8 @@ impl ProgramState {
     /// Checks that a started server knows only what it had saved.
     pub(super) fn check_nothing_is_left_over(&self) -> Result<(), String> {
         let saved = self.disk.durable();
-        let (term, last) = saved.map_or((Term::default(), LogPosition::GENESIS), |save| {
-            (save.ballot.term, save.log.last_position())
+        let (term, last) = saved.map_or((Term::default(), LogPosition::GENESIS), |state| {
+            (state.ballot.term, state.log.last_position())
         });
         let own = self.log.last_position();
         let what = if self.ballot.term > term {
@@ -336,28 +336,27 @@ impl ProgramState {
     }
 
     /// Returns the request that a response of a server of ours answers.
-    pub(super) fn request_of_response(&self, envelope: &Envelope) -> Option<&Asked> {
+    pub(super) fn request_of_response(&self, envelope: &Envelope) -> Option<&SentRequest> {
         let mut asked = self.asked.get(&envelope.from)?.iter().rev();
-        let is_vote = |asked: &Asked| asked.kind == MessageKind::RequestVote;
+        let is_vote = |request: &SentRequest| request.kind == MessageKind::RequestVote;
         match &envelope.message {
             Message::AppendEntriesResponse(
                 AppendEntriesResponse::Matched { round, .. } | AppendEntriesResponse::Diverged { round, .. },
-            ) => asked.find(|asked| asked.round == *round),
+            ) => asked.find(|request| request.round == *round),
             Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm) => {
-                asked.find(|asked| !is_vote(asked) && asked.term < envelope.term)
+                asked.find(|request| !is_vote(request) && request.term < envelope.term)
             }
-            Message::InstallSnapshotResponse(_) => {
-                asked.find(|asked| asked.kind == MessageKind::InstallSnapshot && asked.term < envelope.term)
-            }
+            Message::InstallSnapshotResponse(_) => asked
+                .find(|request| request.kind == MessageKind::InstallSnapshot && request.term < envelope.term),
             Message::RequestVoteResponse(RequestVoteResponse::Granted) => {
-                asked.find(|asked| is_vote(asked) && asked.term == envelope.term)
+                asked.find(|request| is_vote(request) && request.term == envelope.term)
             }
-            _ => asked.find(|asked| is_vote(asked) && asked.term <= envelope.term),
+            _ => asked.find(|request| is_vote(request) && request.term <= envelope.term),
         }
     }
 
     /// Translates a message that the program sends.
-    pub(super) fn outgoing(&mut self, message: &ProgramMessage) -> Result<Outgoing, String> {
+    pub(super) fn outgoing(&mut self, message: &ProgramMessage) -> Result<OutgoingMessage, String> {
         let (id, to, name) = (self.id, message.to, message.rpc.name());
         let line = &message.text;
         let quoted = beginning(line);
@@ -398,7 +397,7 @@ impl ProgramState {
             if asked.len() == ASKED_KEPT {
                 asked.pop_front();
             }
-            asked.push_back(Asked {
+            asked.push_back(SentRequest {
                 round,
                 term: envelope.term,
                 kind: envelope.message.kind(),
@@ -409,7 +408,7 @@ impl ProgramState {
                 request_term: None,
                 request: None,
             };
-            return Ok(Outgoing {
+            return Ok(OutgoingMessage {
                 envelope,
                 original: Some(Arc::new(original)),
             });
@@ -441,14 +440,14 @@ impl ProgramState {
             request_term: Some(request.envelope.term),
             request: Some(request.body),
         };
-        Ok(Outgoing {
+        Ok(OutgoingMessage {
             envelope,
             original: Some(Arc::new(original)),
         })
     }
 
     /// Releases the messages whose writes are durable.
-    pub(super) fn release(&mut self, sent: &mut Vec<Outgoing>) {
+    pub(super) fn release(&mut self, sent: &mut Vec<OutgoingMessage>) {
         let finished = self.disk.finished();
         while self
             .held
@@ -462,7 +461,7 @@ impl ProgramState {
 
 impl ProgramState {
     /// Learns who leads and who has voted from a message that the program has handled.
-    pub(super) fn note_message(&mut self, before: &Before, received: Option<&Envelope>) {
+    pub(super) fn note_message(&mut self, before: &StateBeforeEvent, received: Option<&Envelope>) {
         if self.ballot.term != before.ballot.term {
             self.leader = None;
             self.granted.clear();
@@ -489,12 +488,12 @@ impl ProgramState {
     /// Compares a step with our algorithm.
     pub(super) fn judge(
         &mut self,
-        (before, change): (&Before, Option<&Write>),
+        (before, change): (&StateBeforeEvent, Option<&Write>),
         (event, received): (&ProgramEvent, Option<&Envelope>),
         answer: &ProgramAnswer,
     ) -> Vec<Difference> {
         let mut evidence = std::mem::take(&mut self.evidence);
-        let step = Step {
+        let step = ReviewedStep {
             before,
             state: self,
             event,
@@ -508,8 +507,8 @@ impl ProgramState {
     }
 
     /// Returns what changes of the state are compared with.
-    pub(super) fn before(&self) -> Before {
-        Before {
+    pub(super) fn before(&self) -> StateBeforeEvent {
+        StateBeforeEvent {
             role: self.role,
             ballot: self.ballot,
             log: self.log.clone(),

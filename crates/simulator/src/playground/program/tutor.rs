@@ -21,11 +21,11 @@ use raft_consensus::RoleName;
 use raft_consensus::durable::Write;
 use raft_consensus::types::{AppendEntries, Envelope, LogIndex, Message, NodeId, Term, VirtualTime};
 
-pub(super) use self::evidence::Evidence;
-use self::evidence::Topic;
+use self::evidence::DifferenceTopic;
+pub(super) use self::evidence::KnowableFacts;
 pub use self::rule::StepRule;
-use super::events::Before;
-use super::state::{OpenRequest, ProgramState};
+use super::events::StateBeforeEvent;
+use super::state::{ProgramState, UnansweredRpc};
 use super::{ProgramAnswer, ProgramEvent, ProgramMessage};
 
 /// A difference between a program's step and the same step of our algorithm.
@@ -57,9 +57,9 @@ impl std::fmt::Display for WrongStep {
 }
 
 /// A step of a program, before its messages leave.
-pub(super) struct Step<'a> {
+pub(super) struct ReviewedStep<'a> {
     /// The state before the event.
-    pub(super) before: &'a Before,
+    pub(super) before: &'a StateBeforeEvent,
     /// The server after the event. Its role and commit index are still the old ones.
     pub(super) state: &'a ProgramState,
     pub(super) event: &'a ProgramEvent,
@@ -72,12 +72,12 @@ pub(super) struct Step<'a> {
 
 /// Compares a step with Figure 2, and updates the evidence. Returns each kind of difference only once
 /// in a term.
-pub(super) fn judge(step: &Step<'_>, evidence: &mut Evidence) -> Vec<Difference> {
+pub(super) fn judge(step: &ReviewedStep<'_>, evidence: &mut KnowableFacts) -> Vec<Difference> {
     // Our algorithm starts from the facts before the event.
     let is_wake = step.has_clock() && matches!(step.event, ProgramEvent::HeartbeatTimeout);
     let ours = (!is_wake).then(|| reference_step::take(step, evidence)).flatten();
     evidence.note_event(step);
-    let mut found = Findings::default();
+    let mut found = StepFindings::default();
     step.check_messages(evidence, &mut found);
     if !step.has_clock() {
         step.check_timers(&mut found);
@@ -96,7 +96,7 @@ pub(super) fn judge(step: &Step<'_>, evidence: &mut Evidence) -> Vec<Difference>
         differences.extend(allowed.map(|(_, difference)| difference));
     } else {
         differences.retain(|difference| {
-            let topic = difference.broken.map(Topic::Wrong);
+            let topic = difference.broken.map(DifferenceTopic::Wrong);
             topic.is_some_and(|topic| evidence.is_new(topic, term))
         });
     }
@@ -105,11 +105,11 @@ pub(super) fn judge(step: &Step<'_>, evidence: &mut Evidence) -> Vec<Difference>
 
 /// The broken rules of a step.
 #[derive(Default)]
-struct Findings {
+struct StepFindings {
     differences: Vec<Difference>,
 }
 
-impl Findings {
+impl StepFindings {
     /// Adds a broken rule. Each rule counts once in a step.
     fn add(&mut self, rule: StepRule, sentence: String) {
         if !self.has(rule) {
@@ -123,7 +123,7 @@ impl Findings {
     }
 }
 
-impl Step<'_> {
+impl ReviewedStep<'_> {
     fn id(&self) -> NodeId {
         self.state.id
     }
@@ -179,11 +179,11 @@ impl Step<'_> {
     }
 
     /// Returns each response with the request that it answers.
-    fn responses(&self) -> impl Iterator<Item = Response<'_>> {
+    fn responses(&self) -> impl Iterator<Item = ProgramResponse<'_>> {
         self.answer.send.iter().filter_map(|message| {
             let number = message.reply_to?;
-            let OpenRequest { envelope, .. } = self.state.requests.get(&number)?;
-            Some(Response {
+            let UnansweredRpc { envelope, .. } = self.state.requests.get(&number)?;
+            Some(ProgramResponse {
                 message,
                 request: envelope,
                 is_immediate: self.request_id() == Some(number),
@@ -198,7 +198,7 @@ impl Step<'_> {
 }
 
 /// A response of the program.
-struct Response<'a> {
+struct ProgramResponse<'a> {
     message: &'a ProgramMessage,
     /// The request that it answers.
     request: &'a Envelope,

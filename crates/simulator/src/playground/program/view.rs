@@ -11,25 +11,25 @@ use super::ProgramState;
 use super::server::ProgramServer;
 use crate::check::Ballot;
 use crate::playground::clock::Clock;
-use crate::playground::host::{Request, Response};
-use crate::playground::snapshot::{Condition, DiskView, NodeView, PeerView, RoleView, SnapshotView};
-use crate::playground::written::DiskRecords;
+use crate::playground::cluster_view::{Condition, DiskView, NodeView, PeerView, RoleView, SnapshotView};
+use crate::playground::disk_writes::DiskRecords;
+use crate::playground::host::{HostRequest, HostResponse};
 
 impl<M: Inspect + Default> ProgramServer<M> {
     /// Answers a request about the server. Settings of the algorithm do not reach a program.
-    pub(in crate::playground) fn serve(&self, request: &Request) -> Response {
+    pub(in crate::playground) fn serve(&self, request: &HostRequest) -> HostResponse {
         match request {
-            Request::Inspect => Response::Inspected(Box::new(self.view())),
-            Request::List => Response::Listed(Box::new(self.records())),
-            Request::Dump => Response::Dumped(None),
-            _ => Response::Done(None),
+            HostRequest::Inspect => HostResponse::Inspected(Box::new(self.view())),
+            HostRequest::List => HostResponse::Listed(Box::new(self.records())),
+            HostRequest::Dump => HostResponse::Dumped(None),
+            _ => HostResponse::Done(None),
         }
     }
 
     fn records(&self) -> DiskRecords {
         let state = self.state();
         let text = match state.disk.latest() {
-            Some(save) => format!("its program has saved {}", save.text),
+            Some(saved_state) => format!("its program has saved {}", saved_state.text),
             None => "its program has saved nothing".to_owned(),
         };
         DiskRecords::unreadable(state.id, text)
@@ -43,9 +43,9 @@ impl<M: Inspect + Default> ProgramServer<M> {
         let (ballot, log, snapshot) = if self.is_running() {
             (state.ballot, state.log.clone(), state.snapshot.as_ref())
         } else {
-            let log = saved.map(|save| save.log.clone());
-            let ballot = saved.map_or_else(Ballot::default, |save| save.ballot);
-            let snapshot = saved.and_then(|save| save.snapshot.as_ref());
+            let log = saved.map(|saved_state| saved_state.log.clone());
+            let ballot = saved.map_or_else(Ballot::default, |saved_state| saved_state.ballot);
+            let snapshot = saved.and_then(|saved_state| saved_state.snapshot.as_ref());
             (ballot, log.unwrap_or_else(|| state.log.clone()), snapshot)
         };
         NodeView {
@@ -71,7 +71,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
             failure: None,
             unknown: state.unknown,
             disk: DiskView {
-                used: saved.map_or(0, |save| save.text.len() as u64),
+                used: saved.map_or(0, |saved_state| saved_state.text.len() as u64),
                 ..DiskView::default()
             },
             unreachable: None,
@@ -81,11 +81,11 @@ impl<M: Inspect + Default> ProgramServer<M> {
 
 /// Returns the last index up to which the durable log equals this one.
 fn durable(state: &ProgramState, log: &Log) -> LogIndex {
-    let Some(save) = state.disk.durable() else {
+    let Some(saved_state) = state.disk.durable() else {
         return LogIndex::GENESIS;
     };
-    let mut last = save.log.last_index().min(log.last_index());
-    while last > LogIndex::GENESIS && save.log.term_at(last) != log.term_at(last) {
+    let mut last = saved_state.log.last_index().min(log.last_index());
+    while last > LogIndex::GENESIS && saved_state.log.term_at(last) != log.term_at(last) {
         last = last.previous();
     }
     last

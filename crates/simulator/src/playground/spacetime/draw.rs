@@ -6,11 +6,11 @@ use std::fmt::Write as _;
 use html_escape::encode_text;
 use raft_consensus::types::{NodeId, VirtualTime};
 
-use super::label::Kind;
-use super::{Arrow, End, Spacetime, Span, Standing};
+use super::label::ArrowKind;
+use super::{ArrowEnd, LifelineRole, LifelineSpan, MessageArrow, Spacetime};
 use crate::explain::story::Mark;
-use crate::explain::story::outcome::{Outcome, Request, Status};
-use crate::explain::story::row::Row;
+use crate::explain::story::row::StoryRow;
+use crate::explain::story::row_content::{RequestStatus, RowContent, TrackedRequest};
 use crate::explain::words::columns;
 
 /// Horizontal position at which the lines start, unless the names of the servers need more room.
@@ -43,7 +43,7 @@ const ROW: f64 = 17.0;
 const LETTER: f64 = 6.6;
 
 /// A row of the Story, with its number in the diagram.
-struct Caption {
+struct DiagramCaption {
     at: VirtualTime,
     node: Option<NodeId>,
     text: String,
@@ -51,16 +51,16 @@ struct Caption {
     fill: Option<&'static str>,
 }
 
-impl Caption {
-    fn of(row: &Row) -> Self {
-        let outcome = row.latest();
-        let fill = match (outcome.requests().first().map(Request::status), outcome) {
-            (Some(Status::Committed), _) => Some("#00684c"),
-            (Some(Status::Doomed | Status::Lost), _) => Some(LOST),
-            (_, Outcome::Actions(_) | Outcome::Event(..)) => {
+impl DiagramCaption {
+    fn of(row: &StoryRow) -> Self {
+        let content = row.latest();
+        let fill = match (content.requests().first().map(TrackedRequest::status), content) {
+            (Some(RequestStatus::Committed), _) => Some("#00684c"),
+            (Some(RequestStatus::Doomed | RequestStatus::Lost), _) => Some(LOST),
+            (_, RowContent::Actions(_) | RowContent::Event(..)) => {
                 matches!(row.head.mark, Some(Mark::Crash | Mark::Violation)).then_some(LOST)
             }
-            _ => outcome.winner().map(|_| "#000000"),
+            _ => content.winner().map(|_| "#000000"),
         };
         let (at, node) = row.place(usize::MAX);
         Self {
@@ -72,7 +72,7 @@ impl Caption {
     }
 }
 
-pub(super) struct Sheet<'a> {
+pub(super) struct DiagramCanvas<'a> {
     diagram: &'a Spacetime,
     title: &'a str,
     rows: BTreeMap<NodeId, f64>,
@@ -83,7 +83,7 @@ pub(super) struct Sheet<'a> {
     out: String,
 }
 
-impl<'a> Sheet<'a> {
+impl<'a> DiagramCanvas<'a> {
     pub(super) fn of(diagram: &'a Spacetime, title: &'a str) -> Self {
         let nanos = as_f64(diagram.to.nanos().saturating_sub(diagram.from.nanos()).max(1));
         let width = (nanos / 1e6 * PER_MILLI).clamp(WIDTH_MIN, WIDTH_MAX);
@@ -115,7 +115,10 @@ impl<'a> Sheet<'a> {
         let bottom = self.rows.values().copied().fold(TOP, f64::max);
         let story = &self.diagram.rows;
         let shown = story.most_important(0..story.all().len(), CAPTIONS_MOST);
-        let captions: Vec<Caption> = shown.iter().map(|row| Caption::of(&story.all()[*row])).collect();
+        let captions: Vec<DiagramCaption> = shown
+            .iter()
+            .map(|row| DiagramCaption::of(&story.all()[*row]))
+            .collect();
 
         let words = bottom + 78.0;
         let height = words + ROW * (as_f64(captions.len() as u64) + 3.0) + 12.0;
@@ -211,21 +214,23 @@ impl<'a> Sheet<'a> {
         }
     }
 
-    fn span(&mut self, span: Span, y: f64) {
+    fn span(&mut self, span: LifelineSpan, y: f64) {
         let (from, to) = (self.x(span.from).max(self.left), self.x(span.to));
         let dashes = if span.is_frozen {
             "stroke-dasharray=\"1 5\" "
         } else {
             ""
         };
-        let style = match span.standing {
-            Standing::Down => return,
-            Standing::Follower => format!("{dashes}stroke=\"#000000\" stroke-width=\"1.2\""),
-            Standing::Candidate if span.is_frozen => format!("{dashes}stroke=\"#000000\" stroke-width=\"3\""),
-            Standing::Candidate => {
+        let style = match span.role {
+            LifelineRole::Down => return,
+            LifelineRole::Follower => format!("{dashes}stroke=\"#000000\" stroke-width=\"1.2\""),
+            LifelineRole::Candidate if span.is_frozen => {
+                format!("{dashes}stroke=\"#000000\" stroke-width=\"3\"")
+            }
+            LifelineRole::Candidate => {
                 "stroke-dasharray=\"7 4\" stroke=\"#000000\" stroke-width=\"3\"".to_owned()
             }
-            Standing::Leader => format!("{dashes}stroke=\"#000000\" stroke-width=\"5.5\""),
+            LifelineRole::Leader => format!("{dashes}stroke=\"#000000\" stroke-width=\"5.5\""),
         };
         self.line((from, y), (to, y), &style);
     }
@@ -234,10 +239,10 @@ impl<'a> Sheet<'a> {
     /// out.
     fn arrows(&mut self) -> usize {
         let diagram = self.diagram;
-        let is_routine = |arrow: &&Arrow| arrow.label.kind == Kind::Routine;
-        let spoken: Vec<&Arrow> = diagram.arrows.iter().filter(|arrow| !is_routine(arrow)).collect();
-        let routine: Vec<&Arrow> = diagram.arrows.iter().filter(is_routine).collect();
-        let drawn: Vec<&Arrow> = if spoken.len() + routine.len() > ARROWS_MOST {
+        let is_routine = |arrow: &&MessageArrow| arrow.label.kind == ArrowKind::Routine;
+        let spoken: Vec<&MessageArrow> = diagram.arrows.iter().filter(|arrow| !is_routine(arrow)).collect();
+        let routine: Vec<&MessageArrow> = diagram.arrows.iter().filter(is_routine).collect();
+        let drawn: Vec<&MessageArrow> = if spoken.len() + routine.len() > ARROWS_MOST {
             spoken.into_iter().take(ARROWS_MOST).collect()
         } else {
             routine.into_iter().chain(spoken).collect()
@@ -252,7 +257,7 @@ impl<'a> Sheet<'a> {
     }
 
     /// Returns the two ends of an arrow.
-    fn ends(&self, arrow: &Arrow) -> Option<((f64, f64), (f64, f64))> {
+    fn ends(&self, arrow: &MessageArrow) -> Option<((f64, f64), (f64, f64))> {
         let (top, bottom) = (self.y(arrow.from)?, self.y(arrow.to)?);
         let end = self.x(arrow.end.at());
         let begin = arrow.sent.map_or(end - self.per_nano * 8e6, |sent| self.x(sent));
@@ -264,18 +269,18 @@ impl<'a> Sheet<'a> {
             )
         };
         Some(match arrow.end {
-            End::Lost(_) if end.0 - begin.0 < 1.0 => {
+            ArrowEnd::Lost(_) if end.0 - begin.0 < 1.0 => {
                 let share = 0.35;
                 let x = begin.0 + self.per_nano * 1e6 * LOST_MILLIS;
                 (begin, (x, begin.1 + (end.1 - begin.1) * share))
             }
-            End::Lost(_) => (begin, short(0.85)),
-            End::Arrived(_) | End::UnderWay(_) => (begin, end),
+            ArrowEnd::Lost(_) => (begin, short(0.85)),
+            ArrowEnd::Arrived(_) | ArrowEnd::UnderWay(_) => (begin, end),
         })
     }
 
     /// Returns the part of an arrow that is within the time range.
-    fn clipped(&self, arrow: &Arrow) -> Option<((f64, f64), (f64, f64))> {
+    fn clipped(&self, arrow: &MessageArrow) -> Option<((f64, f64), (f64, f64))> {
         let (begin, end) = self.ends(arrow)?;
         let (left, right) = (self.left, self.left + self.width);
         if end.0 < left || begin.0 > right || end.0 <= begin.0 {
@@ -290,14 +295,14 @@ impl<'a> Sheet<'a> {
         Some((clip(begin), clip(end)))
     }
 
-    fn arrow(&mut self, arrow: &Arrow) {
+    fn arrow(&mut self, arrow: &MessageArrow) {
         let Some((begin, end)) = self.clipped(arrow) else {
             return;
         };
         let (colour, width) = ink(arrow.label.kind);
         let dashes = match arrow.end {
-            End::Arrived(_) => "",
-            End::Lost(_) | End::UnderWay(_) => " stroke-dasharray=\"5 3\"",
+            ArrowEnd::Arrived(_) => "",
+            ArrowEnd::Lost(_) | ArrowEnd::UnderWay(_) => " stroke-dasharray=\"5 3\"",
         };
         self.line(
             begin,
@@ -306,9 +311,9 @@ impl<'a> Sheet<'a> {
         );
         let is_whole = self.ends(arrow).is_some_and(|(_, whole)| whole == end);
         match arrow.end {
-            End::Arrived(_) if is_whole => self.head(begin, end, colour),
-            End::Lost(_) if is_whole => self.cross(end),
-            End::Arrived(_) | End::Lost(_) | End::UnderWay(_) => {}
+            ArrowEnd::Arrived(_) if is_whole => self.head(begin, end, colour),
+            ArrowEnd::Lost(_) if is_whole => self.cross(end),
+            ArrowEnd::Arrived(_) | ArrowEnd::Lost(_) | ArrowEnd::UnderWay(_) => {}
         }
     }
 
@@ -334,7 +339,7 @@ impl<'a> Sheet<'a> {
 
     /// Labels an arrow. Requests are labelled near the arrival and responses near the start,
     /// because arrows are further apart there.
-    fn arrow_label(&mut self, arrow: &Arrow) {
+    fn arrow_label(&mut self, arrow: &MessageArrow) {
         if arrow.label.text.is_empty() {
             return;
         }
@@ -359,7 +364,7 @@ impl<'a> Sheet<'a> {
     }
 
     /// Draws a vertical line for each event that concerns no single node.
-    fn cuts(&mut self, captions: &[Caption], bottom: f64) {
+    fn cuts(&mut self, captions: &[DiagramCaption], bottom: f64) {
         for caption in captions.iter().filter(|caption| caption.node.is_none()) {
             let x = self.x(caption.at);
             self.line(
@@ -371,7 +376,7 @@ impl<'a> Sheet<'a> {
     }
 
     /// Draws the numbers of the described events. If two are very close, one is above the other.
-    fn marks(&mut self, captions: &[Caption]) {
+    fn marks(&mut self, captions: &[DiagramCaption]) {
         let mut last: BTreeMap<Option<NodeId>, (f64, f64)> = BTreeMap::new();
         for (number, caption) in (1..).zip(captions) {
             let base = match caption.node {
@@ -401,7 +406,7 @@ impl<'a> Sheet<'a> {
     }
 
     /// Writes the descriptions of the numbered events, and the legend.
-    fn words(&mut self, captions: &[Caption], top: f64, left_out: usize) {
+    fn words(&mut self, captions: &[DiagramCaption], top: f64, left_out: usize) {
         let mut y = top;
         for (number, caption) in (1..).zip(captions) {
             self.text(
@@ -432,12 +437,12 @@ impl<'a> Sheet<'a> {
 
 const LOST: &str = "#b83a00";
 
-fn ink(kind: Kind) -> (&'static str, f64) {
+fn ink(kind: ArrowKind) -> (&'static str, f64) {
     match kind {
-        Kind::Routine => ("#b0b0b0", 0.8),
-        Kind::Vote => ("#00518c", 1.4),
-        Kind::Append => ("#000000", 1.4),
-        Kind::Other => ("#7a3a68", 1.4),
+        ArrowKind::Routine => ("#b0b0b0", 0.8),
+        ArrowKind::Vote => ("#00518c", 1.4),
+        ArrowKind::Append => ("#000000", 1.4),
+        ArrowKind::Other => ("#7a3a68", 1.4),
     }
 }
 

@@ -4,16 +4,16 @@ use raft_consensus::types::{AppendEntriesResponse, Envelope, LogIndex, Message};
 
 /// Label of an arrow.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Label {
+pub(super) struct ArrowLabel {
     pub(super) text: String,
-    pub(super) kind: Kind,
+    pub(super) kind: ArrowKind,
     /// Highest index that the message acknowledges.
     pub(super) matched: Option<LogIndex>,
 }
 
 /// Style of an arrow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Kind {
+pub(super) enum ArrowKind {
     /// A heartbeat or its response.
     Routine,
     /// A message of an election.
@@ -26,17 +26,19 @@ pub(super) enum Kind {
 
 /// Returns the label of a message. `known` is the highest index that its sender acknowledged
 /// before.
-pub(super) fn label_of(envelope: &Envelope, known: Option<LogIndex>) -> Label {
+pub(super) fn label_of(envelope: &Envelope, known: Option<LogIndex>) -> ArrowLabel {
     let term = envelope.term;
-    let label = |text: String, kind| Label {
+    let label = |text: String, kind| ArrowLabel {
         text,
         kind,
         matched: None,
     };
     match &envelope.message {
-        Message::RequestPreVote(request) => label(format!("P t{}", request.asked), Kind::Vote),
-        Message::RequestVote(_) => label(format!("V t{term}"), Kind::Vote),
-        Message::AppendEntries(request) if request.entries.is_empty() => label(String::new(), Kind::Routine),
+        Message::RequestPreVote(request) => label(format!("P t{}", request.asked), ArrowKind::Vote),
+        Message::RequestVote(_) => label(format!("V t{term}"), ArrowKind::Vote),
+        Message::AppendEntries(request) if request.entries.is_empty() => {
+            label(String::new(), ArrowKind::Routine)
+        }
         Message::AppendEntries(request) => {
             let first = request.previous.index.next();
             let last = request.last_index();
@@ -45,31 +47,31 @@ pub(super) fn label_of(envelope: &Envelope, known: Option<LogIndex>) -> Label {
             } else {
                 format!("A {first}–{last}")
             };
-            label(range, Kind::Append)
+            label(range, ArrowKind::Append)
         }
-        Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => Label {
+        Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => ArrowLabel {
             matched: Some(*through),
             ..if known.is_some_and(|known| known >= *through) {
-                label(String::new(), Kind::Routine)
+                label(String::new(), ArrowKind::Routine)
             } else {
-                label(format!("a+ {through}"), Kind::Append)
+                label(format!("a+ {through}"), ArrowKind::Append)
             }
         },
         Message::AppendEntriesResponse(AppendEntriesResponse::Diverged { .. }) => {
-            label("a−".to_owned(), Kind::Append)
+            label("a−".to_owned(), ArrowKind::Append)
         }
         Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm) => {
-            label(format!("a− t{term}"), Kind::Append)
+            label(format!("a− t{term}"), ArrowKind::Append)
         }
-        Message::ForwardResponse(_) => label("f".to_owned(), Kind::Other),
-        Message::Gossip(_) => label(String::new(), Kind::Routine),
+        Message::ForwardResponse(_) => label("f".to_owned(), ArrowKind::Other),
+        Message::Gossip(_) => label(String::new(), ArrowKind::Routine),
         message => {
             let result = message
                 .result()
                 .map_or("", |result| if result { "+" } else { "−" });
             let kind = match message {
-                Message::RequestVoteResponse(_) | Message::RequestPreVoteResponse(_) => Kind::Vote,
-                _ => Kind::Other,
+                Message::RequestVoteResponse(_) | Message::RequestPreVoteResponse(_) => ArrowKind::Vote,
+                _ => ArrowKind::Other,
             };
             label(format!("{}{result}", message.kind().letter()), kind)
         }

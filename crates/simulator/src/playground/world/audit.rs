@@ -13,10 +13,10 @@ use raft_server::machine::Inspect;
 use raft_server::node::ClientAnswer;
 
 use super::World;
-use crate::playground::host::{Request, Response};
+use crate::playground::host::{HostRequest, HostResponse};
 
 #[derive(Clone, Debug)]
-pub(super) struct Audit {
+pub(super) struct RequestAudit {
     open: BTreeMap<ProposalId, ClientRequest>,
     /// The entries from index 1 on. A server applies an entry in the step in which it commits it.
     committed: Vec<Payload>,
@@ -30,7 +30,7 @@ impl<M: Inspect + Default> World<M> {
     pub(crate) fn audit_answers(&mut self) {
         let founders = Configuration::of_voters(self.nodes.keys().copied());
         let has_programs = self.nodes.keys().any(|id| self.host.is_program(*id));
-        self.audit = (!has_programs).then(|| Audit::new(founders));
+        self.audit = (!has_programs).then(|| RequestAudit::new(founders));
     }
 
     /// Audits what the leader would answer if a new server repeated its request to join at once. No command
@@ -49,7 +49,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     fn ask_copy(&mut self, node: NodeId, id: ProposalId, request: ClientRequest) -> Option<ProposalOutcome> {
-        let Response::Dumped(Some(found)) = self.host.call(node, Request::Dump) else {
+        let HostResponse::Dumped(Some(found)) = self.host.call(node, HostRequest::Dump) else {
             return None;
         };
         let settings = self.node_settings(node, Incarnation::default()).raft;
@@ -71,7 +71,7 @@ impl<M: Inspect + Default> World<M> {
     }
 }
 
-impl Audit {
+impl RequestAudit {
     fn new(founders: Configuration) -> Self {
         Self {
             open: BTreeMap::new(),
@@ -234,7 +234,7 @@ mod tests {
                 (Some(Payload::Command("y".into())), false),
                 (Some(entry), true),
             ] {
-                let mut audit = Audit::new(Configuration::of_voters([first]));
+                let mut audit = RequestAudit::new(Configuration::of_voters([first]));
                 committed.inspect(|entry| audit.applied(index, entry));
                 assert_eq!(audit.justifies(Some(&request), &answer), is_right, "{answer:?}");
             }

@@ -15,8 +15,8 @@ use raft_consensus::types::{
 use raft_server::machine::Inspect;
 use raft_server::node::ClientAnswer;
 
+use super::super::cluster_view::{MessageView, NodeView};
 use super::super::command::CommandError;
-use super::super::snapshot::{MessageView, NodeView};
 use super::{BacklogEvent, World};
 
 /// Client requests and their answers.

@@ -6,8 +6,8 @@
 use raft_server::machine::Inspect;
 
 use super::calls::Calls;
+use super::checks::SafetyChecks;
 use super::programs::ProgramsCheckpoint;
-use super::watch::Watch;
 use super::{ImageError, World, WorldImage};
 
 /// A copy of a world. It contains no state machines. They are restored from snapshots and logs.
@@ -15,7 +15,7 @@ use super::{ImageError, World, WorldImage};
 pub struct Checkpoint {
     image: WorldImage,
     carried_out: u32,
-    watch: Watch,
+    checks: SafetyChecks,
     calls: Option<Calls>,
     programs: Option<ProgramsCheckpoint>,
 }
@@ -40,7 +40,7 @@ impl Checkpoint {
         let files = self.image.nodes.iter().flat_map(|node| &node.disk.files);
         let files = files.map(|file| FILE_BYTES + file.unsynced.len() as u64 * CHANGE_BYTES);
         let messages = self.image.messages.len() as u64 * CHANGE_BYTES;
-        let seen = self.watch.entries_copied() as u64 * SEEN_ENTRY_BYTES;
+        let seen = self.checks.entries_copied() as u64 * SEEN_ENTRY_BYTES;
         let calls = self.calls.as_ref().map_or(0, |calls| calls.calls.copied() as u64) * CALL_BYTES;
         BARE_BYTES + files.sum::<u64>() + messages + seen + calls
     }
@@ -57,7 +57,7 @@ impl<M: Inspect + Default> World<M> {
         Ok(Checkpoint {
             image: self.copy()?,
             carried_out: self.carried_out,
-            watch: self.watch.clone(),
+            checks: self.checks.clone(),
             calls: self.calls.clone(),
             programs: self.programs_checkpoint(),
         })
@@ -76,9 +76,9 @@ impl<M: Inspect + Default> World<M> {
             Some(_) => Self::rebuilt(image, self.runs_on)?,
             None => Self::restored(image, self.runs_on)?,
         };
-        there.played = self.played;
+        there.machine_vtable = self.machine_vtable;
         there.carried_out = checkpoint.carried_out;
-        there.watch = checkpoint.watch.clone();
+        there.checks = checkpoint.checks.clone();
         there.calls.clone_from(&checkpoint.calls);
         there.is_halted = checkpoint.image.is_halted;
         let mut before = std::mem::replace(self, there);

@@ -6,64 +6,64 @@ use raft_consensus::types::{Envelope, LogIndex, NodeId, Payload, ProposalId, Wri
 use raft_server::machine::Inspect;
 use raft_server::node::{Applied, ClientAnswer, Sent};
 
-use super::super::draw::Purpose;
-use super::super::host::Stepped;
-use super::super::network::Posted;
+use super::super::host::StepEffects;
+use super::super::network::PostedMessage;
+use super::super::random::RandomPurpose;
 use super::super::record::TraceEvent;
 use super::{ScheduledEvent, World};
 
 impl<M: Inspect + Default> World<M> {
-    /// Processes the effects of a node's step in order, and leaves `stepped` empty.
-    pub(super) fn process_effects(&mut self, id: NodeId, stepped: &mut Stepped) {
-        self.mirror_errors.extend(stepped.mirror_error.take());
-        self.watch.stepped::<M>(
+    /// Processes the effects of a node's step in order, and leaves `effects` empty.
+    pub(super) fn process_effects(&mut self, id: NodeId, effects: &mut StepEffects) {
+        self.mirror_errors.extend(effects.mirror_error.take());
+        self.checks.stepped::<M>(
             id,
-            stepped.term,
-            stepped.role,
-            stepped.write.as_ref(),
-            stepped.commit,
-            &stepped.events,
+            effects.term,
+            effects.role,
+            effects.write.as_ref(),
+            effects.commit,
+            &effects.events,
         );
-        if let Some(snapshot) = stepped.write.as_ref().and_then(|write| write.snapshot.as_ref()) {
+        if let Some(snapshot) = effects.write.as_ref().and_then(|write| write.snapshot.as_ref()) {
             self.reference_machine.installed(snapshot);
         }
         let server = self.server(id);
-        if server.term != stepped.term {
+        if server.term != effects.term {
             server.attempt = 0;
         }
-        (server.term, server.role) = (stepped.term, stepped.role);
-        for event in stepped.events.drain(..) {
+        (server.term, server.role) = (effects.term, effects.role);
+        for event in effects.events.drain(..) {
             self.record(TraceEvent::Node { node: id, event });
         }
-        for event in stepped.routes.drain(..) {
+        for event in effects.routes.drain(..) {
             self.record(TraceEvent::Routes { node: id, event });
         }
-        if let Some(write) = stepped.write.take() {
+        if let Some(write) = effects.write.take() {
             self.begin_sync(id, write.sequence);
         }
-        self.set_timers(id, stepped.election, stepped.heartbeat);
-        self.schedule_wait_deadline(id, stepped.waits_due);
+        self.set_timers(id, effects.election, effects.heartbeat);
+        self.schedule_wait_deadline(id, effects.waits_due);
         let mut newest = None;
-        for applied in stepped.applied.drain(..) {
+        for applied in effects.applied.drain(..) {
             if let Payload::Configuration(configuration) = &applied.payload {
                 newest = Some(Arc::clone(configuration));
             }
             self.applied(id, applied);
         }
         let mut sent_on = Vec::new();
-        for (proposal, end) in stepped.answers.drain(..) {
+        for (proposal, end) in effects.answers.drain(..) {
             match self.join_sent_on(id, proposal, &end) {
                 Some(leader) => sent_on.push((proposal, leader)),
                 None => self.answer(id, proposal, end),
             }
         }
-        for sent in stepped.sent.drain(..) {
+        for sent in effects.sent.drain(..) {
             self.post(sent);
         }
-        if let Some(reason) = stepped.snapshot_failure.take() {
+        if let Some(reason) = effects.snapshot_failure.take() {
             self.record(TraceEvent::SnapshotFailed { node: id, reason });
         }
-        self.process_snapshot(id, stepped.taking);
+        self.process_snapshot(id, effects.taking);
         if let Some(newest) = newest {
             self.start_joined(&newest, id);
         }
@@ -85,7 +85,9 @@ impl<M: Inspect + Default> World<M> {
         if let Some(index) = taking {
             let latency = self.server(id).disk.unwrap_or(self.settings.disk).latency;
             let key = [id.number(), index.number()];
-            let takes = self.draws.duration(Purpose::SnapshotLatency, &key, latency);
+            let takes = self
+                .random
+                .duration(RandomPurpose::SnapshotLatency, &key, latency);
             let due = self.now.after(takes);
             let slot = self.schedule(due, ScheduledEvent::Snapshot(id, index));
             self.server(id).taking = Some((index, Some(slot)));
@@ -95,14 +97,14 @@ impl<M: Inspect + Default> World<M> {
 
     pub(super) fn begin_sync(&mut self, id: NodeId, sequence: WriteSequence) {
         let settings = self.settings.disk;
-        let (draws, now) = (self.draws, self.now);
+        let (random, now) = (self.random, self.now);
         let server = self.server(id);
         server.syncs_begun += 1;
         let key = [id.number(), server.syncs_begun];
         let latency = server.disk.unwrap_or(settings).latency;
         // A disk performs one sync after the other.
         let due = now
-            .after(draws.duration(Purpose::DiskLatency, &key, latency))
+            .after(random.duration(RandomPurpose::DiskLatency, &key, latency))
             .max(server.last_sync_due);
         server.last_sync_due = due;
         let slot = self.schedule(due, ScheduledEvent::Sync(id, sequence));
@@ -115,15 +117,15 @@ impl<M: Inspect + Default> World<M> {
     }
 
     pub(super) fn applied(&mut self, id: NodeId, applied: Applied) {
-        self.watch.applied(id, &applied);
+        self.checks.applied(id, &applied);
         if let Some(audit) = &mut self.audit {
             audit.applied(applied.position.index, &applied.payload);
         }
         if let Some(finding) = self.reference_machine.advance(id, &applied) {
-            self.watch.report_finding(finding);
+            self.checks.report_finding(finding);
         }
         let comparison = self.reference_machine.applied(&applied);
-        self.watch.replayed(id, comparison);
+        self.checks.replayed(id, comparison);
         let Applied {
             position,
             payload,
@@ -138,9 +140,9 @@ impl<M: Inspect + Default> World<M> {
     }
 
     pub(super) fn answer(&mut self, node: NodeId, proposal: ProposalId, answer: ClientAnswer) {
-        self.watch.answered(node, proposal, &answer);
+        self.checks.answered(node, proposal, &answer);
         let comparison = self.reference_machine.answered(node, proposal, &answer);
-        self.watch.replayed(node, comparison);
+        self.checks.replayed(node, comparison);
         if let Some(audit) = &mut self.audit {
             audit.answered(node, proposal, &answer);
         }
@@ -164,11 +166,11 @@ impl<M: Inspect + Default> World<M> {
             return;
         };
         let reach = receiver.reached_at(address.as_ref());
-        self.watch.sent(message.get());
+        self.checks.sent(message.get());
         let envelope = message.get();
         let (posted, copy) = self
             .network
-            .post(self.now, &message, self.draws, self.settings.link, reach);
+            .post(self.now, &message, self.random, self.settings.link, reach);
         if let Some(copy) = copy {
             self.posted(posted, envelope.clone());
             return self.posted(copy, message.into_inner());
@@ -176,8 +178,8 @@ impl<M: Inspect + Default> World<M> {
         self.posted(posted, message.into_inner());
     }
 
-    pub(super) fn posted(&mut self, posted: Posted, envelope: Envelope) {
-        let Posted { id, fate } = posted;
+    pub(super) fn posted(&mut self, posted: PostedMessage, envelope: Envelope) {
+        let PostedMessage { id, fate } = posted;
         let lost = fate.err().map(|reason| TraceEvent::Lost {
             message: id,
             envelope: envelope.clone(),

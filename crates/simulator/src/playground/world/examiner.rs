@@ -21,11 +21,11 @@ use raft_consensus::types::{LogIndex, NodeId, Payload};
 use raft_server::machine::{Inspect, MachineSnapshot, RestoreError, SnapshotError, plain};
 use raft_server::node::snapshot;
 
-pub use self::difference::Contents;
-use self::difference::Difference;
-pub(super) use self::entry::{Entry, describe};
+pub use self::difference::StateContents;
+use self::difference::StateDifference;
+pub(super) use self::entry::{ExaminedEntry, describe};
 use crate::check::{Property, Violation};
-use crate::playground::caught::{Panic, caught};
+use crate::playground::panics::{CaughtPanic, caught};
 
 /// A state of this size is compared after every second command, one of twice the size after every third, and
 /// so on. So the cost of a command does not grow with the state.
@@ -35,33 +35,33 @@ const RECENT: usize = 6;
 
 /// A mistake of a state machine. Its text follows the name of an entry.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Mistake {
+pub(super) enum MachineMistake {
     #[error(
         "two servers would differ: {0}. Your code must not use a clock, randomness, globals or the \
          order of a `HashMap`"
     )]
-    Random(Difference),
+    Random(StateDifference),
     #[error("your invariant breaks: {reason}. Before: {}. After: {}", .change.sides()[0], .change.sides()[1])]
-    Invariant { reason: String, change: Difference },
+    Invariant { reason: String, change: StateDifference },
     #[error("your invariant breaks: {0}")]
     BareInvariant(String),
     #[error(
         "a server would differ from one that restores its snapshot: {0}. The snapshot must have the whole state"
     )]
-    Lacking(Difference),
+    Lacking(StateDifference),
     #[error(
         "a server would differ from one that restores its snapshot: {0}. `restore` must delete the old state"
     )]
-    Leftover(Difference),
+    Leftover(StateDifference),
     #[error(
         "a server would differ from one that began with a snapshot: {0}. The snapshot lacks a field, or your \
          code uses a clock, randomness or the order of a `HashMap`"
     )]
-    Hidden(Difference),
+    Hidden(StateDifference),
     #[error("a server would differ from one that {0}: {1}. {advice}", advice = .0.advice())]
-    Restart(restarts::History, Difference),
+    Restart(restarts::RestartHistory, StateDifference),
     #[error("the state machine panics: {0}")]
-    Panic(Panic),
+    Panic(CaughtPanic),
     #[error("the state machine refuses its own snapshot: {0}")]
     Restore(#[from] RestoreError),
     #[error("the state machine fails: {0}")]
@@ -70,25 +70,30 @@ pub(super) enum Mistake {
 
 /// A mistake of a state machine, as a violation and as two states.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Finding {
+pub struct MachineFinding {
     /// Its detail quotes the states in short.
     pub violation: Violation,
     /// `None` if the mistake is not a difference, such as a panic.
-    pub sides: Option<[Side; 2]>,
+    pub sides: Option<[FindingSide; 2]>,
 }
 
 /// One of the two states that show a mistake.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Side {
+pub struct FindingSide {
     /// Says which state it is: `before the entry`.
     pub title: &'static str,
     /// The whole state. If the answers differ, it also has the answer.
-    pub contents: Contents,
+    pub contents: StateContents,
 }
 
-impl Mistake {
+impl MachineMistake {
     /// Describes the mistake as one of a server at an entry.
-    pub(super) fn at<M: Inspect>(self, node: NodeId, index: LogIndex, payload: &Payload) -> Box<Finding> {
+    pub(super) fn at<M: Inspect>(
+        self,
+        node: NodeId,
+        index: LogIndex,
+        payload: &Payload,
+    ) -> Box<MachineFinding> {
         let property = match self {
             Self::Lacking(_) | Self::Leftover(_) | Self::Restore(_) => Property::SnapshotEqualsPrefix,
             _ => Property::StateMachineSafety,
@@ -100,13 +105,13 @@ impl Mistake {
             terms: Vec::new(),
             indices: vec![index],
         };
-        Box::new(Finding {
+        Box::new(MachineFinding {
             violation,
             sides: self.into_sides(),
         })
     }
 
-    fn into_sides(self) -> Option<[Side; 2]> {
+    fn into_sides(self) -> Option<[FindingSide; 2]> {
         let (difference, first, second) = match self {
             Self::Random(difference) => (difference, "one server", "another server"),
             Self::Invariant { change, .. } => (change, "before the entry", "after the entry"),
@@ -117,7 +122,7 @@ impl Mistake {
             Self::BareInvariant(_) | Self::Panic(_) | Self::Restore(_) | Self::Io(_) => return None,
         };
 
-        let side = |title, contents| Side { title, contents };
+        let side = |title, contents| FindingSide { title, contents };
         let [one, other] = difference.into_states();
         Some([side(first, one), side(second, other)])
     }
@@ -125,7 +130,7 @@ impl Mistake {
 
 /// The number of checks that an examiner has made.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Examined {
+pub struct ExaminationCounts {
     /// The commands that it has applied.
     pub commands: u64,
     /// The states that it has compared, and whose invariant it has checked.
@@ -136,7 +141,7 @@ pub struct Examined {
     pub restarts: u64,
 }
 
-impl AddAssign for Examined {
+impl AddAssign for ExaminationCounts {
     fn add_assign(&mut self, more: Self) {
         self.commands += more.commands;
         self.states += more.states;
@@ -146,12 +151,12 @@ impl AddAssign for Examined {
 }
 
 /// Two copies of a state machine that get the committed commands, and the time if it uses that.
-pub(super) struct Examiner<M> {
+pub(super) struct MachineExaminer<M> {
     first: M,
     second: M,
     /// The last entry in their state.
     applied: LogIndex,
-    recent: VecDeque<Entry>,
+    recent: VecDeque<ExaminedEntry>,
     /// The number of commands so far.
     count: usize,
     /// The count from which the states are compared again.
@@ -159,10 +164,10 @@ pub(super) struct Examiner<M> {
     /// The count from which restarts are tried again. It doubles, because they use real files.
     next_restart: usize,
     /// The checks since the last call of [`take_examined`](Self::take_examined).
-    examined: Examined,
+    examined: ExaminationCounts,
 }
 
-impl<M: Inspect + Default> Examiner<M> {
+impl<M: Inspect + Default> MachineExaminer<M> {
     /// Returns `None` for a state machine that has not asked for these checks, by a name or by a disk.
     pub(super) fn new() -> Option<Self> {
         (M::machine_name().is_some() || restarts::has_disk::<M>()).then(|| Self {
@@ -173,7 +178,7 @@ impl<M: Inspect + Default> Examiner<M> {
             count: 0,
             next_comparison: 0,
             next_restart: 1,
-            examined: Examined::default(),
+            examined: ExaminationCounts::default(),
         })
     }
 
@@ -190,21 +195,21 @@ impl<M: Inspect + Default> Examiner<M> {
     }
 
     /// Applies an entry from the past, without checks.
-    pub(super) fn follow(&mut self, entry: &Entry) {
+    pub(super) fn follow(&mut self, entry: &ExaminedEntry) {
         drop(entry.apply_to(&mut self.first));
         drop(entry.apply_to(&mut self.second));
         self.note(entry.clone());
     }
 
     /// Applies an entry that a server has just applied.
-    pub(super) fn examine(&mut self, node: NodeId, entry: &Entry) -> Result<(), Box<Finding>> {
-        let result = caught(|| self.apply(entry)).unwrap_or_else(|panic| Err(Mistake::Panic(panic)));
+    pub(super) fn examine(&mut self, node: NodeId, entry: &ExaminedEntry) -> Result<(), Box<MachineFinding>> {
+        let result = caught(|| self.apply(entry)).unwrap_or_else(|panic| Err(MachineMistake::Panic(panic)));
         self.note(entry.clone());
         result.map_err(|mistake| mistake.at::<M>(node, entry.index, &entry.payload))
     }
 
     /// Tries what a real server does to a state machine on disk after a crash.
-    pub(super) fn restart(&mut self, node: NodeId) -> Result<(), Box<Finding>> {
+    pub(super) fn restart(&mut self, node: NodeId) -> Result<(), Box<MachineFinding>> {
         if self.count < self.next_restart {
             return Ok(());
         }
@@ -212,18 +217,18 @@ impl<M: Inspect + Default> Examiner<M> {
 
         let entries = &*self.recent.make_contiguous();
         let result = caught(|| restarts::try_all::<M>(entries));
-        let result = result.unwrap_or_else(|panic| Err(Mistake::Panic(panic)));
+        let result = result.unwrap_or_else(|panic| Err(MachineMistake::Panic(panic)));
         let last = &entries[entries.len() - 1];
         self.examined.restarts +=
             result.map_err(|mistake| mistake.at::<M>(node, last.index, &last.payload))?;
         Ok(())
     }
 
-    pub(super) fn take_examined(&mut self) -> Examined {
+    pub(super) fn take_examined(&mut self) -> ExaminationCounts {
         std::mem::take(&mut self.examined)
     }
 
-    fn note(&mut self, entry: Entry) {
+    fn note(&mut self, entry: ExaminedEntry) {
         (self.applied, self.count) = (entry.index, self.count + 1);
         if self.recent.len() == RECENT {
             self.recent.pop_front();
@@ -231,13 +236,13 @@ impl<M: Inspect + Default> Examiner<M> {
         self.recent.push_back(entry);
     }
 
-    fn apply(&mut self, entry: &Entry) -> Result<(), Mistake> {
+    fn apply(&mut self, entry: &ExaminedEntry) -> Result<(), MachineMistake> {
         self.examined.commands += u64::from(entry.payload.command().is_some());
         if self.count < self.next_comparison {
             let answer = entry.apply_to(&mut self.first)?;
             let other = entry.apply_to(&mut self.second)?;
-            return Difference::of_answers([(&self.first, &answer), (&self.second, &other)])
-                .map_err(Mistake::Random);
+            return StateDifference::of_answers([(&self.first, &answer), (&self.second, &other)])
+                .map_err(MachineMistake::Random);
         }
 
         let earlier = self.first.contents();
@@ -247,15 +252,16 @@ impl<M: Inspect + Default> Examiner<M> {
 
         let answer = entry.apply_to(&mut self.first)?;
         let contents = self.first.contents();
-        let compare = |machine: &M| Difference::of_states(&contents, &machine.contents());
+        let compare = |machine: &M| StateDifference::of_states(&contents, &machine.contents());
 
         let other = entry.apply_to(&mut self.second)?;
-        compare(&self.second).map_err(Mistake::Random)?;
-        Difference::of_answers([(&self.first, &answer), (&self.second, &other)]).map_err(Mistake::Random)?;
+        compare(&self.second).map_err(MachineMistake::Random)?;
+        StateDifference::of_answers([(&self.first, &answer), (&self.second, &other)])
+            .map_err(MachineMistake::Random)?;
 
-        let broken = |reason: Box<dyn Error>| Mistake::Invariant {
+        let broken = |reason: Box<dyn Error>| MachineMistake::Invariant {
             reason: reason.to_string(),
-            change: Difference::whole(&earlier, &contents),
+            change: StateDifference::whole(&earlier, &contents),
         };
         self.first.check_invariant().map_err(broken)?;
         self.examined.states += 1;
@@ -264,19 +270,20 @@ impl<M: Inspect + Default> Examiner<M> {
             return Ok(());
         };
         self.next_comparison = self.count + 1 + after.len() / BYTES_PER_COMMAND;
-        compare(&restored(Some(&after))?).map_err(Mistake::Lacking)?;
+        compare(&restored(Some(&after))?).map_err(MachineMistake::Lacking)?;
         self.examined.snapshots += 1;
 
         let mut lagging: M = restored(before.as_ref())?;
         lagging.restore(&mut &after[..])?;
-        compare(&lagging).map_err(Mistake::Leftover)?;
+        compare(&lagging).map_err(MachineMistake::Leftover)?;
 
         // A field that `contents` does not show can still change what a command does.
         if before.is_some() {
             let mut late: M = restored(before.as_ref())?;
             let other = entry.apply_to(&mut late)?;
-            compare(&late).map_err(Mistake::Hidden)?;
-            Difference::of_answers([(&self.first, &answer), (&late, &other)]).map_err(Mistake::Hidden)?;
+            compare(&late).map_err(MachineMistake::Hidden)?;
+            StateDifference::of_answers([(&self.first, &answer), (&late, &other)])
+                .map_err(MachineMistake::Hidden)?;
         }
         Ok(())
     }

@@ -4,12 +4,12 @@ use raft_consensus::durable::Inbound;
 use raft_consensus::types::{LogIndex, NodeId, WriteSequence};
 use raft_server::machine::Inspect;
 
-use super::super::host::{HostInput, Request, Response};
-use super::super::network::InFlight;
+use super::super::cluster_view::{Condition, MessageId};
+use super::super::host::{HostInput, HostRequest, HostResponse};
+use super::super::network::MessageInFlight;
 use super::super::program::ProgramInput;
 use super::super::record::{Loss, Stop, Timer, TraceEvent};
-use super::super::snapshot::{Condition, MessageId};
-use super::examiner::Mistake;
+use super::examiner::MachineMistake;
 use super::{BacklogEvent, ScheduledEvent, World};
 
 impl<M: Inspect + Default> World<M> {
@@ -39,7 +39,7 @@ impl<M: Inspect + Default> World<M> {
             Condition::Frozen => return self.server(to).backlog.push_back(BacklogEvent::Delivery(id)),
             Condition::Down => return self.lose(id, Loss::ReceiverDown),
         }
-        let InFlight {
+        let MessageInFlight {
             envelope,
             cluster,
             original,
@@ -128,24 +128,27 @@ impl<M: Inspect + Default> World<M> {
             None
         };
         let reused_step = self.reused_step.take().unwrap_or_default();
-        match self.host.call(id, Request::Step(now, input, reused_step)) {
-            Response::Stepped(mut stepped) => {
+        match self.host.call(id, HostRequest::Step(now, input, reused_step)) {
+            HostResponse::Stepped(mut effects) => {
                 // Only the node's response shows that the sync has succeeded.
                 if let Some(sequence) = synced {
-                    self.watch.flushed(id, sequence);
+                    self.checks.flushed(id, sequence);
                 }
-                self.process_effects(id, &mut stepped);
-                self.reused_step = Some(stepped);
+                self.process_effects(id, &mut effects);
+                self.reused_step = Some(effects);
             }
-            Response::Failed(reason) => self.stop(id, |_| Stop::Failed { reason }),
-            Response::Panicked(panicked) => {
+            HostResponse::Failed(reason) => self.stop(id, |_| Stop::Failed { reason }),
+            HostResponse::Panicked(panicked) => {
                 let (index, payload, panic) = *panicked;
                 let reason = format!("its state machine panics at entry {index}");
-                self.watch
-                    .report_finding(Mistake::Panic(panic).at::<M>(id, index, &payload));
+                self.checks
+                    .report_finding(MachineMistake::Panic(panic).at::<M>(id, index, &payload));
                 self.stop(id, |_| Stop::Failed { reason });
             }
-            Response::Inspected(_) | Response::Listed(_) | Response::Dumped(_) | Response::Done(_) => {
+            HostResponse::Inspected(_)
+            | HostResponse::Listed(_)
+            | HostResponse::Dumped(_)
+            | HostResponse::Done(_) => {
                 unreachable!("`Step` is answered with `Stepped`")
             }
         }

@@ -1,12 +1,12 @@
 //! The complete state of a world as plain data. Saves contain it, and a world can continue from it
 //! exactly.
 
+mod pending_effects;
 mod restore;
-mod under_way;
 mod validate;
 
+pub(super) use self::pending_effects::PendingEffects;
 pub use self::restore::restore_world;
-pub(super) use self::under_way::UnderWay;
 
 pub use self::validate::COUNT_MAX;
 
@@ -28,17 +28,17 @@ use raft_server::storage::wal::{WalImage, WalSync};
 use serde::{Deserialize, Serialize};
 
 use super::super::clock::Clock;
-use super::super::draw::{Draws, Purpose};
-use super::super::host::{NodeDump, Request, Response};
+use super::super::cluster_view::{Condition, MessageId};
+use super::super::host::{HostRequest, HostResponse, NodeDump};
 use super::super::load::Load;
 use super::super::network::{Link, LinkId};
+use super::super::random::{RandomPurpose, RandomSource};
 use super::super::record::Timer;
 use super::super::settings::{DiskSettings, Settings};
-use super::super::snapshot::{Condition, MessageId};
 use super::load::client_pause;
 use super::routes::{gossip_pause, usual_routes};
 use super::start::{NODES_MAX, WorldError, node_settings};
-use super::{BacklogEvent, Clients, Server, World};
+use super::{BacklogEvent, Clients, ServerState, World};
 use crate::check::Violation;
 
 /// The complete state of a world between two events.
@@ -284,7 +284,7 @@ impl WorldImage {
     /// Returns the duration of a timer that a node starts in this term. Used for saves without
     /// timers.
     pub fn timer_duration(&self, timer: Timer, id: NodeId, term: Term) -> Duration {
-        timer_duration(Draws::new(self.seed), &self.settings, timer, (id, term, 0))
+        timer_duration(RandomSource::new(self.seed), &self.settings, timer, (id, term, 0))
     }
 
     /// Returns routes to all nodes of this world. Used for saves without routes.
@@ -295,12 +295,12 @@ impl WorldImage {
 
     /// Returns the pause before a node's first round of gossip. Used for saves without it.
     pub fn gossip_pause(&self, id: NodeId, gossips: u64) -> Duration {
-        gossip_pause(Draws::new(self.seed), id, gossips)
+        gossip_pause(RandomSource::new(self.seed), id, gossips)
     }
 
     /// Returns the pause before the next request of the workload. Used for saves without it.
     pub fn client_pause(&self, load: Load) -> Duration {
-        client_pause(Draws::new(self.seed), load, self.asking.asked)
+        client_pause(RandomSource::new(self.seed), load, self.asking.asked)
     }
 
     /// Returns the founding configuration.
@@ -310,7 +310,7 @@ impl WorldImage {
 }
 
 pub(super) fn timer_duration(
-    draws: Draws,
+    random: RandomSource,
     settings: &Settings,
     timer: Timer,
     (id, term, attempt): (NodeId, Term, u64),
@@ -318,7 +318,7 @@ pub(super) fn timer_duration(
     match timer {
         Timer::Election => {
             let key = [id.number(), term.number(), attempt];
-            draws.duration(Purpose::ElectionTimeout, &key, settings.election_timeout)
+            random.duration(RandomPurpose::ElectionTimeout, &key, settings.election_timeout)
         }
         Timer::Heartbeat => settings.heartbeat,
     }
@@ -358,13 +358,13 @@ impl<M: Inspect + Default> World<M> {
             .map(|id| self.node_image(id))
             .collect::<Result<_, _>>()?;
         Ok(WorldImage {
-            seed: self.draws.seed(),
+            seed: self.random.seed(),
             now: self.now,
             settings: self.settings.clone(),
             next_ordinal: self.trace.next_ordinal(),
             trace_hash: self.trace.hash(),
             delivered: self.delivered,
-            violations: self.watch.violations().to_vec(),
+            violations: self.checks.violations().to_vec(),
             is_halted: self.is_halted,
             next_order: self.next_order,
             next_proposal: self.next_proposal,
@@ -387,12 +387,15 @@ impl<M: Inspect + Default> World<M> {
         let found = match self.nodes[&id].condition {
             Condition::Down => None,
             Condition::Up | Condition::Frozen if self.host.is_program(id) => None,
-            Condition::Up | Condition::Frozen => match self.host.call(id, Request::Dump) {
-                Response::Dumped(Some(found)) => Some(*found),
-                Response::Dumped(None) | Response::Failed(_) | Response::Panicked(_) => {
+            Condition::Up | Condition::Frozen => match self.host.call(id, HostRequest::Dump) {
+                HostResponse::Dumped(Some(found)) => Some(*found),
+                HostResponse::Dumped(None) | HostResponse::Failed(_) | HostResponse::Panicked(_) => {
                     return Err(ImageError::Failed(id));
                 }
-                Response::Stepped(_) | Response::Inspected(_) | Response::Listed(_) | Response::Done(_) => {
+                HostResponse::Stepped(_)
+                | HostResponse::Inspected(_)
+                | HostResponse::Listed(_)
+                | HostResponse::Done(_) => {
                     unreachable!("`Dump` is answered with `Dumped`")
                 }
             },
@@ -423,7 +426,7 @@ impl<M: Inspect + Default> World<M> {
     }
 }
 
-fn process_image(server: &Server, found: NodeDump) -> ProcessImage {
+fn process_image(server: &ServerState, found: NodeDump) -> ProcessImage {
     let writes = found.syncs.into_iter().map(|(sequence, sync)| {
         let due = server.syncs.get(&sequence).map(|slot| (slot.at, slot.order));
         WriteImage { sequence, sync, due }

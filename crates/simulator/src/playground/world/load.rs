@@ -6,31 +6,31 @@ use raft_consensus::ReadWay;
 use raft_consensus::types::NodeId;
 use raft_server::machine::Inspect;
 
+use super::super::cluster_view::Condition;
 use super::super::command::Command;
-use super::super::draw::{Draws, Purpose};
 use super::super::load::Load;
+use super::super::random::{RandomPurpose, RandomSource};
 use super::super::record::TraceEvent;
-use super::super::snapshot::Condition;
-use super::{ScheduledEvent, Slot, World};
+use super::{QueueSlot, ScheduledEvent, World};
 
 /// State of the workload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct WorkloadState {
     /// The next request, if there is a workload.
-    pub(super) next: Option<Slot>,
+    pub(super) next: Option<QueueSlot>,
     /// Number of requests scheduled so far: the ordinal in the keys of random values.
     pub(super) asked: u64,
 }
 
 /// Content of a request.
-enum Operation {
+enum WorkloadOperation {
     Command(String),
     Query(String),
 }
 
 /// Returns the pause before the next request.
-pub(super) fn client_pause(draws: Draws, load: Load, asked: u64) -> Duration {
-    draws.duration(Purpose::LoadPause, &[asked], load.pause())
+pub(super) fn client_pause(random: RandomSource, load: Load, asked: u64) -> Duration {
+    random.duration(RandomPurpose::LoadPause, &[asked], load.pause())
 }
 
 impl<M: Inspect + Default> World<M> {
@@ -49,7 +49,7 @@ impl<M: Inspect + Default> World<M> {
         let load = self.settings.load;
         if let Some((node, operation)) = load.and_then(|load| self.next_operation(load)) {
             match operation {
-                Operation::Command(command) => {
+                WorkloadOperation::Command(command) => {
                     self.record(TraceEvent::ClientAsked(Command::Propose {
                         to: Some(node),
                         command: command.clone(),
@@ -59,7 +59,7 @@ impl<M: Inspect + Default> World<M> {
                     self.propose(node, Self::bytes_of(&command), false);
                     self.clients.last = last;
                 }
-                Operation::Query(query) => {
+                WorkloadOperation::Query(query) => {
                     let way = ReadWay::Index;
                     self.record(TraceEvent::ClientAsked(Command::Read {
                         at: Some(node),
@@ -77,27 +77,27 @@ impl<M: Inspect + Default> World<M> {
     fn schedule_client(&mut self) {
         if let Some(load) = self.settings.load {
             self.workload.asked += 1;
-            let pause = client_pause(self.draws, load, self.workload.asked);
+            let pause = client_pause(self.random, load, self.workload.asked);
             self.workload.next = Some(self.schedule(self.now.after(pause), ScheduledEvent::Client));
         }
     }
 
     /// Returns the next request and its receiver.
-    fn next_operation(&self, load: Load) -> Option<(NodeId, Operation)> {
+    fn next_operation(&self, load: Load) -> Option<(NodeId, WorkloadOperation)> {
         let asked = self.workload.asked;
-        let draw = |purpose| self.draws.word(purpose, &[asked]);
+        let draw = |purpose| self.random.word(purpose, &[asked]);
         let is_within = |purpose, percent: u32| draw(purpose) % 100 < u64::from(percent);
-        let key = if is_within(Purpose::LoadSkew, load.skew) {
+        let key = if is_within(RandomPurpose::LoadSkew, load.skew) {
             0
         } else {
-            draw(Purpose::LoadKey) % u64::from(load.keys)
+            draw(RandomPurpose::LoadKey) % u64::from(load.keys)
         };
         // Programs have no reads.
         let has_reads = self.host.programs.is_empty();
-        let operation = if has_reads && is_within(Purpose::LoadKind, load.reads) {
-            M::sample_query(key).map(Operation::Query)
+        let operation = if has_reads && is_within(RandomPurpose::LoadKind, load.reads) {
+            M::sample_query(key).map(WorkloadOperation::Query)
         } else {
-            M::sample_command(key, asked).map(Operation::Command)
+            M::sample_command(key, asked).map(WorkloadOperation::Command)
         };
         Some((self.receiver(load)?, operation?))
     }
@@ -115,7 +115,7 @@ impl<M: Inspect + Default> World<M> {
             return Some(leader).filter(is_up);
         }
         let up: Vec<NodeId> = self.nodes.keys().copied().filter(is_up).collect();
-        let draw = self.draws.word(Purpose::LoadNode, &[self.workload.asked]);
+        let draw = self.random.word(RandomPurpose::LoadNode, &[self.workload.asked]);
         up.get(usize::try_from(draw % (up.len() as u64).max(1)).unwrap_or_default())
             .copied()
     }

@@ -11,16 +11,16 @@ use raft_consensus::{ChangeRefusal, ProposalRefusal, RoleName, TimerChange, Tran
 use raft_server::machine::Inspect;
 use raft_server::node::{ClientAnswer, NodeSettings};
 
+use super::super::cluster_view::{Condition, MessageId};
 use super::super::command::{Command, CommandError};
 use super::super::host::HostInput;
 use super::super::program::{
-    Difference, OriginalMessage, Outgoing, Program, ProgramFailure, ProgramInput, ProgramServer,
+    Difference, OriginalMessage, OutgoingMessage, Program, ProgramFailure, ProgramInput, ProgramServer,
     ProgramState, ProgramStep, WrongStep,
 };
 use super::super::record::{Stop, Timer, TraceEvent};
-use super::super::snapshot::{Condition, MessageId};
-use super::recorded::Replay;
-use super::{BacklogEvent, RunningTimer, ScheduledEvent, Server, Slot, World};
+use super::recorded::RecordingReplay;
+use super::{BacklogEvent, QueueSlot, RunningTimer, ScheduledEvent, ServerState, World};
 use crate::check::Violation;
 use crate::playground::Switch;
 
@@ -34,7 +34,7 @@ pub(super) struct ProgramsCheckpoint {
     servers: BTreeMap<NodeId, ServerCheckpoint>,
     /// Texts of the messages in flight.
     originals: BTreeMap<MessageId, Arc<OriginalMessage>>,
-    replay: Option<Replay>,
+    replay: Option<RecordingReplay>,
 }
 
 /// A program, and the part of the world's state of its server that a stopped node does not have.
@@ -45,11 +45,11 @@ struct ServerCheckpoint {
     term: Term,
     role: RoleName,
     timers: [Option<RunningTimer>; 2],
-    syncs: BTreeMap<WriteSequence, Slot>,
+    syncs: BTreeMap<WriteSequence, QueueSlot>,
     backlog: VecDeque<BacklogEvent>,
 }
 
-impl Server {
+impl ServerState {
     /// Returns the running timer of a kind.
     pub(super) fn timer_of(&self, timer: Timer) -> Option<RunningTimer> {
         let mut timers = [self.timer, self.other_timer].into_iter().flatten();
@@ -123,7 +123,7 @@ impl<M: Inspect + Default> World<M> {
         match self.timed_program(id).start(is_new_process) {
             Ok(step) => {
                 let persistent = self.program(id).state().persistent();
-                self.watch.started::<M>(id, &persistent);
+                self.checks.started::<M>(id, &persistent);
                 self.server(id).term = persistent.metadata.term;
                 self.record(TraceEvent::Started {
                     node: id,
@@ -212,7 +212,7 @@ impl<M: Inspect + Default> World<M> {
         let property = self.program(id).state().failed_property();
         self.stop(id, |unsynced_from| Stop::Crash { unsynced_from });
         self.server(id).failure = Some("its program failed".to_owned());
-        self.watch.report(Violation {
+        self.checks.report(Violation {
             property,
             nodes: vec![id],
             terms: Vec::new(),
@@ -234,7 +234,7 @@ impl<M: Inspect + Default> World<M> {
     pub(super) fn record_difference(&mut self, node: NodeId, difference: Difference) {
         if let Some(rule) = difference.broken {
             let sentence = difference.sentence.clone();
-            self.watch.note_wrong_step(WrongStep {
+            self.checks.note_wrong_step(WrongStep {
                 at: self.now,
                 node,
                 rule,
@@ -248,15 +248,15 @@ impl<M: Inspect + Default> World<M> {
     pub(super) fn process_program_step(&mut self, id: NodeId, step: ProgramStep) {
         let (term, role) = self.program(id).state().term_and_role();
         let is_known = self.program(id).state().knows_term();
-        self.watch.note_program(id);
+        self.checks.note_program(id);
         self.record_printed(id, step.printed);
         if let Some(through) = step.durable {
-            self.watch.flushed(id, through);
+            self.checks.flushed(id, through);
         }
         // The checks also read the match index from events. A program may report it later, so they
         // get none.
         let known_role = if is_known { role } else { RoleName::Follower };
-        self.watch
+        self.checks
             .stepped::<M>(id, term, known_role, step.change.as_ref(), step.commit, &[]);
         let snapshot = step.change.as_ref().and_then(|change| change.snapshot.as_ref());
         if let Some(snapshot) = snapshot {
@@ -302,13 +302,13 @@ impl<M: Inspect + Default> World<M> {
             self.post_of_program(id, outgoing);
         }
         let policy = self.settings.limits.compaction;
-        if !self.watch.has_new_violation() && self.program(id).state().is_snapshot_due(policy) {
+        if !self.checks.has_new_violation() && self.program(id).state().is_snapshot_due(policy) {
             self.call_program(id, ProgramInput::TakeSnapshot);
         }
     }
 
-    fn post_of_program(&mut self, from: NodeId, outgoing: Outgoing) {
-        let Outgoing { envelope, original } = outgoing;
+    fn post_of_program(&mut self, from: NodeId, outgoing: OutgoingMessage) {
+        let OutgoingMessage { envelope, original } = outgoing;
         let routes = self.nodes[&from].stopped.as_ref().map(|stopped| &stopped.routes);
         let address = routes.and_then(|routes| routes.address_of(envelope.to));
         let Some(receiver) = self.nodes.get(&envelope.to) else {
@@ -322,11 +322,11 @@ impl<M: Inspect + Default> World<M> {
             Message::InstallSnapshotResponse(InstallSnapshotResponse::Received { .. })
         );
         if is_by_program {
-            self.watch.sent(&envelope);
+            self.checks.sent(&envelope);
         }
         let (posted, copy) = self
             .network
-            .send(self.now, &envelope, self.draws, self.settings.link, reach);
+            .send(self.now, &envelope, self.random, self.settings.link, reach);
         for posted in [Some(posted), copy].into_iter().flatten() {
             if let Some(message) = self.network.in_flight.get_mut(posted.id) {
                 message.original.clone_from(&original);

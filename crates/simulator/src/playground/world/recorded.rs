@@ -10,24 +10,26 @@ use raft_consensus::types::{Envelope, LogPosition, NodeId, ProposalId, Term};
 use raft_consensus::{Event, Follower, Role, RoleName};
 use raft_server::machine::Inspect;
 
+use super::super::cluster_view::{Condition, MessageId};
 use super::super::command::Command;
-use super::super::program::{Difference, OriginalMessage, Outgoing, ReplayedStep, Rpc};
+use super::super::program::{Difference, OriginalMessage, OutgoingMessage, ReplayedStep, Rpc};
 use super::super::record::{Loss, Stop, TraceEvent};
-use super::super::recording::{Cause, Fault, RecordedMessage, RecordedPrint, RecordedStep, Recording};
-use super::super::snapshot::{Condition, MessageId};
-use super::{ScheduledEvent, Slot, World};
+use super::super::recording::{
+    Cause, LoggedMistake, RecordedMessage, RecordedPrint, RecordedStep, Recording,
+};
+use super::{QueueSlot, ScheduledEvent, World};
 use crate::check::{Property, Violation};
 
 /// A recording, and how far it was played.
 #[derive(Clone)]
-pub(super) struct Replay {
+pub(super) struct RecordingReplay {
     recording: Arc<Recording>,
     /// Position of the next step.
     next: usize,
     prints: Arc<[RecordedPrint]>,
     /// Position of the next print.
     printed: usize,
-    slot: Option<Slot>,
+    slot: Option<QueueSlot>,
     /// Messages in flight, by their number in the log.
     messages: BTreeMap<usize, MessageId>,
     /// Servers with at least one step.
@@ -36,7 +38,7 @@ pub(super) struct Replay {
     promised: BTreeMap<NodeId, (Term, Option<NodeId>)>,
 }
 
-impl Replay {
+impl RecordingReplay {
     /// Notes what a step shows to be saved. A server can log a new term before it saves it.
     fn note_promise(&mut self, step: &RecordedStep) {
         let (id, term) = (step.node, step.state.term);
@@ -107,7 +109,7 @@ impl<M: Inspect + Default> World<M> {
         else {
             return;
         };
-        self.replay = Some(Replay {
+        self.replay = Some(RecordingReplay {
             recording,
             next: 0,
             prints,
@@ -121,7 +123,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Continues a recording from a checkpoint.
-    pub(super) fn return_to_replay(&mut self, replay: Option<Replay>) {
+    pub(super) fn return_to_replay(&mut self, replay: Option<RecordingReplay>) {
         if replay.is_some() {
             // The log delivers the messages.
             self.queue = super::event_queue::EventQueue::default();
@@ -159,7 +161,7 @@ impl<M: Inspect + Default> World<M> {
         let is_first = replay.seen.insert(step.node);
         self.schedule_recorded();
         if let Err(problem) = self.play_step(&recording, step, is_first) {
-            self.watch.report(Violation {
+            self.checks.report(Violation {
                 property: Property::ProgramAnswers,
                 nodes: vec![step.node],
                 terms: Vec::new(),
@@ -176,17 +178,17 @@ impl<M: Inspect + Default> World<M> {
         }
 
         let node = print.node.unwrap_or(RecordedPrint::NOBODY);
-        match print.fault {
+        match print.mistake {
             None => self.record_printed(node, vec![print.text]),
-            Some(Fault::WrongStep(rule)) => {
+            Some(LoggedMistake::WrongStep(rule)) => {
                 let difference = Difference {
                     broken: Some(rule),
                     sentence: print.text,
                 };
                 self.record_difference(node, difference);
             }
-            Some(Fault::Violation(property)) => {
-                self.watch.report(Violation {
+            Some(LoggedMistake::Violation(property)) => {
+                self.checks.report(Violation {
                     property,
                     nodes: vec![node],
                     terms: Vec::new(),
@@ -241,7 +243,7 @@ impl<M: Inspect + Default> World<M> {
         // A commitment is compared with the logs of all leaders.
         let mut others = self.host.programs.iter().filter(|(other, _)| **other != id);
         let lacks_log = others.any(|(_, program)| program.state().leads_without_log());
-        self.watch.restrict(|property| {
+        self.checks.restrict(|property| {
             recording.checks(property, step) && !(lacks_log && property == Property::LeaderCompleteness)
         });
         let is_start = matches!(step.cause, Cause::Start);
@@ -254,7 +256,7 @@ impl<M: Inspect + Default> World<M> {
             let broken = is_down.then(|| replay.broken_promise(step)).flatten();
             replay.note_promise(step);
             if let Some(violation) = broken {
-                self.watch.report(violation);
+                self.checks.report(violation);
             }
         }
         if is_first || is_down {
@@ -270,7 +272,7 @@ impl<M: Inspect + Default> World<M> {
             _ => None,
         };
         if let Some(configuration) = &step.configuration {
-            self.watch.use_configuration(configuration);
+            self.checks.use_configuration(configuration);
         }
         let ReplayedStep {
             step: mut effects,
@@ -303,11 +305,11 @@ impl<M: Inspect + Default> World<M> {
         let durable = effects.durable.take();
         self.process_program_step(id, effects);
         if let Some(through) = durable {
-            self.watch.flushed(id, through);
+            self.checks.flushed(id, through);
         }
         for (outgoing, message) in sent {
             if recording.is_complete {
-                self.watch.sent(&outgoing.envelope);
+                self.checks.sent(&outgoing.envelope);
             }
             self.post_recorded(outgoing, message);
         }
@@ -327,7 +329,7 @@ impl<M: Inspect + Default> World<M> {
                 continue;
             }
             let covered = program.entries_through(last.index);
-            let data = self.watch.snapshot_through::<M>(last.index, covered);
+            let data = self.checks.snapshot_through::<M>(last.index, covered);
             self.program(id).give_snapshot(last, data);
         }
     }
@@ -340,7 +342,7 @@ impl<M: Inspect + Default> World<M> {
         if step.unknown.term {
             state.role = Role::Follower(Follower::default());
         }
-        self.watch.found::<M>(id, &state);
+        self.checks.found::<M>(id, &state);
         let last = state.persistent.log.last_position();
         let term = state.persistent.metadata.term;
         if is_restart {
@@ -358,8 +360,8 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Sends a message. The log says when it arrives.
-    fn post_recorded(&mut self, outgoing: Outgoing, message: &RecordedMessage) {
-        let Outgoing { envelope, original } = outgoing;
+    fn post_recorded(&mut self, outgoing: OutgoingMessage, message: &RecordedMessage) {
+        let OutgoingMessage { envelope, original } = outgoing;
         let order = message.arrives.map(|_| self.next_order);
         self.next_order += 1;
         let id = self

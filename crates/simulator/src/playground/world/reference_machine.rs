@@ -21,11 +21,11 @@ use raft_consensus::types::{LogIndex, NodeId, Payload, ProposalId, Snapshot};
 use raft_server::machine::{Execution, Inspect, SerialCheck, Sessions, StateMachine, readable};
 use raft_server::node::{Applied, ClientAnswer, snapshot};
 
-pub use self::changes::Change;
-use self::changes::Shown;
-use super::examiner::{Entry, Examined, Examiner, Finding, Mistake};
+use self::changes::NodeReplay;
+pub use self::changes::StateChange;
+use super::examiner::{ExaminationCounts, ExaminedEntry, MachineExaminer, MachineFinding, MachineMistake};
 use crate::check::{Violation, WrongAnswer};
-use crate::playground::caught::caught;
+use crate::playground::panics::caught;
 
 /// Minimum number of latest entries that are kept. The maximum is twice as many. Answers from older
 /// states are not checked.
@@ -44,22 +44,22 @@ const ATTEMPTED_ENTRIES_MAX: usize = 2 * KEPT;
 /// The reference machine, with the entries that it has replayed.
 pub(super) struct ReferenceMachine<M> {
     /// State from which all replays begin.
-    origin: Origin,
+    origin: ReplayOrigin,
     /// The next `origin`, once enough entries follow it.
-    next_origin: Option<Origin>,
+    next_origin: Option<ReplayOrigin>,
     /// Entries after the origin, with their answers.
-    entries: VecDeque<Replayed>,
-    latest: Replay<M>,
+    entries: VecDeque<ReplayedEntry>,
+    latest: MachineReplay<M>,
     /// Replays for nodes that answered reads from older states.
-    behind: BTreeMap<NodeId, Replay<M>>,
+    behind: BTreeMap<NodeId, MachineReplay<M>>,
     /// Replays for nodes whose states the screen shows.
-    shown: BTreeMap<NodeId, Shown<M>>,
+    shown: BTreeMap<NodeId, NodeReplay<M>>,
     /// Pending reads.
     asked: BTreeMap<ProposalId, Bytes>,
     /// It gets the same commands as `latest`, up to its first finding.
-    examiner: Option<Box<Examiner<M>>>,
+    examiner: Option<Box<MachineExaminer<M>>>,
     /// The checks of all examiners so far.
-    pub(super) examined: Examined,
+    pub(super) examined: ExaminationCounts,
     /// True if a state machine without an examiner has broken its invariant.
     has_broken_invariant: bool,
     /// True if the check is off.
@@ -67,7 +67,7 @@ pub(super) struct ReferenceMachine<M> {
 }
 
 /// A state from which a replay begins.
-struct Origin {
+struct ReplayOrigin {
     /// Last entry that was applied to it.
     index: LogIndex,
     /// Snapshot of the state. `None` is the initial state.
@@ -75,13 +75,13 @@ struct Origin {
 }
 
 /// A state machine that has applied all entries up to an index.
-struct Replay<M> {
+struct MachineReplay<M> {
     machine: Sessions<M>,
     applied: LogIndex,
 }
 
 /// A replayed entry.
-struct Replayed {
+struct ReplayedEntry {
     payload: Payload,
     /// Hash of the answer.
     hash: u64,
@@ -91,16 +91,16 @@ struct Replayed {
 
 /// Result of comparing an answer with the replay.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Comparison {
+pub(super) struct AnswerComparison {
     /// Index of the command, or of the last entry that a read saw.
     pub(super) index: LogIndex,
     /// The difference, or `None` if the answers are equal.
     pub(super) wrong: Option<WrongAnswer>,
 }
 
-impl<M: StateMachine + Default> Replay<M> {
+impl<M: StateMachine + Default> MachineReplay<M> {
     /// Creates a state machine from an origin. Returns `None` if its data is invalid.
-    fn from(origin: &Origin) -> Option<Self> {
+    fn from(origin: &ReplayOrigin) -> Option<Self> {
         let mut machine = Sessions::around(M::default());
         if let Some(data) = &origin.data {
             snapshot::restore(&mut machine, &data.clone().into()).ok()?;
@@ -115,9 +115,9 @@ impl<M: StateMachine + Default> Replay<M> {
     }
 
     /// Returns the last entry if it has reached the state machine. A repeated command does not.
-    fn last_entry(&self, payload: &Payload, execution: &Execution) -> Option<Entry> {
+    fn last_entry(&self, payload: &Payload, execution: &Execution) -> Option<ExaminedEntry> {
         let is_used_time = M::__private_uses_time() && matches!(payload, Payload::ClusterTime(_));
-        (is_used_time || matches!(execution, Execution::Executed(_))).then(|| Entry {
+        (is_used_time || matches!(execution, Execution::Executed(_))).then(|| ExaminedEntry {
             index: self.applied,
             time: self.machine.table().time(),
             payload: payload.clone(),
@@ -125,11 +125,11 @@ impl<M: StateMachine + Default> Replay<M> {
     }
 
     /// Returns a snapshot of the state, or `None` if the state machine does not support snapshots.
-    fn take_snapshot(&mut self) -> Option<Origin> {
+    fn take_snapshot(&mut self) -> Option<ReplayOrigin> {
         let machine = self.machine.machine_mut();
         machine.perform_snapshot(self.applied).wait().ok()?;
         let state = machine.snapshot()?.into_bytes().ok()?;
-        Some(Origin {
+        Some(ReplayOrigin {
             index: self.applied,
             data: Some(snapshot::encode(self.machine.table(), &state)),
         })
@@ -141,18 +141,18 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         let machine = Sessions::around(M::default());
         let index = LogIndex::GENESIS;
         Self {
-            origin: Origin { index, data: None },
+            origin: ReplayOrigin { index, data: None },
             next_origin: None,
             entries: VecDeque::new(),
-            latest: Replay {
+            latest: MachineReplay {
                 machine,
                 applied: index,
             },
             behind: BTreeMap::new(),
             shown: BTreeMap::new(),
             asked: BTreeMap::new(),
-            examiner: Examiner::new().map(Box::new),
-            examined: Examined::default(),
+            examiner: MachineExaminer::new().map(Box::new),
+            examined: ExaminationCounts::default(),
             has_broken_invariant: false,
             is_off: false,
         }
@@ -193,12 +193,12 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             return;
         }
         let data = snapshot.data.read_all().ok();
-        let origin = Origin { index, data };
-        if let Some(latest) = Replay::from(&origin) {
+        let origin = ReplayOrigin { index, data };
+        if let Some(latest) = MachineReplay::from(&origin) {
             self.examiner = origin
                 .data
                 .as_ref()
-                .and_then(|data| Examiner::after(index, data))
+                .and_then(|data| MachineExaminer::after(index, data))
                 .map(Box::new);
             (self.origin, self.next_origin, self.latest) = (origin, None, latest);
             self.entries.clear();
@@ -207,14 +207,14 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     }
 
     /// Replays an entry if it is the next one. Returns it if the examiner needs it.
-    fn replay(&mut self, index: LogIndex, payload: &Payload) -> Option<Entry> {
+    fn replay(&mut self, index: LogIndex, payload: &Payload) -> Option<ExaminedEntry> {
         if index != self.latest.applied.next() {
             return None;
         }
 
         let execution = self.latest.apply(payload);
         let answer = answer_of(&execution);
-        self.entries.push_back(Replayed {
+        self.entries.push_back(ReplayedEntry {
             payload: payload.clone(),
             hash: hash(&execution),
             beginning: Bytes::copy_from_slice(&answer[..answer.len().min(BYTES_KEPT)]),
@@ -228,7 +228,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     }
 
     /// Replays an entry that a node has applied, if it is new. Returns a mistake of the state machine.
-    pub(super) fn advance(&mut self, node: NodeId, applied: &Applied) -> Option<Box<Finding>> {
+    pub(super) fn advance(&mut self, node: NodeId, applied: &Applied) -> Option<Box<MachineFinding>> {
         if self.is_off {
             return None;
         }
@@ -242,13 +242,13 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     }
 
     /// Reports the first command that breaks the invariant of a state machine without a name.
-    fn check_invariant(&mut self, node: NodeId, applied: &Applied) -> Option<Box<Finding>> {
+    fn check_invariant(&mut self, node: NodeId, applied: &Applied) -> Option<Box<MachineFinding>> {
         let reason = self.latest.machine.machine().check_invariant().err()?;
         applied.payload.command()?;
         if std::mem::replace(&mut self.has_broken_invariant, true) {
             return None;
         }
-        Some(Mistake::BareInvariant(reason.to_string()).at::<M>(
+        Some(MachineMistake::BareInvariant(reason.to_string()).at::<M>(
             node,
             applied.position.index,
             &applied.payload,
@@ -256,14 +256,14 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     }
 
     /// Returns a mistake that the state machine would make at this restart of a node, if it had its own disk.
-    pub(super) fn restarted(&mut self, node: NodeId) -> Option<Box<Finding>> {
+    pub(super) fn restarted(&mut self, node: NodeId) -> Option<Box<MachineFinding>> {
         self.examine(|examiner| examiner.restart(node))
     }
 
     fn examine(
         &mut self,
-        check: impl FnOnce(&mut Examiner<M>) -> Result<(), Box<Finding>>,
-    ) -> Option<Box<Finding>> {
+        check: impl FnOnce(&mut MachineExaminer<M>) -> Result<(), Box<MachineFinding>>,
+    ) -> Option<Box<MachineFinding>> {
         let examiner = self.examiner.as_mut()?;
         let checked = check(examiner);
         self.examined += examiner.take_examined();
@@ -276,16 +276,16 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     /// Searches the entries up to a violation for a mistake of the state machine. A save has only the
     /// violation, without the two states. And by chance, the examiner's copies can have agreed although a
     /// node differs.
-    pub(super) fn find_again(&self, violation: &Violation) -> Option<Box<Finding>> {
+    pub(super) fn find_again(&self, violation: &Violation) -> Option<Box<MachineFinding>> {
         M::machine_name()?;
         let node = *violation.nodes.first()?;
         let count = self.place(*violation.indices.first()?)? + 1;
 
         let attempt = || {
-            let mut replay = Replay::<M>::from(&self.origin)?;
+            let mut replay = MachineReplay::<M>::from(&self.origin)?;
             let mut examiner = match &self.origin.data {
-                Some(data) => Examiner::<M>::after(self.origin.index, data),
-                None => Examiner::new(),
+                Some(data) => MachineExaminer::<M>::after(self.origin.index, data),
+                None => MachineExaminer::new(),
             }?;
             self.entries.iter().take(count).find_map(|replayed| {
                 let execution = replay.apply(&replayed.payload);
@@ -310,7 +310,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
 
     /// Compares the answer to an entry with the replay. Returns `None` if the entry is too old or
     /// unknown.
-    pub(super) fn applied(&self, applied: &Applied) -> Option<Comparison> {
+    pub(super) fn applied(&self, applied: &Applied) -> Option<AnswerComparison> {
         if self.is_off {
             return None;
         }
@@ -326,7 +326,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             answer: quoted(answer_of(&applied.execution)),
             replayed: quoted(&replayed.beginning),
         });
-        Some(Comparison { index, wrong })
+        Some(AnswerComparison { index, wrong })
     }
 
     /// Records a client's read.
@@ -343,7 +343,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         node: NodeId,
         call: ProposalId,
         answer: &ClientAnswer,
-    ) -> Option<Comparison> {
+    ) -> Option<AnswerComparison> {
         let query = self.asked.remove(&call)?;
         let ClientAnswer::Read { applied, answer } = answer else {
             return None;
@@ -360,17 +360,17 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             answer: quoted_against(answer, &replayed),
             replayed: quoted_against(&replayed, answer),
         });
-        Some(Comparison { index, wrong })
+        Some(AnswerComparison { index, wrong })
     }
 
     /// Returns the state at an earlier index. A running node never goes back, so it replays each
     /// entry at most once.
-    fn state_at(&mut self, node: NodeId, index: LogIndex) -> Option<&Replay<M>> {
+    fn state_at(&mut self, node: NodeId, index: LogIndex) -> Option<&MachineReplay<M>> {
         if index < self.origin.index || index > self.latest.applied {
             return None;
         }
         let before = self.behind.remove(&node).filter(|replay| replay.applied <= index);
-        let mut replay = before.or_else(|| Replay::from(&self.origin))?;
+        let mut replay = before.or_else(|| MachineReplay::from(&self.origin))?;
         while replay.applied < index {
             let next = &self.entries[self.place(replay.applied.next())?];
             replay.apply(&next.payload);
@@ -460,7 +460,10 @@ mod tests {
         }
     }
 
-    fn compare(reference_machine: &mut ReferenceMachine<KeyValue>, applied: &Applied) -> Option<Comparison> {
+    fn compare(
+        reference_machine: &mut ReferenceMachine<KeyValue>,
+        applied: &Applied,
+    ) -> Option<AnswerComparison> {
         assert_eq!(reference_machine.advance(S1, applied), None);
         reference_machine.applied(applied)
     }

@@ -14,12 +14,12 @@ use raft_consensus::types::{
 use raft_server::machine::Inspect;
 use raft_server::node::{ClientAnswer, KnownRoute, Routes};
 
-use super::super::draw::{Draws, Purpose};
-use super::super::host::{HostInput, Request, Response};
+use super::super::cluster_view::Condition;
+use super::super::host::{HostInput, HostRequest, HostResponse};
+use super::super::random::{RandomPurpose, RandomSource};
 use super::super::record::{Loss, TraceEvent};
 use super::super::settings::Span;
-use super::super::snapshot::Condition;
-use super::{ScheduledEvent, Server, Slot, World};
+use super::{QueueSlot, ScheduledEvent, ServerState, World};
 
 /// Range of the pause between two rounds of gossip. It is random, so that nodes don't gossip at the
 /// same time.
@@ -68,7 +68,7 @@ fn configured_route(id: NodeId, moves: u64) -> KnownRoute {
     }
 }
 
-impl Server {
+impl ServerState {
     /// Sets the number of moves, and the address that results from it.
     pub(super) fn set_moves(&mut self, moves: u64) {
         self.moves = moves;
@@ -86,8 +86,8 @@ impl Server {
 }
 
 /// Returns the pause before a node's next round of gossip.
-pub(super) fn gossip_pause(draws: Draws, id: NodeId, gossips: u64) -> Duration {
-    draws.duration(Purpose::GossipPause, &[id.number(), gossips], GOSSIP_PAUSE)
+pub(super) fn gossip_pause(random: RandomSource, id: NodeId, gossips: u64) -> Duration {
+    random.duration(RandomPurpose::GossipPause, &[id.number(), gossips], GOSSIP_PAUSE)
 }
 
 impl<M: Inspect + Default> World<M> {
@@ -97,8 +97,8 @@ impl<M: Inspect + Default> World<M> {
         server.gossip = None;
         if server.condition == Condition::Up {
             let draw = self
-                .draws
-                .word(Purpose::GossipPeer, &[id.number(), self.nodes[&id].gossips]);
+                .random
+                .word(RandomPurpose::GossipPeer, &[id.number(), self.nodes[&id].gossips]);
             self.deliver_input(id, HostInput::Gossip(draw));
         }
         self.begin_gossip(id);
@@ -111,13 +111,13 @@ impl<M: Inspect + Default> World<M> {
             return;
         }
         self.server(id).gossips += 1;
-        let pause = gossip_pause(self.draws, id, self.nodes[&id].gossips);
+        let pause = gossip_pause(self.random, id, self.nodes[&id].gossips);
         self.schedule_gossip(id, pause);
     }
 
     fn schedule_gossip(&mut self, id: NodeId, pause: Duration) {
         self.end_gossip(id);
-        let slot: Slot = self.schedule(self.now.after(pause), ScheduledEvent::Gossip(id));
+        let slot: QueueSlot = self.schedule(self.now.after(pause), ScheduledEvent::Gossip(id));
         self.server(id).gossip = Some(slot);
     }
 
@@ -140,7 +140,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     pub(super) fn lose_route(&mut self, at: NodeId, of: NodeId) {
-        self.change_routes(at, Request::ForgetRoute(of), |routes| routes.forget(of));
+        self.change_routes(at, HostRequest::ForgetRoute(of), |routes| routes.forget(of));
     }
 
     /// Gives a node a new address. Messages to the old one are lost. If gossip is on, the node
@@ -149,7 +149,7 @@ impl<M: Inspect + Default> World<M> {
         let server = self.server(id);
         server.set_moves(server.moves + 1);
         let address = server.address.clone();
-        let request = Request::Readdress(address.clone());
+        let request = HostRequest::Readdress(address.clone());
         self.change_routes(id, request, |routes| routes.readdress(address));
         let dropped = self.network.drop_to(id);
         self.lose_dropped(dropped, Loss::NobodyThere);
@@ -159,19 +159,19 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Changes the routes of a node. A stopped node keeps them next to its disk.
-    fn change_routes(&mut self, id: NodeId, request: Request, change: impl FnOnce(&mut Routes)) {
+    fn change_routes(&mut self, id: NodeId, request: HostRequest, change: impl FnOnce(&mut Routes)) {
         match &mut self.server(id).stopped {
             Some(stopped) => {
                 change(&mut stopped.routes);
                 self.server(id).stopped_view = None;
             }
-            None => drop::<Response>(self.host.call(id, request)),
+            None => drop::<HostResponse>(self.host.call(id, request)),
         }
     }
 
     fn note_route(&mut self, at: NodeId, news: RouteNews) {
         let now = self.clock(at).at(self.now);
-        let request = Request::NoteRoute(now, news.clone());
+        let request = HostRequest::NoteRoute(now, news.clone());
         self.change_routes(at, request, |routes| routes.note(now, news));
     }
 }

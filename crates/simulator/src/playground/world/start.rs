@@ -14,21 +14,21 @@ use raft_server::storage::simulated::SimulatedDisk;
 use raft_server::storage::wal::{Wal, WalOptions};
 
 use super::super::clock::Clock;
-use super::super::data_dir::{self, DataDir, DataDirError, Stored};
-use super::super::draw::Draws;
-use super::super::host::{HostKind, Hosted, Hosts, Request, Response, StoppedNode};
-use super::super::mirror::Mirror;
-use super::super::network::{CLUSTER, Network};
-use super::super::played::Played;
+use super::super::cluster_view::Condition;
+use super::super::data_dir::{self, DataDir, DataDirError, StoredCluster};
+use super::super::host::{HostKind, HostRequest, HostResponse, HostedNode, ServerHosts, StoppedNode};
+use super::super::machine_vtable::MachineVtable;
+use super::super::mirror::FileMirror;
+use super::super::network::{CLUSTER, SimulatedNetwork};
 use super::super::program::Program;
+use super::super::random::RandomSource;
 use super::super::record::TraceEvent;
 use super::super::settings::Settings;
-use super::super::snapshot::Condition;
-use super::super::trace::Trace;
+use super::super::trace::TraceBuffer;
+use super::checks::SafetyChecks;
 use super::reference_machine::ReferenceMachine;
 use super::routes::{address_of, usual_routes};
-use super::watch::Watch;
-use super::{Clients, Requests, Server, World};
+use super::{Clients, Requests, ServerState, World};
 
 /// Maximum clock drift that leases allow for, in parts per million.
 const DRIFT_PPM: u32 = 100_000;
@@ -84,13 +84,13 @@ pub enum WorldError {
     },
 }
 
-/// Like [`World::with_programs`], for the state machine `played`. A data folder must have its name.
+/// Like [`World::with_programs`], for the state machine `vtable`. A data folder must have its name.
 pub fn begin_world<M: Inspect + Default>(
-    played: &'static Played,
+    vtable: &'static MachineVtable,
     options: WorldOptions,
     programs: BTreeMap<NodeId, Box<dyn Program>>,
 ) -> Result<World<M>, WorldError> {
-    World::begin(played, options, programs)
+    World::begin(vtable, options, programs)
 }
 
 impl<M: Inspect + Default> World<M> {
@@ -106,12 +106,12 @@ impl<M: Inspect + Default> World<M> {
         options: WorldOptions,
         programs: BTreeMap<NodeId, Box<dyn Program>>,
     ) -> Result<Self, WorldError> {
-        Self::begin(Played::key_value(), options, programs)
+        Self::begin(MachineVtable::key_value(), options, programs)
     }
 
     #[inline(never)]
     pub(crate) fn begin(
-        played: &'static Played,
+        vtable: &'static MachineVtable,
         options: WorldOptions,
         programs: BTreeMap<NodeId, Box<dyn Program>>,
     ) -> Result<Self, WorldError> {
@@ -126,17 +126,17 @@ impl<M: Inspect + Default> World<M> {
             return Err(WorldError::Nodes(nodes));
         }
         settings.check().map_err(WorldError::Settings)?;
-        let data_dir = data_dir.map(|path| DataDir::lasting(played, path));
+        let data_dir = data_dir.map(|path| DataDir::lasting(vtable, path));
         let stored = match &data_dir {
             Some(folder) => data_dir::power_on(folder, nodes)?,
-            None => Stored {
+            None => StoredCluster {
                 founders: nodes,
                 is_founding: true,
             },
         };
         let configuration = Configuration::of_voters(first_nodes(stored.founders));
-        let mut world = Self::empty(Draws::new(seed), settings, configuration, host);
-        world.played = played;
+        let mut world = Self::empty(RandomSource::new(seed), settings, configuration, host);
+        world.machine_vtable = vtable;
         for id in first_nodes(nodes) {
             let (disk, mirror) = open_files(data_dir.as_ref(), id, stored)?;
             let stopped = StoppedNode {
@@ -149,7 +149,7 @@ impl<M: Inspect + Default> World<M> {
                     first_nodes(nodes).map(|other| (other, 0)),
                 ),
             };
-            let server = Server::stopped(world.node_settings(id, Incarnation::default()), stopped);
+            let server = ServerState::stopped(world.node_settings(id, Incarnation::default()), stopped);
             world.nodes.insert(id, server);
         }
         world.add_programs(programs);
@@ -169,7 +169,7 @@ impl<M: Inspect + Default> World<M> {
                 .nodes
                 .into_iter()
                 .map(|node| node.log.last_index());
-            world.watch.count_requests_after(ends.max().unwrap_or_default());
+            world.checks.count_requests_after(ends.max().unwrap_or_default());
         }
         world.begin_replay();
         if let Some(folder) = data_dir.as_ref().filter(|_| stored.is_founding) {
@@ -199,7 +199,7 @@ impl<M: Inspect + Default> World<M> {
                 routes: self.introduce(id, seed, committed_by),
             };
             self.network.isolate(id);
-            let server = Server::stopped(self.node_settings(id, Incarnation::default()), stopped);
+            let server = ServerState::stopped(self.node_settings(id, Incarnation::default()), stopped);
             self.nodes.insert(id, server);
             if let Err(error) = self.start_node(id) {
                 self.mirror_errors.push(error.to_string());
@@ -211,7 +211,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Returns an empty disk for a new node, and its mirror if the cluster has a data directory.
-    fn files_for(&mut self, id: NodeId) -> (SimulatedDisk, Option<Mirror>) {
+    fn files_for(&mut self, id: NodeId) -> (SimulatedDisk, Option<FileMirror>) {
         let Some(folder) = self.data_dir.clone() else {
             return (SimulatedDisk::new(), None);
         };
@@ -250,8 +250,8 @@ impl<M: Inspect + Default> World<M> {
                 Some(StoppedNode { mirror, disk, .. }) => {
                     mirror.as_mut().and_then(|mirror| mirror.mend(disk))
                 }
-                None => match self.host.call(id, Request::MendMirror) {
-                    Response::Done(message) => message,
+                None => match self.host.call(id, HostRequest::MendMirror) {
+                    HostResponse::Done(message) => message,
                     _ => None,
                 },
             };
@@ -267,7 +267,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     pub(super) fn empty(
-        draws: Draws,
+        random: RandomSource,
         settings: Settings,
         configuration: Configuration,
         host: HostKind,
@@ -275,9 +275,9 @@ impl<M: Inspect + Default> World<M> {
         Self {
             now: VirtualTime::default(),
             carried_out: 0,
-            draws,
+            random,
             settings,
-            watch: Watch::new(&configuration),
+            checks: SafetyChecks::new(&configuration),
             reference_machine: ReferenceMachine::new(),
             calls: None,
             audit: None,
@@ -290,16 +290,16 @@ impl<M: Inspect + Default> World<M> {
             workload: super::load::WorkloadState::default(),
             joining: std::collections::BTreeMap::new(),
             nodes: raft_consensus::types::NodeMap::new(),
-            network: Network::default(),
-            host: Hosts::new(host),
+            network: SimulatedNetwork::default(),
+            host: ServerHosts::new(host),
             runs_on: host,
-            trace: Trace::default(),
+            trace: TraceBuffer::default(),
             delivered: 0,
             is_halted: false,
             reused_step: None,
             mirror_errors: Vec::new(),
             data_dir: None,
-            played: Played::key_value(),
+            machine_vtable: MachineVtable::key_value(),
             replay: None,
         }
     }
@@ -352,14 +352,14 @@ impl<M: Inspect + Default> World<M> {
         let state = node.state();
         let (metadata, last) = (state.persistent.metadata, state.persistent.log.last_position());
         let snapshot = state.volatile.commit;
-        self.watch.started::<M>(id, &state.persistent);
+        self.checks.started::<M>(id, &state.persistent);
         self.reference_machine
             .found(&state.persistent, state.volatile.applied);
         if let Some(finding) = self.reference_machine.restarted(id) {
-            self.watch.report_finding(finding);
+            self.checks.report_finding(finding);
         }
-        let mut hosted = Hosted::new(id, node, mirror);
-        let mut stepped = hosted.started(effects);
+        let mut hosted = HostedNode::new(id, node, mirror);
+        let mut step_effects = hosted.started(effects);
         self.host.start(id, hosted);
         let server = self.server(id);
         settings.routes = Routes::default();
@@ -375,13 +375,13 @@ impl<M: Inspect + Default> World<M> {
             snapshot,
             torn_bytes,
         });
-        self.process_effects(id, &mut stepped);
+        self.process_effects(id, &mut step_effects);
         self.begin_gossip(id);
         Ok(())
     }
 }
 
-impl Server {
+impl ServerState {
     pub(super) fn stopped(settings: NodeSettings, stopped: StoppedNode) -> Self {
         let address = address_of(settings.raft.id, 0);
         Self {
@@ -415,8 +415,8 @@ impl Server {
 fn open_files(
     data_dir: Option<&DataDir>,
     id: NodeId,
-    stored: Stored,
-) -> Result<(SimulatedDisk, Option<Mirror>), WorldError> {
+    stored: StoredCluster,
+) -> Result<(SimulatedDisk, Option<FileMirror>), WorldError> {
     let Some(data_dir) = data_dir else {
         return Ok((SimulatedDisk::new(), None));
     };
@@ -430,7 +430,7 @@ fn open_files(
         return Err(DataDirError::Lost { path, node: id }.into());
     }
     let contents = storage::contents(&real).map_err(failed)?;
-    let mirror = Mirror::begin(real, &contents).map_err(failed)?;
+    let mirror = FileMirror::begin(real, &contents).map_err(failed)?;
     let mut disk = SimulatedDisk::from_contents(contents).map_err(failed)?;
     disk.enable_journal();
     Ok((disk, Some(mirror)))
@@ -441,10 +441,10 @@ pub(super) fn lay_files(
     folder: &DataDir,
     id: NodeId,
     disk: &mut SimulatedDisk,
-) -> Result<Mirror, WorldError> {
+) -> Result<FileMirror, WorldError> {
     let real = open_folder(folder, id)?;
     let path = real.directory().to_owned();
-    let mirror = Mirror::begin(real, &disk.contents());
+    let mirror = FileMirror::begin(real, &disk.contents());
     disk.enable_journal();
     disk.drain_journal();
     mirror.map_err(|source| WorldError::Files { path, source })

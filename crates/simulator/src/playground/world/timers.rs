@@ -7,9 +7,9 @@ use raft_consensus::types::{LocalTime, NodeId, VirtualTime};
 use raft_server::machine::Inspect;
 
 use super::super::clock::Clock;
+use super::super::cluster_view::Condition;
 use super::super::host::HostInput;
 use super::super::record::Timer;
-use super::super::snapshot::Condition;
 use super::{RunningTimer, ScheduledEvent, World, image};
 
 impl<M: Inspect + Default> World<M> {
@@ -41,7 +41,7 @@ impl<M: Inspect + Default> World<M> {
     pub(super) fn timer_duration(&mut self, id: NodeId, timer: Timer) -> Duration {
         let server = self.server(id);
         let (term, attempt, clock) = (server.term, server.attempt, server.clock);
-        let drawn = image::timer_duration(self.draws, &self.settings, timer, (id, term, attempt));
+        let drawn = image::timer_duration(self.random, &self.settings, timer, (id, term, attempt));
         clock.lasting(drawn)
     }
 

@@ -5,19 +5,19 @@ use raft_consensus::types::{LocalTime, LogIndex, NodeId};
 use raft_server::machine::{Inspect, SessionTable};
 use raft_server::node;
 
-use super::super::host::{Request, Response};
+use super::super::cluster_view::{
+    ClusterView, Condition, DiskView, MessageView, NodeView, RoleView, SnapshotView, TimerView, Whereabouts,
+};
+use super::super::disk_writes::{DiskRecords, LISTED};
+use super::super::host::{HostRequest, HostResponse};
 use super::super::record::Timer;
 use super::super::recording::Unknown;
-use super::super::snapshot::{
-    Condition, DiskView, MessageView, NodeView, RoleView, Snapshot, SnapshotView, TimerView, Whereabouts,
-};
-use super::super::written::{DiskRecords, LISTED};
-use super::{Server, World};
+use super::{ServerState, World};
 
 impl<M: Inspect + Default> World<M> {
     /// Returns the visible state of the world.
     #[inline(never)]
-    pub fn snapshot(&mut self) -> Snapshot {
+    pub fn snapshot(&mut self) -> ClusterView {
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         let nodes: Vec<NodeView> = ids.iter().map(|&id| self.node_view(id)).collect();
         let messages = self.network.in_flight.iter().map(|(id, message)| MessageView {
@@ -31,9 +31,9 @@ impl<M: Inspect + Default> World<M> {
                 (None, None) => Whereabouts::Arrived,
             },
         });
-        Snapshot {
+        ClusterView {
             now: self.now,
-            seed: self.draws.seed(),
+            seed: self.random.seed(),
             settings: self.settings.clone(),
             messages: messages.collect(),
             cut: self.network.blocked_links(&ids),
@@ -51,7 +51,7 @@ impl<M: Inspect + Default> World<M> {
                 .map(|violation| violation.property.name())
                 .collect(),
             delivered: self.delivered,
-            committed: self.watch.committed().clone(),
+            committed: self.checks.committed().clone(),
             is_observed: false,
             nodes,
         }
@@ -68,14 +68,14 @@ impl<M: Inspect + Default> World<M> {
             server.stopped_view = Some(seen.clone());
             return seen;
         }
-        let mut view = match self.host.call(id, Request::Inspect) {
-            Response::Inspected(view) => *view,
-            Response::Failed(reason) => unreachable!("reading the state of {id} failed: {reason}"),
-            Response::Stepped(_)
-            | Response::Panicked(_)
-            | Response::Listed(_)
-            | Response::Dumped(_)
-            | Response::Done(_) => {
+        let mut view = match self.host.call(id, HostRequest::Inspect) {
+            HostResponse::Inspected(view) => *view,
+            HostResponse::Failed(reason) => unreachable!("reading the state of {id} failed: {reason}"),
+            HostResponse::Stepped(_)
+            | HostResponse::Panicked(_)
+            | HostResponse::Listed(_)
+            | HostResponse::Dumped(_)
+            | HostResponse::Done(_) => {
                 unreachable!("`Inspect` is answered with `Inspected`")
             }
         };
@@ -111,8 +111,10 @@ impl<M: Inspect + Default> World<M> {
 impl<M: Inspect + Default> World<M> {
     /// Returns the first entry that a power failure would lose, if it would lose any.
     pub(super) fn first_unsynced(&mut self, id: NodeId) -> Option<LogIndex> {
-        match self.host.call(id, Request::Inspect) {
-            Response::Inspected(view) => (view.durable < view.log.last_index()).then(|| view.durable.next()),
+        match self.host.call(id, HostRequest::Inspect) {
+            HostResponse::Inspected(view) => {
+                (view.durable < view.log.last_index()).then(|| view.durable.next())
+            }
             _ => None,
         }
     }
@@ -132,14 +134,14 @@ impl<M: Inspect + Default> World<M> {
                 Err(error) => DiskRecords::unreadable(id, error.to_string()),
             });
         }
-        let mut records = match self.host.call(id, Request::List) {
-            Response::Listed(records) => *records,
-            Response::Failed(reason) => DiskRecords::unreadable(id, reason),
-            Response::Stepped(_)
-            | Response::Panicked(_)
-            | Response::Inspected(_)
-            | Response::Dumped(_)
-            | Response::Done(_) => {
+        let mut records = match self.host.call(id, HostRequest::List) {
+            HostResponse::Listed(records) => *records,
+            HostResponse::Failed(reason) => DiskRecords::unreadable(id, reason),
+            HostResponse::Stepped(_)
+            | HostResponse::Panicked(_)
+            | HostResponse::Inspected(_)
+            | HostResponse::Dumped(_)
+            | HostResponse::Done(_) => {
                 unreachable!("`List` is answered with `Listed`")
             }
         };
@@ -164,7 +166,7 @@ impl<M: Inspect + Default> World<M> {
 }
 
 /// Returns the state that a stopped node would recover.
-fn stopped_node_view(id: NodeId, server: &Server) -> NodeView {
+fn stopped_node_view(id: NodeId, server: &ServerState) -> NodeView {
     let stopped = server
         .stopped
         .as_ref()

@@ -2,13 +2,13 @@
 //!
 //! Each kind has cases that look alike, and need opposite answers. So only the case tells which choice is right.
 
-use super::super::case::{Append, Body};
-use super::super::exercise::{Aspect, Exercise};
-use super::super::mistake::Mistake;
-use super::{Draft, Draw, Kind};
+use super::super::case::{DrillAppendEntries, DrillMessageBody};
+use super::super::exercise::{AskedAspect, DrillExercise};
+use super::super::mistake::StudentMistake;
+use super::{ExerciseDraft, ExerciseGenerator, ExerciseKind};
 
 /// In the order of their names.
-pub(super) const KINDS: [Draw; Kind::COUNT] = [
+pub(super) const KINDS: [ExerciseGenerator; ExerciseKind::COUNT] = [
     second_request,
     newer_log,
     previous_entry,
@@ -23,243 +23,265 @@ pub(super) const KINDS: [Draw; Kind::COUNT] = [
     copies,
 ];
 
-impl Draft<'_> {
+impl ExerciseDraft<'_> {
     /// The entries follow the sender's `previous` entries, which are those of this server.
     fn gets_entries_after(&mut self, previous: u64, entries: &[u64], commit: u64) {
-        let request = Append {
+        let request = DrillAppendEntries {
             previous,
             previous_term: self.case.state.term_at(previous).expect("the log has that entry"),
             entries: entries.to_vec(),
             commit,
         };
-        self.gets(self.term(), Body::AppendEntries(request));
+        self.gets(self.term(), DrillMessageBody::AppendEntries(request));
     }
 }
 
-fn second_request(mut draft: Draft<'_>) -> Exercise {
-    let first =
-        Mistake::Refuses("You have not voted in this term, and this log is up-to-date. So you must vote.");
+fn second_request(mut draft: ExerciseDraft<'_>) -> DrillExercise {
+    let first = StudentMistake::Refuses(
+        "You have not voted in this term, and this log is up-to-date. So you must vote.",
+    );
     let (vote, later, step, mistake) = draft.random.one_of(&[
-        (Some(draft.third), 0, 2, Mistake::VotesTwice),
-        (Some(draft.third), 0, 2, Mistake::VotesTwice),
-        (Some(draft.third), 0, 2, Mistake::VotesTwice),
+        (Some(draft.third), 0, 2, StudentMistake::VotesTwice),
+        (Some(draft.third), 0, 2, StudentMistake::VotesTwice),
+        (Some(draft.third), 0, 2, StudentMistake::VotesTwice),
         (None, 0, 2, first),
-        (Some(draft.from), 0, 2, Mistake::RefusesRepetition),
-        (Some(draft.third), 1, 1, Mistake::KeepsOldVote),
+        (Some(draft.from), 0, 2, StudentMistake::RefusesRepetition),
+        (Some(draft.third), 1, 1, StudentMistake::KeepsOldVote),
     ]);
     draft.case.state.vote = vote;
     draft.gets_request(draft.term() + later, draft.last() + 1, draft.old);
-    draft.ask(Aspect::Reply, step, &[mistake])
+    draft.ask(AskedAspect::Reply, step, &[mistake])
 }
 
-fn newer_log(mut draft: Draft<'_>) -> Exercise {
-    let enough =
-        Mistake::Refuses("Its log need not be ahead of yours. It must only be at least as up-to-date.");
+fn newer_log(mut draft: ExerciseDraft<'_>) -> DrillExercise {
+    let enough = StudentMistake::Refuses(
+        "Its log need not be ahead of yours. It must only be at least as up-to-date.",
+    );
     let (last, old) = (draft.last(), draft.old);
     let (index, term, mistake) = draft.random.one_of(&[
-        (last + 2, old - 1, Mistake::PrefersLength),
-        (last - 1, old - 1, Mistake::VotesForAnyLog),
-        (last - 1, old, Mistake::VotesForAnyLog),
-        (last - 1, old + 1, Mistake::PrefersLength),
+        (last + 2, old - 1, StudentMistake::PrefersLength),
+        (last - 1, old - 1, StudentMistake::VotesForAnyLog),
+        (last - 1, old, StudentMistake::VotesForAnyLog),
+        (last - 1, old + 1, StudentMistake::PrefersLength),
         (last, old, enough),
         (last + 2, old, enough),
     ]);
     draft.gets_request(draft.term() + 1, index, term);
-    draft.ask(Aspect::Reply, 3, &[mistake])
+    draft.ask(AskedAspect::Reply, 3, &[mistake])
 }
 
-fn previous_entry(mut draft: Draft<'_>) -> Exercise {
-    let matches = Mistake::Refuses(
+fn previous_entry(mut draft: ExerciseDraft<'_>) -> DrillExercise {
+    let matches = StudentMistake::Refuses(
         "That entry has the same index and term in both logs. So both logs are equal up to there.",
     );
     let (term, old) = (draft.term(), draft.old);
     let (term, previous_term, step, mistake) = draft.random.one_of(&[
-        (term, old + 1, 2, Mistake::SkipsCheck),
-        (term + 1, old - 1, 2, Mistake::SkipsCheck),
-        (term - 1, old, 1, Mistake::ObeysOldTerm),
+        (term, old + 1, 2, StudentMistake::SkipsCheck),
+        (term + 1, old - 1, 2, StudentMistake::SkipsCheck),
+        (term - 1, old, 1, StudentMistake::ObeysOldTerm),
         (term, old, 2, matches),
         (term, old, 2, matches),
         (term + 1, old, 2, matches),
     ]);
     let entries = vec![term; draft.random.one_of(&[0, 1])];
     draft.gets_entries(term, (draft.last(), previous_term), &entries);
-    draft.ask(Aspect::Reply, step, &[mistake])
+    draft.ask(AskedAspect::Reply, step, &[mistake])
 }
 
-fn conflict(mut draft: Draft<'_>) -> Exercise {
+fn conflict(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let term = draft.term();
-    let stays = Mistake::Waits("The entry before matches, so you store the new one right after it.");
+    let stays = StudentMistake::Waits("The entry before matches, so you store the new one right after it.");
     match draft.random.below(3) {
         0 => {
             draft.gets_entries_after(draft.shared, &[term], 1);
-            draft.ask(Aspect::Log, 3, &[Mistake::KeepsTail, Mistake::AppendsAtEnd])
+            draft.ask(
+                AskedAspect::Log,
+                3,
+                &[StudentMistake::KeepsTail, StudentMistake::AppendsAtEnd],
+            )
         }
         1 => {
             draft.gets_entries_after(draft.last(), &[term], 1);
-            draft.ask(Aspect::Log, 4, &[stays])
+            draft.ask(AskedAspect::Log, 4, &[stays])
         }
         _ => {
             draft.gets_entries(term, (draft.last(), draft.old + 1), &[term]);
-            draft.ask(Aspect::Log, 2, &[Mistake::SkipsCheck])
+            draft.ask(AskedAspect::Log, 2, &[StudentMistake::SkipsCheck])
         }
     }
 }
 
-fn late_entries(mut draft: Draft<'_>) -> Exercise {
+fn late_entries(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let old = draft.old;
     draft.case.state.term = old;
     draft.case.state.vote = Some(draft.from);
 
-    let stays =
-        Mistake::Waits("You have its first entry already, but you lack the next one. So you add that.");
+    let stays = StudentMistake::Waits(
+        "You have its first entry already, but you lack the next one. So you add that.",
+    );
     if draft.random.one_in(2) {
         draft.gets_entries_after(draft.last() - 1, &[old, old], 1);
-        return draft.ask(Aspect::Log, 4, &[stays]);
+        return draft.ask(AskedAspect::Log, 4, &[stays]);
     }
     let mistake = draft
         .random
-        .one_of(&[Mistake::AlwaysTruncates, Mistake::AppendsAtEnd]);
+        .one_of(&[StudentMistake::AlwaysTruncates, StudentMistake::AppendsAtEnd]);
     draft.gets_entries_after(draft.shared, &[old], 1);
-    draft.ask(Aspect::Log, 3, &[mistake])
+    draft.ask(AskedAspect::Log, 3, &[mistake])
 }
 
-fn learned_commit(mut draft: Draft<'_>) -> Exercise {
+fn learned_commit(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let last = draft.last();
-    let waits =
-        Mistake::Waits("The message proves that your log matches up to there. So you commit that, too.");
-    let (previous, commit, mistakes): (_, _, &[Mistake]) = match draft.random.below(3) {
-        0 => (last - 1, last, &[Mistake::CommitsUnchecked, waits]),
+    let waits = StudentMistake::Waits(
+        "The message proves that your log matches up to there. So you commit that, too.",
+    );
+    let (previous, commit, mistakes): (_, _, &[StudentMistake]) = match draft.random.below(3) {
+        0 => (last - 1, last, &[StudentMistake::CommitsUnchecked, waits]),
         1 => (last, last, &[waits]),
-        _ => (last, 1, &[Mistake::CommitsWhatMatches]),
+        _ => (last, 1, &[StudentMistake::CommitsWhatMatches]),
     };
     draft.gets_entries_after(previous, &[], commit);
-    draft.ask(Aspect::Commit, 5, mistakes)
+    draft.ask(AskedAspect::Commit, 5, mistakes)
 }
 
-fn timer(mut draft: Draft<'_>) -> Exercise {
+fn timer(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let (term, last, old) = (draft.term(), draft.last(), draft.old);
     let (step, mistake) = match draft.random.below(6) {
         0 => {
             draft.gets_request(term, draft.shared, 1);
-            (3, Mistake::RestartsAtRefusal)
+            (3, StudentMistake::RestartsAtRefusal)
         }
         1 => {
             draft.gets_request(term, last, old);
             (
                 3,
-                Mistake::KeepsTimer("You grant your vote. So you give this candidate the time to win."),
+                StudentMistake::KeepsTimer(
+                    "You grant your vote. So you give this candidate the time to win.",
+                ),
             )
         }
         2 | 3 => {
             draft.gets_entries(old, (last, old), &[]);
-            (1, Mistake::ObeysOldTerm)
+            (1, StudentMistake::ObeysOldTerm)
         }
         4 => {
             draft.gets_entries(term, (last, old), &[]);
             (
                 1,
-                Mistake::KeepsTimer("The leader of your term is alive, so there is no need for an election."),
+                StudentMistake::KeepsTimer(
+                    "The leader of your term is alive, so there is no need for an election.",
+                ),
             )
         }
         _ => {
             draft.gets_entries(term, (last + 1, term), &[]);
-            (1, Mistake::SleepsAtMismatch)
+            (1, StudentMistake::SleepsAtMismatch)
         }
     };
-    draft.ask(Aspect::Timer, step, &[mistake])
+    draft.ask(AskedAspect::Timer, step, &[mistake])
 }
 
-fn rival(mut draft: Draft<'_>) -> Exercise {
+fn rival(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.campaigns();
     let (term, previous) = (draft.term(), (draft.last(), draft.old));
     match draft.random.below(5) {
         0 => {
-            let waits =
-                Mistake::Waits("The votes of this term may all be given. Only a new term has new ones.");
-            draft.ask(Aspect::Standing, 1, &[waits])
+            let waits = StudentMistake::Waits(
+                "The votes of this term may all be given. Only a new term has new ones.",
+            );
+            draft.ask(AskedAspect::Standing, 1, &[waits])
         }
         1 | 2 => {
             draft.gets_entries(term - 1, previous, &[]);
-            draft.ask(Aspect::Standing, 1, &[Mistake::GivesUp])
+            draft.ask(AskedAspect::Standing, 1, &[StudentMistake::GivesUp])
         }
         _ => {
-            let waits = Mistake::Waits(
+            let waits = StudentMistake::Waits(
                 "Only a leader sends AppendEntries. Your term has its winner, so you can't win it any more.",
             );
             draft.gets_entries(term, previous, &[]);
-            draft.ask(Aspect::Standing, 1, &[Mistake::ClearsVote, waits])
+            draft.ask(AskedAspect::Standing, 1, &[StudentMistake::ClearsVote, waits])
         }
     }
 }
 
-fn tally(mut draft: Draft<'_>) -> Exercise {
+fn tally(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.campaigns();
-    let waits =
-        Mistake::Waits("A majority is enough, and your own vote counts. The other servers may be down.");
+    let waits = StudentMistake::Waits(
+        "A majority is enough, and your own vote counts. The other servers may be down.",
+    );
     let (earlier, step, mistake) = match draft.random.below(6) {
-        0 => (1, 1, Mistake::ObeysOldTerm),
+        0 => (1, 1, StudentMistake::ObeysOldTerm),
         1 => {
             draft.from = draft.third;
-            (0, 2, Mistake::CountsTwice)
+            (0, 2, StudentMistake::CountsTwice)
         }
         2 => {
             draft.case.state.votes.remove(&draft.third);
-            (0, 3, Mistake::LeadsEarly)
+            (0, 3, StudentMistake::LeadsEarly)
         }
         _ => (0, 3, waits),
     };
-    draft.gets(draft.term() - earlier, Body::VoteReply { is_granted: true });
-    draft.ask(Aspect::Standing, step, &[mistake])
+    draft.gets(
+        draft.term() - earlier,
+        DrillMessageBody::VoteReply { is_granted: true },
+    );
+    draft.ask(AskedAspect::Standing, step, &[mistake])
 }
 
-fn next_index(mut draft: Draft<'_>) -> Exercise {
+fn next_index(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.leads();
     let (is_success, count) = (draft.random.one_in(2), draft.random.between((1, 2)));
     draft.gets_reply(draft.term(), is_success, count);
 
     // The paper allows larger steps back, so no wrong choice has a lower `nextIndex` after a refusal.
-    let waits = Mistake::Waits("If nextIndex stayed, you would send the same request for ever.");
+    let waits = StudentMistake::Waits("If nextIndex stayed, you would send the same request for ever.");
     let beyond = if is_success {
-        Mistake::MatchesWholeLog
+        StudentMistake::MatchesWholeLog
     } else {
-        Mistake::IgnoresRefusal
+        StudentMistake::IgnoresRefusal
     };
     let mistake = draft.random.one_of(&[waits, beyond]);
-    draft.ask(Aspect::Progress, 2, &[mistake])
+    draft.ask(AskedAspect::Progress, 2, &[mistake])
 }
 
-fn other_term(mut draft: Draft<'_>) -> Exercise {
+fn other_term(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.leads();
     let term = draft.term();
     match draft.random.below(4) {
         0 => {
             draft.gets_reply(term + 1, false, 2);
-            draft.ask(Aspect::Standing, 1, &[Mistake::KeepsTerm, Mistake::KeepsOldVote])
+            draft.ask(
+                AskedAspect::Standing,
+                1,
+                &[StudentMistake::KeepsTerm, StudentMistake::KeepsOldVote],
+            )
         }
         1 => {
             draft.gets_reply(term, false, 2);
-            draft.ask(Aspect::Standing, 1, &[Mistake::GivesUp])
+            draft.ask(AskedAspect::Standing, 1, &[StudentMistake::GivesUp])
         }
         2 => {
             draft.gets_reply(draft.old, true, 2);
-            draft.ask(Aspect::Progress, 1, &[Mistake::TrustsOldReply])
+            draft.ask(AskedAspect::Progress, 1, &[StudentMistake::TrustsOldReply])
         }
         _ => {
-            let waits =
-                Mistake::Waits("This reply is from your own term. So the follower has those entries now.");
+            let waits = StudentMistake::Waits(
+                "This reply is from your own term. So the follower has those entries now.",
+            );
             draft.gets_reply(term, true, 2);
-            draft.ask(Aspect::Progress, 2, &[waits])
+            draft.ask(AskedAspect::Progress, 2, &[waits])
         }
     }
 }
 
-fn copies(mut draft: Draft<'_>) -> Exercise {
+fn copies(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.leads();
     let count = draft.random.one_of(&[2, 3]);
     draft.gets_reply(draft.term(), true, count);
 
-    let waits = Mistake::Waits(
+    let waits = StudentMistake::Waits(
         "With your own copy, a majority has an entry of your term. That commits all entries before it, too.",
     );
-    draft.ask(Aspect::Commit, 4, &[Mistake::CommitsOldEntry, waits])
+    draft.ask(AskedAspect::Commit, 4, &[StudentMistake::CommitsOldEntry, waits])
 }

@@ -3,32 +3,32 @@
 use std::fmt::Write as _;
 use std::time::Duration;
 
-use raft_play_files::__private::{Level, Promise};
+use raft_play_files::__private::{CourseLevel, RaftGuarantee};
 use raft_play_files::course::{Chapter, Course};
 use raft_server::machine::KeyValue;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{BarEnd, ClientBar, ClientsVerdict, Command, HostKind, NodeView, World};
 
-use super::super::game::Game;
-use super::super::hint::{Hint, win_after};
+use super::super::game::LevelGame;
+use super::super::hint::{MoveHint, win_after};
 use super::*;
 use crate::cluster::simulated::NarratedWorld;
 
 type Played = Session<NarratedWorld<KeyValue>>;
 
 /// Returns each level with its setup without the rule.
-fn levels() -> Vec<(Chapter, Setup)> {
+fn levels() -> Vec<(Chapter, LevelSetup)> {
     let chapters = Course::included().chapters.into_iter();
-    let levels = chapters.filter(|chapter| Level::of(chapter).is_some());
+    let levels = chapters.filter(|chapter| CourseLevel::of(chapter).is_some());
     let levels: Vec<_> = levels
-        .map(|own| (own.clone(), Setup::of(&own, false).unwrap()))
+        .map(|own| (own.clone(), LevelSetup::of(&own, false).unwrap()))
         .collect();
     assert_eq!(levels.len(), 14);
     levels
 }
 
-pub(in super::super) fn keys(moves: &[Move]) -> String {
-    let key = |&Move { tool, id }: &Move| match tool.button().key {
+pub(in super::super) fn keys(moves: &[LevelMove]) -> String {
+    let key = |&LevelMove { tool, id }: &LevelMove| match tool.button().key {
         key if tool.needs_server() => format!("{key}{}", id.number()),
         key => key.to_owned(),
     };
@@ -36,25 +36,30 @@ pub(in super::super) fn keys(moves: &[Move]) -> String {
 }
 
 /// Plays moves as the screen does.
-fn show(chapter: &Chapter, moves: &[Move], has_rule: bool) -> (Attack, Played) {
+fn show(chapter: &Chapter, moves: &[LevelMove], has_rule: bool) -> (LevelAttempt, Played) {
     let start = chapter.start_after(1 + usize::from(has_rule)).unwrap().image;
     let world = World::restore(start, HostKind::Inline, None).unwrap();
     let mut session = Session::new(NarratedWorld::from_here(world));
-    let mut attack = Attack::begin(&mut session, Setup::of(chapter, has_rule).unwrap(), moves, false);
-    attack.skip(&mut session);
+    let mut attempt = LevelAttempt::begin(
+        &mut session,
+        LevelSetup::of(chapter, has_rule).unwrap(),
+        moves,
+        false,
+    );
+    attempt.skip(&mut session);
 
     assert_eq!(
         session.snapshot().trace_hash,
-        attack.last().end.hash,
+        attempt.last().end.hash,
         "{}",
         keys(moves)
     );
-    (attack, session)
+    (attempt, session)
 }
 
 /// Makes random moves, until there are `most` or the level is won. The flag is true for a win.
-fn wander(setup: &Setup, most: u64, random: &mut Random) -> (Vec<Move>, bool) {
-    let (mut game, mut last) = Game::begin(setup);
+fn wander(setup: &LevelSetup, most: u64, random: &mut Random) -> (Vec<LevelMove>, bool) {
+    let (mut game, mut last) = LevelGame::begin(setup);
     let mut moves = Vec::new();
     while (moves.len() as u64) < most && last.harm.is_none() {
         let next = random.one_of(&setup.moves_after(&last));
@@ -78,8 +83,8 @@ fn is_harmed(chapter: &Chapter, session: &mut Played) -> bool {
         last.is_some_and(|bar| matches!(bar.end, BarEnd::Answered { .. }))
     };
 
-    match (Level::of(chapter).unwrap().promise, chapter.name.as_str()) {
-        (Promise::Elects, _) => {
+    match (CourseLevel::of(chapter).unwrap().promise, chapter.name.as_str()) {
+        (RaftGuarantee::Elects, _) => {
             run_for(session, 3000);
             let highest = seen.nodes.iter().map(|node| node.term).max();
             session
@@ -88,7 +93,7 @@ fn is_harmed(chapter: &Chapter, session: &mut Played) -> bool {
                 .iter()
                 .all(|leader| Some(leader.term) < highest)
         }
-        (Promise::Answers | Promise::HasRoom, _) => {
+        (RaftGuarantee::Answers | RaftGuarantee::HasRoom, _) => {
             // Neither time nor another election helps.
             run_for(session, 1000);
             let has_leader = !seen.leaders().is_empty();
@@ -102,10 +107,10 @@ fn is_harmed(chapter: &Chapter, session: &mut Played) -> bool {
         (_, "majority") => {
             !seen.nodes[0].is_up() && seen.nodes[0].log.last_index() > seen.nodes[1].log.last_index()
         }
-        (Promise::FreshReads, _) => {
+        (RaftGuarantee::FreshReads, _) => {
             matches!(session.clients().verdict, ClientsVerdict::NotLinearizable { .. })
         }
-        (Promise::KeepsWrites, _) => {
+        (RaftGuarantee::KeepsWrites, _) => {
             // If no server without the write leads yet, one can win.
             let running = seen.nodes.iter().filter(|node| node.is_up());
             let best = running
@@ -126,11 +131,11 @@ fn is_harmed(chapter: &Chapter, session: &mut Played) -> bool {
 }
 
 /// Checks that a win does harm, and that the same moves do none with the rule.
-fn check_win(chapter: &Chapter, moves: &[Move]) {
+fn check_win(chapter: &Chapter, moves: &[LevelMove]) {
     let place = format!("{}: {}", chapter.name, keys(moves));
-    let (attack, mut session) = show(chapter, moves, false);
+    let (attempt, mut session) = show(chapter, moves, false);
     assert!(
-        attack.state == State::Won && is_harmed(chapter, &mut session),
+        attempt.state == AttemptState::Won && is_harmed(chapter, &mut session),
         "{place} does no harm"
     );
 
@@ -143,7 +148,7 @@ fn check_win(chapter: &Chapter, moves: &[Move]) {
 }
 
 /// Returns the wins that begin with these moves, and have up to `most`.
-fn wins(setup: &Setup, moves: &[Move], most: usize) -> Vec<Vec<Move>> {
+fn wins(setup: &LevelSetup, moves: &[LevelMove], most: usize) -> Vec<Vec<LevelMove>> {
     let last = setup.play(moves).pop().unwrap();
     if last.harm.is_some() {
         return vec![moves.to_vec()];
@@ -170,9 +175,9 @@ fn follow_hints(positions: u64) {
                 assert!(asked < 25, "{}: {}", chapter.name, keys(&moves));
 
                 win = win_after(&setup, &moves, &win);
-                match Hint::towards(&win, &moves) {
-                    Hint::Undo(count) => moves.truncate(moves.len() - count),
-                    Hint::Make(next) => {
+                match MoveHint::towards(&win, &moves) {
+                    MoveHint::Undo(count) => moves.truncate(moves.len() - count),
+                    MoveHint::Make(next) => {
                         assert_eq!(setup.refusal(next, &setup.play(&moves).pop().unwrap()), None);
                         moves.push(next);
                     }
@@ -189,7 +194,7 @@ fn each_solution_does_its_harm_and_fails_with_the_rule() {
     for (chapter, setup) in levels() {
         let start = chapter.start_after(1).unwrap().image;
         assert!(start.settings.rules.broken().count() <= 1, "{}", chapter.name);
-        assert!(setup.level.promise != Promise::KeepsWrites || start.nodes.len() == 3);
+        assert!(setup.level.promise != RaftGuarantee::KeepsWrites || start.nodes.len() == 3);
         assert!(Tool::OF_CORE.iter().all(|tool| setup.tools().contains(tool)));
         check_win(&chapter, &setup.solution);
     }
@@ -215,7 +220,7 @@ fn attacks_that_are_unlike_the_solution_win_too() {
         ("partition", "c1 g2 n2"),
         ("snapshots", "p2 n1 r3"),
     ] {
-        let moves: Vec<Move> = attack.split(' ').filter_map(Move::parse).collect();
+        let moves: Vec<LevelMove> = attack.split(' ').filter_map(LevelMove::parse).collect();
         check_win(
             &levels.iter().find(|(own, _)| own.name == name).unwrap().0,
             &moves,
@@ -224,7 +229,7 @@ fn attacks_that_are_unlike_the_solution_win_too() {
 }
 
 /// True if the words of a goal hold. It reads only the picture and the checks. `None` if it can't tell.
-fn meets_words(promise: Promise, turn: &Turn) -> Option<bool> {
+fn meets_words(guarantee: RaftGuarantee, turn: &LevelTurn) -> Option<bool> {
     let seen = &turn.seen;
     let running = || seen.nodes.iter().filter(|node| node.is_up());
     let is_confirmed = |bar: &&ClientBar| bar.way.is_none() && matches!(bar.end, BarEnd::Answered { .. });
@@ -234,8 +239,8 @@ fn meets_words(promise: Promise, turn: &Turn) -> Option<bool> {
         entry.map(|entry| entry.term)
     };
 
-    match promise {
-        Promise::KeepsWrites => Some(turn.requests.iter().filter(is_confirmed).any(|write| {
+    match guarantee {
+        RaftGuarantee::KeepsWrites => Some(turn.requests.iter().filter(is_confirmed).any(|write| {
             let written = seen.nodes.iter().find_map(|node| term_of(node, write));
             let lacks = |node: &NodeView| term_of(node, write).is_none();
             let is_new = |leader: &NodeView| Some(leader.term) > written;
@@ -244,18 +249,18 @@ fn meets_words(promise: Promise, turn: &Turn) -> Option<bool> {
                 .any(|leader| is_new(leader) && lacks(leader))
                 || running().count() >= 2 && running().all(lacks)
         })),
-        Promise::OneLeader => Some(seen.broken.contains(&"ElectionSafety")),
-        Promise::CompleteLeader => seen.broken.contains(&"LeaderCompleteness").then_some(true),
-        Promise::SameEntries => Some(running().any(|one| {
+        RaftGuarantee::OneLeader => Some(seen.broken.contains(&"ElectionSafety")),
+        RaftGuarantee::CompleteLeader => seen.broken.contains(&"LeaderCompleteness").then_some(true),
+        RaftGuarantee::SameEntries => Some(running().any(|one| {
             let mut marked = one.log.iter().filter(|(index, _)| *index <= one.commit);
             marked.any(|(index, entry)| {
                 running().any(|other| index <= other.commit && other.log.term_at(index) != Some(entry.term))
             })
         })),
-        Promise::FreshReads => Some(seen.broken.contains(&"ReadsSeeAcknowledged")),
-        Promise::Once => Some(seen.broken.contains(&"ExactlyOnce")),
+        RaftGuarantee::FreshReads => Some(seen.broken.contains(&"ReadsSeeAcknowledged")),
+        RaftGuarantee::Once => Some(seen.broken.contains(&"ExactlyOnce")),
         // These are about the future, which `check_win` plays.
-        Promise::Elects | Promise::Answers | Promise::HasRoom => None,
+        RaftGuarantee::Elects | RaftGuarantee::Answers | RaftGuarantee::HasRoom => None,
     }
 }
 
@@ -266,7 +271,7 @@ fn a_level_is_won_exactly_when_the_words_of_its_goal_hold() {
             // Each try begins like the solution, so that many come near the goal.
             let mut random = Random::new(seed, 3);
             let mut planned = setup.solution.iter().take((seed % 4) as usize).copied();
-            let (mut game, mut last) = Game::begin(&setup);
+            let (mut game, mut last) = LevelGame::begin(&setup);
             let mut moves = Vec::new();
 
             while moves.len() < 10 && last.harm.is_none() {
@@ -297,10 +302,10 @@ fn a_hint_keeps_moves_that_do_not_spoil_the_attack() {
         ("figure-8", "r2 r3", Some(1)),
     ] {
         let (_, setup) = levels.iter().find(|(own, _)| own.name == name).unwrap();
-        let made: Vec<Move> = made.split(' ').filter_map(Move::parse).collect();
-        let undone = match Hint::towards(&win_after(setup, &made, &setup.solution), &made) {
-            Hint::Make(_) => None,
-            Hint::Undo(count) => Some(count),
+        let made: Vec<LevelMove> = made.split(' ').filter_map(LevelMove::parse).collect();
+        let undone = match MoveHint::towards(&win_after(setup, &made, &setup.solution), &made) {
+            MoveHint::Make(_) => None,
+            MoveHint::Undo(count) => Some(count),
         };
         assert_eq!(undone, expected, "{name}");
     }
@@ -313,11 +318,11 @@ fn a_hint_cuts_off_a_crashed_server_only_before_its_restart() {
         .find(|(own, _)| own.name == "who-may-win")
         .unwrap();
     for made in ["p3 n1 c1", "p2 n1 c1", "p3 n1 c2", "p3 c1"] {
-        let made: Vec<Move> = made.split(' ').filter_map(Move::parse).collect();
+        let made: Vec<LevelMove> = made.split(' ').filter_map(LevelMove::parse).collect();
         let win = win_after(&setup, &made, &setup.solution);
         for (place, (next, before)) in win.iter().zip(setup.play(&win)).enumerate() {
             let is_down = !before.seen.node(next.id).unwrap().is_up();
-            let restarts = win[place..].contains(&Move::new(Tool::Restart, next.id));
+            let restarts = win[place..].contains(&LevelMove::new(Tool::Restart, next.id));
             assert!(
                 next.tool != Tool::CutOff || !is_down || restarts,
                 "{}",
@@ -348,7 +353,7 @@ fn no_level_has_a_shorter_win_or_one_by_chance() {
         assert_eq!(shorter.first().map(|moves| keys(moves)), None, "{}", chapter.name);
 
         let tries = (0..200).map(|seed| wander(&setup, 8, &mut Random::new(seed, 0)));
-        let won: Vec<Vec<Move>> = tries
+        let won: Vec<Vec<LevelMove>> = tries
             .filter_map(|(moves, is_won)| is_won.then_some(moves))
             .collect();
         for moves in &won {

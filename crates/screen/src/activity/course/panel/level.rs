@@ -3,13 +3,13 @@
 use raft_consensus::types::NodeId;
 use raft_play_files::course::CourseStep;
 
-use super::super::attack::{Attack, State};
-use super::super::game::{MOVES_MAX, Move};
-use super::super::hint::{Advice, Hint};
-use super::super::report::{self, Sentence};
-use super::super::{Learning, gap, harm};
-use crate::describe::deciding::{Deciding, Mark};
-use crate::state::course::{Button, Panel, Paragraph, ParagraphKind, Score, Tool};
+use super::super::attack::{AttemptState, LevelAttempt};
+use super::super::game::{LevelMove, MOVES_MAX};
+use super::super::hint::{HintAdvice, MoveHint};
+use super::super::report::{self, MarkedSentence};
+use super::super::{CourseActivity, gap, harm};
+use crate::describe::decision::{DecisionDisplay, LogMark};
+use crate::state::course::{Button, LevelScore, Panel, Paragraph, ParagraphKind, Tool};
 
 /// The lines that a terminal of 80×24 has below the goal and the rule.
 const LINES: usize = 5;
@@ -18,51 +18,60 @@ const COLUMNS: usize = 76;
 
 /// The paragraphs of a level, and the entries that they are about.
 #[derive(Default)]
-struct Text {
+struct LevelText {
     paragraphs: Vec<Paragraph>,
-    marks: Vec<Mark>,
+    marks: Vec<LogMark>,
 }
 
-pub(super) fn of(learning: &Learning, attack: &Attack, selected: Option<NodeId>, frame: Panel) -> Panel {
-    let step = learning.step();
-    let next = match attack.state {
-        State::Running => Some("Skip"),
-        _ if step.defends && learning.next_row().is_none() => Some("Your rules"),
+pub(super) fn of(
+    course: &CourseActivity,
+    attempt: &LevelAttempt,
+    selected: Option<NodeId>,
+    frame: Panel,
+) -> Panel {
+    let step = course.step();
+    let next = match attempt.state {
+        AttemptState::Running => Some("Skip"),
+        _ if step.defends && course.next_row().is_none() => Some("Your rules"),
         _ if step.defends => Some("To the map"),
-        State::Open => None,
-        State::Won => Some("Switch the rule on"),
-        State::Lost => Some("Try again"),
+        AttemptState::Open => None,
+        AttemptState::Won => Some("Switch the rule on"),
+        AttemptState::Lost => Some("Try again"),
     };
 
-    let may_move = !step.defends && matches!(attack.state, State::Open | State::Running);
-    let tools = attack.setup.tools().into_iter().filter(|_| may_move);
-    let wanted = match learning.advice() {
-        Some(&Advice::Step(Hint::Make(Move { tool, id }), _))
+    let may_move = !step.defends && matches!(attempt.state, AttemptState::Open | AttemptState::Running);
+    let tools = attempt.setup.tools().into_iter().filter(|_| may_move);
+    let wanted = match course.advice() {
+        Some(&HintAdvice::Step(MoveHint::Make(LevelMove { tool, id }), _))
             if !tool.needs_server() || selected == Some(id) =>
         {
             Some(tool.button().key)
         }
-        Some(Advice::Step(Hint::Undo(_), _)) => Some("u"),
-        Some(Advice::Step(..) | Advice::Idea) | None => None,
+        Some(HintAdvice::Step(MoveHint::Undo(_), _)) => Some("u"),
+        Some(HintAdvice::Step(..) | HintAdvice::Idea) | None => None,
     };
-    let harm = attack.last().harm.iter().filter(|_| attack.state == State::Won);
+    let harm = attempt
+        .last()
+        .harm
+        .iter()
+        .filter(|_| attempt.state == AttemptState::Won);
 
-    let Text {
+    let LevelText {
         paragraphs,
         mut marks,
-    } = text(learning, attack);
+    } = text(course, attempt);
     marks.sort_by_key(|mark| (mark.server, mark.index));
     marks.dedup();
-    let marks = (!marks.is_empty()).then(|| Deciding {
+    let marks = (!marks.is_empty()).then(|| DecisionDisplay {
         // The next move can be about any log, so none is dimmed.
-        servers: attack.last().seen.nodes.iter().map(|node| node.id).collect(),
+        servers: attempt.last().seen.nodes.iter().map(|node| node.id).collect(),
         marks,
-        ..Deciding::default()
+        ..DecisionDisplay::default()
     });
 
     Panel {
-        heading: attack.setup.level.promise.aim().to_owned(),
-        level: Some(score(learning, attack, selected)),
+        heading: attempt.setup.level.promise.aim().to_owned(),
+        level: Some(score(course, attempt, selected)),
         lacks_rule: !step.defends,
         paragraphs,
         marks,
@@ -74,30 +83,30 @@ pub(super) fn of(learning: &Learning, attack: &Attack, selected: Option<NodeId>,
     }
 }
 
-fn score(learning: &Learning, attack: &Attack, selected: Option<NodeId>) -> Score {
-    let is_won = attack.state == State::Won;
-    let (moves, best) = (attack.made().len(), attack.setup.solution.len());
+fn score(course: &CourseActivity, attempt: &LevelAttempt, selected: Option<NodeId>) -> LevelScore {
+    let is_won = attempt.state == AttemptState::Won;
+    let (moves, best) = (attempt.made().len(), attempt.setup.solution.len());
     let won = match moves {
-        _ if learning.is_shown => "✓ This is one solution".to_owned(),
+        _ if course.is_shown => "✓ This is one solution".to_owned(),
         _ if moves <= best => format!("★ You won in {moves} moves, the fewest"),
         _ => format!("✓ You won in {moves} moves. Win in {best} for a star"),
     };
 
-    let tools = attack.setup.tools().into_iter();
-    let refusals = tools.filter_map(|tool| Some((tool, attack.choose(tool, selected?).err()?)));
-    Score {
-        rule: learning.chapter().rule.clone(),
-        parts: vec![(harm::goal(attack.setup.level.promise), is_won)],
+    let tools = attempt.setup.tools().into_iter();
+    let refusals = tools.filter_map(|tool| Some((tool, attempt.choose(tool, selected?).err()?)));
+    LevelScore {
+        rule: course.chapter().rule.clone(),
+        parts: vec![(harm::goal(attempt.setup.level.promise), is_won)],
         moves,
         best,
         won: is_won.then_some(won),
-        prepared: attack.prepared,
+        prepared: attempt.prepared,
         refusals: refusals.collect(),
     }
 }
 
-impl Text {
-    fn add(&mut self, kind: ParagraphKind, sentence: Sentence) {
+impl LevelText {
+    fn add(&mut self, kind: ParagraphKind, sentence: MarkedSentence) {
         self.paragraphs.push(kind.with(sentence.text));
         self.marks.extend(sentence.marks);
     }
@@ -118,22 +127,22 @@ impl Text {
 
     /// Begins with as much of the report on the last move as fits. Before the first move, it begins with
     /// the introduction.
-    fn after_report(mut self, step: &CourseStep, attack: &Attack) -> Self {
-        let is_open = attack.state == State::Open && !step.defends;
-        let report = match attack.made().last() {
+    fn after_report(mut self, step: &CourseStep, attempt: &LevelAttempt) -> Self {
+        let is_open = attempt.state == AttemptState::Open && !step.defends;
+        let report = match attempt.made().last() {
             Some(&made) => {
-                let promise = attack.setup.level.promise;
-                report::of(promise, made, attack.last(), is_open, |text| {
+                let promise = attempt.setup.level.promise;
+                report::of(promise, made, attempt.last(), is_open, |text| {
                     self.has_room_for(text)
                 })
             }
-            None => Sentence::new(&step.text),
+            None => MarkedSentence::new(&step.text),
         };
 
         if !report.text.is_empty() && self.has_room_for(&report.text) {
             self.paragraphs.insert(0, ParagraphKind::Text.with(report.text));
             // Too many marks would point at nothing.
-            if !report.marks.is_empty() && attack.state != State::Won {
+            if !report.marks.is_empty() && attempt.state != AttemptState::Won {
                 self.marks = report.marks;
             }
         }
@@ -141,65 +150,68 @@ impl Text {
     }
 }
 
-fn text(learning: &Learning, attack: &Attack) -> Text {
-    let step = learning.step();
+fn text(course: &CourseActivity, attempt: &LevelAttempt) -> LevelText {
+    let step = course.step();
     if step.defends {
-        return replay(step, attack);
+        return replay(step, attempt);
     }
 
-    let (level, turn) = (&attack.setup.level, attack.last());
-    let mut text = Text::default();
-    match (attack.state, learning.advice(), attack.made().last()) {
-        (State::Won, ..) => {
+    let (level, turn) = (&attempt.setup.level, attempt.last());
+    let mut text = LevelText::default();
+    match (attempt.state, course.advice(), attempt.made().last()) {
+        (AttemptState::Won, ..) => {
             text.add(
                 ParagraphKind::Text,
-                Sentence::new(step.then.clone().unwrap_or_default()),
+                MarkedSentence::new(step.then.clone().unwrap_or_default()),
             );
             if let Some(harm) = &turn.harm {
                 text.add(ParagraphKind::Harm, harm.sentence.clone());
             }
         }
-        (_, Some(Advice::Idea), _) => {
-            text.add(ParagraphKind::Text, Sentence::new(&step.text));
+        (_, Some(HintAdvice::Idea), _) => {
+            text.add(ParagraphKind::Text, MarkedSentence::new(&step.text));
             text.add(
                 ParagraphKind::Task,
-                Sentence::new(format!("Hint: {} The next hint names a move.", level.idea)),
+                MarkedSentence::new(format!("Hint: {} The next hint names a move.", level.idea)),
             );
             return text;
         }
-        (_, Some(Advice::Step(_, words)), _) => text.add(ParagraphKind::Task, Sentence::new(words)),
-        (State::Running, None, Some(made)) => {
-            text.add(ParagraphKind::Text, Sentence::new(format!("You used {made}.")));
+        (_, Some(HintAdvice::Step(_, words)), _) => text.add(ParagraphKind::Task, MarkedSentence::new(words)),
+        (AttemptState::Running, None, Some(made)) => {
+            text.add(
+                ParagraphKind::Text,
+                MarkedSentence::new(format!("You used {made}.")),
+            );
             return text;
         }
-        (State::Lost, None, _) => {
+        (AttemptState::Lost, None, _) => {
             text.add(
                 ParagraphKind::Wrong,
-                Sentence::new(format!("A try ends after {MOVES_MAX} moves. Try a hint.")),
+                MarkedSentence::new(format!("A try ends after {MOVES_MAX} moves. Try a hint.")),
             );
         }
-        (State::Open, None, Some(_)) => text.add(ParagraphKind::Hint, gap::of(level.promise, turn)),
-        (State::Open | State::Running, None, None) => {}
+        (AttemptState::Open, None, Some(_)) => text.add(ParagraphKind::Hint, gap::of(level.promise, turn)),
+        (AttemptState::Open | AttemptState::Running, None, None) => {}
     }
-    text.after_report(step, attack)
+    text.after_report(step, attempt)
 }
 
 /// Names the move that plays, and at the end the reason why the attack has failed.
-fn replay(step: &CourseStep, attack: &Attack) -> Text {
-    let mut text = Text::default();
-    let Some(&made) = attack.made().last() else {
-        return text.after_report(step, attack);
+fn replay(step: &CourseStep, attempt: &LevelAttempt) -> LevelText {
+    let mut text = LevelText::default();
+    let Some(&made) = attempt.made().last() else {
+        return text.after_report(step, attempt);
     };
 
-    if attack.state == State::Running {
-        let aside = attack
+    if attempt.state == AttemptState::Running {
+        let aside = attempt
             .asides()
             .next_back()
             .flatten()
             .map(|aside| format!(" {aside}"));
         text.add(
             ParagraphKind::Text,
-            Sentence::new(format!("Replaying {made}.{}", aside.unwrap_or_default())),
+            MarkedSentence::new(format!("Replaying {made}.{}", aside.unwrap_or_default())),
         );
         return text;
     }
@@ -207,23 +219,23 @@ fn replay(step: &CourseStep, attack: &Attack) -> Text {
     let reason = step.then.as_deref().unwrap_or_default();
     text.add(
         ParagraphKind::Right,
-        Sentence::new(format!("Your attack fails. {reason}")),
+        MarkedSentence::new(format!("Your attack fails. {reason}")),
     );
 
     // A learner who has skipped the replay must still know that a move was not the same.
     let changed = (1..)
-        .zip(attack.asides())
+        .zip(attempt.asides())
         .filter_map(|(number, aside)| Some((number, aside?)));
     if let Some((number, aside)) = changed.last() {
         text.add(
             ParagraphKind::Hint,
-            Sentence::new(format!("Move {number}: {aside}")),
+            MarkedSentence::new(format!("Move {number}: {aside}")),
         );
     }
 
     // The result stays the first paragraph, which a page shows as its headline.
     let count = text.paragraphs.len();
-    let mut text = text.after_report(step, attack);
+    let mut text = text.after_report(step, attempt);
     if text.paragraphs.len() > count {
         let report = text.paragraphs.remove(0);
         text.paragraphs.push(ParagraphKind::Hint.with(report.text));

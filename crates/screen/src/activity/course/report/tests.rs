@@ -4,47 +4,49 @@ use raft_play_files::course::Course;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::RoleView;
 
-use super::super::game::{Game, Setup};
+use super::super::game::{LevelGame, LevelSetup};
 use super::super::gap;
 use super::*;
 
 /// A move, with the turns before and after it.
 struct Played<'a> {
-    setup: &'a Setup,
+    setup: &'a LevelSetup,
     /// It ends with this move.
-    moves: &'a [Move],
-    before: &'a Turn,
-    after: &'a Turn,
+    moves: &'a [LevelMove],
+    before: &'a LevelTurn,
+    after: &'a LevelTurn,
 }
 
-fn node(turn: &Turn, id: NodeId) -> &NodeView {
+fn node(turn: &LevelTurn, id: NodeId) -> &NodeView {
     turn.seen.node(id).unwrap()
 }
 
-fn has_all(turn: &Turn, id: NodeId, entries: &[Named]) -> bool {
+fn has_all(turn: &LevelTurn, id: NodeId, entries: &[NamedLevelEntry]) -> bool {
     entries.iter().all(|entry| entry.is_in(node(turn, id)))
 }
 
-fn has_none(turn: &Turn, id: NodeId, entries: &[Named]) -> bool {
+fn has_none(turn: &LevelTurn, id: NodeId, entries: &[NamedLevelEntry]) -> bool {
     !entries.iter().any(|entry| entry.is_in(node(turn, id)))
 }
 
 impl Played<'_> {
-    fn is_absent(&self, id: NodeId, sender: NodeId, why: Absence) -> bool {
+    fn is_absent(&self, id: NodeId, sender: NodeId, why: UnreachableReason) -> bool {
         match why {
-            Absence::Down => !node(self.after, id).is_up(),
-            Absence::Cut => self.after.seen.cut.contains(&(sender, id)),
-            Absence::LaterTerm(term) => node(self.after, id).term >= term,
+            UnreachableReason::Down => !node(self.after, id).is_up(),
+            UnreachableReason::Cut => self.after.seen.cut.contains(&(sender, id)),
+            UnreachableReason::LaterTerm(term) => node(self.after, id).term >= term,
         }
     }
 
-    fn holds_data(&self, server: NodeId, cargo: &Cargo) -> bool {
-        match cargo {
-            Cargo::Vote(candidate) => {
+    fn holds_data(&self, server: NodeId, data: &CarriedData) -> bool {
+        match data {
+            CarriedData::Vote(candidate) => {
                 let own = node(self.after, server);
                 own.vote == Some(*candidate) && own.term >= node(self.before, server).term
             }
-            Cargo::Entries(_) | Cargo::Confirmation(_) => has_all(self.after, server, cargo.entries()),
+            CarriedData::Entries(_) | CarriedData::Confirmation(_) => {
+                has_all(self.after, server, data.entries())
+            }
         }
     }
 
@@ -52,17 +54,17 @@ impl Played<'_> {
     fn has_deleted(&self, id: NodeId) -> bool {
         let mut news = self.after.journal.latest().iter();
         news.any(|own| match own {
-            News::Deleted { follower, .. } => *follower == id,
-            News::DiskFull { server } => *server == id,
+            TurnEvent::Deleted { follower, .. } => *follower == id,
+            TurnEvent::DiskFull { server } => *server == id,
             _ => false,
         })
     }
 
     /// Checks an entry of the turn's news. The state after the turn must show it, unless later news has undone it.
-    fn is_true(&self, news: &News) -> bool {
+    fn is_true(&self, event: &TurnEvent) -> bool {
         let (before, after) = (self.before, self.after);
-        match news {
-            News::Copied {
+        match event {
+            TurnEvent::Copied {
                 leader,
                 followers,
                 entries,
@@ -78,27 +80,28 @@ impl Played<'_> {
                         .any(|turn| entries[0].is_in(node(turn, *id)))
                 };
                 let is_way = match how {
-                    Arrival::Ordinary => true,
-                    Arrival::Again => followers
+                    EntryArrival::Ordinary => true,
+                    EntryArrival::Again => followers
                         .iter()
                         .all(|id| had(id) || node(after, *id).disk.room.is_some()),
-                    Arrival::AfterStop => !node(after, *leader).is_up(),
+                    EntryArrival::AfterStop => !node(after, *leader).is_up(),
                 };
                 followers.iter().all(got) && is_way
             }
-            News::Missed { entry, servers } => {
+            TurnEvent::Missed { entry, servers } => {
                 let leader = self.moves.last().unwrap().id;
-                let missed = |(id, why): &(NodeId, Absence)| {
+                let missed = |(id, why): &(NodeId, UnreachableReason)| {
                     !entry.is_in(node(after, *id)) && self.is_absent(*id, leader, *why)
                 };
                 servers.iter().all(missed)
             }
-            News::Unstuck { .. } => {
-                let is_stuck = |turn: &Turn| Tool::Deliver.obstacle(NodeId::new(1), &turn.seen).is_none();
+            TurnEvent::Unstuck { .. } => {
+                let is_stuck =
+                    |turn: &LevelTurn| Tool::Deliver.obstacle(NodeId::new(1), &turn.seen).is_none();
                 is_stuck(before) && !is_stuck(after)
             }
-            News::Lost { from, to, why, .. } => self.is_absent(*to, *from, *why),
-            News::Deleted {
+            TurnEvent::Lost { from, to, why, .. } => self.is_absent(*to, *from, *why),
+            TurnEvent::Deleted {
                 follower,
                 entries,
                 replacement,
@@ -111,16 +114,18 @@ impl Played<'_> {
                 (is_back || has_none(after, *follower, entries))
                     && has_all(after, *follower, replacement.as_slice())
             }
-            News::Installed { follower, .. } => node(after, *follower).snapshot.is_some(),
-            News::Saved { server, cargo } => {
-                let is_durable = |entry: &Named| entry.position.index <= node(after, *server).durable;
-                !node(before, *server).writes.is_empty() && cargo.entries().iter().all(is_durable)
+            TurnEvent::Installed { follower, .. } => node(after, *follower).snapshot.is_some(),
+            TurnEvent::Saved { server, data } => {
+                let is_durable =
+                    |entry: &NamedLevelEntry| entry.position.index <= node(after, *server).durable;
+                !node(before, *server).writes.is_empty() && data.entries().iter().all(is_durable)
             }
-            News::Stopped { server, cargo, fate } => {
-                !node(after, *server).is_up() && self.holds_data(*server, cargo) == (*fate != Fate::Erased)
+            TurnEvent::Stopped { server, data, effect } => {
+                !node(after, *server).is_up()
+                    && self.holds_data(*server, data) == (*effect != CrashEffect::Erased)
             }
-            News::DiskFull { server } => node(after, *server).failure.is_some(),
-            News::Confirmed { leader, entry, by } => {
+            TurnEvent::DiskFull { server } => node(after, *server).failure.is_some(),
+            TurnEvent::Confirmed { leader, entry, by } => {
                 let is_answered = |bar: &ClientBar| {
                     entry.to_string().ends_with(&bar.words) && matches!(bar.end, BarEnd::Answered { .. })
                 };
@@ -131,20 +136,22 @@ impl Played<'_> {
                     && entry.is_in(node(after, *leader))
                     && by.iter().flatten().all(had)
             }
-            News::Ended { request, .. } => after.requests.contains(request) && request.end != BarEnd::Waiting,
-            News::Election(election) => self.is_true_election(election),
-            News::GaveWay { leader, term, .. } => {
+            TurnEvent::Ended { request, .. } => {
+                after.requests.contains(request) && request.end != BarEnd::Waiting
+            }
+            TurnEvent::Election(election) => self.is_true_election(election),
+            TurnEvent::GaveWay { leader, term, .. } => {
                 node(before, *leader).term < *term && node(after, *leader).term >= *term
             }
-            News::Rejoined { server } => {
+            TurnEvent::Rejoined { server } => {
                 let is_alone =
-                    |turn: &Turn| turn.seen.partition.iter().any(|group| group.iter().eq([server]));
+                    |turn: &LevelTurn| turn.seen.partition.iter().any(|group| group.iter().eq([server]));
                 is_alone(before) && !is_alone(after)
             }
         }
     }
 
-    fn is_true_election(&self, election: &Election) -> bool {
+    fn is_true_election(&self, election: &ElectionAttempt) -> bool {
         let candidate = node(self.after, election.candidate);
         let is_current = candidate.term == election.term && candidate.is_up();
         if is_current && matches!(candidate.role, RoleView::Leader { .. }) != election.is_won {
@@ -153,46 +160,51 @@ impl Played<'_> {
 
         // An election that has begun in an earlier turn repeats ballots of that time.
         let is_new = node(self.before, election.candidate).term < election.term;
-        election.ballots.iter().filter(|_| is_new).all(|(id, ballot)| {
-            let voter = node(self.after, *id);
-            let is_later = voter.term > election.term;
-            match ballot.reply {
-                Some(Reply::Granted) => {
-                    is_later || *id == election.candidate || voter.vote == Some(election.candidate)
+        election
+            .exchanges
+            .iter()
+            .filter(|_| is_new)
+            .all(|(id, exchange)| {
+                let voter = node(self.after, *id);
+                let is_later = voter.term > election.term;
+                match exchange.reply {
+                    Some(VoterDecision::Granted) => {
+                        is_later || *id == election.candidate || voter.vote == Some(election.candidate)
+                    }
+                    Some(VoterDecision::Refused(VoteRefusal::AlreadyVoted { vote })) => {
+                        is_later || voter.vote == Some(vote)
+                    }
+                    Some(VoterDecision::Refused(VoteRefusal::LogBehind { own, .. })) => {
+                        own > node(self.before, election.candidate).log.last_position()
+                    }
+                    Some(VoterDecision::Ignored) => voter.term < election.term,
+                    Some(VoterDecision::Refused(_)) | None => exchange
+                        .absence()
+                        .is_none_or(|why| self.is_absent(*id, election.candidate, why)),
                 }
-                Some(Reply::Refused(VoteRefusal::AlreadyVoted { vote })) => {
-                    is_later || voter.vote == Some(vote)
-                }
-                Some(Reply::Refused(VoteRefusal::LogBehind { own, .. })) => {
-                    own > node(self.before, election.candidate).log.last_position()
-                }
-                Some(Reply::Ignored) => voter.term < election.term,
-                Some(Reply::Refused(_)) | None => ballot
-                    .absence()
-                    .is_none_or(|why| self.is_absent(*id, election.candidate, why)),
-            }
-        })
+            })
     }
 
     /// A power failure must erase what is said to be unsaved, and a message must exist.
-    fn is_pending(&self, pending: &Pending) -> bool {
+    fn is_pending(&self, pending: &PreventableEvent) -> bool {
         match pending {
-            Pending::Saving { server, cargo } => {
-                let moves = [self.moves, &[Move::new(Tool::CutPower, *server)]].concat();
+            PreventableEvent::Saving { server, data } => {
+                let moves = [self.moves, &[LevelMove::new(Tool::CutPower, *server)]].concat();
                 let after = &self.setup.play(&moves).pop().unwrap();
-                self.holds_data(*server, cargo)
+                self.holds_data(*server, data)
                     && !Played {
                         before: self.after,
                         after,
                         ..*self
                     }
-                    .holds_data(*server, cargo)
+                    .holds_data(*server, data)
             }
-            Pending::Travelling { from, to, cargo } => to.iter().all(|to| {
+            PreventableEvent::Travelling { from, to, data } => to.iter().all(|to| {
                 let mut messages = self.after.seen.messages.iter();
                 let is_sent = messages.any(|own| (own.envelope.from, own.envelope.to) == (*from, *to));
                 is_sent
-                    && (matches!(cargo, Cargo::Confirmation(_)) || has_none(self.after, *to, cargo.entries()))
+                    && (matches!(data, CarriedData::Confirmation(_))
+                        || has_none(self.after, *to, data.entries()))
             }),
         }
     }
@@ -228,14 +240,14 @@ impl Played<'_> {
 fn each_reported_fact_is_true_of_the_cluster() {
     let mut facts = 0;
     for chapter in &Course::included().chapters {
-        let Some(setup) = &Setup::of(chapter, false) else {
+        let Some(setup) = &LevelSetup::of(chapter, false) else {
             continue;
         };
         for seed in 0..40 {
             // Random moves alone would seldom reach the moments that a level is about.
             let mut random = Random::new(seed, 2);
             let mut planned = setup.solution.iter().copied().take((seed % 4) as usize);
-            let (mut game, mut before) = Game::begin(setup);
+            let (mut game, mut before) = LevelGame::begin(setup);
             let mut moves = Vec::new();
 
             while moves.len() < 8 && before.harm.is_none() {

@@ -13,7 +13,7 @@ use super::super::node::short;
 use crate::cluster::story::Story;
 use crate::describe::content;
 use crate::draw::theme::{Theme, glyph};
-use crate::state::view::Scene;
+use crate::state::view::PaneInput;
 
 /// Width from which the end of each sync is shown.
 const WIDE_FROM: u16 = 96;
@@ -29,7 +29,7 @@ const UNTIL: u16 = 24;
 
 /// A row of the table.
 #[derive(Clone, Copy)]
-enum Row<'a> {
+enum RecordRow<'a> {
     /// The number of earlier writes that are not listed.
     Earlier(u64),
     /// The start of a segment.
@@ -42,38 +42,45 @@ enum Row<'a> {
     Torn(&'a TornTail),
 }
 
-fn rows(records: &DiskRecords) -> Vec<Row<'_>> {
+fn rows(records: &DiskRecords) -> Vec<RecordRow<'_>> {
     let mut rows = Vec::new();
     if records.earlier > 0 {
-        rows.push(Row::Earlier(records.earlier));
+        rows.push(RecordRow::Earlier(records.earlier));
     }
     let safe = records.safe();
     let mut segment = None;
     for (place, write) in records.writes.iter().enumerate() {
         if place == safe {
-            rows.push(Row::Mark);
+            rows.push(RecordRow::Mark);
         }
         if segment.replace(write.segment) != Some(write.segment) {
-            rows.push(Row::Segment(write.segment));
+            rows.push(RecordRow::Segment(write.segment));
         }
-        rows.extend((0..write.records.len()).map(|record| Row::Record(place, record)));
+        rows.extend((0..write.records.len()).map(|record| RecordRow::Record(place, record)));
     }
     if safe == records.writes.len() {
-        rows.push(Row::Mark);
+        rows.push(RecordRow::Mark);
     }
-    rows.extend(records.torn.as_ref().map(Row::Torn));
+    rows.extend(records.torn.as_ref().map(RecordRow::Torn));
     rows
 }
 
 /// Returns the visible rows: the newest, or those up to the write that the user has scrolled to.
-fn in_view(records: &DiskRecords, scroll: Option<u64>, inner: Rect) -> Vec<Row<'_>> {
+fn in_view(records: &DiskRecords, scroll: Option<u64>, inner: Rect) -> Vec<RecordRow<'_>> {
     let mut rows = rows(records);
     let height = usize::from(inner.height - head_rows(inner));
     let last =
         scroll.map(|scroll| usize::try_from(scroll.saturating_sub(records.earlier)).unwrap_or(usize::MAX));
-    let is_past = |row: &Row<'_>| match (row, last) {
-        (Row::Record(write, _), Some(last)) => *write > last,
-        (Row::Record(..) | Row::Earlier(_) | Row::Segment(_) | Row::Mark | Row::Torn(_), _) => false,
+    let is_past = |row: &RecordRow<'_>| match (row, last) {
+        (RecordRow::Record(write, _), Some(last)) => *write > last,
+        (
+            RecordRow::Record(..)
+            | RecordRow::Earlier(_)
+            | RecordRow::Segment(_)
+            | RecordRow::Mark
+            | RecordRow::Torn(_),
+            _,
+        ) => false,
     };
     let end = rows.iter().position(is_past).unwrap_or(rows.len());
     rows.truncate(end.max(height));
@@ -85,15 +92,15 @@ pub fn writes_in_view(records: &DiskRecords, scroll: Option<u64>, inner: Rect) -
     let rows = in_view(records, scroll, inner);
     let writes = || {
         rows.iter().filter_map(|row| match row {
-            Row::Record(write, _) => Some(records.earlier + *write as u64),
-            Row::Earlier(_) | Row::Segment(_) | Row::Mark | Row::Torn(_) => None,
+            RecordRow::Record(write, _) => Some(records.earlier + *write as u64),
+            RecordRow::Earlier(_) | RecordRow::Segment(_) | RecordRow::Mark | RecordRow::Torn(_) => None,
         })
     };
     Some((writes().min()?, writes().max()?))
 }
 
 /// Draws the header and as many rows as fit.
-pub fn draw(scene: &Scene<'_>, records: &DiskRecords, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
+pub fn draw(input: &PaneInput<'_>, records: &DiskRecords, theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     if let Some(reason) = &records.unreadable {
         Pen::new(buffer, inner, 0).skip(1).prose(reason, theme.bad, theme);
         return;
@@ -108,23 +115,23 @@ pub fn draw(scene: &Scene<'_>, records: &DiskRecords, theme: &Theme, inner: Rect
     if head > 0 {
         draw_head(theme, &mut Pen::new(buffer, inner, 0));
     }
-    for (line, row) in (head..inner.height).zip(in_view(records, scene.view.disk_scroll, inner)) {
+    for (line, row) in (head..inner.height).zip(in_view(records, input.view.disk_scroll, inner)) {
         let mut pen = Pen::new(buffer, inner, line);
         match row {
-            Row::Earlier(count) => {
+            RecordRow::Earlier(count) => {
                 let text = format!("  {count} earlier writes");
                 pen.write(&text, theme.faint);
             }
-            Row::Segment(number) => {
+            RecordRow::Segment(number) => {
                 let name = SegmentNumber::new(number).file_name();
                 pen.write(&format!(" file {name}"), theme.faint);
             }
-            Row::Record(write, record) => {
+            RecordRow::Record(write, record) => {
                 let write = &records.writes[write];
-                draw_record(scene, write, record, theme, &mut pen);
+                draw_record(input, write, record, theme, &mut pen);
             }
-            Row::Mark => draw_mark(records, inner.width, theme, &mut pen),
-            Row::Torn(torn) => {
+            RecordRow::Mark => draw_mark(records, inner.width, theme, &mut pen),
+            RecordRow::Torn(torn) => {
                 let TornTail {
                     offset,
                     bytes,
@@ -160,7 +167,7 @@ fn draw_head(theme: &Theme, pen: &mut Pen<'_>) {
         .write(&bytes, theme.faint);
 }
 
-fn draw_record(scene: &Scene<'_>, write: &WrittenBatch, record: usize, theme: &Theme, pen: &mut Pen<'_>) {
+fn draw_record(input: &PaneInput<'_>, write: &WrittenBatch, record: usize, theme: &Theme, pen: &mut Pen<'_>) {
     let ListedRecord { bytes, says } = &write.records[record];
     let columns = pen.left();
     let (lead, style, faint) = match write.fate {
@@ -181,7 +188,7 @@ fn draw_record(scene: &Scene<'_>, write: &WrittenBatch, record: usize, theme: &T
     let of_records: u64 = write.records.iter().map(|record| record.bytes).sum();
     let header = (write.place.end - write.place.start).saturating_sub(of_records);
     let bytes = bytes + if is_first { header } else { 0 };
-    let (kind, text) = in_words(says, scene.story);
+    let (kind, text) = in_words(says, input.story);
     pen.skip(1)
         .put(lead, theme.warn)
         .write(&format!("{number:>NUMBER$}{place:>PLACE$}  "), faint)
@@ -199,7 +206,7 @@ fn draw_record(scene: &Scene<'_>, write: &WrittenBatch, record: usize, theme: &T
     if let Some(until) = until.filter(|_| is_first) {
         let text = until.map_or_else(
             || "no sync under way".to_owned(),
-            |until| format!("its sync ends in {}", short(until.since(scene.snapshot.now))),
+            |until| format!("its sync ends in {}", short(until.since(input.snapshot.now))),
         );
         pen.align_right(UNTIL).write(&text, theme.warn);
     }
@@ -265,7 +272,7 @@ fn appended(first: LogIndex, entries: &[Entry], story: &Story) -> String {
         let next = entries.get(place + 1).map(|entry| entry.term);
         let text = format!(
             "entry {index}: {}",
-            content::entry(entry, story.played(), story.names())
+            content::entry(entry, story.machine_vtable(), story.names())
         );
         if next == Some(entry.term) {
             text

@@ -5,7 +5,7 @@ use raft_simulator::playground::{MessageView, Whereabouts};
 use super::{ENTER, ESC, always, over, row, walked};
 use crate::input::keymap::{Key, KeyGroup, Mode, Row};
 use crate::state::action::{Action, MessageVerb};
-use crate::state::view::{Overlay, Scene};
+use crate::state::view::{Overlay, PaneInput};
 
 pub(super) fn rows() -> Vec<Row> {
     let verb = |key: &'static [Key], verb, keys, what| {
@@ -65,31 +65,31 @@ fn over_later(rank: u8, keys: &'static str, what: &'static str) -> Row {
     row.bar(rank, keys, what, always)
 }
 
-fn something_is_chosen(scene: &Scene<'_>) -> bool {
-    match &scene.view.overlay {
-        Some(Overlay::Messages(hand)) => !hand.rows(scene.snapshot).is_empty(),
+fn something_is_chosen(input: &PaneInput<'_>) -> bool {
+    match &input.view.overlay {
+        Some(Overlay::Messages(hand)) => !hand.rows(input.snapshot).is_empty(),
         Some(_) | None => false,
     }
 }
 
 /// Returns true if a message is selected and satisfies `wanted`.
-fn chosen_is(scene: &Scene<'_>, wanted: fn(&MessageView) -> bool) -> bool {
-    match &scene.view.overlay {
-        Some(Overlay::Messages(hand)) => hand.message(scene.snapshot).is_some_and(wanted),
+fn chosen_is(input: &PaneInput<'_>, wanted: fn(&MessageView) -> bool) -> bool {
+    match &input.view.overlay {
+        Some(Overlay::Messages(hand)) => hand.message(input.snapshot).is_some_and(wanted),
         Some(_) | None => false,
     }
 }
 
-fn a_message_is_chosen(scene: &Scene<'_>) -> bool {
-    chosen_is(scene, |_| true)
+fn a_message_is_chosen(input: &PaneInput<'_>) -> bool {
+    chosen_is(input, |_| true)
 }
 
-fn a_flying_one_is_chosen(scene: &Scene<'_>) -> bool {
-    chosen_is(scene, |message| message.whereabouts == Whereabouts::OnTheWire)
+fn a_flying_one_is_chosen(input: &PaneInput<'_>) -> bool {
+    chosen_is(input, |message| message.whereabouts == Whereabouts::OnTheWire)
 }
 
-fn a_held_one_is_chosen(scene: &Scene<'_>) -> bool {
-    chosen_is(scene, |message| {
+fn a_held_one_is_chosen(input: &PaneInput<'_>) -> bool {
+    chosen_is(input, |message| {
         matches!(message.whereabouts, Whereabouts::Held { .. })
     })
 }

@@ -1,7 +1,7 @@
 //! The first guesses of newcomers.
 
 use raft_play_files::__private::language::{verb_in, verbs};
-use raft_simulator::__private::Names;
+use raft_simulator::__private::ServerNames;
 
 use super::super::lookup::vocabulary;
 use super::*;
@@ -27,11 +27,11 @@ fn after(lines: &[&str]) -> Keyboard {
 }
 
 /// Describes what a line does. Commands for the selected server and for a named one look the same.
-fn meaning(line: &str, scope: &Scope<'_>) -> Result<String, String> {
+fn meaning(line: &str, scope: &CommandScope<'_>) -> Result<String, String> {
     let mut palette = open_with(line, scope);
     match confirm(&mut palette, scope) {
         Entered::Run(Action::Words(words)) => intent(&words, scope).map(|intent| format!("{intent:?}")),
-        Entered::Run(action) => Ok(format!("{:?}", Intent::Released(action))),
+        Entered::Run(action) => Ok(format!("{:?}", TypedIntent::Released(action))),
         Entered::Stay => Err(palette.error.unwrap_or_default()),
     }
 }
@@ -60,8 +60,8 @@ fn a_guess_with_one_meaning_runs_and_no_other_does() {
 
         // A file reads each command for the cluster as the screen does.
         let in_file = |line| {
-            let (verb, arguments) = verb_in(line, scope.played).ok()?;
-            verb.parse(&arguments, &scope.cluster()).ok()
+            let (verb, arguments) = verb_in(line, scope.machine_vtable).ok()?;
+            verb.parse(&arguments, &scope.context()).ok()
         };
         if in_file(ours).is_some_and(|commands| Some(commands) != in_file(guess)) {
             wrong.push(format!("{row}: a file reads {:?}", in_file(guess)));
@@ -94,7 +94,7 @@ fn the_screen_answers_in_its_own_words() {
 
 #[test]
 fn a_users_text_is_never_reworded() {
-    let vocabulary = vocabulary(Played::key_value());
+    let vocabulary = vocabulary(MachineVtable::key_value());
     for line in [
         "propose x=5;",
         "propose set x 1.",
@@ -133,9 +133,9 @@ fn own_names_come_before_other_words() {
         ),
         (["Al", "Bo", "Cy", "Di", "Ed"], "make Bo the leader", "transfer 2"),
     ] {
-        let names = Names::try_from(names.map(str::to_owned).to_vec()).unwrap();
+        let names = ServerNames::try_from(names.map(str::to_owned).to_vec()).unwrap();
         let usual = keyboard.app.scope();
-        let own = Scope {
+        let own = CommandScope {
             names: &names,
             ..usual
         };
@@ -153,8 +153,8 @@ fn each_verb_has_an_example_in_its_own_words() {
         } else {
             &keyboard
         };
-        let (found, arguments) = verb_in(verb.example, Played::key_value()).unwrap();
-        let parsed = found.read(&arguments, &cluster.app.scope().cluster());
+        let (found, arguments) = verb_in(verb.example, MachineVtable::key_value()).unwrap();
+        let parsed = found.read(&arguments, &cluster.app.scope().context());
         assert_eq!(
             (found.name, parsed.map(|parsed| parsed.reworded)),
             (verb.name, Ok(None))

@@ -1,8 +1,8 @@
 //! Each prefix that has meant a command in a release keeps its meaning.
 
-use raft_play_files::__private::language::{Vocabulary, verbs};
+use raft_play_files::__private::language::{CommandVocabulary, verbs};
 use raft_play_syntax::__private::plain;
-use raft_simulator::__private::Played;
+use raft_simulator::__private::MachineVtable;
 
 use super::super::lookup::{vocabulary, word};
 use super::with_scope;
@@ -41,7 +41,7 @@ fn meanings(commands: &[Vec<&'static str>]) -> Vec<(String, &'static str)> {
     meanings
 }
 
-fn assert_kept(commands: &[Vec<&'static str>], vocabulary: &Vocabulary) {
+fn assert_kept(commands: &[Vec<&'static str>], vocabulary: &CommandVocabulary) {
     let meanings = meanings(commands);
     assert!(meanings.len() > 400, "{}", meanings.len());
 
@@ -71,10 +71,13 @@ fn assert_kept(commands: &[Vec<&'static str>], vocabulary: &Vocabulary) {
 fn each_released_prefix_keeps_its_meaning_on_the_screen_and_in_files() {
     let commands = RELEASED.split(' ').map(|command| command.split('=').collect());
     let mut commands: Vec<Vec<&str>> = commands.collect();
-    assert_kept(&commands, &vocabulary(Played::key_value()));
+    assert_kept(&commands, &vocabulary(MachineVtable::key_value()));
 
     commands.retain(|words| verbs().any(|verb| verb.name == words[0]));
-    assert_kept(&commands, &Vocabulary::of_verbs(Played::key_value()));
+    assert_kept(
+        &commands,
+        &CommandVocabulary::of_verbs(MachineVtable::key_value()),
+    );
 }
 
 #[test]
@@ -85,13 +88,13 @@ fn no_synonym_takes_a_line_that_is_valid_without_it() {
         "100ms", "x=1", "logs",
     ];
     let commands: Vec<Vec<&str>> = RELEASED.split(' ').map(|it| it.split('=').collect()).collect();
-    let vocabulary = vocabulary(Played::key_value());
+    let vocabulary = vocabulary(MachineVtable::key_value());
 
     with_scope(|scope| {
         for (prefix, name) in meanings(&commands) {
-            let word = word(name, scope.played).unwrap();
+            let command = word(name, scope.machine_vtable).unwrap();
             let is_valid =
-                |text: &&str| word.parse(text, scope).is_ok() && word.reworded(text, scope).is_none();
+                |text: &&str| command.parse(text, scope).is_ok() && command.reworded(text, scope).is_none();
             for text in ARGUMENTS.into_iter().filter(is_valid) {
                 let line = vocabulary.read(&format!("{prefix} {text}"));
                 let line = line.map(|line| (line.name, line.arguments));

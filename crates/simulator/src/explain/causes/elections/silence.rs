@@ -3,34 +3,34 @@
 use raft_consensus::RoleName;
 use raft_consensus::types::{NodeId, Term};
 
-use super::{Context, Server, Unrest};
-use crate::explain::cause::{LineId, Silence};
-use crate::explain::faults::{Fault, FaultKind};
-use crate::explain::memory::traffic::Mishap;
+use super::{CauseContext, ElectionTriggers, ServerTriggers};
+use crate::explain::cause::{LeaderSilence, StoryLineId};
+use crate::explain::faults::{FaultKind, InjectedFault};
+use crate::explain::memory::traffic::DeliveryProblem;
 use crate::playground::{Command, Settings};
 
 /// A reason with the line that caused it.
-type Found = (Silence, Option<LineId>);
+type SilenceWithCause = (LeaderSilence, Option<StoryLineId>);
 
-impl Unrest {
-    pub(super) fn silence(&self, cx: Context<'_>, own: NodeId) -> Option<Found> {
+impl ElectionTriggers {
+    pub(super) fn silence(&self, cx: CauseContext<'_>, own: NodeId) -> Option<SilenceWithCause> {
         let (server, node) = (self.servers.get(&own)?, cx.memory.node(own));
         let newest = cx.memory.elections.newest_win().map(|win| win.candidate);
         if newest.is_none() && node.term == Term::default() {
-            return Some((Silence::NoLeaderYet, None));
+            return Some((LeaderSilence::NoLeaderYet, None));
         }
         if cx.memory.is_removed(own) && newest != Some(own) {
             let silence = if node.has_no_vote {
-                Silence::RemovedUnconfirmed
+                LeaderSilence::RemovedUnconfirmed
             } else {
-                Silence::Removed
+                LeaderSilence::Removed
             };
             return Some((silence, server.removal));
         }
         if newest == Some(own)
             && let Some((line, _)) = server.fall
         {
-            return Some((Silence::WasLeader, line));
+            return Some((LeaderSilence::WasLeader, line));
         }
 
         // A follower can have missed the election of the newest leader. A candidate has given its own one up.
@@ -45,43 +45,50 @@ impl Unrest {
             cx.commands
                 .just_given(cx.at, |command| *command == Command::Thaw(own))?;
             Some((
-                Silence::WasFrozen,
+                LeaderSilence::WasFrozen,
                 cx.faults.since(server.heard, &FaultKind::Frozen(own))?.origin,
             ))
         })
     }
 
-    fn silence_of(&self, cx: Context<'_>, own: NodeId, server: &Server, leader: NodeId) -> Option<Found> {
+    fn silence_of(
+        &self,
+        cx: CauseContext<'_>,
+        own: NodeId,
+        server: &ServerTriggers,
+        leader: NodeId,
+    ) -> Option<SilenceWithCause> {
         let of_leader = server.missed.iter().filter(|((id, _), _)| *id == leader);
         let most = of_leader.max_by_key(|(_, (count, _))| *count);
-        let missed = most.map(|(&(_, mishap), &(count, origin))| {
-            let silence = match mishap {
-                Mishap::Cut | Mishap::Down => Silence::Cut(leader),
-                Mishap::Lost => Silence::Lost(leader, count),
-                Mishap::Held | Mishap::Dropped => Silence::Intercepted(leader),
-                Mishap::Late => Silence::Late(leader),
+        let missed = most.map(|(&(_, problem), &(count, origin))| {
+            let silence = match problem {
+                DeliveryProblem::Cut | DeliveryProblem::Down => LeaderSilence::Cut(leader),
+                DeliveryProblem::Lost => LeaderSilence::Lost(leader, count),
+                DeliveryProblem::Held | DeliveryProblem::Dropped => LeaderSilence::Intercepted(leader),
+                DeliveryProblem::Late => LeaderSilence::Late(leader),
             };
             (silence, origin)
         });
 
         // A leader that sends nothing is a reason by itself. Only a cut can have come before that.
-        let frozen = |fault: &Fault| (Silence::Frozen(leader), fault.origin);
+        let frozen = |fault: &InjectedFault| (LeaderSilence::Frozen(leader), fault.origin);
         let fall = self.servers.get(&leader).and_then(|leader| leader.fall);
         let down = cx.faults.find(&FaultKind::Down(leader));
         let ends = [
             fall.map(|(line, silence)| (silence, line)),
-            down.map(|fault| (Silence::Down(leader), fault.origin)),
+            down.map(|fault| (LeaderSilence::Down(leader), fault.origin)),
             cx.faults.find(&FaultKind::Frozen(leader)).map(frozen),
         ];
         if let Some(end) = ends.into_iter().flatten().min_by_key(|(_, line)| *line) {
-            let cut = missed.filter(|(silence, line)| *silence == Silence::Cut(leader) && *line < end.1);
+            let cut =
+                missed.filter(|(silence, line)| *silence == LeaderSilence::Cut(leader) && *line < end.1);
             return cut.or(Some(end));
         }
 
-        // A usual timer outlasts two heartbeats, so a single mishap is the reason only if there is no other.
+        // A usual timer outlasts two heartbeats, so a single delivery problem is the reason only if there is no other.
         let usual = Settings::default();
         let waited = cx.memory.node(own).waited;
-        let hasty = (Silence::Hasty(leader), cx.faults.origin_of_short_timer(own));
+        let hasty = (LeaderSilence::Hasty(leader), cx.faults.origin_of_short_timer(own));
         if waited.is_some_and(|waited| waited < usual.heartbeat) {
             return Some(hasty);
         }
@@ -98,7 +105,7 @@ impl Unrest {
                 return Some(hasty);
             }
             let rare = cx.faults.since(server.heard, &FaultKind::RareHeartbeats)?;
-            Some((Silence::Hasty(leader), rare.origin))
+            Some((LeaderSilence::Hasty(leader), rare.origin))
         })
     }
 }

@@ -5,9 +5,9 @@ use raft_consensus::{ReadWay, Rule};
 
 use super::any::any_happening;
 use super::*;
-use crate::explain::story::chronicle::Chronicle;
+use crate::explain::story::history::StoryHistory;
 use crate::explain::story::sentence::{of_event, text_of};
-use crate::playground::names::frozen::{detail_with_names, error_with_names};
+use crate::playground::names::released_texts::{detail_with_names, error_with_names};
 use crate::playground::spacetime::{diagram_of, note_in_diagram};
 use crate::playground::world::request_ids;
 use crate::playground::{CommandError, DiskFault, HostKind, Settings, Switch, World, WorldOptions};
@@ -15,7 +15,7 @@ use crate::playground::{CommandError, DiskFault, HostKind, Settings, Switch, Wor
 const WRITE: &str = "owner=S1";
 
 /// Returns `node0`, `node1` and so on.
-fn names() -> Names {
+fn names() -> ServerNames {
     (0..25).map(|number| Some(format!("node{number}"))).collect()
 }
 
@@ -119,8 +119,13 @@ fn texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
     };
     let mut world = World::<KeyValue>::new(options).unwrap();
     let end = VirtualTime::from_nanos(20_000_000_000);
-    let mut diagram =
-        diagram_of::<KeyValue>(&world.snapshot(), world.now(), end, Played::key_value(), names());
+    let mut diagram = diagram_of::<KeyValue>(
+        &world.snapshot(),
+        world.now(),
+        end,
+        MachineVtable::key_value(),
+        names(),
+    );
 
     let mut texts = Vec::new();
     for command in commands {
@@ -141,13 +146,13 @@ fn texts_of_run(seed: u64, commands: Vec<Command>) -> Vec<String> {
     note_in_diagram(&mut diagram, &records, &told);
     texts.extend(diagram.svg("A run").lines().map(str::to_owned));
 
-    let mut chronicle = Chronicle::default();
+    let mut history = StoryHistory::default();
     for (line, meaning) in told {
         texts.extend(texts_of(&line));
         texts.extend(of_event(&line, &meaning).iter().map(|sentence| text_of(sentence)));
-        chronicle.push((line, meaning));
+        history.push((line, meaning));
     }
-    for row in chronicle.rows().all() {
+    for row in history.rows().all() {
         for passed in [row.first + 1, usize::MAX] {
             texts.extend(row.sentences(passed).iter().map(|sentence| text_of(sentence)));
         }
@@ -221,7 +226,7 @@ fn violations_keep_the_values_of_users() {
 
 #[test]
 fn own_names_have_no_ranges() {
-    let names: Names = [None, None, None, Some("Dan".to_owned())].into_iter().collect();
+    let names: ServerNames = [None, None, None, Some("Dan".to_owned())].into_iter().collect();
 
     assert_eq!(
         words::list_of(&names, &set(&[1, 2, 3, 4, 5, 6, 7])),

@@ -4,50 +4,50 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::{NodeId, Term};
 
-use super::{Now, Rows};
-use crate::explain::cause::{Failure, FailureKind};
-use crate::explain::meaning::{Lifeline, Standing};
-use crate::explain::story::outcome::{Election, Outcome, Winner};
+use super::{CurrentLine, StoryRows};
+use crate::explain::cause::{ElectionFailure, ElectionFailureKind};
+use crate::explain::line_facts::{LifelineRole, LifelineState};
+use crate::explain::story::row_content::{ElectionSummary, ElectionWinner, RowContent};
 
 /// The candidate that reaches most voters tells why there is no winner. Those that are cut off never could.
-const fn reached(failure: &Failure) -> usize {
+const fn reached(failure: &ElectionFailure) -> usize {
     match failure.kind {
-        FailureKind::TooFew { reached, .. } => reached,
+        ElectionFailureKind::TooFew { reached, .. } => reached,
         // Without that rule, no election can be won.
-        FailureKind::IgnoredTerm => usize::MAX,
+        ElectionFailureKind::IgnoredTerm => usize::MAX,
         _ => usize::MAX - 1,
     }
 }
 
-impl Rows {
-    pub(super) fn change_election(&mut self, row: usize, change: impl FnOnce(&mut Election)) {
-        self.change(row, |outcome| {
-            if let Outcome::Election(election) = outcome {
+impl StoryRows {
+    pub(super) fn change_election(&mut self, row: usize, change: impl FnOnce(&mut ElectionSummary)) {
+        self.change(row, |content| {
+            if let RowContent::Election(election) = content {
                 change(election);
             }
         });
     }
 
-    fn begin_election(&mut self, now: Now<'_>, term: Term) -> usize {
-        let election = Election {
+    fn begin_election(&mut self, current: CurrentLine<'_>, term: Term) -> usize {
+        let election = ElectionSummary {
             first: term,
             last: term,
-            ..Election::default()
+            ..ElectionSummary::default()
         };
-        let row = self.begin(now, Outcome::Election(election));
+        let row = self.begin(current, RowContent::Election(election));
         *self.joinable.election.insert(row)
     }
 
     pub(super) fn campaign(
         &mut self,
-        now: Now<'_>,
+        current: CurrentLine<'_>,
         candidate: NodeId,
         term: Term,
         is_pre_vote: bool,
     ) -> usize {
         // A rival for a term that is won belongs to that election.
-        let fits = |outcome: &Outcome| {
-            outcome
+        let fits = |content: &RowContent| {
+            content
                 .winner()
                 .is_none_or(|won| won.term == term && !is_pre_vote)
         };
@@ -55,10 +55,10 @@ impl Rows {
             .joinable
             .election
             .filter(|row| self.open_outcome(*row).is_some_and(fits));
-        let row = row.unwrap_or_else(|| self.begin_election(now, term));
+        let row = row.unwrap_or_else(|| self.begin_election(current, term));
 
         // An attempt of an earlier row can have failed for a fault that is over.
-        let timeout = now.meaning.cause.timeout();
+        let timeout = current.facts.cause.timeout();
         let failure = timeout.and_then(|timeout| timeout.failure);
         let failure = failure.filter(|failure| self.of_candidate.get(&failure.candidate) == Some(&row));
         let outsider = self.outsider;
@@ -78,14 +78,14 @@ impl Rows {
     }
 
     /// Notes whether the candidates of the current election have given up.
-    pub(super) fn follow_candidates(&mut self, now: Now<'_>) {
-        let lifelines = &now.meaning.lifelines;
+    pub(super) fn follow_candidates(&mut self, current: CurrentLine<'_>) {
+        let lifelines = &current.facts.lifelines;
         let Some(row) = self.joinable.election.filter(|_| *lifelines != self.lifelines) else {
             return;
         };
         self.change_election(row, |election| {
-            let asks = |own: &Lifeline| {
-                own.standing == Standing::Candidate && election.candidates.contains_key(&own.id)
+            let asks = |own: &LifelineState| {
+                own.role == LifelineRole::Candidate && election.candidates.contains_key(&own.id)
             };
             election.is_pending = lifelines.iter().any(asks);
         });
@@ -109,10 +109,16 @@ impl Rows {
         Some(row)
     }
 
-    pub(super) fn win(&mut self, now: Now<'_>, id: NodeId, term: Term, counted: &BTreeSet<NodeId>) -> usize {
+    pub(super) fn win(
+        &mut self,
+        current: CurrentLine<'_>,
+        id: NodeId,
+        term: Term,
+        counted: &BTreeSet<NodeId>,
+    ) -> usize {
         // The win has closed each row that it does not continue.
         let row = self.last_open().map(|(row, _)| row);
-        let row = row.unwrap_or_else(|| self.begin_election(now, term));
+        let row = row.unwrap_or_else(|| self.begin_election(current, term));
         self.of_candidate.insert(id, row);
 
         let cast = self
@@ -129,10 +135,10 @@ impl Rows {
         self.change_election(row, |election| {
             election.outsider = outsider;
             let first = first_unled.unwrap_or(election.first.number());
-            election.winner = Some(Winner {
+            election.winner = Some(ElectionWinner {
                 id,
                 term,
-                at: now.line.at,
+                at: current.line.at,
                 votes,
                 failed_terms: term.number().saturating_sub(first),
             });

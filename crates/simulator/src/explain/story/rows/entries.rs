@@ -6,69 +6,84 @@ use std::sync::Arc;
 use raft_consensus::types::{Configuration, NodeId, ProposalId};
 
 use super::requests::fate_after;
-use super::{Now, Rows, key};
-use crate::explain::cause::{LineId, Reason};
-use crate::explain::meaning::{Answer, Ask, Fact, Lifeline, NamedEntry, Purpose, Standing, Stretch};
-use crate::explain::story::outcome::{Entries, Fate, Outcome, Request, RequestLines, Workload};
+use super::{CurrentLine, StoryRows, key};
+use crate::explain::cause::{EventReason, StoryLineId};
+use crate::explain::line_facts::{
+    AppendPurpose, EntryRange, LifelineRole, LifelineState, NamedEntry, RequestAnswer, RequestContent,
+    StoryEvent,
+};
+use crate::explain::story::row_content::{
+    AnonymousEntries, EntryFate, RequestLines, RowContent, TrackedRequest, WorkloadSummary,
+};
 use crate::playground::{Command, Mark};
 
 /// Maximum number of entries whose later lines find their row. It is more than the narrator remembers.
 const ENTRIES_MAX: usize = 4096;
 
-impl Rows {
-    pub(super) fn request(&mut self, now: Now<'_>, id: ProposalId, ask: &Ask) -> usize {
-        let is_frozen = |own: &Lifeline| Some(own.id) == now.line.node && own.is_frozen;
-        let leaders = now
-            .meaning
+impl StoryRows {
+    pub(super) fn request(
+        &mut self,
+        current: CurrentLine<'_>,
+        id: ProposalId,
+        content: &RequestContent,
+    ) -> usize {
+        let is_frozen = |own: &LifelineState| Some(own.id) == current.line.node && own.is_frozen;
+        let leaders = current
+            .facts
             .lifelines
             .iter()
-            .filter(|own| own.standing == Standing::Leader);
+            .filter(|own| own.role == LifelineRole::Leader);
         let leader = leaders.max_by_key(|own| own.term).map(|own| own.id);
 
         // The line of a change of the members names the server that it is about.
-        let receiver = match ask {
-            Ask::Members(_) | Ask::Transfer(_) | Ask::Other(_) => None,
-            _ => now.line.node.or(leader),
+        let receiver = match content {
+            RequestContent::Members(_) | RequestContent::Transfer(_) | RequestContent::Other(_) => None,
+            _ => current.line.node.or(leader),
         };
-        let request = Request {
+        let request = TrackedRequest {
             server: receiver,
             id,
-            at: now.line.at,
-            node: now.line.node,
-            ask: ask.clone(),
+            at: current.line.at,
+            node: current.line.node,
+            content: content.clone(),
             answer: None,
             entry: None,
             holders: BTreeSet::new(),
             members: self.requests.newest_members(),
             refusal: None,
             lines: RequestLines {
-                sent: LineId(now.line.ordinal),
+                sent: StoryLineId(current.line.ordinal),
                 ..RequestLines::default()
             },
             committer: None,
-            fate: Fate::Open,
+            fate: EntryFate::Open,
             is_repeated: false,
             saving: None,
-            taken_at: (!now.meaning.lifelines.iter().any(is_frozen)).then_some(now.line.at),
+            taken_at: (!current.facts.lifelines.iter().any(is_frozen)).then_some(current.line.at),
         };
-        let row = self.begin(now, Outcome::Request(request.clone()));
+        let row = self.begin(current, RowContent::Request(request.clone()));
         self.requests.insert(request, row);
         *self.latest_request.insert(row)
     }
 
-    pub(super) fn request_of_workload(&mut self, now: Now<'_>, id: ProposalId) -> usize {
-        let row = self.change_workload(now, |workload| workload.waiting += 1);
+    pub(super) fn request_of_workload(&mut self, current: CurrentLine<'_>, id: ProposalId) -> usize {
+        let row = self.change_workload(current, |workload| workload.waiting += 1);
         self.of_workload.insert(id, row);
         *self.latest_request.insert(row)
     }
 
-    fn change_workload(&mut self, now: Now<'_>, change: impl FnOnce(&mut Workload)) -> usize {
+    fn change_workload(
+        &mut self,
+        current: CurrentLine<'_>,
+        change: impl FnOnce(&mut WorkloadSummary),
+    ) -> usize {
         let row = self.if_open(self.joinable.workload);
-        let row = row.unwrap_or_else(|| self.begin(now, Outcome::Workload(Workload::default())));
+        let row =
+            row.unwrap_or_else(|| self.begin(current, RowContent::Workload(WorkloadSummary::default())));
 
         let waiting = self.of_workload.len();
-        self.change(row, |outcome| {
-            if let Outcome::Workload(workload) = outcome {
+        self.change(row, |content| {
+            if let RowContent::Workload(workload) = content {
                 workload.waiting = waiting;
                 change(workload);
             }
@@ -81,40 +96,40 @@ impl Rows {
         own.or(self.of_workload.get(&id)).copied()
     }
 
-    pub(super) fn note_answer(&mut self, now: Now<'_>) {
-        let Some((id, answer)) = &now.meaning.answer else {
+    pub(super) fn note_answer(&mut self, current: CurrentLine<'_>) {
+        let Some((id, answer)) = &current.facts.answer else {
             return;
         };
         if self.of_workload.remove(id).is_none() {
-            let refusal = match now.meaning.cause.reason.as_deref() {
-                Some(Reason::Refusal(words)) => Some(words.as_str()),
+            let refusal = match current.facts.cause.reason.as_deref() {
+                Some(EventReason::Refusal(words)) => Some(words.as_str()),
                 _ => None,
             };
             return self.requests.answer(*id, answer, refusal);
         }
 
-        self.change_workload(now, |workload| match answer {
-            Answer::Done(_) => workload.done += 1,
-            Answer::Refused => workload.refused += 1,
-            Answer::Unknown => workload.unknown += 1,
+        self.change_workload(current, |workload| match answer {
+            RequestAnswer::Done(_) => workload.done += 1,
+            RequestAnswer::Refused => workload.refused += 1,
+            RequestAnswer::Unknown => workload.unknown += 1,
         });
     }
 
     /// Tells what this line has done to requests: in their own rows, or else in new ones.
-    pub(super) fn tell_requests(&mut self, now: Now<'_>) {
-        if self.has_changed_servers(now) {
-            self.requests.note_stops(&now.meaning.lifelines);
+    pub(super) fn tell_requests(&mut self, current: CurrentLine<'_>) {
+        if self.has_changed_servers(current) {
+            self.requests.note_stops(&current.facts.lifelines);
         }
-        match (&now.meaning.fact, now.line.node) {
-            (Fact::Action(Command::Thaw(node)), _) => self.requests.thaw(*node, now.line.at),
-            (Fact::Failed, Some(node)) => self.requests.drop_untaken(node, Some(now.line.at)),
-            (Fact::Action(Command::Crash(node) | Command::CutPower(node) | Command::Tear(node)), _) => {
+        match (&current.facts.event, current.line.node) {
+            (StoryEvent::Action(Command::Thaw(node)), _) => self.requests.thaw(*node, current.line.at),
+            (StoryEvent::Failed, Some(node)) => self.requests.drop_untaken(node, Some(current.line.at)),
+            (StoryEvent::Action(Command::Crash(node) | Command::CutPower(node) | Command::Tear(node)), _) => {
                 self.requests.drop_untaken(*node, None);
             }
             _ => {}
         }
 
-        let touched = self.requests.take_touched(LineId(now.line.ordinal));
+        let touched = self.requests.take_touched(StoryLineId(current.line.ordinal));
         if !touched.is_empty() && !self.forgets {
             self.request_lines.push(self.passed);
         }
@@ -126,49 +141,51 @@ impl Rows {
                 .get(before.id)
                 .cloned()
                 .expect("no request is removed");
-            let is_withheld = request.fate == Fate::Withheld && before.fate != Fate::Withheld;
+            let is_withheld = request.fate == EntryFate::Withheld && before.fate != EntryFate::Withheld;
             if row >= self.closed {
-                self.change(row, |outcome| *outcome = Outcome::Request(request));
+                self.change(row, |content| *content = RowContent::Request(request));
             } else if request.status() != before.status() || is_withheld {
                 results.push(request);
             }
         }
 
-        let is_plain = |request: &Request| matches!(request.ask, Ask::Write(_)) && !request.is_repeated;
-        let are_alike = |one: &Request, other: &Request| {
+        let is_plain = |request: &TrackedRequest| {
+            matches!(request.content, RequestContent::Write(_)) && !request.is_repeated
+        };
+        let are_alike = |one: &TrackedRequest, other: &TrackedRequest| {
             is_plain(one) && is_plain(other) && one.status() == other.status()
         };
         for alike in results.chunk_by(are_alike) {
-            self.begin(now, Outcome::Results(alike.to_vec()));
+            self.begin(current, RowContent::Results(alike.to_vec()));
         }
     }
 
     pub(super) fn append(
         &mut self,
-        now: Now<'_>,
+        current: CurrentLine<'_>,
         leader: NodeId,
         entry: &NamedEntry,
-        purpose: Purpose,
+        purpose: AppendPurpose,
         members: Option<&Arc<Configuration>>,
     ) -> usize {
         self.requests.set_members(entry.position.term, members);
         let row = match purpose {
-            Purpose::Election => self.of_candidate.get(&leader).copied(),
-            Purpose::Request(id) | Purpose::Members(Some(id)) => {
+            AppendPurpose::Election => self.of_candidate.get(&leader).copied(),
+            AppendPurpose::Request(id) | AppendPurpose::Members(Some(id)) => {
                 self.requests.append(id, leader, entry, members);
                 self.row_of_request(id)
             }
-            Purpose::Read => self.latest_request,
-            Purpose::Members(None) => None,
+            AppendPurpose::Read => self.latest_request,
+            AppendPurpose::Members(None) => None,
         };
 
         // A forwarded change of the members can have closed its own row, and all others.
-        let is_untold = matches!(purpose, Purpose::Members(_)) && self.last_open().is_none();
+        let is_untold = matches!(purpose, AppendPurpose::Members(_)) && self.last_open().is_none();
         let row = match row {
-            Some(_) if is_untold => self.event(now),
+            Some(_) if is_untold => self.event(current),
             Some(row) => row,
             None => {
-                let row = self.list_entry(now, Some(leader), entry);
+                let row = self.list_entry(current, Some(leader), entry);
                 self.unasked.insert(key(entry.position), (row, entry.clone()));
                 row
             }
@@ -182,10 +199,10 @@ impl Rows {
     }
 
     /// Adds an entry without a request to a row.
-    fn list_entry(&mut self, now: Now<'_>, leader: Option<NodeId>, entry: &NamedEntry) -> usize {
+    fn list_entry(&mut self, current: CurrentLine<'_>, leader: Option<NodeId>, entry: &NamedEntry) -> usize {
         let row = self.if_open(self.joinable.entries.get(&leader).copied());
         let row = row.unwrap_or_else(|| {
-            let entries = Entries {
+            let entries = AnonymousEntries {
                 leader,
                 first: entry.clone(),
                 last: entry.clone(),
@@ -193,12 +210,12 @@ impl Rows {
                 committed: 0,
                 lost: 0,
             };
-            self.begin(now, Outcome::Entries(entries))
+            self.begin(current, RowContent::Entries(entries))
         });
 
         self.joinable.entries.insert(leader, row);
-        self.change(row, |outcome| {
-            if let Outcome::Entries(entries) = outcome {
+        self.change(row, |content| {
+            if let RowContent::Entries(entries) = content {
                 entries.count += 1;
                 entries.last = entry.clone();
             }
@@ -206,8 +223,11 @@ impl Rows {
         row
     }
 
-    pub(super) fn commit(&mut self, now: Now<'_>, committed: &Stretch) -> Option<usize> {
-        let leader = now.line.node.filter(|_| now.line.mark == Some(Mark::Commit));
+    pub(super) fn commit(&mut self, current: CurrentLine<'_>, committed: &EntryRange) -> Option<usize> {
+        let leader = current
+            .line
+            .node
+            .filter(|_| current.line.mark == Some(Mark::Commit));
         self.requests.commit(committed, leader);
 
         let decided = self
@@ -217,20 +237,20 @@ impl Rows {
         for (own, fate) in decided.collect::<Vec<_>>() {
             let (row, entry) = self.unasked.remove(&own)?;
             let row = self.if_open(Some(row));
-            let row = row.unwrap_or_else(|| self.list_entry(now, None, &entry));
-            self.change(row, |outcome| match (outcome, fate) {
-                (Outcome::Entries(entries), Fate::Committed) => entries.committed += 1,
-                (Outcome::Entries(entries), _) => entries.lost += 1,
+            let row = row.unwrap_or_else(|| self.list_entry(current, None, &entry));
+            self.change(row, |content| match (content, fate) {
+                (RowContent::Entries(entries), EntryFate::Committed) => entries.committed += 1,
+                (RowContent::Entries(entries), _) => entries.lost += 1,
                 _ => {}
             });
         }
 
         // A follower that catches up learns about old entries.
-        self.row_of_copy(now.line.node.filter(|_| leader.is_none()), committed)
+        self.row_of_copy(current.line.node.filter(|_| leader.is_none()), committed)
     }
 
     /// Returns the row of the last entry, or the follower's restart or repair if that is later.
-    pub(super) fn row_of_copy(&self, follower: Option<NodeId>, entries: &Stretch) -> Option<usize> {
+    pub(super) fn row_of_copy(&self, follower: Option<NodeId>, entries: &EntryRange) -> Option<usize> {
         let of_entry = entries.last().and_then(|last| self.of_entry.get(&key(last)));
         let of_follower = follower.and_then(|id| self.of_follower.get(&id));
         of_entry.max(of_follower).copied()

@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, LogPosition, NodeId};
 
-use super::{Now, Rows};
-use crate::explain::meaning::Stretch;
-use crate::explain::story::outcome::{Outcome, Repair};
+use super::{CurrentLine, StoryRows};
+use crate::explain::line_facts::EntryRange;
+use crate::explain::story::row_content::{LogRepair, RowContent};
 
-impl Rows {
+impl StoryRows {
     pub(super) fn start(
         &mut self,
-        now: Now<'_>,
+        current: CurrentLine<'_>,
         node: NodeId,
-        unsynced: &Stretch,
+        unsynced: &EntryRange,
         last: LogPosition,
     ) -> usize {
         self.requests.add_copies(node, unsynced);
@@ -22,8 +22,8 @@ impl Rows {
 
         // In a foreign log, no command comes before.
         let row = match self.last_open() {
-            Some((number, row)) if matches!(row.latest(), Outcome::Actions(_)) => number,
-            _ => self.event(now),
+            Some((number, row)) if matches!(row.latest(), RowContent::Actions(_)) => number,
+            _ => self.event(current),
         };
         self.of_follower.insert(node, row);
         row
@@ -31,14 +31,14 @@ impl Rows {
 
     pub(super) fn save(
         &mut self,
-        now: Now<'_>,
+        current: CurrentLine<'_>,
         node: NodeId,
-        entries: &Stretch,
+        entries: &EntryRange,
         is_caught_up: bool,
     ) -> Option<usize> {
         self.requests.add_copies(node, entries);
         if is_caught_up && self.behind.contains(&node) {
-            self.repair(now, node, |repair| repair.is_done = true);
+            self.repair(current, node, |repair| repair.is_done = true);
             self.behind.remove(&node);
         }
         self.row_of_copy(Some(node), entries)
@@ -46,26 +46,26 @@ impl Rows {
 
     pub(super) fn repair(
         &mut self,
-        now: Now<'_>,
+        current: CurrentLine<'_>,
         follower: NodeId,
-        change: impl FnOnce(&mut Repair),
+        change: impl FnOnce(&mut LogRepair),
     ) -> usize {
         let row = self.if_open(self.joinable.repairs.get(&follower).copied());
         let row = row.unwrap_or_else(|| {
-            let repair = Repair {
+            let repair = LogRepair {
                 follower,
-                deleted: Stretch::default(),
+                deleted: EntryRange::default(),
                 has_snapshot: false,
                 is_done: false,
             };
-            self.begin(now, Outcome::Repair(repair))
+            self.begin(current, RowContent::Repair(repair))
         });
 
         self.joinable.repairs.insert(follower, row);
         self.of_follower.insert(follower, row);
         self.behind.insert(follower);
-        self.change(row, |outcome| {
-            if let Outcome::Repair(repair) = outcome {
+        self.change(row, |content| {
+            if let RowContent::Repair(repair) = content {
                 repair.is_done = false;
                 change(repair);
             }
@@ -73,23 +73,29 @@ impl Rows {
         row
     }
 
-    pub(super) fn delete(&mut self, now: Now<'_>, node: NodeId, entries: &Stretch) -> usize {
+    pub(super) fn delete(&mut self, current: CurrentLine<'_>, node: NodeId, entries: &EntryRange) -> usize {
         self.requests.delete_copies(node, entries);
-        self.repair(now, node, |repair| repair.deleted = entries.clone())
+        self.repair(current, node, |repair| repair.deleted = entries.clone())
     }
 
-    pub(super) fn install(&mut self, now: Now<'_>, node: NodeId, last: LogIndex, keeps_rest: bool) -> usize {
+    pub(super) fn install(
+        &mut self,
+        current: CurrentLine<'_>,
+        node: NodeId,
+        last: LogIndex,
+        keeps_rest: bool,
+    ) -> usize {
         self.requests.install(node, last, keeps_rest);
-        self.repair(now, node, |repair| repair.has_snapshot = true)
+        self.repair(current, node, |repair| repair.has_snapshot = true)
     }
 
-    pub(super) fn snapshot(&mut self, now: Now<'_>, node: NodeId) -> usize {
+    pub(super) fn snapshot(&mut self, current: CurrentLine<'_>, node: NodeId) -> usize {
         let row = self.if_open(self.joinable.snapshots);
-        let row = row.unwrap_or_else(|| self.begin(now, Outcome::Snapshots(BTreeSet::new())));
+        let row = row.unwrap_or_else(|| self.begin(current, RowContent::Snapshots(BTreeSet::new())));
 
         self.joinable.snapshots = Some(row);
-        self.change(row, |outcome| {
-            if let Outcome::Snapshots(nodes) = outcome {
+        self.change(row, |content| {
+            if let RowContent::Snapshots(nodes) = content {
                 nodes.insert(node);
             }
         });

@@ -6,19 +6,21 @@ use std::sync::Arc;
 
 use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, ProposalId, Term, VirtualTime};
 
-use super::{Key, key};
-use crate::explain::cause::LineId;
-use crate::explain::meaning::{Answer, Ask, Lifeline, NamedEntry, Standing, Stretch};
-use crate::explain::story::outcome::{Fate, Request, Status};
+use super::{EntryKey, key};
+use crate::explain::cause::StoryLineId;
+use crate::explain::line_facts::{
+    EntryRange, LifelineRole, LifelineState, NamedEntry, RequestAnswer, RequestContent,
+};
+use crate::explain::story::row_content::{EntryFate, RequestStatus, TrackedRequest};
 
 /// All requests, except those of the workload.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Requests {
+pub(super) struct TrackedRequests {
     /// Each with the row in which it was sent.
-    all: BTreeMap<ProposalId, (Request, usize)>,
-    by_entry: BTreeMap<Key, ProposalId>,
+    all: BTreeMap<ProposalId, (TrackedRequest, usize)>,
+    by_entry: BTreeMap<EntryKey, ProposalId>,
     /// The requests that the current line has touched, as they were before.
-    before: BTreeMap<ProposalId, Request>,
+    before: BTreeMap<ProposalId, TrackedRequest>,
     /// The last committed entry. A new entry of an earlier term can't be committed.
     committed: Option<LogPosition>,
     /// The term and the configuration of the newest leader.
@@ -28,20 +30,20 @@ pub(super) struct Requests {
 }
 
 /// Returns what the commit of some entries decides about this one.
-pub(super) fn fate_after(committed: &Stretch, (index, term): Key) -> Option<Fate> {
+pub(super) fn fate_after(committed: &EntryRange, (index, term): EntryKey) -> Option<EntryFate> {
     let last = committed.last()?;
     match committed.term_at(index) {
-        Some(own) if own == term => Some(Fate::Committed),
-        Some(_) => Some(Fate::Doomed),
+        Some(own) if own == term => Some(EntryFate::Committed),
+        Some(_) => Some(EntryFate::Doomed),
         // The narrator has forgotten the entry, but one leader has appended both.
-        None if index < last.index && term == last.term => Some(Fate::Committed),
+        None if index < last.index && term == last.term => Some(EntryFate::Committed),
         // The terms in a log never fall, so an entry of an earlier term can't follow.
-        None => (index > last.index && term < last.term).then_some(Fate::Doomed),
+        None => (index > last.index && term < last.term).then_some(EntryFate::Doomed),
     }
 }
 
-impl Request {
-    fn note_line(&mut self, before: &Self, line: LineId) {
+impl TrackedRequest {
+    fn note_line(&mut self, before: &Self, line: StoryLineId) {
         if self.entry != before.entry {
             (self.lines.appended, self.lines.decided) = (Some(line), None);
         }
@@ -49,7 +51,7 @@ impl Request {
             self.lines.answered = Some(line);
         }
 
-        let is_decided = !matches!(self.fate, Fate::Open | Fate::Withheld);
+        let is_decided = !matches!(self.fate, EntryFate::Open | EntryFate::Withheld);
         let is_overruled = self.is_committed() != before.is_committed();
         if is_decided && (self.lines.decided.is_none() || is_overruled) {
             self.lines.decided = Some(line);
@@ -65,22 +67,25 @@ impl Request {
 
         // If a rule is broken, even a committed entry can lose its last copy.
         let was_holder = self.holders.remove(&node);
-        if was_holder && self.holders.is_empty() && self.fate == Fate::Committed {
-            self.fate = Fate::Lost;
+        if was_holder && self.holders.is_empty() && self.fate == EntryFate::Committed {
+            self.fate = EntryFate::Lost;
         }
     }
 }
 
-impl Requests {
-    pub(super) fn get(&self, id: ProposalId) -> Option<&(Request, usize)> {
+impl TrackedRequests {
+    pub(super) fn get(&self, id: ProposalId) -> Option<&(TrackedRequest, usize)> {
         self.all.get(&id)
     }
 
-    pub(super) fn insert(&mut self, request: Request, row: usize) {
-        if let (Ask::Retry(_), Some(earlier)) = (&request.ask, self.last_write) {
+    pub(super) fn insert(&mut self, request: TrackedRequest, row: usize) {
+        if let (RequestContent::Retry(_), Some(earlier)) = (&request.content, self.last_write) {
             self.change(earlier, |earlier| earlier.is_repeated = true);
         }
-        if matches!(request.ask, Ask::Write(_) | Ask::InSession(_) | Ask::Retry(_)) {
+        if matches!(
+            request.content,
+            RequestContent::Write(_) | RequestContent::InSession(_) | RequestContent::Retry(_)
+        ) {
             self.last_write = Some(request.id);
         }
 
@@ -89,8 +94,8 @@ impl Requests {
 
     /// Returns the requests that were touched since the last call, as they were before. `line` has
     /// changed them.
-    pub(super) fn take_touched(&mut self, line: LineId) -> Vec<Request> {
-        let touched: Vec<Request> = std::mem::take(&mut self.before).into_values().collect();
+    pub(super) fn take_touched(&mut self, line: StoryLineId) -> Vec<TrackedRequest> {
+        let touched: Vec<TrackedRequest> = std::mem::take(&mut self.before).into_values().collect();
         for before in &touched {
             if let Some((request, _)) = self.all.get_mut(&before.id) {
                 request.note_line(before, line);
@@ -99,15 +104,15 @@ impl Requests {
         touched
     }
 
-    fn change(&mut self, id: ProposalId, change: impl FnOnce(&mut Request)) {
+    fn change(&mut self, id: ProposalId, change: impl FnOnce(&mut TrackedRequest)) {
         let Some((request, _)) = self.all.get_mut(&id) else {
             return;
         };
         self.before.entry(id).or_insert_with(|| request.clone());
 
         change(request);
-        if request.fate == Fate::Doomed && request.holders.is_empty() && request.saving.is_none() {
-            request.fate = Fate::Lost;
+        if request.fate == EntryFate::Doomed && request.holders.is_empty() && request.saving.is_none() {
+            request.fate = EntryFate::Lost;
         }
     }
 
@@ -115,8 +120,8 @@ impl Requests {
     fn change_from(
         &mut self,
         first: LogIndex,
-        is_chosen: impl Fn(Key, &Request) -> bool,
-        change: impl Fn(Key, &mut Request),
+        is_chosen: impl Fn(EntryKey, &TrackedRequest) -> bool,
+        change: impl Fn(EntryKey, &mut TrackedRequest),
     ) {
         let later = self.by_entry.range((first, Term::default())..);
         let later = later.map(|(entry, id)| (*entry, *id));
@@ -128,7 +133,7 @@ impl Requests {
         }
     }
 
-    fn change_among(&mut self, entries: &Stretch, change: impl Fn(&mut Request)) {
+    fn change_among(&mut self, entries: &EntryRange, change: impl Fn(&mut TrackedRequest)) {
         let of_term = |&(first, last): &(LogIndex, LogPosition)| {
             let range = self.by_entry.range((first, last.term)..=key(last));
             range.filter(move |((_, term), _)| *term == last.term)
@@ -144,7 +149,7 @@ impl Requests {
         }
     }
 
-    pub(super) fn answer(&mut self, id: ProposalId, answer: &Answer, refusal: Option<&str>) {
+    pub(super) fn answer(&mut self, id: ProposalId, answer: &RequestAnswer, refusal: Option<&str>) {
         self.change(id, |request| {
             request.answer = Some(answer.clone());
             request.refusal = refusal.map(str::to_owned);
@@ -162,7 +167,8 @@ impl Requests {
         }
         let (_, before) = std::mem::replace(&mut self.members, (term, members.cloned()));
         if before.as_ref() != members {
-            let is_open = |_, request: &Request| matches!(request.fate, Fate::Open | Fate::Withheld);
+            let is_open =
+                |_, request: &TrackedRequest| matches!(request.fate, EntryFate::Open | EntryFate::Withheld);
             self.change_from(LogIndex::GENESIS, is_open, |_, request| {
                 request.members = members.cloned();
             });
@@ -170,11 +176,14 @@ impl Requests {
     }
 
     /// Returns the writes that a server has got, but has neither appended nor answered.
-    fn without_entry_at(&self, node: NodeId) -> impl Iterator<Item = &Request> {
+    fn without_entry_at(&self, node: NodeId) -> impl Iterator<Item = &TrackedRequest> {
         let requests = self.all.values().map(|(request, _)| request);
         requests.filter(move |request| {
-            let is_write = matches!(request.ask, Ask::Write(_) | Ask::InSession(_) | Ask::Retry(_));
-            let is_open = matches!(request.status(), Status::Waits | Status::Unanswered);
+            let is_write = matches!(
+                request.content,
+                RequestContent::Write(_) | RequestContent::InSession(_) | RequestContent::Retry(_)
+            );
+            let is_open = matches!(request.status(), RequestStatus::Waits | RequestStatus::Unanswered);
             is_write && is_open && request.node == Some(node) && request.entry.is_none()
         })
     }
@@ -188,10 +197,10 @@ impl Requests {
 
     /// A server stops. The writes that it has not taken yet are lost, and so is one on which it has failed.
     pub(super) fn drop_untaken(&mut self, node: NodeId, failed_at: Option<VirtualTime>) {
-        let is_lost = |own: &&Request| own.taken_at.is_none() || own.taken_at == failed_at;
+        let is_lost = |own: &&TrackedRequest| own.taken_at.is_none() || own.taken_at == failed_at;
         let lost = self.without_entry_at(node).filter(is_lost);
         for id in lost.map(|own| own.id).collect::<Vec<_>>() {
-            self.change(id, |request| request.fate = Fate::Lost);
+            self.change(id, |request| request.fate = EntryFate::Lost);
         }
     }
 
@@ -205,7 +214,7 @@ impl Requests {
         let Some((request, _)) = self.all.get(&id) else {
             return;
         };
-        if matches!(request.ask, Ask::Read(..)) || request.fate == Fate::Committed {
+        if matches!(request.content, RequestContent::Read(..)) || request.fate == EntryFate::Committed {
             return;
         }
 
@@ -219,27 +228,31 @@ impl Requests {
         self.change(id, |request| {
             let own = request.entry.insert(entry.clone());
             // The narrator knows a command only by the order of the requests.
-            if let Ask::Write(name) = &request.ask {
+            if let RequestContent::Write(name) = &request.content {
                 own.name.clone_from(name);
             }
-            request.fate = if is_doomed { Fate::Doomed } else { Fate::Open };
+            request.fate = if is_doomed {
+                EntryFate::Doomed
+            } else {
+                EntryFate::Open
+            };
             request.holders.clear();
             request.members = members.cloned();
             (request.server, request.saving) = (Some(leader), Some(leader));
         });
     }
 
-    pub(super) fn add_copies(&mut self, node: NodeId, entries: &Stretch) {
+    pub(super) fn add_copies(&mut self, node: NodeId, entries: &EntryRange) {
         self.change_among(entries, |request| request.set_copy(node, true));
     }
 
-    pub(super) fn delete_copies(&mut self, node: NodeId, entries: &Stretch) {
+    pub(super) fn delete_copies(&mut self, node: NodeId, entries: &EntryRange) {
         self.change_among(entries, |request| request.set_copy(node, false));
     }
 
     /// Sets the copies of one server. `has_copy` returns `None` if it can't tell.
-    fn set_copies(&mut self, node: NodeId, has_copy: impl Fn(Key, &Request) -> Option<bool>) {
-        let is_news = |entry, request: &Request| {
+    fn set_copies(&mut self, node: NodeId, has_copy: impl Fn(EntryKey, &TrackedRequest) -> Option<bool>) {
+        let is_news = |entry, request: &TrackedRequest| {
             let differs = |has| has != request.holders.contains(&node) || request.saving == Some(node);
             has_copy(entry, request).is_some_and(differs)
         };
@@ -252,7 +265,7 @@ impl Requests {
     pub(super) fn install(&mut self, node: NodeId, last: LogIndex, keeps_rest: bool) {
         self.set_copies(node, |(index, _), request| {
             if index <= last {
-                (request.fate != Fate::Committed).then_some(false)
+                (request.fate != EntryFate::Committed).then_some(false)
             } else {
                 (!keeps_rest).then_some(false)
             }
@@ -278,24 +291,25 @@ impl Requests {
     }
 
     /// A server that has stopped no longer saves anything.
-    pub(super) fn note_stops(&mut self, lifelines: &[Lifeline]) {
-        let is_stopped = |_, request: &Request| {
-            let is_its = |own: &Lifeline| Some(own.id) == request.saving && own.standing == Standing::Down;
+    pub(super) fn note_stops(&mut self, lifelines: &[LifelineState]) {
+        let is_stopped = |_, request: &TrackedRequest| {
+            let is_its =
+                |own: &LifelineState| Some(own.id) == request.saving && own.role == LifelineRole::Down;
             lifelines.iter().any(is_its)
         };
         self.change_from(LogIndex::GENESIS, is_stopped, |_, request| request.saving = None);
     }
 
-    pub(super) fn withhold(&mut self, entries: &Stretch) {
+    pub(super) fn withhold(&mut self, entries: &EntryRange) {
         self.change_among(entries, |request| {
-            if request.fate == Fate::Open {
-                request.fate = Fate::Withheld;
+            if request.fate == EntryFate::Open {
+                request.fate = EntryFate::Withheld;
             }
         });
     }
 
     /// `leader` is `None` if a follower has only learned of the commit.
-    pub(super) fn commit(&mut self, entries: &Stretch, leader: Option<NodeId>) {
+    pub(super) fn commit(&mut self, entries: &EntryRange, leader: Option<NodeId>) {
         let (Some((first, _)), Some(last)) = (entries.terms.first(), entries.last()) else {
             return;
         };
@@ -304,15 +318,16 @@ impl Requests {
             .map_or(LogIndex::GENESIS, |known| known.index.min(*first));
         self.committed = self.committed.max(Some(last));
 
-        let is_decided = |entry, request: &Request| match (request.fate, fate_after(entries, entry)) {
-            (Fate::Open | Fate::Withheld, Some(_)) => true,
+        let is_decided = |entry, request: &TrackedRequest| match (request.fate, fate_after(entries, entry)) {
+            (EntryFate::Open | EntryFate::Withheld, Some(_)) => true,
             // If a rule is broken, a leader can overrule another one.
-            (Fate::Committed, Some(Fate::Doomed)) | (Fate::Doomed, Some(Fate::Committed)) => leader.is_some(),
+            (EntryFate::Committed, Some(EntryFate::Doomed))
+            | (EntryFate::Doomed, Some(EntryFate::Committed)) => leader.is_some(),
             _ => false,
         };
         self.change_from(first, is_decided, |entry, request| {
             request.fate = fate_after(entries, entry).unwrap_or(request.fate);
-            request.committer = leader.filter(|_| request.fate == Fate::Committed);
+            request.committer = leader.filter(|_| request.fate == EntryFate::Committed);
         });
     }
 }

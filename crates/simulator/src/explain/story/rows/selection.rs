@@ -2,16 +2,16 @@
 
 use std::ops::Range;
 
-use super::Rows;
-use crate::explain::meaning::Standing;
-use crate::explain::story::outcome::{EventKind, Outcome, Request, Status};
+use super::StoryRows;
+use crate::explain::line_facts::LifelineRole;
+use crate::explain::story::row_content::{RequestStatus, RowContent, RowEventKind, TrackedRequest};
 
 /// For each row that is shown, this number of rows is looked at. So a frame costs the same in a long run.
 const SEARCHED: usize = 20;
 
 /// The order in which rows give way.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Rank {
+enum RowPriority {
     /// The lifelines, the logs or a later row say enough.
     Routine,
     /// It explains a result.
@@ -20,31 +20,31 @@ enum Rank {
     Essential,
 }
 
-impl Rows {
+impl StoryRows {
     /// Returns up to `room` of these rows, in order, by their places in [`all`](Self::all). The less
     /// important ones give way first, and among equals the older ones.
     pub fn most_important(&self, rows: Range<usize>, room: usize) -> Vec<usize> {
         let searched = rows.rev().take(SEARCHED * room);
-        let mut ranked: Vec<(Rank, usize)> = searched.map(|row| (self.rank(row), row)).collect();
+        let mut ranked: Vec<(RowPriority, usize)> = searched.map(|row| (self.rank(row), row)).collect();
 
         // No later row would show that this leader's lifeline has ended.
         let is_undecided =
-            |row: usize| matches!(self.kept[row].latest(), Outcome::Election(own) if own.winner.is_none());
+            |row: usize| matches!(self.kept[row].latest(), RowContent::Election(own) if own.winner.is_none());
         let mut latest = ranked
             .iter_mut()
-            .take_while(|(rank, row)| *rank != Rank::Essential || is_undecided(*row));
-        if let Some((rank, _)) = latest.find(|(_, row)| self.changes_leaders(*row)) {
-            *rank = Rank::Essential;
+            .take_while(|(priority, row)| *priority != RowPriority::Essential || is_undecided(*row));
+        if let Some((priority, _)) = latest.find(|(_, row)| self.changes_leaders(*row)) {
+            *priority = RowPriority::Essential;
         }
         // The newest outcome shows what the last command has led to. Snapshots come by themselves.
         let is_news = |row: usize| {
             !matches!(
                 self.kept[row].latest(),
-                Outcome::Snapshots(_) | Outcome::Workload(_)
+                RowContent::Snapshots(_) | RowContent::Workload(_)
             )
         };
-        if let Some((rank, _)) = ranked.iter_mut().find(|(_, row)| is_news(*row)) {
-            *rank = Rank::Essential;
+        if let Some((priority, _)) = ranked.iter_mut().find(|(_, row)| is_news(*row)) {
+            *priority = RowPriority::Essential;
         }
 
         ranked.sort_unstable();
@@ -56,22 +56,22 @@ impl Rows {
 
     /// True if a row is among the last to give way.
     pub fn is_essential(&self, row: usize) -> bool {
-        self.rank(row) == Rank::Essential
+        self.rank(row) == RowPriority::Essential
     }
 
     fn changes_leaders(&self, row: usize) -> bool {
         let leaders = |row: usize| {
             let lifelines = self.kept[row].lifelines.iter();
             lifelines
-                .filter(|own| own.standing == Standing::Leader)
+                .filter(|own| own.role == LifelineRole::Leader)
                 .map(|own| own.id)
         };
         row > 0 && !leaders(row).eq(leaders(row - 1))
     }
 
-    fn rank(&self, row: usize) -> Rank {
-        let is_outdated = |told: &Request| {
-            let is_interim = matches!(told.status(), Status::Waits | Status::Doomed);
+    fn rank(&self, row: usize) -> RowPriority {
+        let is_outdated = |told: &TrackedRequest| {
+            let is_interim = matches!(told.status(), RequestStatus::Waits | RequestStatus::Doomed);
             is_interim
                 && self
                     .requests
@@ -80,29 +80,30 @@ impl Rows {
         };
         match self.kept[row].latest() {
             // While elections keep failing, that is the news.
-            Outcome::Election(election)
+            RowContent::Election(election)
                 if election.failure.is_some() && self.joinable.election == Some(self.taken + row) =>
             {
-                Rank::Essential
+                RowPriority::Essential
             }
-            Outcome::Election(election) if election.winner.is_none() => Rank::Routine,
-            Outcome::Repair(repair) if repair.deleted.named.is_empty() => Rank::Routine,
-            Outcome::Snapshots(_) | Outcome::Event(EventKind::Deposed | EventKind::NewServer(_), _) => {
-                Rank::Routine
+            RowContent::Election(election) if election.winner.is_none() => RowPriority::Routine,
+            RowContent::Repair(repair) if repair.deleted.named.is_empty() => RowPriority::Routine,
+            RowContent::Snapshots(_)
+            | RowContent::Event(RowEventKind::Deposed | RowEventKind::NewServer(_), _) => {
+                RowPriority::Routine
             }
-            Outcome::Results(requests) if requests.iter().all(is_outdated) => Rank::Reason,
-            Outcome::Violation(violation) if violation.is_side_effect => Rank::Reason,
-            Outcome::Repair(_)
-            | Outcome::Workload(_)
-            | Outcome::Entries(_)
-            | Outcome::Event(EventKind::Other, _) => Rank::Reason,
-            Outcome::Election(_)
-            | Outcome::Actions(_)
-            | Outcome::Request(_)
-            | Outcome::Results(_)
-            | Outcome::Violation(_)
-            | Outcome::Omitted(_)
-            | Outcome::Event(EventKind::Failure, _) => Rank::Essential,
+            RowContent::Results(requests) if requests.iter().all(is_outdated) => RowPriority::Reason,
+            RowContent::Violation(violation) if violation.is_side_effect => RowPriority::Reason,
+            RowContent::Repair(_)
+            | RowContent::Workload(_)
+            | RowContent::Entries(_)
+            | RowContent::Event(RowEventKind::Other, _) => RowPriority::Reason,
+            RowContent::Election(_)
+            | RowContent::Actions(_)
+            | RowContent::Request(_)
+            | RowContent::Results(_)
+            | RowContent::Violation(_)
+            | RowContent::Omitted(_)
+            | RowContent::Event(RowEventKind::Failure, _) => RowPriority::Essential,
         }
     }
 }

@@ -1,27 +1,27 @@
 //! Changes the rows of the old part of a long Story.
 
-use super::Rows;
+use super::StoryRows;
 use crate::explain::story::Weight;
-use crate::explain::story::outcome::Outcome;
-use crate::explain::story::row::Row;
+use crate::explain::story::row::StoryRow;
+use crate::explain::story::row_content::RowContent;
 
 /// The number of rows after a command that count as its outcomes.
 const OUTCOMES: usize = 4;
 
-impl Row {
+impl StoryRow {
     /// Merges the next row into this one. The result only counts the rows that it replaces.
     fn absorb(&mut self, next: Self) {
         let count = |row: &Self| match row.latest() {
-            Outcome::Omitted(count) => *count,
+            RowContent::Omitted(count) => *count,
             _ => 1,
         };
-        self.states = vec![(self.first, Outcome::Omitted(count(self) + count(&next)))];
+        self.states = vec![(self.first, RowContent::Omitted(count(self) + count(&next)))];
         self.lifelines = next.lifelines;
         self.lines.extend(next.lines);
     }
 }
 
-impl Rows {
+impl StoryRows {
     /// Returns the lines that have changed a request.
     pub(in crate::explain::story) fn request_lines(&self) -> impl Iterator<Item = usize> {
         self.request_lines.iter().copied()
@@ -38,7 +38,7 @@ impl Rows {
                     command = place;
                 }
                 let is_outcome = place <= command + OUTCOMES
-                    || matches!(row.latest(), Outcome::Results(_) | Outcome::Violation(_));
+                    || matches!(row.latest(), RowContent::Results(_) | RowContent::Violation(_));
                 let can_go = place < closed && surplus > 0 && !(spares_commands && is_outcome);
 
                 match self.kept.last_mut() {

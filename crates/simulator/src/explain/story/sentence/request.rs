@@ -2,31 +2,31 @@
 
 use raft_consensus::ReadWay;
 
-use super::{Piece, Sentence, Tone, counted, entry, forms, listed, piece, plain};
-use crate::explain::meaning::{Answer, Ask, Standing};
-use crate::explain::story::outcome::{Request, Status};
-use crate::explain::story::row::Row;
+use super::{SentencePart, SentenceTone, StyledSentence, counted, entry, forms, listed, piece, plain};
+use crate::explain::line_facts::{LifelineRole, RequestAnswer, RequestContent};
+use crate::explain::story::row::StoryRow;
+use crate::explain::story::row_content::{RequestStatus, TrackedRequest};
 
 /// Maximum number of writes that one row names.
 const NAMED_MAX: usize = 12;
 
-impl Status {
+impl RequestStatus {
     /// Returns the word that each view has for it.
-    pub fn word(self) -> Piece {
+    pub fn word(self) -> SentencePart {
         match self {
-            Self::Waits => piece("pending", Tone::Waiting),
-            Self::Unanswered => piece("no answer", Tone::Waiting),
-            Self::Refused => piece("refused", Tone::Bad),
-            Self::Done => piece("ok", Tone::Good),
-            Self::Committed => piece("committed", Tone::Good),
-            Self::Doomed => piece("will be lost", Tone::Bad),
-            Self::Lost => piece("lost", Tone::Bad),
+            Self::Waits => piece("pending", SentenceTone::Waiting),
+            Self::Unanswered => piece("no answer", SentenceTone::Waiting),
+            Self::Refused => piece("refused", SentenceTone::Bad),
+            Self::Done => piece("ok", SentenceTone::Good),
+            Self::Committed => piece("committed", SentenceTone::Good),
+            Self::Doomed => piece("will be lost", SentenceTone::Bad),
+            Self::Lost => piece("lost", SentenceTone::Bad),
         }
     }
 
     /// Returns the same as the end of a sentence about this number of requests: `are lost`.
-    pub fn predicate(self, count: usize) -> Piece {
-        let Piece { text, tone } = self.word();
+    pub fn predicate(self, count: usize) -> SentencePart {
+        let SentencePart { text, tone } = self.word();
         let text = match (self, count) {
             (Self::Doomed, _) => text,
             (Self::Unanswered, 1) => format!("gets {text}"),
@@ -34,61 +34,68 @@ impl Status {
             (_, 1) => format!("is {text}"),
             (_, _) => format!("are {text}"),
         };
-        Piece { text, tone }
+        SentencePart { text, tone }
     }
 }
 
 /// Names a request at the beginning of a sentence.
-fn name(request: &Request) -> Piece {
-    match (&request.ask, &request.entry) {
-        (Ask::Write(_), Some(own)) => entry(own, request.status() == Status::Committed),
+fn name(request: &TrackedRequest) -> SentencePart {
+    match (&request.content, &request.entry) {
+        (RequestContent::Write(_), Some(own)) => entry(own, request.status() == RequestStatus::Committed),
         (
-            Ask::Write(name)
-            | Ask::InSession(name)
-            | Ask::Members(name)
-            | Ask::Transfer(name)
-            | Ask::Other(name),
+            RequestContent::Write(name)
+            | RequestContent::InSession(name)
+            | RequestContent::Members(name)
+            | RequestContent::Transfer(name)
+            | RequestContent::Other(name),
             _,
         ) => plain(name),
-        (Ask::Retry(name), _) if request.is_repeated => plain(format!("An earlier retry of {name}")),
-        (Ask::Retry(name), _) => plain(format!("The retry of {name}")),
-        (Ask::Read(key, _), _) => plain(format!("The read of {key}")),
+        (RequestContent::Retry(name), _) if request.is_repeated => {
+            plain(format!("An earlier retry of {name}"))
+        }
+        (RequestContent::Retry(name), _) => plain(format!("The retry of {name}")),
+        (RequestContent::Read(key, _), _) => plain(format!("The read of {key}")),
     }
 }
 
 /// Returns what a read has found.
-fn found(request: &Request) -> Option<Piece> {
-    let (Ask::Read(key, _), Some(Answer::Done(value))) = (&request.ask, &request.answer) else {
+fn found(request: &TrackedRequest) -> Option<SentencePart> {
+    let (RequestContent::Read(key, _), Some(RequestAnswer::Done(value))) =
+        (&request.content, &request.answer)
+    else {
         return None;
     };
     let value = if value.is_empty() { "empty" } else { value };
-    Some(piece(format!("{key} is {value}"), Tone::Good))
+    Some(piece(format!("{key} is {value}"), SentenceTone::Good))
 }
 
 /// Returns the words that can follow the status, longest first.
-fn details(request: &Request, row: &Row) -> Vec<String> {
+fn details(request: &TrackedRequest, row: &StoryRow) -> Vec<String> {
     // A lifeline that is down has no sign for its copy.
-    let down = row.lifelines.iter().filter(|own| own.standing == Standing::Down);
+    let down = row.lifelines.iter().filter(|own| own.role == LifelineRole::Down);
     let holders: Vec<_> = request.counted_holders().collect();
     let count = holders.len();
     let down = down.filter(|own| holders.contains(&own.id)).count();
     let is_all_up = down == 0;
     let copies = match down {
-        _ if count == 0 || !matches!(request.ask, Ask::Write(_)) => String::new(),
+        _ if count == 0 || !matches!(request.content, RequestContent::Write(_)) => String::new(),
         0 => format!(", {}", counted(count, "copy", "copies")),
         down => format!(", {} ({down} down)", counted(count, "copy", "copies")),
     };
 
     // Only a broken rule allows this, so it is never left out.
-    if count == 0 && request.status() == Status::Committed && matches!(request.ask, Ask::Write(_)) {
+    if count == 0
+        && request.status() == RequestStatus::Committed
+        && matches!(request.content, RequestContent::Write(_))
+    {
         return vec![", 0 copies".to_owned()];
     }
 
     let mut details = match (request.status(), &request.answer) {
-        (Status::Waits, _) if request.is_withheld() => {
+        (RequestStatus::Waits, _) if request.is_withheld() => {
             vec![format!("{copies}, but of an old term"), copies]
         }
-        (Status::Waits, _) => match request.needs().filter(|_| !copies.is_empty()) {
+        (RequestStatus::Waits, _) => match request.needs().filter(|_| !copies.is_empty()) {
             Some(needs) if count < needs && is_all_up => vec![
                 format!(", with {count} of the {needs} copies it needs"),
                 format!("{copies}, needs {needs}"),
@@ -99,18 +106,22 @@ fn details(request: &Request, row: &Row) -> Vec<String> {
             Some(_) => vec![format!("{copies}, but too few replies yet")],
             None => vec![copies],
         },
-        (Status::Committed, Some(Answer::Unknown)) => {
+        (RequestStatus::Committed, Some(RequestAnswer::Unknown)) => {
             vec![format!("{copies}. The client got no answer"), copies]
         }
         // The usual answer to a write adds nothing.
-        (Status::Committed | Status::Done, Some(Answer::Done(value)))
-            if !matches!(&**value, "" | "ok") && !matches!(request.ask, Ask::Read(..) | Ask::Members(_)) =>
+        (RequestStatus::Committed | RequestStatus::Done, Some(RequestAnswer::Done(value)))
+            if !matches!(&**value, "" | "ok")
+                && !matches!(
+                    request.content,
+                    RequestContent::Read(..) | RequestContent::Members(_)
+                ) =>
         {
             vec![format!("{copies}. Answer: {value}"), format!(": {value}")]
         }
-        (Status::Committed, _) => vec![copies],
-        (Status::Refused, _) if request.is_committed() => vec![" by its session".to_owned()],
-        (Status::Lost, Some(Answer::Done(_))) => {
+        (RequestStatus::Committed, _) => vec![copies],
+        (RequestStatus::Refused, _) if request.is_committed() => vec![" by its session".to_owned()],
+        (RequestStatus::Lost, Some(RequestAnswer::Done(_))) => {
             vec![", although the client got ok".to_owned(), " after ok".to_owned()]
         }
         _ => Vec::new(),
@@ -120,7 +131,12 @@ fn details(request: &Request, row: &Row) -> Vec<String> {
 }
 
 /// Returns each head with each detail. The result matters most, so it is in all of them.
-fn combined(heads: &[Sentence], joint: &str, result: &Piece, details: &[String]) -> Vec<Sentence> {
+fn combined(
+    heads: &[StyledSentence],
+    joint: &str,
+    result: &SentencePart,
+    details: &[String],
+) -> Vec<StyledSentence> {
     let mut sentences = Vec::new();
     for head in heads {
         for detail in details {
@@ -132,7 +148,7 @@ fn combined(heads: &[Sentence], joint: &str, result: &Piece, details: &[String])
 }
 
 /// Returns the words for its command, longest first.
-pub(super) fn heads(request: &Request, row: &Row) -> Vec<Sentence> {
+pub(super) fn heads(request: &TrackedRequest, row: &StoryRow) -> Vec<StyledSentence> {
     let at = request
         .node
         .map(|node| format!(" at {}", row.names.of(node)))
@@ -142,12 +158,12 @@ pub(super) fn heads(request: &Request, row: &Row) -> Vec<Sentence> {
     } else {
         ["You write ", "You read "]
     };
-    match &request.ask {
-        Ask::Write(_) => vec![
+    match &request.content {
+        RequestContent::Write(_) => vec![
             vec![plain(writes), name(request), plain(&at)],
             vec![name(request), plain(&at)],
         ],
-        Ask::Read(key, way) => {
+        RequestContent::Read(key, way) => {
             let way = match way {
                 ReadWay::Index => "",
                 ReadWay::Log => " by log",
@@ -158,34 +174,38 @@ pub(super) fn heads(request: &Request, row: &Row) -> Vec<Sentence> {
                 vec![plain(format!("Read {key}{at}{way}"))],
             ]
         }
-        Ask::InSession(_) | Ask::Retry(_) | Ask::Members(_) | Ask::Transfer(_) | Ask::Other(_) => {
+        RequestContent::InSession(_)
+        | RequestContent::Retry(_)
+        | RequestContent::Members(_)
+        | RequestContent::Transfer(_)
+        | RequestContent::Other(_) => {
             let [long, short] = forms(&row.head, &row.names).map(plain);
             vec![vec![long], vec![short], vec![name(request)]]
         }
     }
 }
 
-pub(super) fn of_request(request: &Request, row: &Row) -> Vec<Sentence> {
+pub(super) fn of_request(request: &TrackedRequest, row: &StoryRow) -> Vec<StyledSentence> {
     // The user needs the number of a new session for the next command, so it is never left out.
-    if let (Ask::Other(_), Some(Answer::Done(number))) = (&request.ask, &request.answer)
+    if let (RequestContent::Other(_), Some(RequestAnswer::Done(number))) = (&request.content, &request.answer)
         && !number.is_empty()
     {
         return combined(
             &heads(request, row),
             ": ",
-            &piece(number, Tone::Good),
+            &piece(number, SentenceTone::Good),
             &[String::new()],
         );
     }
 
-    let result = match (&request.ask, request.status()) {
-        (Ask::Transfer(_), Status::Done) => piece("started", Tone::Good),
+    let result = match (&request.content, request.status()) {
+        (RequestContent::Transfer(_), RequestStatus::Done) => piece("started", SentenceTone::Good),
         (_, status) => found(request).unwrap_or_else(|| status.word()),
     };
     combined(&heads(request, row), ": ", &result, &details(request, row))
 }
 
-pub(super) fn of_results(requests: &[Request], row: &Row) -> Vec<Sentence> {
+pub(super) fn of_results(requests: &[TrackedRequest], row: &StoryRow) -> Vec<StyledSentence> {
     let count = requests.len();
     let last = &requests[count - 1];
     if let Some(found) = found(last) {
@@ -193,7 +213,7 @@ pub(super) fn of_results(requests: &[Request], row: &Row) -> Vec<Sentence> {
     }
 
     let mut heads = Vec::new();
-    if last.is_repeated && !matches!(last.ask, Ask::Retry(_)) {
+    if last.is_repeated && !matches!(last.content, RequestContent::Retry(_)) {
         heads.push(vec![plain("The first try of "), name(last)]);
     } else if count <= NAMED_MAX {
         heads.push(listed(requests.iter().map(name).collect()));

@@ -3,12 +3,12 @@
 use raft_consensus::RoleName;
 use raft_consensus::types::{Envelope, Message, NodeId};
 
-use super::{Evidence, Findings, Response, Step, StepRule};
+use super::{KnowableFacts, ProgramResponse, ReviewedStep, StepFindings, StepRule};
 use crate::explain::words::node_names;
 use crate::playground::program::events::role as role_name;
 use crate::playground::program::{ProgramEvent, Rpc};
 
-impl Step<'_> {
+impl ReviewedStep<'_> {
     /// True if the election timer has run out.
     pub(super) fn is_election_timeout(&self) -> bool {
         matches!(self.event, ProgramEvent::ElectionTimeout)
@@ -26,7 +26,7 @@ impl Step<'_> {
     }
 
     /// Checks that the timer runs that the server needs in its role.
-    pub(super) fn check_timers(&self, found: &mut Findings) {
+    pub(super) fn check_timers(&self, found: &mut StepFindings) {
         let (id, term) = (self.id(), self.term());
         let timers = self.state.timers.after(self.answer);
         if self.role() == RoleName::Leader && !timers.heartbeat {
@@ -39,7 +39,7 @@ impl Step<'_> {
         }
     }
 
-    pub(super) fn check_terms(&self, evidence: &Evidence, found: &mut Findings) {
+    pub(super) fn check_terms(&self, evidence: &KnowableFacts, found: &mut StepFindings) {
         let (id, before, term) = (self.id(), self.before.ballot.term, self.term());
         if term < before {
             let sentence = format!("{id} goes back from term {before} to term {term}");
@@ -66,7 +66,7 @@ impl Step<'_> {
         }
     }
 
-    fn check_received_term(&self, envelope: &Envelope, evidence: &Evidence, found: &mut Findings) {
+    fn check_received_term(&self, envelope: &Envelope, evidence: &KnowableFacts, found: &mut StepFindings) {
         let (id, before, term, role) = (self.id(), self.before.ballot.term, self.term(), self.role());
         let Envelope {
             from, term: theirs, ..
@@ -94,11 +94,11 @@ impl Step<'_> {
     ///
     /// It may ignore candidates while it has a leader (§6). A response can come too late: many
     /// servers cancel a request when their term or role changes.
-    fn may_ignore(&self, envelope: &Envelope, evidence: &Evidence) -> bool {
+    fn may_ignore(&self, envelope: &Envelope, evidence: &KnowableFacts) -> bool {
         match &envelope.message {
             _ if self.is_postponed() => true,
             Message::RequestVote(_) => {
-                let is_granted = |response: Response<'_>| {
+                let is_granted = |response: ProgramResponse<'_>| {
                     matches!(
                         response.message.rpc,
                         Rpc::RequestVoteResponse {
@@ -120,7 +120,7 @@ impl Step<'_> {
         self.has_clock() && !self.responses().any(|response| response.is_immediate)
     }
 
-    fn check_majority(&self, evidence: &Evidence, found: &mut Findings) {
+    fn check_majority(&self, evidence: &KnowableFacts, found: &mut StepFindings) {
         let mut votes = evidence.votes.clone();
         votes.insert(self.id());
         let members = self.state.configuration();
@@ -137,7 +137,7 @@ impl Step<'_> {
         }
     }
 
-    pub(super) fn check_votes(&self, found: &mut Findings) {
+    pub(super) fn check_votes(&self, found: &mut StepFindings) {
         for response in self.responses() {
             if let Rpc::RequestVoteResponse { vote_granted, .. } = response.message.rpc {
                 if vote_granted {
@@ -212,7 +212,7 @@ impl Step<'_> {
         before.vote.filter(|_| before.term == request.term)
     }
 
-    fn check_granted_vote(&self, response: &Response<'_>, found: &mut Findings) {
+    fn check_granted_vote(&self, response: &ProgramResponse<'_>, found: &mut StepFindings) {
         let Message::RequestVote(request) = &response.request.message else {
             return;
         };
@@ -250,7 +250,7 @@ impl Step<'_> {
         }
     }
 
-    fn check_refused_vote(&self, response: &Response<'_>, found: &mut Findings) {
+    fn check_refused_vote(&self, response: &ProgramResponse<'_>, found: &mut StepFindings) {
         let Message::RequestVote(request) = &response.request.message else {
             return;
         };
@@ -291,7 +291,7 @@ impl Step<'_> {
     }
 }
 
-impl Findings {
+impl StepFindings {
     /// True if a rule about votes is broken.
     fn has_vote(&self) -> bool {
         let rules = [

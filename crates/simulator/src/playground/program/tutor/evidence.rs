@@ -10,15 +10,15 @@ use raft_consensus::types::{
     AppendEntries, AppendEntriesResponse, LogIndex, Message, NodeId, RequestVoteResponse, Round, Term,
 };
 
-use super::reference_step::Freedom;
-use super::{Step, StepRule};
+use super::reference_step::AllowedDeviation;
+use super::{ReviewedStep, StepRule};
 
 /// Number of requests to each follower that are remembered.
 const REQUESTS_KEPT: usize = 64;
 
 /// Facts that a correct program could know.
 #[derive(Clone, Debug, Default)]
-pub(in crate::playground::program) struct Evidence {
+pub(in crate::playground::program) struct KnowableFacts {
     /// Term of the request that the last received response answers.
     pub(in crate::playground::program) request_term: Option<Term>,
     /// The term of the facts below.
@@ -27,7 +27,7 @@ pub(in crate::playground::program) struct Evidence {
     pub(super) votes: BTreeSet<NodeId>,
     /// Last entry that each follower has acknowledged to this leader.
     pub(in crate::playground::program) matched: BTreeMap<NodeId, LogIndex>,
-    followers: BTreeMap<NodeId, Requests>,
+    followers: BTreeMap<NodeId, SentEntries>,
     /// Last entry that is known to equal the leader's.
     pub(super) verified: LogIndex,
     /// The highest commit index that the leader has sent.
@@ -35,19 +35,19 @@ pub(in crate::playground::program) struct Evidence {
     /// True if a leader has sent a message since the last election timeout, in any term.
     pub(super) has_heard: bool,
     /// The last term in which each difference was reported.
-    reported: BTreeMap<Topic, Term>,
+    reported: BTreeMap<DifferenceTopic, Term>,
 }
 
 /// Kind of a difference.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Topic {
+pub(super) enum DifferenceTopic {
     Wrong(StepRule),
-    Allowed(Freedom),
+    Allowed(AllowedDeviation),
 }
 
 /// Entries that a leader has sent to a follower.
 #[derive(Clone, Debug, Default)]
-struct Requests {
+struct SentEntries {
     /// The latest requests: their numbers, and the index before their first entry.
     sent: VecDeque<(Round, LogIndex)>,
     /// The index at which the follower has refused entries, until the leader goes back.
@@ -56,9 +56,9 @@ struct Requests {
     snapshot: LogIndex,
 }
 
-impl Evidence {
+impl KnowableFacts {
     /// Notes the event of a step.
-    pub(super) fn note_event(&mut self, step: &Step<'_>) {
+    pub(super) fn note_event(&mut self, step: &ReviewedStep<'_>) {
         let term = step.term();
         if term != self.term {
             *self = Self {
@@ -99,7 +99,7 @@ impl Evidence {
         }
     }
 
-    fn note_entries(&mut self, step: &Step<'_>, request: &AppendEntries) {
+    fn note_entries(&mut self, step: &ReviewedStep<'_>, request: &AppendEntries) {
         self.has_heard = true;
         self.leader_commit = self.leader_commit.max(request.commit);
         let log = &step.state.log;
@@ -116,24 +116,26 @@ impl Evidence {
 
     fn note_response(&mut self, from: NodeId, response: &AppendEntriesResponse) {
         let matched = self.matched.entry(from).or_default();
-        let requests = self.followers.entry(from).or_default();
+        let sent_entries = self.followers.entry(from).or_default();
         match *response {
             AppendEntriesResponse::Matched { through, .. } => {
                 *matched = through.max(*matched);
-                requests.refused = requests.refused.filter(|refused| *refused > *matched);
+                sent_entries.refused = sent_entries.refused.filter(|refused| *refused > *matched);
             }
             AppendEntriesResponse::Diverged { rejected, round, .. }
-                if rejected > *matched && rejected > requests.snapshot =>
+                if rejected > *matched && rejected > sent_entries.snapshot =>
             {
                 // A late response proves nothing if the leader has gone back since the request.
-                let is_kept = requests.sent.iter().any(|(sent, _)| *sent == round);
-                let has_gone_back = requests
+                let is_kept = sent_entries.sent.iter().any(|(sent, _)| *sent == round);
+                let has_gone_back = sent_entries
                     .sent
                     .iter()
                     .any(|(sent, previous)| *sent > round && *previous < rejected);
                 if is_kept && !has_gone_back {
-                    let lowest = requests.refused.map_or(rejected, |refused| refused.min(rejected));
-                    requests.refused = Some(lowest);
+                    let lowest = sent_entries
+                        .refused
+                        .map_or(rejected, |refused| refused.min(rejected));
+                    sent_entries.refused = Some(lowest);
                 }
             }
             AppendEntriesResponse::Diverged { .. } | AppendEntriesResponse::StaleTerm => {}
@@ -143,32 +145,32 @@ impl Evidence {
     /// Notes entries that a leader sends. Returns the index at which the follower has refused entries,
     /// if the leader has not gone back since then.
     pub(super) fn note_request(&mut self, to: NodeId, round: Round, previous: LogIndex) -> Option<LogIndex> {
-        let requests = self.followers.entry(to).or_default();
-        if requests.sent.len() == REQUESTS_KEPT {
-            requests.sent.pop_front();
+        let sent = self.followers.entry(to).or_default();
+        if sent.sent.len() == REQUESTS_KEPT {
+            sent.sent.pop_front();
         }
-        requests.sent.push_back((round, previous));
-        requests.refused = requests.refused.filter(|refused| previous >= *refused);
-        requests.refused
+        sent.sent.push_back((round, previous));
+        sent.refused = sent.refused.filter(|refused| previous >= *refused);
+        sent.refused
     }
 
     /// Notes a snapshot that a leader sends.
     pub(super) fn note_snapshot(&mut self, to: NodeId, last: LogIndex) {
-        let requests = self.followers.entry(to).or_default();
-        requests.snapshot = requests.snapshot.max(last);
-        requests.refused = requests.refused.filter(|refused| *refused > last);
+        let sent = self.followers.entry(to).or_default();
+        sent.snapshot = sent.snapshot.max(last);
+        sent.refused = sent.refused.filter(|refused| *refused > last);
     }
 
     /// True if a difference of this kind was not reported in this term yet. A server can repeat the
     /// same mistake with each heartbeat.
-    pub(super) fn is_new(&mut self, topic: Topic, term: Term) -> bool {
+    pub(super) fn is_new(&mut self, topic: DifferenceTopic, term: Term) -> bool {
         self.reported.insert(topic, term) != Some(term)
     }
 }
 
-impl Evidence {
+impl KnowableFacts {
     /// True if a leader or a candidate received a response to a request of its current term.
-    pub(super) fn is_awaited_response(&self, step: &Step<'_>) -> bool {
+    pub(super) fn is_awaited_response(&self, step: &ReviewedStep<'_>) -> bool {
         let Some(envelope) = step.received else {
             return false;
         };

@@ -3,11 +3,11 @@
 use raft_consensus::types::{AppendEntries, Entries, Entry, Envelope, LogIndex, Message, NodeId};
 use raft_consensus::{Log, RoleName};
 
-use super::{Evidence, Findings, Response, Step, StepRule};
+use super::{KnowableFacts, ProgramResponse, ReviewedStep, StepFindings, StepRule};
 use crate::playground::program::{ProgramEvent, Rpc};
 
-impl Step<'_> {
-    pub(super) fn check_log(&self, found: &mut Findings) {
+impl ReviewedStep<'_> {
+    pub(super) fn check_log(&self, found: &mut StepFindings) {
         if self.role() == RoleName::Leader {
             return self.check_leaders_log(found);
         }
@@ -44,7 +44,12 @@ impl Step<'_> {
             })
     }
 
-    fn check_success(&self, response: &Response<'_>, request: &AppendEntries, found: &mut Findings) {
+    fn check_success(
+        &self,
+        response: &ProgramResponse<'_>,
+        request: &AppendEntries,
+        found: &mut StepFindings,
+    ) {
         let Envelope {
             from: leader, term, ..
         } = *response.request;
@@ -85,7 +90,12 @@ impl Step<'_> {
         }
     }
 
-    fn check_refusal(&self, response: &Response<'_>, request: &AppendEntries, found: &mut Findings) {
+    fn check_refusal(
+        &self,
+        response: &ProgramResponse<'_>,
+        request: &AppendEntries,
+        found: &mut StepFindings,
+    ) {
         let Envelope {
             from: leader, term, ..
         } = *response.request;
@@ -104,7 +114,7 @@ impl Step<'_> {
         }
     }
 
-    fn check_deletion(&self, from: LogIndex, found: &mut Findings) {
+    fn check_deletion(&self, from: LogIndex, found: &mut StepFindings) {
         let log = &self.before.log;
         let conflict = self
             .requests_of_leader()
@@ -137,7 +147,7 @@ impl Step<'_> {
         found.add(StepRule::DeleteOnlyConflicts, sentence);
     }
 
-    fn check_new_entries(&self, new: &Entries, found: &mut Findings) {
+    fn check_new_entries(&self, new: &Entries, found: &mut StepFindings) {
         let is_known = |index: LogIndex, entry: &Entry| {
             let mut requests = self.requests_of_leader();
             self.before.log.entry(index) == Some(entry)
@@ -172,7 +182,7 @@ impl Step<'_> {
     }
 
     /// Checks the commit index of any server.
-    pub(super) fn check_commit(&self, evidence: &Evidence, found: &mut Findings) {
+    pub(super) fn check_commit(&self, evidence: &KnowableFacts, found: &mut StepFindings) {
         let (id, before, commit) = (self.id(), self.before.commit, self.commit());
         if commit < before {
             let sentence = format!("{id} reduces commitIndex from {before} to {commit}");
@@ -206,7 +216,7 @@ impl Step<'_> {
     }
 }
 
-impl Findings {
+impl StepFindings {
     /// True if a response about entries is wrong. That explains wrong entries.
     fn has_entries(&self) -> bool {
         let rules = [StepRule::ConsistencyCheck, StepRule::RefuseOldTerm];

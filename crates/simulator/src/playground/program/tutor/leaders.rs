@@ -1,9 +1,9 @@
 //! Checks of a leader's log and commit index (§5.3, §5.4.2).
 
-use super::{Evidence, Findings, Step, StepRule};
+use super::{KnowableFacts, ReviewedStep, StepFindings, StepRule};
 
-impl Step<'_> {
-    pub(super) fn check_leaders_log(&self, found: &mut Findings) {
+impl ReviewedStep<'_> {
+    pub(super) fn check_leaders_log(&self, found: &mut StepFindings) {
         let Some(change) = self.change else { return };
         let (id, term) = (self.id(), self.term());
         if let Some(from) = change.truncate {
@@ -19,7 +19,7 @@ impl Step<'_> {
         }
     }
 
-    pub(super) fn check_leaders_commit(&self, evidence: &Evidence, found: &mut Findings) {
+    pub(super) fn check_leaders_commit(&self, evidence: &KnowableFacts, found: &mut StepFindings) {
         let (id, term, commit) = (self.id(), self.term(), self.commit());
         let followers = self.state.others();
         let has_it = |id| {

@@ -5,19 +5,19 @@ use raft_consensus::types::{
 };
 use raft_consensus::{Log, RoleName, TimerChange};
 
-use super::{Evidence, Findings, Response, Step, StepRule};
+use super::{KnowableFacts, ProgramResponse, ReviewedStep, StepFindings, StepRule};
 use crate::check::Ballot;
 use crate::playground::program::{ProgramEvent, Rpc};
 
 /// State that a restart would read.
 #[derive(Default)]
-struct Saved<'a> {
+struct StateAfterRestart<'a> {
     ballot: Ballot,
     log: Option<&'a Log>,
 }
 
-impl Step<'_> {
-    pub(super) fn check_messages(&self, evidence: &mut Evidence, found: &mut Findings) {
+impl ReviewedStep<'_> {
+    pub(super) fn check_messages(&self, evidence: &mut KnowableFacts, found: &mut StepFindings) {
         self.check_saved(found);
         self.check_timer(found);
         let requests = self
@@ -61,7 +61,7 @@ impl Step<'_> {
     }
 
     /// Checks that a candidate describes its own log.
-    fn check_candidacy(&self, to: NodeId, term: Term, last: LogPosition, found: &mut Findings) {
+    fn check_candidacy(&self, to: NodeId, term: Term, last: LogPosition, found: &mut StepFindings) {
         let (id, own) = (self.id(), self.state.log.last_position());
         if self.role() != RoleName::Candidate {
             return;
@@ -84,7 +84,7 @@ impl Step<'_> {
         &self,
         (to, term): (NodeId, Term),
         (previous, entries, commit): (LogPosition, &Entries, LogIndex),
-        found: &mut Findings,
+        found: &mut StepFindings,
     ) {
         let (id, log) = (self.id(), &self.state.log);
         if self.role() != RoleName::Leader {
@@ -127,14 +127,14 @@ impl Step<'_> {
     }
 
     /// Checks that everything is saved that the messages depend on.
-    fn check_saved(&self, found: &mut Findings) {
+    fn check_saved(&self, found: &mut StepFindings) {
         if self.answer.save.is_some() {
             return;
         }
         let saved = self.state.disk.latest();
-        let saved = saved.map_or_else(Saved::default, |save| Saved {
-            ballot: save.ballot,
-            log: Some(&save.log),
+        let saved = saved.map_or_else(StateAfterRestart::default, |state| StateAfterRestart {
+            ballot: state.ballot,
+            log: Some(&state.log),
         });
         for message in &self.answer.send {
             let (to, term) = (message.to, message.rpc.term());
@@ -151,7 +151,7 @@ impl Step<'_> {
             let sentence = format!("{id} sends {name} to {to}, but has not saved {what}");
             return found.add(StepRule::SaveBeforeSending, sentence);
         }
-        for Response { message, request, .. } in self.responses() {
+        for ProgramResponse { message, request, .. } in self.responses() {
             let (Rpc::AppendEntriesResponse { success: true, .. }, Message::AppendEntries(append)) =
                 (&message.rpc, &request.message)
             else {
@@ -181,7 +181,7 @@ impl Step<'_> {
 
     /// Checks that a refusal or a command does not restart the election timer. With a new term a server
     /// may restart it, as many implementations do.
-    fn check_timer(&self, found: &mut Findings) {
+    fn check_timer(&self, found: &mut StepFindings) {
         let has_changed = self.before.ballot != self.state.ballot || self.before.role != self.role();
         let is_restarted = self.answer.election == Some(TimerChange::Restart);
         if has_changed || !is_restarted || self.role() == RoleName::Leader {

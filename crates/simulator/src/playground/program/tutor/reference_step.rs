@@ -13,7 +13,7 @@ use raft_consensus::{
     Protections, Raft, Reading, ReplicationState, Role, RoleName, RuleSet, Settings, State, Volatile,
 };
 
-use super::{Difference, Evidence, Step, Topic};
+use super::{Difference, DifferenceTopic, KnowableFacts, ReviewedStep};
 use crate::check::Ballot;
 use crate::playground::program::{ProgramEvent, Rpc};
 
@@ -22,7 +22,7 @@ const ENTRIES_MAX: u64 = 2_000;
 
 /// A freedom that the paper leaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Freedom {
+pub(super) enum AllowedDeviation {
     LongerTimeout,
     NoNoop,
     NoHint,
@@ -33,14 +33,14 @@ pub(super) enum Freedom {
 }
 
 /// Result of our algorithm.
-pub(super) struct OurStep {
+pub(super) struct ReferenceStep {
     raft: Raft,
     output: Output,
 }
 
 /// Takes the step. Returns `None` if our algorithm can't reach the program's state, or if the log
 /// is long. The rules of Figure 2 are checked all the same.
-pub(super) fn take(step: &Step<'_>, evidence: &Evidence) -> Option<OurStep> {
+pub(super) fn take(step: &ReviewedStep<'_>, evidence: &KnowableFacts) -> Option<ReferenceStep> {
     let log = &step.before.log;
     if log.last_index().number() - log.base().index.number() > ENTRIES_MAX {
         return None;
@@ -63,7 +63,7 @@ pub(super) fn take(step: &Step<'_>, evidence: &Evidence) -> Option<OurStep> {
         output
     }));
     let output = taken.ok()?;
-    Some(OurStep { raft, output })
+    Some(ReferenceStep { raft, output })
 }
 
 fn settings(id: NodeId) -> Settings {
@@ -82,7 +82,7 @@ fn settings(id: NodeId) -> Settings {
 }
 
 /// Returns the program's state before the event as a state of our algorithm.
-fn state(step: &Step<'_>, evidence: &Evidence) -> State {
+fn state(step: &ReviewedStep<'_>, evidence: &KnowableFacts) -> State {
     let before = step.before;
     let last = before.log.last_index();
     let mut granted = evidence.votes.clone();
@@ -142,9 +142,9 @@ fn state(step: &Step<'_>, evidence: &Evidence) -> State {
     }
 }
 
-impl OurStep {
+impl ReferenceStep {
     /// True if the program has the same state and gives the same answer.
-    pub(super) fn is_same(&self, step: &Step<'_>) -> bool {
+    pub(super) fn is_same(&self, step: &ReviewedStep<'_>) -> bool {
         let state = self.raft.state();
         let metadata = state.persistent.metadata;
         let ballot = Ballot {
@@ -158,7 +158,7 @@ impl OurStep {
             && self.is_same_answer(step)
     }
 
-    fn is_same_answer(&self, step: &Step<'_>) -> bool {
+    fn is_same_answer(&self, step: &ReviewedStep<'_>) -> bool {
         let Some(envelope) = step.received else {
             return true;
         };
@@ -186,14 +186,14 @@ impl OurStep {
     }
 
     /// Describes a difference that the paper allows. Returns `None` if the steps are equal.
-    pub(super) fn difference(&self, step: &Step<'_>) -> Option<(Topic, Difference)> {
+    pub(super) fn difference(&self, step: &ReviewedStep<'_>) -> Option<(DifferenceTopic, Difference)> {
         let id = step.id();
         let state = self.raft.state();
-        let (freedom, sentence) = if step.is_election_timeout()
+        let (deviation, sentence) = if step.is_election_timeout()
             && state.persistent.metadata.term > step.term()
         {
             (
-                Freedom::LongerTimeout,
+                AllowedDeviation::LongerTimeout,
                 format!("{id} waits longer before it starts an election. Our algorithm starts one now"),
             )
         } else if step.role() == RoleName::Leader
@@ -201,7 +201,7 @@ impl OurStep {
             && step.change.is_none_or(|change| change.append.is_empty())
         {
             (
-                Freedom::NoNoop,
+                AllowedDeviation::NoNoop,
                 format!(
                     "{id} begins its term without a no-op entry. Our algorithm adds one, to commit earlier entries at once (§8)"
                 ),
@@ -211,19 +211,19 @@ impl OurStep {
             && step.responses().all(|response| !response.is_immediate)
         {
             (
-                Freedom::NoResponse,
+                AllowedDeviation::NoResponse,
                 format!("{id} does not respond now. Our algorithm does"),
             )
         } else if lacks_hint(step) {
             (
-                Freedom::NoHint,
+                AllowedDeviation::NoHint,
                 format!(
                     "{id} refuses entries without `conflictIndex`. With it, the leader finds the place faster (§5.3)"
                 ),
             )
         } else if state.volatile.commit > step.commit() {
             (
-                Freedom::CommitLater,
+                AllowedDeviation::CommitLater,
                 format!(
                     "{id} has commitIndex {}. Our algorithm already has {}",
                     step.commit(),
@@ -232,12 +232,12 @@ impl OurStep {
             )
         } else if !self.output.messages.is_empty() && step.answer.send.is_empty() {
             (
-                Freedom::EntriesLater,
+                AllowedDeviation::EntriesLater,
                 format!("{id} sends nothing now. Our algorithm sends new entries at once"),
             )
         } else if !self.is_same(step) {
             (
-                Freedom::Other,
+                AllowedDeviation::Other,
                 format!(
                     "{id}'s {} differs from that of our algorithm, and the paper allows both",
                     self.differing_part(step)
@@ -250,11 +250,11 @@ impl OurStep {
             broken: None,
             sentence,
         };
-        Some((Topic::Allowed(freedom), difference))
+        Some((DifferenceTopic::Allowed(deviation), difference))
     }
 
     /// Names what is not the same as after our step.
-    fn differing_part(&self, step: &Step<'_>) -> &'static str {
+    fn differing_part(&self, step: &ReviewedStep<'_>) -> &'static str {
         let state = self.raft.state();
         let metadata = state.persistent.metadata;
         if metadata.term != step.state.ballot.term {
@@ -295,7 +295,7 @@ fn is_same_change(ours: Option<&Write>, theirs: Option<&Write>) -> bool {
 }
 
 /// True if the program refuses entries without the optional hint.
-fn lacks_hint(step: &Step<'_>) -> bool {
+fn lacks_hint(step: &ReviewedStep<'_>) -> bool {
     step.responses().any(|response| {
         matches!(
             response.message.rpc,

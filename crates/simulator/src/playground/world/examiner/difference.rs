@@ -11,24 +11,24 @@ const SHOWN: usize = 60;
 const CONTEXT: usize = 20;
 
 /// A state as pairs of names and values: [`Inspect::contents`].
-pub type Contents = Vec<(String, String)>;
+pub type StateContents = Vec<(String, String)>;
 
 /// Two states or two answers.
 #[derive(Debug)]
-pub(in crate::playground::world) struct Difference {
+pub(in crate::playground::world) struct StateDifference {
     /// The parts that a sentence quotes.
     texts: [String; 2],
-    states: Box<[Contents; 2]>,
+    states: Box<[StateContents; 2]>,
 }
 
-impl Difference {
+impl StateDifference {
     /// The order of the pairs does not count.
-    pub(super) fn of_states(one: &Contents, other: &Contents) -> Result<(), Self> {
+    pub(super) fn of_states(one: &StateContents, other: &StateContents) -> Result<(), Self> {
         if one == other || BTreeSet::from_iter(one) == BTreeSet::from_iter(other) {
             return Ok(());
         }
 
-        let only_in = |own: &Contents, other: &Contents| {
+        let only_in = |own: &StateContents, other: &StateContents| {
             let other = BTreeSet::from_iter(other);
             text_of(own.iter().filter(|pair| !other.contains(pair)))
         };
@@ -39,7 +39,7 @@ impl Difference {
     }
 
     /// Quotes also the pairs that are equal.
-    pub(super) fn whole(one: &Contents, other: &Contents) -> Self {
+    pub(super) fn whole(one: &StateContents, other: &StateContents) -> Self {
         Self {
             texts: [text_of(one.iter()), text_of(other.iter())],
             states: Box::new([one.clone(), other.clone()]),
@@ -63,7 +63,7 @@ impl Difference {
         })
     }
 
-    pub(super) fn into_states(self) -> [Contents; 2] {
+    pub(super) fn into_states(self) -> [StateContents; 2] {
         *self.states
     }
 
@@ -100,7 +100,7 @@ impl Difference {
     }
 }
 
-impl fmt::Display for Difference {
+impl fmt::Display for StateDifference {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.sides().join(" against "))
     }
@@ -124,7 +124,7 @@ mod tests {
                     format!("{}{sign}{}", "ä".repeat(equal), "z".repeat(99)),
                 )]
             };
-            let text = Difference::of_states(&state('A'), &state('B'))
+            let text = StateDifference::of_states(&state('A'), &state('B'))
                 .unwrap_err()
                 .to_string();
             let (one, other) = text.split_once(" against ").unwrap();

@@ -11,43 +11,45 @@ use raft_consensus::types::LogIndex;
 use raft_server::machine::Inspect;
 use tempfile::TempDir;
 
-use super::difference::Difference;
-use super::{Entry, Mistake, restored, snapshot_of};
-use crate::playground::caught::caught;
+use super::difference::StateDifference;
+use super::{ExaminedEntry, MachineMistake, restored, snapshot_of};
+use crate::playground::panics::caught;
 
 /// The last steps of a state machine that went wrong.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::playground::world) struct History {
+pub(in crate::playground::world) struct RestartHistory {
     /// The last entry before the crash.
     stored: LogIndex,
     /// The last entry of the server's snapshot.
     snapshot: Option<LogIndex>,
-    sequel: Sequel,
+    sequel: AfterRestart,
 }
 
 #[derive(Clone, Copy, Debug)]
-enum Sequel {
+enum AfterRestart {
     None,
     SecondCrash,
     OwnSnapshot,
 }
 
-impl History {
+impl RestartHistory {
     /// Names the step that the simpler histories, which have passed, did not have.
     pub(super) fn advice(&self) -> &'static str {
         match (self.snapshot, self.sequel) {
-            (None, Sequel::None) => {
+            (None, AfterRestart::None) => {
                 "`open_in` must find the state and its index, and entries up to that are skipped"
             }
-            (None, Sequel::SecondCrash) => "Check what it writes after `open_in`",
-            (Some(_), Sequel::None) => "Check `applied`, and the index after `restore`",
-            (Some(_), Sequel::SecondCrash) => "`restore` must write the state and its index to the disk",
-            (_, Sequel::OwnSnapshot) => "A snapshot after a restart must have the whole state",
+            (None, AfterRestart::SecondCrash) => "Check what it writes after `open_in`",
+            (Some(_), AfterRestart::None) => "Check `applied`, and the index after `restore`",
+            (Some(_), AfterRestart::SecondCrash) => {
+                "`restore` must write the state and its index to the disk"
+            }
+            (_, AfterRestart::OwnSnapshot) => "A snapshot after a restart must have the whole state",
         }
     }
 }
 
-impl fmt::Display for History {
+impl fmt::Display for RestartHistory {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.stored {
             LogIndex::GENESIS => write!(formatter, "restarts with an empty state")?,
@@ -57,15 +59,15 @@ impl fmt::Display for History {
             write!(formatter, " and a snapshot through {last}")?;
         }
         formatter.write_str(match self.sequel {
-            Sequel::None => "",
-            Sequel::SecondCrash => ", and then restarts again",
-            Sequel::OwnSnapshot => ", and then sends a snapshot",
+            AfterRestart::None => "",
+            AfterRestart::SecondCrash => ", and then restarts again",
+            AfterRestart::OwnSnapshot => ", and then sends a snapshot",
         })
     }
 }
 
 /// A state machine in a folder.
-struct OnDisk<M> {
+struct MachineOnDisk<M> {
     // This comes first, so that its files are closed before they are deleted.
     machine: M,
     folder: TempDir,
@@ -82,13 +84,13 @@ pub(super) fn has_disk<M: Inspect>() -> bool {
 
 /// Crashes after each entry, and restarts with and without a snapshot. That can be older or newer than the
 /// state. Returns the number of restarts, which is 0 if the state machine has no disk.
-pub(super) fn try_all<M: Inspect + Default>(entries: &[Entry]) -> Result<u64, Mistake> {
+pub(super) fn try_all<M: Inspect + Default>(entries: &[ExaminedEntry]) -> Result<u64, MachineMistake> {
     let folder = match TempDir::new() {
         Ok(folder) => folder,
         Err(_) if !has_disk::<M>() => return Ok(0),
         Err(error) => return Err(error.into()),
     };
-    let Some(mut running) = OnDisk::<M>::open(folder)? else {
+    let Some(mut running) = MachineOnDisk::<M>::open(folder)? else {
         return Ok(0);
     };
 
@@ -111,31 +113,31 @@ pub(super) fn try_all<M: Inspect + Default>(entries: &[Entry]) -> Result<u64, Mi
     for snapshot in [None].into_iter().chain(snapshot.iter().map(Some)) {
         for (stored, before) in crashed.iter().rev() {
             let check = |machine: &M, sequel| {
-                let history = History {
+                let history = RestartHistory {
                     stored: *stored,
                     snapshot: snapshot.map(|(last, _)| *last),
                     sequel,
                 };
-                let compared = Difference::of_states(&expected, &machine.contents());
-                compared.map_err(|difference| Mistake::Restart(history, difference))
+                let compared = StateDifference::of_states(&expected, &machine.contents());
+                compared.map_err(|difference| MachineMistake::Restart(history, difference))
             };
 
             let once = before.crash()?.start(snapshot, entries)?;
-            check(&once.machine, Sequel::None)?;
+            check(&once.machine, AfterRestart::None)?;
 
             let mut twice = once.crash()?.start(snapshot, entries)?;
-            check(&twice.machine, Sequel::SecondCrash)?;
+            check(&twice.machine, AfterRestart::SecondCrash)?;
             restarts += 2;
 
             if let Some(state) = snapshot_of(&mut twice.machine, entries[entries.len() - 1].index)? {
-                check(&restored(Some(&state))?, Sequel::OwnSnapshot)?;
+                check(&restored(Some(&state))?, AfterRestart::OwnSnapshot)?;
             }
         }
     }
     Ok(restarts)
 }
 
-impl<M: Inspect> OnDisk<M> {
+impl<M: Inspect> MachineOnDisk<M> {
     fn open(folder: TempDir) -> io::Result<Option<Self>> {
         let machine = M::open_in(folder.path()).transpose()?;
         Ok(machine.map(|machine| Self { machine, folder }))
@@ -149,7 +151,11 @@ impl<M: Inspect> OnDisk<M> {
     }
 
     /// Does what a server does at its start, and while it learns that its entries are committed.
-    fn start(mut self, snapshot: Option<&(LogIndex, Bytes)>, entries: &[Entry]) -> Result<Self, Mistake> {
+    fn start(
+        mut self,
+        snapshot: Option<&(LogIndex, Bytes)>,
+        entries: &[ExaminedEntry],
+    ) -> Result<Self, MachineMistake> {
         let mut first = LogIndex::GENESIS;
         if let Some((last, state)) = snapshot {
             if self.machine.applied() < *last {

@@ -11,29 +11,29 @@ use raft_server::node::NodeSettings;
 use raft_server::storage::Syncing;
 use raft_server::storage::simulated::SimulatedDisk;
 
+use super::super::super::cluster_view::Condition;
 use super::super::super::data_dir::{self, DataDir};
-use super::super::super::draw::Draws;
-use super::super::super::host::{HostKind, Hosted, Request, Response, StoppedNode};
-use super::super::super::mirror::Mirror;
-use super::super::super::network::{InFlight, Network};
-use super::super::super::played::Played;
-use super::super::super::snapshot::Condition;
-use super::super::super::trace::Trace;
+use super::super::super::host::{HostKind, HostRequest, HostResponse, HostedNode, StoppedNode};
+use super::super::super::machine_vtable::MachineVtable;
+use super::super::super::mirror::FileMirror;
+use super::super::super::network::{MessageInFlight, SimulatedNetwork};
+use super::super::super::random::RandomSource;
+use super::super::super::trace::TraceBuffer;
 use super::super::start::{WorldError, lay_files, node_settings, open_folder};
-use super::super::{BacklogEvent, RunningTimer, ScheduledEvent, Server, Slot, World};
+use super::super::{BacklogEvent, QueueSlot, RunningTimer, ScheduledEvent, ServerState, World};
 use super::validate::{check_snapshot, check_timer, check_writes};
 use super::{
-    BacklogImage, ImageError, MessageImage, NodeImage, ProcessImage, TimerImage, UnderWay, WorldImage,
+    BacklogImage, ImageError, MessageImage, NodeImage, PendingEffects, ProcessImage, TimerImage, WorldImage,
 };
 
-/// Like [`World::restore`], for the state machine `played`. A data folder gets its name.
+/// Like [`World::restore`], for the state machine `vtable`. A data folder gets its name.
 pub fn restore_world<M: Inspect + Default>(
-    played: &'static Played,
+    vtable: &'static MachineVtable,
     image: WorldImage,
     host: HostKind,
     data_dir: Option<PathBuf>,
 ) -> Result<World<M>, ImageError> {
-    World::restore_as(played, image, host, data_dir)
+    World::restore_as(vtable, image, host, data_dir)
 }
 
 impl<M: Inspect + Default> World<M> {
@@ -44,20 +44,20 @@ impl<M: Inspect + Default> World<M> {
     /// Describes the problem if the image is invalid. The data directory is then unchanged.
     #[inline(never)]
     pub fn restore(image: WorldImage, host: HostKind, data_dir: Option<PathBuf>) -> Result<Self, ImageError> {
-        Self::restore_as(Played::key_value(), image, host, data_dir)
+        Self::restore_as(MachineVtable::key_value(), image, host, data_dir)
     }
 
     #[inline(never)]
     pub(crate) fn restore_as(
-        played: &'static Played,
+        vtable: &'static MachineVtable,
         image: WorldImage,
         host: HostKind,
         data_dir: Option<PathBuf>,
     ) -> Result<Self, ImageError> {
         let mut world = Self::restored(image, host)?;
-        world.played = played;
+        world.machine_vtable = vtable;
         if let Some(path) = data_dir {
-            let folder = DataDir::lasting(played, path);
+            let folder = DataDir::lasting(vtable, path);
             data_dir::check_vacant(&folder).map_err(WorldError::from)?;
             world.write_disks(&folder)?;
         }
@@ -73,15 +73,15 @@ impl<M: Inspect + Default> World<M> {
     /// Like [`restored`](Self::restored), for an image that this program has just made.
     pub(in super::super) fn rebuilt(image: WorldImage, host: HostKind) -> Result<Self, ImageError> {
         let mut world = Self::empty(
-            Draws::new(image.seed),
+            RandomSource::new(image.seed),
             image.settings.clone(),
             image.configuration(),
             host,
         );
         world.now = image.now;
-        world.trace = Trace::resume(image.next_ordinal, image.trace_hash);
+        world.trace = TraceBuffer::resume(image.next_ordinal, image.trace_hash);
         world.delivered = image.delivered;
-        world.watch.restore_violations(image.violations.clone());
+        world.checks.restore_violations(image.violations.clone());
         world.next_order = image.next_order;
         world.next_proposal = image.next_proposal;
         world.clients = image.clients.clone();
@@ -93,14 +93,14 @@ impl<M: Inspect + Default> World<M> {
             .map(|(at, order)| world.restore_event(at, order, ScheduledEvent::Client));
         world.restore_network(&image);
 
-        let under_way = UnderWay::in_image(&image);
+        let pending = PendingEffects::in_image(&image);
         for node in image.nodes {
             world.restore_node(node)?;
         }
-        world.watch.begin_at_save(under_way);
+        world.checks.begin_at_save(pending);
 
         // A violation in an edited state stops time at once.
-        world.is_halted = image.is_halted || !world.watch.take_new_violations().is_empty();
+        world.is_halted = image.is_halted || !world.checks.take_new_violations().is_empty();
         Ok(world)
     }
 
@@ -115,7 +115,7 @@ impl<M: Inspect + Default> World<M> {
         let folder = DataDir {
             path,
             syncing: Syncing::Never,
-            played: self.played,
+            machine_vtable: self.machine_vtable,
         };
         data_dir::check_vacant(&folder)?;
         self.write_disks(&folder)
@@ -144,8 +144,10 @@ impl<M: Inspect + Default> World<M> {
                 stopped.mirror = Some(lay_files(folder, id, &mut stopped.disk)?);
                 continue;
             }
-            let mirror = Mirror::waiting(open_folder(folder, id)?);
-            if let Response::Done(Some(mirror_error)) = self.host.call(id, Request::BeginMirror(mirror)) {
+            let mirror = FileMirror::waiting(open_folder(folder, id)?);
+            if let HostResponse::Done(Some(mirror_error)) =
+                self.host.call(id, HostRequest::BeginMirror(mirror))
+            {
                 self.mirror_errors.push(mirror_error);
             }
         }
@@ -172,7 +174,7 @@ impl<M: Inspect + Default> World<M> {
             } = *message;
             (
                 id,
-                InFlight {
+                MessageInFlight {
                     envelope: envelope.clone(),
                     sent,
                     due,
@@ -183,7 +185,7 @@ impl<M: Inspect + Default> World<M> {
                 },
             )
         });
-        self.network = Network {
+        self.network = SimulatedNetwork {
             links: image.links.clone(),
             partition: image.partition.clone(),
             in_flight: in_flight.collect(),
@@ -196,8 +198,8 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
-    fn restore_event(&mut self, at: VirtualTime, order: u64, event: ScheduledEvent) -> Slot {
-        let slot = Slot { at, order };
+    fn restore_event(&mut self, at: VirtualTime, order: u64, event: ScheduledEvent) -> QueueSlot {
+        let slot = QueueSlot { at, order };
         self.queue.insert(slot, event);
         slot
     }
@@ -227,7 +229,7 @@ impl<M: Inspect + Default> World<M> {
             id,
             (incarnation, started),
         );
-        let mut server = Server::stopped(
+        let mut server = ServerState::stopped(
             settings.clone(),
             StoppedNode {
                 disk,
@@ -253,10 +255,10 @@ impl<M: Inspect + Default> World<M> {
                 durable.power_cut_losing_everything();
                 if let Ok(recovered) = node::inspect(&settings, &durable) {
                     let persistent = node::recovered_state(&settings, recovered);
-                    self.watch.started::<M>(id, &persistent);
+                    self.checks.started::<M>(id, &persistent);
                     self.reference_machine
                         .found(&persistent, persistent.log.base().index);
-                    self.watch.stopped(id);
+                    self.checks.stopped(id);
                 }
             }
             Some(process) => self.restore_process(id, &mut server, process)?,
@@ -268,7 +270,7 @@ impl<M: Inspect + Default> World<M> {
     fn restore_process(
         &mut self,
         id: NodeId,
-        server: &mut Server,
+        server: &mut ServerState,
         process: ProcessImage,
     ) -> Result<(), ImageError> {
         let ProcessImage {
@@ -302,7 +304,7 @@ impl<M: Inspect + Default> World<M> {
         let backlog = frozen.as_deref().unwrap_or_default();
         check_writes(id, state, &writes, backlog)?;
         check_snapshot(id, node.taking(), snapshot_due, backlog)?;
-        self.watch.found::<M>(id, state);
+        self.checks.found::<M>(id, state);
         self.reference_machine
             .found(&state.persistent, state.volatile.applied);
         (server.term, server.role) = (state.persistent.metadata.term, state.role.name());
@@ -313,7 +315,7 @@ impl<M: Inspect + Default> World<M> {
         server.waits_due =
             waits_due.map(|(at, order)| self.restore_event(at, order, ScheduledEvent::EndWaits(id)));
         let taking = node.taking();
-        let mut hosted = Hosted::new(id, node, mirror);
+        let mut hosted = HostedNode::new(id, node, mirror);
         hosted.resume_syncs(writes.iter().map(|write| (write.sequence, write.sync)));
         for write in writes {
             if let Some((at, order)) = write.due {

@@ -6,9 +6,9 @@ use raft_consensus::types::{Envelope, LogIndex, Message, NodeId, VirtualTime};
 use raft_consensus::{Role, RoleName, State};
 use raft_server::node::first_nodes;
 
+use super::super::super::cluster_view::MessageId;
 use super::super::super::network::LinkId;
 use super::super::super::record::Timer;
-use super::super::super::snapshot::MessageId;
 use super::super::routes::address_of;
 use super::super::start::NODES_MAX;
 use super::{

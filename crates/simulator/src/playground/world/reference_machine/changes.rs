@@ -8,27 +8,27 @@ use std::sync::Arc;
 use raft_consensus::types::{LogIndex, NodeId, Payload};
 use raft_server::machine::{Inspect, plain};
 
-use super::super::examiner::{Contents, describe};
-use super::{ReferenceMachine, Replay};
-use crate::playground::caught::caught;
+use super::super::examiner::{StateContents, describe};
+use super::{MachineReplay, ReferenceMachine};
+use crate::playground::panics::caught;
 
 /// The last command that a node has applied, or a later advance of the time that has changed its state.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Change {
+pub struct StateChange {
     /// The index of the entry.
     pub index: LogIndex,
     /// The description of its command or its time.
     pub what: String,
     /// The state before it.
-    pub before: Contents,
+    pub before: StateContents,
     /// The state after it.
-    pub after: Contents,
+    pub after: StateContents,
 }
 
 /// The replay for one node.
-pub(super) struct Shown<M> {
-    replay: Replay<M>,
-    change: Option<Arc<Change>>,
+pub(super) struct NodeReplay<M> {
+    replay: MachineReplay<M>,
+    change: Option<Arc<StateChange>>,
 }
 
 impl<M: Inspect + Default> ReferenceMachine<M> {
@@ -37,25 +37,27 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         &mut self,
         node: NodeId,
         applied: LogIndex,
-    ) -> Option<Arc<Change>> {
+    ) -> Option<Arc<StateChange>> {
         let kept = self.shown.remove(&node);
         if !(self.origin.index..=self.latest.applied).contains(&applied) {
             return None;
         }
 
         // After a restart, a node begins again from its snapshot.
-        let kept = kept.filter(|shown| (self.origin.index..=applied).contains(&shown.replay.applied));
-        let mut shown =
-            kept.or_else(|| Replay::from(&self.origin).map(|replay| Shown { replay, change: None }))?;
+        let kept =
+            kept.filter(|node_replay| (self.origin.index..=applied).contains(&node_replay.replay.applied));
+        let mut node_replay = kept.or_else(|| {
+            MachineReplay::from(&self.origin).map(|replay| NodeReplay { replay, change: None })
+        })?;
 
-        let pending = self.place(shown.replay.applied.next())?..self.place(applied.next())?;
+        let pending = self.place(node_replay.replay.applied.next())?..self.place(applied.next())?;
         let payloads: Vec<&Payload> = self.entries.range(pending).map(|entry| &entry.payload).collect();
-        caught(|| shown.follow(&payloads)).ok()?;
-        self.shown.entry(node).or_insert(shown).change.clone()
+        caught(|| node_replay.follow(&payloads)).ok()?;
+        self.shown.entry(node).or_insert(node_replay).change.clone()
     }
 }
 
-impl<M: Inspect + Default> Shown<M> {
+impl<M: Inspect + Default> NodeReplay<M> {
     fn follow(&mut self, payloads: &[&Payload]) {
         let last_command = payloads.iter().rposition(|payload| payload.command().is_some());
         let (earlier, latest) = payloads.split_at(last_command.unwrap_or(0));
@@ -69,7 +71,7 @@ impl<M: Inspect + Default> Shown<M> {
             let after = self.replay.machine.machine().contents();
 
             if payload.command().is_some() || before != after {
-                self.change = Some(Arc::new(Change {
+                self.change = Some(Arc::new(StateChange {
                     index: self.replay.applied,
                     what: plain(&describe::<M>(payload)),
                     before,

@@ -1,0 +1,119 @@
+//! Mistakes and remarks about a file, and the sentence that sums up what its audience will miss.
+
+use std::fmt;
+
+use crate::save::scalar::neutralised;
+
+/// Something that the author of a file must know.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct AuthorFinding {
+    /// The line, from 1.
+    pub line: usize,
+    /// False for a remark.
+    pub is_mistake: bool,
+    /// Names the problem and its remedy.
+    pub text: String,
+    /// Its effect on the audience, if the lecturer must hear of it.
+    pub loss: Option<ContentLoss>,
+}
+
+/// A difference between a lesson and what its audience sees.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ContentLoss {
+    /// Something is left out, or appears as its source.
+    Unshown,
+    /// The audience sees something that the author has hidden.
+    Exposed,
+    /// A save comes from another folder, or hides something with its name.
+    OtherFile,
+    /// A terminal shows only the description of a picture.
+    Picture,
+    /// A slide needs more than one small screen.
+    TooLong,
+    /// A recorded block has another result than it had.
+    Shifted,
+}
+
+impl AuthorFinding {
+    /// Returns a mistake.
+    pub fn mistake(line: usize, text: impl fmt::Display) -> Self {
+        Self {
+            line,
+            is_mistake: true,
+            text: neutralised(&text.to_string()),
+            loss: None,
+        }
+    }
+
+    /// Returns a remark.
+    pub fn remark(line: usize, text: impl fmt::Display) -> Self {
+        Self {
+            is_mistake: false,
+            ..Self::mistake(line, text)
+        }
+    }
+
+    /// Returns a remark that the lecturer must hear of.
+    pub fn of_loss(loss: ContentLoss, line: usize, text: impl fmt::Display) -> Self {
+        Self {
+            loss: Some(loss),
+            ..Self::remark(line, text)
+        }
+    }
+}
+
+impl fmt::Display for AuthorFinding {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "line {}: {}", self.line, self.text)
+    }
+}
+
+impl ContentLoss {
+    const ALL: [Self; 6] = [
+        Self::Shifted,
+        Self::Exposed,
+        Self::Unshown,
+        Self::OtherFile,
+        Self::TooLong,
+        Self::Picture,
+    ];
+
+    /// True if the audience misses text, or sees text that it should not.
+    pub const fn changes_text(self) -> bool {
+        matches!(self, Self::Unshown | Self::Exposed)
+    }
+
+    /// Returns a sentence for each kind of loss among the findings, or `None` if nothing is lost.
+    pub fn summary<'a>(findings: &(impl Iterator<Item = &'a AuthorFinding> + Clone)) -> Option<String> {
+        let sentence = |loss: Self| {
+            let count = findings.clone().filter(|it| it.loss == Some(loss)).count();
+            (count > 0).then(|| loss.sentence(count))
+        };
+        let sentences: Vec<String> = Self::ALL.into_iter().filter_map(sentence).collect();
+        (!sentences.is_empty()).then(|| sentences.join(" "))
+    }
+
+    fn sentence(self, count: usize) -> String {
+        let (one, several) = match self {
+            Self::Unshown => ("item can't be shown", "items can't be shown"),
+            Self::Exposed => ("hidden item is shown", "hidden items are shown"),
+            Self::OtherFile => (
+                "save may not be the one that you mean",
+                "saves may not be the ones that you mean",
+            ),
+            Self::Picture => (
+                "picture is only described in a terminal",
+                "pictures are only described in a terminal",
+            ),
+            Self::TooLong => (
+                "slide needs more than one screen of 80×24",
+                "slides need more than one screen of 80×24",
+            ),
+            Self::Shifted => (
+                "recorded run plays differently now",
+                "recorded runs play differently now",
+            ),
+        };
+        format!("{count} {}.", if count == 1 { one } else { several })
+    }
+}

@@ -1,0 +1,62 @@
+//! The user's activity, as data for a host. So no host needs to read it from a sentence.
+
+use serde::Serialize;
+
+use super::App;
+use crate::activity::context::PossibilityVerdict;
+use crate::cluster::session::Playable;
+use crate::state::opening::Opening;
+use crate::state::overlay::Mode;
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent")]
+pub(crate) struct ActivityInfo {
+    /// `free`, `task`, `lecture`, `course`, `quiz` or `story`.
+    activity: &'static str,
+    /// True if the cluster began with logs that the user typed or edited.
+    has_typed_logs: bool,
+    /// True if the user may ask "Can this happen?", and edit the logs.
+    may_ask: bool,
+    /// The parts of the toast, if it says what is possible.
+    verdict: Option<PossibilityVerdict>,
+    /// True if the open dialog is the list of all keys.
+    shows_keys: bool,
+    /// True if the open dialog shows the earlier name of a save, which typing replaces.
+    offers_name: bool,
+}
+
+impl<W: Playable> App<W> {
+    pub(crate) fn activity_info(&self) -> ActivityInfo {
+        ActivityInfo {
+            activity: self.activity.kind(),
+            has_typed_logs: self.has_typed_logs(),
+            may_ask: self.activity.check_may_ask(&self.view).is_ok(),
+            verdict: self
+                .toast_state
+                .verdict
+                .clone()
+                .filter(|_| self.view.toast.is_some()),
+            shows_keys: self.mode() == Mode::Help && self.search().is_none(),
+            offers_name: self.offers_name(),
+        }
+    }
+
+    /// True if the user has given a command or an answer.
+    pub(crate) fn may_undo(&self) -> bool {
+        !self.session.commands().is_empty() || !self.openings.answers.is_empty()
+    }
+
+    /// Returns the parts of the address that change without a [`Navigation`](super::Navigation): the
+    /// position in a lecture or the course, the seed of a quiz, and edited logs.
+    pub fn position(&self) -> Vec<(&'static str, String)> {
+        if let Some(lecture) = self.activity.lecture() {
+            return lecture.address();
+        }
+        match self.activity.position() {
+            Some(position) => Opening::address(&position),
+            None if self.is_editing_logs() => self.openings.address.clone(),
+            None => Vec::new(),
+        }
+    }
+}

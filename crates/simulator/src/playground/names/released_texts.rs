@@ -1,0 +1,73 @@
+//! Texts whose released forms must keep `S1`, with the names of the servers instead.
+
+use std::collections::BTreeSet;
+
+use raft_consensus::types::{Configuration, NodeId};
+
+use super::ServerNames;
+use crate::check::Property;
+use crate::playground::CommandError;
+
+/// Words the detail of a violation. Saves contain details, so the checks write them with the usual names.
+pub fn detail_with_names(property: Property, detail: &str, names: &ServerNames) -> String {
+    // A detail about servers begins with one. The others quote a user's commands, states or files.
+    let Some((subject, rest)) = detail.split_once(' ').filter(|(word, _)| is_server(word)) else {
+        return detail.to_owned();
+    };
+
+    // These go on with a client's request and its answer, or with a line of a program.
+    let quotes_user = matches!(property, Property::ClientsSeeOneLog | Property::ProgramAnswers);
+    if quotes_user {
+        return format!("{} {rest}", names.apply(subject));
+    }
+    names.apply(detail)
+}
+
+/// True for `S1` and `S1's`.
+fn is_server(word: &str) -> bool {
+    let number = word.trim_end_matches("'s").strip_prefix('S');
+    number.is_some_and(|number| number.parse::<u64>().is_ok())
+}
+
+/// Words the reason why a command was refused.
+pub fn error_with_names(error: &CommandError, names: &ServerNames) -> String {
+    match error {
+        // Own names have no range.
+        CommandError::NoSuchNode(id, count) if !names.is_empty() => {
+            let servers = (1..).map(NodeId::new).take(*count);
+            let servers: Vec<String> = servers.map(|id| names.of(id).to_string()).collect();
+            format!(
+                "There is no {}. The servers are {}",
+                names.of(*id),
+                servers.join(", ")
+            )
+        }
+        // The text comes from outside.
+        CommandError::Observed(text) => text.clone(),
+        _ => names.apply(&error.to_string()),
+    }
+}
+
+/// Words a configuration: `{Ann Bob}+Eve`. With the usual names, it has only numbers: `{1 2}+3`.
+pub fn configuration_with_names(configuration: &Configuration, names: &ServerNames) -> String {
+    if names.is_empty() {
+        return configuration.to_string();
+    }
+
+    let listed = |ids: &BTreeSet<NodeId>| {
+        let servers: Vec<String> = ids.iter().map(|id| names.of(*id).to_string()).collect();
+        servers.join(" ")
+    };
+    let outgoing = configuration.outgoing.as_ref();
+    let outgoing = outgoing.map_or_else(String::new, |old| format!("{{{}}}>", listed(old)));
+    let plus = if configuration.learners.is_empty() {
+        ""
+    } else {
+        "+"
+    };
+    format!(
+        "{outgoing}{{{}}}{plus}{}",
+        listed(&configuration.voters),
+        listed(&configuration.learners)
+    )
+}

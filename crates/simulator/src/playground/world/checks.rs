@@ -1,0 +1,448 @@
+//! Passes the events of a world to the checks.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use raft_consensus::durable::{Metadata, Write};
+use raft_consensus::types::{
+    Configuration, Entries, Envelope, LogIndex, NodeId, Payload, ProposalId, Snapshot, Term, WriteSequence,
+};
+use raft_consensus::{Event, Log, Persistent, RoleName, State};
+use raft_server::machine::{Execution, Inspect, StateMachine};
+use raft_server::node::{Applied, ClientAnswer};
+
+use super::super::program::WrongStep;
+use super::examiner::MachineFinding;
+use super::image::PendingEffects;
+use super::reference_machine::AnswerComparison;
+use super::replica::CommittedReplica;
+use crate::check::{Ballot, Base, Checker, Effect, Fact, Found, Kept, Outline, Property, Violation};
+
+/// The checks, with the violations that they found.
+#[derive(Clone)]
+pub(super) struct SafetyChecks {
+    checker: Checker,
+    replica: CommittedReplica,
+    violations: Vec<Violation>,
+    new_violations: Vec<Violation>,
+    /// The number of violations before those that last stopped time.
+    earlier: usize,
+    /// Properties that were violated. Each stops time only once, because later events would violate
+    /// it again.
+    found: BTreeSet<Property>,
+    /// The latest mistake of the state machine, under the violation that reports it.
+    finding: Option<(Violation, Option<Arc<MachineFinding>>)>,
+    /// Steps of programs that break a rule of Figure 2.
+    wrong_steps: Vec<WrongStep>,
+    /// True if all checks are off.
+    is_off: bool,
+}
+
+/// Maximum number of wrong steps that are kept. The first ones explain the others.
+const WRONG_STEPS_MAX: usize = 100;
+
+impl SafetyChecks {
+    pub(super) fn new(configuration: &Configuration) -> Self {
+        Self {
+            checker: Checker::new(configuration.clone()),
+            replica: CommittedReplica::new(),
+            violations: Vec::new(),
+            new_violations: Vec::new(),
+            earlier: 0,
+            found: BTreeSet::new(),
+            finding: None,
+            wrong_steps: Vec::new(),
+            is_off: false,
+        }
+    }
+
+    /// Sets the configuration of servers whose logs contain none.
+    pub(super) fn use_configuration(&mut self, configuration: &Arc<Configuration>) {
+        self.checker.use_configuration(configuration);
+    }
+
+    /// Returns the data of a snapshot through `last`, for a server whose log does not contain it.
+    /// `covered` are the entries that the server knows. If some are unknown, the state begins empty.
+    pub(super) fn snapshot_through<M: StateMachine + Default>(
+        &mut self,
+        last: LogIndex,
+        covered: Vec<(LogIndex, Payload)>,
+    ) -> Bytes {
+        for (index, payload) in covered {
+            self.replica.applied(index, &payload);
+        }
+        self.replica.data_through::<M>(last).unwrap_or_else(|| {
+            let data = CommittedReplica::new().data_through::<M>(LogIndex::GENESIS);
+            let data = data.unwrap_or_default();
+            self.replica.assume(last, data.clone());
+            data
+        })
+    }
+
+    /// Returns the entries that any server ever committed.
+    pub(super) fn committed(&self) -> &Outline {
+        self.checker.committed()
+    }
+
+    /// Selects the properties that the next facts can violate.
+    pub(super) fn restrict(&mut self, is_watched: impl Fn(Property) -> bool) {
+        self.checker.watch(is_watched);
+    }
+
+    pub(super) fn note_program(&mut self, node: NodeId) {
+        self.checker.note_program(node);
+    }
+
+    /// Turns all checks off.
+    pub(super) fn turn_off(&mut self) {
+        self.is_off = true;
+    }
+
+    /// Takes over the violations of a save. They are not reported again.
+    pub(super) fn restore_violations(&mut self, violations: Vec<Violation>) {
+        self.found = violations.iter().map(|violation| violation.property).collect();
+        if !violations.is_empty() {
+            self.checker.note_earlier_violation();
+        }
+        self.earlier = violations.len().saturating_sub(1);
+        self.violations = violations;
+    }
+
+    pub(super) fn count_requests_after(&mut self, last: LogIndex) {
+        self.checker.count_requests_after(last);
+    }
+
+    /// Begins all checks, after the servers of a save were found.
+    pub(super) fn begin_at_save(&mut self, pending: PendingEffects) {
+        self.checker.begin_at_save(pending.bounds);
+        for (_, request, ref command) in pending.requests {
+            self.observe(&Fact::CommandSent { request, command });
+        }
+    }
+
+    /// Returns the earlier violations, and those that last stopped time.
+    pub(super) fn earlier_and_latest(&self) -> (&[Violation], &[Violation]) {
+        self.violations.split_at(self.earlier)
+    }
+
+    /// Returns the approximate number of entries that a clone does not share.
+    pub(super) fn entries_copied(&self) -> usize {
+        self.replica.entries_copied()
+    }
+
+    /// Returns all violations so far.
+    pub(super) fn violations(&self) -> &[Violation] {
+        &self.violations
+    }
+
+    /// True if [`take_new_violations`](Self::take_new_violations) has something to return.
+    pub(super) fn has_new_violation(&self) -> bool {
+        !self.new_violations.is_empty()
+    }
+
+    /// Returns the violations found since the last call.
+    pub(super) fn take_new_violations(&mut self) -> Vec<Violation> {
+        if self.has_new_violation() {
+            self.earlier = self.violations.len() - self.new_violations.len();
+        }
+        std::mem::take(&mut self.new_violations)
+    }
+
+    pub(super) fn started<M: Inspect + Default>(&mut self, node: NodeId, persistent: &Persistent) {
+        let snapshot = self.note_snapshot::<M>(persistent);
+        let log = entries_of(&persistent.log);
+        self.observe(&Fact::Started {
+            node,
+            ballot: ballot(persistent.metadata),
+            base: base_of(persistent, snapshot.as_ref()),
+            log: &log,
+        });
+    }
+
+    /// Returns the snapshot as the checks compare it.
+    fn note_snapshot<M: Inspect + Default>(&mut self, persistent: &Persistent) -> Option<Snapshot> {
+        let snapshot = persistent.snapshot.as_ref()?;
+        self.replica.found(snapshot);
+        Some(self.replica.normalized::<M>(snapshot))
+    }
+
+    /// Records the state of a node that was running when a save was made.
+    pub(super) fn found<M: Inspect + Default>(&mut self, node: NodeId, state: &State) {
+        let snapshot = self.note_snapshot::<M>(&state.persistent);
+        let known = state.persistent.log.iter();
+        for (index, entry) in known.take_while(|(index, _)| *index <= state.volatile.applied) {
+            self.replica.applied(index, &entry.payload);
+        }
+        let durability = &state.volatile.durability;
+        let log = entries_of(&state.persistent.log);
+        let under_way: Vec<_> = durability.under_way.iter().copied().collect();
+        self.observe(&Fact::Found(Found {
+            node,
+            ballot: ballot(state.persistent.metadata),
+            ballot_write: (!durability.is_metadata_flushed()).then_some(durability.metadata),
+            base: base_of(&state.persistent, snapshot.as_ref()),
+            log: &log,
+            on_disk: durability.through,
+            under_way: &under_way,
+            commit: state.volatile.commit,
+            applied: state.volatile.applied,
+        }));
+        if state.role.name() == RoleName::Leader {
+            self.observe(&Fact::Led {
+                node,
+                term: state.persistent.metadata.term,
+            });
+        }
+    }
+
+    /// Adds a violation that the checks can't see. It always stops time.
+    pub(super) fn report(&mut self, violation: Violation) {
+        self.violations.push(violation.clone());
+        self.new_violations.push(violation);
+    }
+
+    /// Like [`report`](Self::report), unless its property was violated before.
+    pub(super) fn report_once(&mut self, violation: Violation) {
+        if !self.is_off && self.found.insert(violation.property) {
+            self.report(violation);
+        }
+    }
+
+    /// Like [`report_once`](Self::report_once), for a mistake of the state machine.
+    pub(super) fn report_finding(&mut self, finding: Box<MachineFinding>) {
+        let violation = finding.violation.clone();
+        if !self.found.contains(&violation.property) {
+            self.finding = Some((violation.clone(), Some(finding.into())));
+        }
+        self.report_once(violation);
+    }
+
+    /// Returns the mistake behind a violation. If that was not reported here, `find` is called once.
+    pub(super) fn finding_of(
+        &mut self,
+        violation: &Violation,
+        find: impl FnOnce() -> Option<Box<MachineFinding>>,
+    ) -> Option<Arc<MachineFinding>> {
+        self.finding.take_if(|(known, _)| known != violation);
+        let (_, finding) = self
+            .finding
+            .get_or_insert_with(|| (violation.clone(), find().map(Arc::from)));
+        finding.clone()
+    }
+
+    /// Notes a step of a program that breaks a rule. It does not stop time.
+    pub(super) fn note_wrong_step(&mut self, step: WrongStep) {
+        if self.wrong_steps.len() < WRONG_STEPS_MAX {
+            self.wrong_steps.push(step);
+        }
+    }
+
+    pub(super) fn wrong_steps(&self) -> &[WrongStep] {
+        &self.wrong_steps
+    }
+
+    pub(super) fn stopped(&mut self, node: NodeId) {
+        self.observe(&Fact::Stopped { node });
+    }
+
+    pub(super) fn stepped<M: Inspect + Default>(
+        &mut self,
+        node: NodeId,
+        term: Term,
+        role: RoleName,
+        write: Option<&Write>,
+        commit: Option<LogIndex>,
+        events: &[Event],
+    ) {
+        if self.is_off {
+            return;
+        }
+        self.check_confirmations(node, events);
+        if let Some(Write {
+            sequence,
+            metadata,
+            snapshot,
+            compact,
+            truncate,
+            append,
+        }) = write
+        {
+            let (sequence, compact, truncate) = (*sequence, *compact, *truncate);
+            let last = snapshot.as_ref().map(|snapshot| snapshot.last.index);
+            let replayed = last.and_then(|last| self.replica.data_through::<M>(last));
+            let snapshot = snapshot.as_ref();
+            let snapshot = snapshot.map(|snapshot| self.replica.normalized::<M>(snapshot));
+            if let Some(first) = self.replica.first_state() {
+                self.checker.forget_states_before(first);
+            }
+            let kept = |snapshot| Kept {
+                snapshot,
+                replayed: replayed.as_deref(),
+            };
+            self.observe(&Fact::Wrote {
+                node,
+                sequence,
+                ballot: metadata.map(ballot),
+                snapshot: snapshot.as_ref().map(kept),
+                compact,
+                truncate,
+                append,
+            });
+        }
+        if role == RoleName::Leader {
+            self.observe(&Fact::Led { node, term });
+        }
+        if let Some(through) = commit {
+            self.observe(&Fact::Committed { node, through });
+        }
+        for event in events {
+            if let Event::MatchAdvanced { follower, matched } = event {
+                let (follower, through) = (*follower, *matched);
+                self.observe(&Fact::Matched {
+                    node,
+                    follower,
+                    through,
+                });
+            }
+        }
+    }
+
+    fn check_confirmations(&mut self, node: NodeId, events: &[Event]) {
+        let mut appended = None;
+        for event in events {
+            if let Event::ConfigurationAppended { after, .. } = event {
+                appended = Some(&**after);
+            } else if let Event::RoundConfirmed { by, .. } = event
+                && let Some(violation) = self.checker.check_confirmation(node, by, appended)
+            {
+                self.report_once(violation);
+            }
+        }
+    }
+
+    pub(super) fn flushed(&mut self, node: NodeId, through: WriteSequence) {
+        self.observe(&Fact::Durable { node, through });
+    }
+
+    pub(super) fn write_began(&mut self, write: ProposalId, command: &Bytes) {
+        self.observe(&Fact::WriteBegan { write });
+        let request = write;
+        self.observe(&Fact::CommandSent { request, command });
+    }
+
+    /// Records the comparison of an answer with a replay. It is ignored if this step already
+    /// violated another property, because that explains the difference.
+    pub(super) fn replayed(&mut self, node: NodeId, comparison: Option<AnswerComparison>) {
+        if let Some(AnswerComparison { index, wrong }) = comparison.filter(|_| self.new_violations.is_empty())
+        {
+            let wrong = wrong.as_ref();
+            self.observe(&Fact::Replayed { node, index, wrong });
+        }
+    }
+
+    pub(super) fn read_began(&mut self, read: ProposalId) {
+        self.observe(&Fact::ReadBegan { read });
+    }
+
+    /// Records an answer to a client. All later reads must see the acknowledged command.
+    pub(super) fn answered(&mut self, node: NodeId, call: ProposalId, answer: &ClientAnswer) {
+        match answer {
+            ClientAnswer::Done { index, .. } => self.observe(&Fact::WriteDone {
+                node,
+                write: call,
+                index: *index,
+            }),
+            ClientAnswer::Read { applied, .. } => self.observe(&Fact::ReadServed {
+                node,
+                read: call,
+                applied: *applied,
+            }),
+            ClientAnswer::Refused(_) | ClientAnswer::Overwritten { .. } => {
+                self.observe(&Fact::CommandRefused { node, request: call });
+            }
+            ClientAnswer::ChangeRefused(_)
+            | ClientAnswer::Joined(_)
+            | ClientAnswer::TransferStarted
+            | ClientAnswer::TransferRefused(_)
+            | ClientAnswer::SessionOpened(_)
+            | ClientAnswer::SessionClosed(_)
+            | ClientAnswer::SessionRefused { .. }
+            | ClientAnswer::Unknown => {}
+        }
+    }
+
+    pub(super) fn sent(&mut self, envelope: &Envelope) {
+        self.observe(&Fact::Sent(envelope));
+    }
+
+    pub(super) fn applied(&mut self, node: NodeId, applied: &Applied) {
+        if self.is_off {
+            return;
+        }
+        let (position, payload) = (applied.position, &applied.payload);
+        self.replica.applied(position.index, payload);
+        self.observe(&Fact::Applied {
+            node,
+            position,
+            payload,
+        });
+        let execution = match &applied.execution {
+            Execution::Executed(answer) => Some((Effect::First, &answer[..])),
+            Execution::Repeated(answer) => Some((Effect::Repeat, &answer[..])),
+            Execution::Refused(_) => Some((Effect::Refused, &[][..])),
+            Execution::Nothing | Execution::Opened(_) | Execution::Closed(_) | Execution::Expired(_) => None,
+        };
+        if let Payload::CloseSession(session) = applied.payload {
+            let is_closed = matches!(applied.execution, Execution::Closed(_));
+            let effect = if is_closed { Effect::First } else { Effect::Refused };
+            self.observe(&Fact::SessionClosed {
+                node,
+                index: applied.position.index,
+                session,
+                effect,
+            });
+        }
+        if let (Payload::SessionCommand(guarded), Some((effect, answer))) = (&applied.payload, execution) {
+            self.observe(&Fact::Executed {
+                node,
+                index: applied.position.index,
+                guarded,
+                effect,
+                answer,
+            });
+        }
+    }
+
+    fn observe(&mut self, fact: &Fact<'_>) {
+        if self.is_off {
+            return;
+        }
+        if let Err(violation) = self.checker.observe(fact)
+            && self.found.insert(violation.property)
+        {
+            self.violations.push(violation.clone());
+            self.new_violations.push(violation);
+        }
+    }
+}
+
+fn ballot(metadata: Metadata) -> Ballot {
+    Ballot {
+        term: metadata.term,
+        vote: metadata.vote,
+    }
+}
+
+fn base_of<'a>(persistent: &'a Persistent, snapshot: Option<&'a Snapshot>) -> Base<'a> {
+    let log = &persistent.log;
+    Base {
+        position: log.base(),
+        configuration: Some(log.configuration_at(log.base().index)),
+        snapshot,
+    }
+}
+
+fn entries_of(log: &Log) -> Entries {
+    log.slice(log.first_index(), usize::MAX, u64::MAX)
+}

@@ -1,0 +1,114 @@
+//! Commands that drop, hold, release, deliver or duplicate a message in flight.
+//!
+//! A held message is on no link. So cuts and new link settings do not affect it, and later messages
+//! overtake it. Its remaining travel time is kept until it is released. If its link is blocked
+//! then, it is lost. None of these commands changes the arrival time of another message.
+
+use raft_server::machine::Inspect;
+
+use crate::playground::cluster_view::MessageId;
+use crate::playground::network::MessageInFlight;
+use crate::playground::record::{Handling, Loss, TraceEvent};
+use crate::playground::world::{BacklogEvent, QueueSlot, World};
+
+impl<M: Inspect + Default> World<M> {
+    pub(super) fn drop_message(&mut self, id: MessageId) {
+        self.cancel_delivery(id);
+        self.lose(id, Loss::ByHand);
+    }
+
+    pub(super) fn hold(&mut self, id: MessageId) {
+        self.cancel_delivery(id);
+        let now = self.now;
+        self.in_flight(id).held = Some(now);
+        self.record_handling(id, Handling::Held);
+    }
+
+    pub(super) fn release(&mut self, id: MessageId) {
+        let now = self.now;
+        let message = self.in_flight(id);
+        let taken = message.held.take().expect("`check` requires a held message");
+        let due = now.after(message.due.since(taken));
+        self.record_handling(id, Handling::Released { due });
+        if !self.is_lost_to_a_cut(id) {
+            self.schedule_delivery(id, due);
+        }
+    }
+
+    pub(super) fn deliver_now(&mut self, id: MessageId) {
+        self.cancel_delivery(id);
+        let now = self.now;
+        let message = self.in_flight(id);
+        (message.due, message.held) = (now, None);
+        self.record_handling(id, Handling::Delivered);
+        if !self.is_lost_to_a_cut(id) {
+            self.deliver(id);
+        }
+    }
+
+    pub(super) fn duplicate(&mut self, id: MessageId) {
+        let original = self.in_flight(id).clone();
+        let copy = self.network.copy(&original);
+        self.record_handling(id, Handling::Duplicated { copy });
+        self.record(TraceEvent::Sent {
+            message: copy,
+            envelope: original.envelope.clone(),
+            due: Some(original.due),
+        });
+        match (original.held, original.order) {
+            (Some(_), _) => {}
+            (None, Some(_)) => self.schedule_delivery(copy, original.due),
+            (None, None) => {
+                let backlog = &mut self.server(original.envelope.to).backlog;
+                backlog.push_back(BacklogEvent::Delivery(copy));
+            }
+        }
+    }
+
+    /// Cancels the delivery of a message.
+    fn cancel_delivery(&mut self, id: MessageId) {
+        let message = self.in_flight(id).clone();
+        self.forget_delivery(id, &message);
+        self.in_flight(id).order = None;
+    }
+
+    /// Removes the delivery of a message from the event queue, or from the backlog of its frozen
+    /// receiver.
+    pub(in crate::playground::world) fn forget_delivery(&mut self, id: MessageId, message: &MessageInFlight) {
+        match (message.order, message.held) {
+            (Some(order), _) => {
+                let at = message.due;
+                self.queue.remove(&QueueSlot { at, order });
+            }
+            (None, Some(_)) => {}
+            (None, None) => {
+                let backlog = &mut self.server(message.envelope.to).backlog;
+                backlog.retain(|waiting| *waiting != BacklogEvent::Delivery(id));
+            }
+        }
+    }
+
+    /// Loses a message if its link is blocked. Returns true if it was lost.
+    fn is_lost_to_a_cut(&mut self, id: MessageId) -> bool {
+        let link = self.in_flight(id).link();
+        let is_lost = self.network.is_blocked(link);
+        if is_lost {
+            self.lose(id, Loss::Cut);
+        }
+        is_lost
+    }
+
+    fn in_flight(&mut self, id: MessageId) -> &mut MessageInFlight {
+        let message = self.network.in_flight.get_mut(id);
+        message.expect("callers check that the message is in flight")
+    }
+
+    fn record_handling(&mut self, message: MessageId, how: Handling) {
+        let envelope = self.in_flight(message).envelope.clone();
+        self.record(TraceEvent::Handled {
+            message,
+            envelope,
+            how,
+        });
+    }
+}

@@ -1,0 +1,63 @@
+//! The votes, entries and requests in an image that no log shows yet. The checks must expect their effects.
+
+use std::collections::BTreeSet;
+
+use bytes::Bytes;
+use raft_consensus::types::{ClientRequest, Envelope, Message, NodeId, ProposalId, SessionCommand};
+
+use super::{BacklogImage, ProcessImage, WorldImage};
+use crate::check::LoadedBounds;
+
+#[derive(Default)]
+pub(in crate::playground::world) struct PendingEffects {
+    pub bounds: LoadedBounds,
+    /// The server that a client has asked, the ID of the request, and its command. A request counts once,
+    /// even if several messages have it.
+    pub requests: BTreeSet<(NodeId, ProposalId, Bytes)>,
+}
+
+impl PendingEffects {
+    pub(super) fn in_image(image: &WorldImage) -> Self {
+        let mut pending = Self::default();
+        for message in &image.messages {
+            pending.add_message(&message.envelope);
+        }
+        for node in &image.nodes {
+            if let Some(process) = &node.process {
+                pending.add_process(node.id, process);
+            }
+        }
+        pending
+    }
+
+    fn add_process(&mut self, id: NodeId, process: &ProcessImage) {
+        for (_, envelope) in &process.memory.held {
+            self.add_message(envelope);
+        }
+        for forwarded in &process.memory.state.volatile.passed_on {
+            self.add_request(id, forwarded.id, &forwarded.request);
+        }
+        for waiting in process.frozen.iter().flatten() {
+            if let BacklogImage::Proposal(request, command) = waiting {
+                self.requests.insert((id, *request, command.clone()));
+            }
+        }
+    }
+
+    fn add_message(&mut self, envelope: &Envelope) {
+        match &envelope.message {
+            Message::RequestVoteResponse(_) => self.bounds.note_campaign(envelope.to, envelope.term),
+            Message::InstallSnapshot(piece) => self.bounds.note_entry(piece.last.index),
+            Message::Forward(forward) => self.add_request(envelope.from, forward.id, &forward.request),
+            _ => {}
+        }
+    }
+
+    fn add_request(&mut self, asked: NodeId, id: ProposalId, request: &ClientRequest) {
+        if let ClientRequest::Propose(command) | ClientRequest::ProposeIn(SessionCommand { command, .. }) =
+            request
+        {
+            self.requests.insert((asked, id, command.clone()));
+        }
+    }
+}
