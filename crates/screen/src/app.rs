@@ -108,7 +108,7 @@ pub struct App<W: Playable> {
     repeated: Option<Box<raft_play_files::save::script::Script>>,
     /// Time stands still until the past of an opened save is recovered.
     recovery: Option<Box<PastRecovery<W>>>,
-    keys: keys::PendingKeys,
+    pending_keys: keys::PendingKeys,
     autosave: AutosaveState,
     background_save: Option<saving::BackgroundSave>,
     /// The window that the palette has replaced. `:export` shows it again.
@@ -221,7 +221,7 @@ impl<W: Playable> App<W> {
             to_repeat: None,
             repeated: None,
             recovery: None,
-            keys: keys::PendingKeys::default(),
+            pending_keys: keys::PendingKeys::default(),
             autosave: AutosaveState::default(),
             background_save: None,
             covered: None,

@@ -1,5 +1,7 @@
-//! Keys whose meaning depends on more than the mode: the second digit of a server, and the buttons
-//! of a clicker.
+//! Turns a key press into an action.
+//!
+//! The key table in `input::keymap` defines most keys, and knows only the mode. A key whose meaning
+//! depends on more, such as the letter of an answer on a slide, has a handler that sees it first.
 
 use std::time::Duration;
 
@@ -18,12 +20,25 @@ use crate::state::view::{Overlay, PartitionDraft};
 /// The longest time between the two digits of a server.
 const SECOND_DIGIT: Duration = Duration::from_secs(1);
 
+/// Whether a handler has used a key.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[must_use]
+pub(super) enum KeyOutcome {
+    /// The key has had its effect, and no later handler sees it.
+    Consumed,
+    /// The key goes on to the next handler, and finally to the key table.
+    Ignored,
+}
+
+type KeyHandler<W> = fn(&mut App<W>, KeyPress) -> KeyOutcome;
+
 /// The input that earlier keys have begun.
 #[derive(Default)]
 pub(super) struct PendingKeys {
-    digit: Option<PendingDigit>,
+    /// The first digit of a selected server.
+    server_digit: Option<PendingDigit>,
     /// The first digit of a link's other end. A cut cannot be corrected like a selection, so it waits.
-    far_end: Option<u64>,
+    link_digit: Option<u64>,
 }
 
 /// A digit that a second one can follow.
@@ -36,7 +51,7 @@ struct PendingDigit {
 
 impl PendingKeys {
     pub(super) fn pass_time(&mut self, wall: Duration) {
-        self.digit.take_if(|digit| {
+        self.server_digit.take_if(|digit| {
             digit.time_left = digit.time_left.saturating_sub(wall);
             digit.time_left.is_zero()
         });
@@ -51,7 +66,7 @@ fn digit_of(key: KeyPress) -> Option<u64> {
 }
 
 /// Returns what the same key types on a US keyboard, if it has typed a letter of the Russian layout.
-fn on_latin_layout(key: KeyPress) -> Option<KeyPress> {
+pub(super) fn on_latin_layout(key: KeyPress) -> Option<KeyPress> {
     const RUSSIAN: &str = "йцукенгшщзхъфывапролджэячсмитьбюЙЦУКЕНГШЩЗХЪФЫВАПРОЛДЖЭЯЧСМИТЬБЮ";
     const LATIN: &str = "qwertyuiop[]asdfghjkl;'zxcvbnm,.QWERTYUIOP{}ASDFGHJKL:\"ZXCVBNM<>";
 
@@ -64,47 +79,50 @@ fn on_latin_layout(key: KeyPress) -> Option<KeyPress> {
 }
 
 impl<W: Playable> App<W> {
+    /// The handlers that see a key before the key table does, in this order. The first one that consumes
+    /// the key ends its way.
+    const KEY_HANDLERS: [KeyHandler<W>; 6] = [
+        Self::handle_search_key,
+        Self::handle_rule_help_key,
+        Self::handle_clicker_key,
+        Self::handle_link_digit_key,
+        Self::handle_answer_key,
+        Self::handle_return_key,
+    ];
+
     /// Executes the action of a key, or tells the user that the key has no function.
     pub fn press_key(&mut self, key: KeyPress) {
         self.view.last_key = Some(key.to_string());
+
         // A clicker has no `Esc`, so it can turn to the next note from any window.
         if matches!(key.code, KeyCode::PageDown | KeyCode::PageUp) && self.activity.next_turn().is_some() {
             self.view.overlay = None;
         }
-        let first = self.keys.digit.take();
-        if self.searches(key) || self.asks_for_harm(key) || self.is_clicked(key) || self.names_far_end(key) {
-            return;
-        }
-        if self.answers(key) || self.returns_from_step(on_latin_layout(key).unwrap_or(key)) {
-            return;
+
+        // Only the very next key can be the second digit of a server.
+        let first_digit = self.pending_keys.server_digit.take();
+
+        for handler in Self::KEY_HANDLERS {
+            if handler(self, key) == KeyOutcome::Consumed {
+                return;
+            }
         }
 
-        let action = keymap::action(self.mode(), key);
-        let action = action.or_else(|| keymap::action(self.mode(), on_latin_layout(key)?));
-        let action = self.with_digits(first, key, action);
-        self.update(action.unwrap_or_else(|| Action::Unbound(key.to_string())));
+        let action = self
+            .complete_server_number(first_digit, key)
+            .unwrap_or_else(|| self.look_up_key(key));
+        self.update(action);
     }
 
-    /// Lets `1` `2` name S12, if there is such a server.
-    fn with_digits(
-        &mut self,
-        first: Option<PendingDigit>,
-        key: KeyPress,
-        action: Option<Action>,
-    ) -> Option<Action> {
-        let both = first
-            .as_ref()
-            .zip(digit_of(key))
-            .map(|(first, digit)| NodeId::new(10 * first.number + digit));
-        if let Some(id) = both.filter(|id| self.session.snapshot().node(*id).is_some()) {
-            let Some(draft) = first.and_then(|first| first.draft) else {
-                return Some(Action::Pick(id));
-            };
-            self.view.overlay = Some(Overlay::Partition(draft));
-            return Some(Action::MoveIntoGroup(id));
-        }
-        if let Some(Action::Pick(id) | Action::MoveIntoGroup(id)) = action {
-            self.keys.digit = Some(PendingDigit {
+    /// Returns the action that the key table has for a key in the current mode.
+    fn look_up_key(&mut self, key: KeyPress) -> Action {
+        let action = keymap::action(self.mode(), key)
+            .or_else(|| keymap::action(self.mode(), on_latin_layout(key)?))
+            .unwrap_or_else(|| Action::Unbound(key.to_string()));
+
+        // `1` selects S1 at once, but a second digit can still turn that into S12.
+        if let Action::Pick(id) | Action::MoveIntoGroup(id) = action {
+            self.pending_keys.server_digit = Some(PendingDigit {
                 number: id.number(),
                 time_left: SECOND_DIGIT,
                 draft: self.view.draft().cloned(),
@@ -113,38 +131,79 @@ impl<W: Playable> App<W> {
         action
     }
 
-    /// Handles a key that names the other end of a link in two steps. Returns false for other keys.
-    fn names_far_end(&mut self, key: KeyPress) -> bool {
-        let first = self.keys.far_end.take();
-        if !matches!(self.view.overlay, Some(Overlay::Link { .. })) {
-            return false;
+    /// Returns the action for S12 if `key` is a `2` that follows a `1`, and if that server exists.
+    fn complete_server_number(&mut self, first_digit: Option<PendingDigit>, key: KeyPress) -> Option<Action> {
+        let first_digit = first_digit?;
+        let id = NodeId::new(10 * first_digit.number + digit_of(key)?);
+        self.session.snapshot().node(id)?;
+
+        let Some(draft) = first_digit.draft else {
+            return Some(Action::Pick(id));
+        };
+        // In the partition dialog, the first digit has moved the wrong server. Undo that.
+        self.view.overlay = Some(Overlay::Partition(draft));
+        Some(Action::MoveIntoGroup(id))
+    }
+
+    /// Handles `?` on a rule in the palette, which shows the harm of breaking that rule.
+    fn handle_rule_help_key(&mut self, key: KeyPress) -> KeyOutcome {
+        let (Some(Overlay::Palette(rules)), KeyCode::Char('?')) = (&mut self.view.overlay, key.code) else {
+            return KeyOutcome::Ignored;
+        };
+
+        let has_selected_rule = palette::ask_for_harm(rules);
+        if !has_selected_rule {
+            return KeyOutcome::Ignored;
         }
+        self.update(Action::Confirm);
+        KeyOutcome::Consumed
+    }
+
+    /// Handles the buttons of a clicker in a presented lecture.
+    fn handle_clicker_key(&mut self, key: KeyPress) -> KeyOutcome {
+        if self.activity.lecture().is_none() || !self.view.presents || self.view.overlay.is_some() {
+            return KeyOutcome::Ignored;
+        }
+
+        let is_plain_view = self.view.zoom.is_none() && self.session.story().filter().is_none();
+        match key.code {
+            KeyCode::Right | KeyCode::Down => self.update(Action::TurnNotes(Step::Forward)),
+            KeyCode::Left | KeyCode::Up => self.update(Action::TurnNotes(Step::Back)),
+            // The start button sends `F5` and `Esc` alternately.
+            KeyCode::F(5) => self.tell_keys(":presenter leaves presenter mode", ""),
+            KeyCode::Esc if is_plain_view => {
+                let closed_toast = self.view.toast.take();
+                if closed_toast.is_none() {
+                    self.select_leader();
+                }
+            }
+            _ => return KeyOutcome::Ignored,
+        }
+        KeyOutcome::Consumed
+    }
+
+    /// Handles the digits of a link's other end, if the cluster has servers with two digits.
+    fn handle_link_digit_key(&mut self, key: KeyPress) -> KeyOutcome {
+        let first_digit = self.pending_keys.link_digit.take();
+        if !matches!(self.view.overlay, Some(Overlay::Link { .. })) {
+            return KeyOutcome::Ignored;
+        }
+
         let nodes = &self.session.snapshot().nodes;
-        let begins_another = |digit| digit > 0 && nodes.iter().any(|node| node.id.number() / 10 == digit);
-        match (first, digit_of(key)) {
-            (None, Some(digit)) if begins_another(digit) => {
-                self.keys.far_end = Some(digit);
+        let begins_longer_number =
+            |digit| digit > 0 && nodes.iter().any(|node| node.id.number() / 10 == digit);
+        match (first_digit, digit_of(key)) {
+            (None, Some(digit)) if begins_longer_number(digit) => {
+                self.pending_keys.link_digit = Some(digit);
                 self.tell(format!("Press Enter for S{digit}, or a second digit"));
             }
-            (Some(first), Some(digit)) => self.update(Action::LinkTo(NodeId::new(10 * first + digit))),
+            (Some(first), Some(second)) => self.update(Action::LinkTo(NodeId::new(10 * first + second))),
             (Some(first), None) if key.code == KeyCode::Enter => {
                 self.update(Action::LinkTo(NodeId::new(first)));
             }
-            _ => return false,
+            _ => return KeyOutcome::Ignored,
         }
-        true
-    }
-
-    /// Handles `?` on a selected rule, which shows the harm of breaking it. Returns false for other keys.
-    fn asks_for_harm(&mut self, key: KeyPress) -> bool {
-        let Some(Overlay::Palette(rules)) = &mut self.view.overlay else {
-            return false;
-        };
-        let is_asked = key.code == KeyCode::Char('?') && palette::ask_for_harm(rules);
-        if is_asked {
-            self.update(Action::Confirm);
-        }
-        is_asked
+        KeyOutcome::Consumed
     }
 
     /// Returns the hints of the key bar.
@@ -179,23 +238,5 @@ impl<W: Playable> App<W> {
             );
         }
         bar
-    }
-
-    /// Handles a button of a clicker in a presented lecture. Returns false for other keys.
-    fn is_clicked(&mut self, key: KeyPress) -> bool {
-        if self.activity.lecture().is_none() || !self.view.presents || self.view.overlay.is_some() {
-            return false;
-        }
-        let is_plain = self.view.zoom.is_none() && self.session.story().filter().is_none();
-        match key.code {
-            KeyCode::Right | KeyCode::Down => self.update(Action::TurnNotes(Step::Forward)),
-            KeyCode::Left | KeyCode::Up => self.update(Action::TurnNotes(Step::Back)),
-            // The start button sends these two by turns.
-            KeyCode::F(5) => self.tell_keys(":presenter leaves presenter mode", ""),
-            KeyCode::Esc if is_plain && self.view.toast.take().is_none() => self.select_leader(),
-            KeyCode::Esc if is_plain => {}
-            _ => return false,
-        }
-        true
     }
 }

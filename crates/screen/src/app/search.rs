@@ -6,6 +6,7 @@ use serde::Serialize;
 use tui_input::Input;
 
 use super::App;
+use super::keys::KeyOutcome;
 use super::overlay::OverlayInput;
 use crate::cluster::session::Playable;
 use crate::draw;
@@ -95,10 +96,10 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Handles a key of the search in the help. Returns false for other keys.
-    pub(super) fn searches(&mut self, key: KeyPress) -> bool {
+    /// Handles a key of the search in the help.
+    pub(super) fn handle_search_key(&mut self, key: KeyPress) -> KeyOutcome {
         let Some(Overlay::Help(page)) = &mut self.view.overlay else {
-            return false;
+            return KeyOutcome::Ignored;
         };
 
         match (&self.search, key.code) {
@@ -108,7 +109,7 @@ impl<W: Playable> App<W> {
                     ..SearchSession::default()
                 });
             }
-            (None, _) => return false,
+            (None, _) => return KeyOutcome::Ignored,
             (Some(search), KeyCode::Esc) if search.returns_to_keys => {
                 *page = 0;
                 self.search = None;
@@ -116,10 +117,10 @@ impl<W: Playable> App<W> {
             // Both windows have the same keys.
             (Some(_), _) => match keymap::action(Mode::Open, key) {
                 Some(action) => self.update(action),
-                None => return false,
+                None => return KeyOutcome::Ignored,
             },
         }
-        true
+        KeyOutcome::Consumed
     }
 
     /// Handles input for the search. Returns it if it is for the window instead.

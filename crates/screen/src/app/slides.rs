@@ -3,6 +3,7 @@
 use raft_play_files::__private::slides::SlideAddress;
 
 use super::App;
+use super::keys::KeyOutcome;
 use crate::activity::UserActivity;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
@@ -71,15 +72,15 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Handles the letter of a choice, if a student is asked. Returns false for other keys.
-    pub(super) fn answers(&mut self, key: KeyPress) -> bool {
+    /// Handles the letter of a choice, if a student is asked.
+    pub(super) fn handle_answer_key(&mut self, key: KeyPress) -> KeyOutcome {
         let choices = self.shown_slide().filter(|_| self.view.overlay.is_none());
         let mut letters = ('a'..='z').take(choices.map_or(0, |slide| slide.choices));
         let (KeyCode::Char(typed), Modifiers::NONE) = (key.code, key.modifiers) else {
-            return false;
+            return KeyOutcome::Ignored;
         };
         let Some(choice) = letters.position(|letter| letter.eq_ignore_ascii_case(&typed)) else {
-            return false;
+            return KeyOutcome::Ignored;
         };
 
         self.view.toast = None;
@@ -88,6 +89,6 @@ impl<W: Playable> App<W> {
         }
         self.follow_servers();
         self.follow(None);
-        true
+        KeyOutcome::Consumed
     }
 }

@@ -82,7 +82,7 @@ impl<W: Playable> App<W> {
 
     /// Advances the wall clock.
     pub fn tick(&mut self, wall: Duration) {
-        self.keys.pass_time(wall);
+        self.pending_keys.pass_time(wall);
         self.pass_time(wall);
         self.follow(Some(wall));
     }

@@ -4,6 +4,7 @@ use super::{LeftScreen, OpeningHistory};
 use crate::activity::UserActivity;
 use crate::activity::lecture::LectureActivity;
 use crate::app::App;
+use crate::app::keys::{KeyOutcome, on_latin_layout};
 use crate::cluster::session::Playable;
 use crate::input::key::{KeyCode, KeyPress};
 use crate::state::action::Action;
@@ -81,20 +82,23 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Lets `u` return from a step of the course or a counterexample, as from any other result. Returns false
-    /// if the key has its usual effect.
-    pub(in crate::app) fn returns_from_step(&mut self, key: KeyPress) -> bool {
+    /// Handles `u` in a step of the course or a counterexample that a search has opened. It returns from
+    /// there, as from any other result.
+    pub(in crate::app) fn handle_return_key(&mut self, key: KeyPress) -> KeyOutcome {
         let (UserActivity::Course(course) | UserActivity::Story(course)) = &self.activity else {
-            return false;
+            return KeyOutcome::Ignored;
         };
 
+        let key = on_latin_layout(key).unwrap_or(key);
         let is_undo = self.view.overlay.is_none() && key == KeyPress::plain(KeyCode::Char('u'));
-        let returns = is_undo && self.openings.visit.is_some() && course.only_looks();
-        if returns {
-            self.return_to_left();
-            self.follow_action();
+        let is_unchanged_result = self.openings.visit.is_some() && course.only_looks();
+        if !is_undo || !is_unchanged_result {
+            return KeyOutcome::Ignored;
         }
-        returns
+
+        self.return_to_left();
+        self.follow_action();
+        KeyOutcome::Consumed
     }
 
     fn tell_of_way_back(&mut self) {
