@@ -252,16 +252,18 @@ impl<W: Playable> App<W> {
         self.parts().1
     }
 
-    /// Must be called after each action, and after each tick with its wall time.
-    fn follow(&mut self, wall: Option<std::time::Duration>) {
+    /// Lets the activity and the automatic saves react to the cluster. Must be called after each action, and
+    /// after each tick with its wall time.
+    fn advance_activity(&mut self, wall: Option<std::time::Duration>) {
         self.await_save(std::time::Duration::ZERO);
         let (activity, mut cx) = self.parts();
         activity.follow(&mut cx, wall);
         cx.keep(wall.unwrap_or_default());
     }
 
-    /// Updates the servers that keys act on: the followed leader, and the server that `r` restarts.
-    fn follow_servers(&mut self) {
+    /// Updates the parts of the view that follow the cluster, such as the followed leader, the server that `r`
+    /// restarts, and the latest requests.
+    fn refresh_view(&mut self) {
         self.view.last_leader = self.view.followed_leader(self.session.snapshot());
         self.view.stopped_last = self.stopped_last();
         self.follow_explanation();

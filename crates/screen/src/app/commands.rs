@@ -1,4 +1,4 @@
-//! Actions on the cluster.
+//! Gives the user's commands and proposals to the cluster, and reports refusals.
 
 use std::slice;
 
@@ -14,13 +14,9 @@ use crate::input::palette;
 use crate::state::action::{Action, Verb};
 
 impl<W: Playable> App<W> {
-    /// Executes a command. If it fails, shows the reason.
-    pub(super) fn command(&mut self, command: Command) {
-        self.try_command(command);
-    }
-
-    /// Like [`command`](Self::command), but returns false if the command was refused.
-    pub(super) fn try_command(&mut self, command: Command) -> bool {
+    /// Gives a command to the cluster. If the task or the cluster refuses it, shows the reason and returns
+    /// false.
+    pub(super) fn give_command(&mut self, command: Command) -> bool {
         if !self.is_permitted(slice::from_ref(&command)) {
             return false;
         }
@@ -58,7 +54,7 @@ impl<W: Playable> App<W> {
 
     /// Executes the commands of one line at the same moment, unless the task refuses one.
     /// One `u` undoes them all.
-    pub(super) fn do_each(&mut self, commands: Vec<Command>) {
+    pub(super) fn give_commands(&mut self, commands: Vec<Command>) {
         // A recovered past counts towards the task's limit.
         if !self.recover_before(&Action::Run) || !self.is_permitted(&commands) {
             return;
@@ -66,7 +62,7 @@ impl<W: Playable> App<W> {
 
         let before = self.session.commands().len();
         for (place, command) in commands.into_iter().enumerate() {
-            self.carry_out(Action::Do(command));
+            self.dispatch_if_allowed(Action::Do(command));
             if self.session.commands().len() <= before + place {
                 break;
             }
@@ -77,7 +73,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Does what a typed line asks for. If a task refuses that, it names the command of the line.
-    pub(super) fn as_typed(&mut self, line: &str, work: impl FnOnce(&mut Self)) {
+    pub(super) fn with_typed_verb(&mut self, line: &str, work: impl FnOnce(&mut Self)) {
         self.typed_verb = palette::line_in(line, "").ok().map(|line| line.name);
         work(self);
         self.typed_verb = None;
@@ -100,7 +96,8 @@ impl<W: Playable> App<W> {
         permitted.map_err(|sentence| self.complain(sentence)).is_ok()
     }
 
-    pub(super) fn on_selected(&mut self, verb: Verb) {
+    /// Gives the command of a key such as `c` to the selected server. `r` prefers a stopped server.
+    pub(super) fn give_command_to_selected(&mut self, verb: Verb) {
         let cluster = self.session.snapshot();
         let selected = self.view.selected(cluster).and_then(|id| cluster.node(id));
         let stopped = || self.stopped_last().and_then(|id| cluster.node(id));
@@ -108,10 +105,11 @@ impl<W: Playable> App<W> {
             Verb::Restart => stopped().or(selected),
             Verb::Crash | Verb::CutPower | Verb::Freeze | Verb::FireTimer => selected,
         };
-        match target.map(|node| verb.command(node)) {
-            Some(command) => self.command(command),
-            None => self.complain("There is no server."),
-        }
+        let Some(node) = target else {
+            return self.complain("There is no server.");
+        };
+
+        self.give_command(verb.command(node));
     }
 
     /// Returns the selected server if it is stopped, else the stopped server that the user stopped
@@ -151,7 +149,7 @@ impl<W: Playable> App<W> {
     /// Starts or stops the simulated clients.
     pub(super) fn toggle_workload(&mut self) {
         let asks = self.session.snapshot().settings.load.is_some();
-        self.command(Command::Load((!asks).then(Load::default)));
+        self.give_command(Command::Load((!asks).then(Load::default)));
     }
 
     /// Proposes a command at a server. Without a server, chooses the selected one if it leads, else

@@ -162,7 +162,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         self.app.finish_recovery();
         self.collect();
         self.app.catch_up();
-        self.app.follow(Some(Duration::ZERO));
+        self.app.advance_activity(Some(Duration::ZERO));
         self.collect();
     }
 
@@ -280,7 +280,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
     pub(super) fn follow(&mut self) {
         self.collect();
-        self.app.follow_action();
+        self.app.refresh_after_action();
         self.collect();
     }
 
@@ -308,7 +308,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             self.app.session.go_on();
         }
         self.app
-            .as_typed(&parsed.text, |app| app.carry_out_intent(parsed.intent.clone()));
+            .with_typed_verb(&parsed.text, |app| app.dispatch_intent(parsed.intent.clone()));
 
         let position = self.position();
         if is_for_cluster && position != before && position.opening == before.opening {

@@ -100,7 +100,9 @@ impl<W: Playable> App<W> {
             }),
         };
         match command {
-            Ok(command) => self.command(command),
+            Ok(command) => {
+                self.give_command(command);
+            }
             Err(sentence) => self.complain(sentence),
         }
     }
@@ -113,7 +115,7 @@ impl<W: Playable> App<W> {
             return;
         };
         if let Some(command) = slider.moved(&self.session.snapshot().settings, step) {
-            self.command(command);
+            self.give_command(command);
         }
     }
 
@@ -122,7 +124,7 @@ impl<W: Playable> App<W> {
         self.view.overlay = Some(Overlay::Sliders(slider));
         let settings = &self.session.snapshot().settings;
         if let Some(value) = value.filter(|value| *value != slider.value(settings)) {
-            self.command(slider.set(settings, value));
+            self.give_command(slider.set(settings, value));
         }
     }
 }

@@ -30,8 +30,12 @@ impl<W: Playable> App<W> {
             hand.let_go();
         }
         match (choice, verb) {
-            (Choice::Message(id), verb) => self.command(verb.command(id)),
-            (_, MessageVerb::Deliver) => self.command(choice.command()),
+            (Choice::Message(id), verb) => {
+                self.give_command(verb.command(id));
+            }
+            (_, MessageVerb::Deliver) => {
+                self.give_command(choice.command());
+            }
             (_, MessageVerb::Drop | MessageVerb::Hold | MessageVerb::Release | MessageVerb::Duplicate) => {
                 self.complain("This is not a message. g executes it now");
             }
@@ -90,7 +94,7 @@ impl<W: Playable> App<W> {
     /// Switches manual mode on or off. Manual mode opens the list of events.
     pub(super) fn toggle_manual(&mut self) {
         let was_manual = self.session.is_manual();
-        if !self.try_command(Command::Manual(Switch::from(!was_manual))) {
+        if !self.give_command(Command::Manual(Switch::from(!was_manual))) {
             return;
         }
 

@@ -340,8 +340,8 @@ impl<W: Playable> App<W> {
                 self.ask_possible(question);
             }
         }
-        self.follow_servers();
-        self.follow(Some(std::time::Duration::ZERO));
+        self.refresh_view();
+        self.advance_activity(Some(std::time::Duration::ZERO));
     }
 
     /// Begins free play, or the task that was opened.
@@ -353,7 +353,7 @@ impl<W: Playable> App<W> {
         self.to_repeat = files.take_run();
         self.warn_of_start();
         self.begin_recovery(pose.unwrap_or_default());
-        self.follow_servers();
+        self.refresh_view();
     }
 
     /// Lets a lecture go on after a look at another cluster, or after a story. Any other activity ends it.

@@ -189,7 +189,7 @@ impl<W: Playable> App<W> {
     fn enter_partition(&mut self, command: Result<Command, String>) {
         match command {
             Ok(command) => {
-                if self.try_command(command) {
+                if self.give_command(command) {
                     self.view.overlay = None;
                 }
             }
@@ -198,7 +198,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Handles input for the open overlay. Overlays ignore input that they don't need.
-    pub(super) fn touch(&mut self, input: OverlayInput<'_>) {
+    pub(super) fn handle_overlay_input(&mut self, input: OverlayInput<'_>) {
         match (self.mode(), &input) {
             (Mode::Why, OverlayInput::Choose(step)) => return self.explain_next(*step),
             (Mode::Why, OverlayInput::Confirm) => return self.go_to_explained(),
@@ -208,7 +208,7 @@ impl<W: Playable> App<W> {
         let overlay = self.view.overlay.as_ref();
         if let Some(refusal) = overlay.and_then(|overlay| refusal(overlay, self.search(), &input)) {
             self.complain(refusal);
-        } else if let Some(input) = self.touch_search(input) {
+        } else if let Some(input) = self.handle_search_input(input) {
             self.pass_to_overlay(input);
         }
     }
@@ -347,7 +347,7 @@ impl<W: Playable> App<W> {
     /// Confirms the overlay if the clicked row was selected already.
     fn confirm_second(&mut self, was_chosen: bool) {
         if was_chosen {
-            self.touch(OverlayInput::Confirm);
+            self.handle_overlay_input(OverlayInput::Confirm);
         }
     }
 
@@ -403,7 +403,7 @@ impl<W: Playable> App<W> {
             }
             Some(_) | None => "",
         };
-        self.as_typed(line, |app| app.carry_out(action));
+        self.with_typed_verb(line, |app| app.dispatch_if_allowed(action));
         self.add_answer(feedback);
 
         // If a command was refused, the palette stays open and shows the reason, so that the user
@@ -487,7 +487,7 @@ impl<W: Playable> App<W> {
         ) {
             Ok(command) => {
                 self.view.overlay = None;
-                self.command(command);
+                self.give_command(command);
             }
             Err(sentence) => {
                 self.view.overlay = None;

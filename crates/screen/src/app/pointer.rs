@@ -57,7 +57,7 @@ impl<W: Playable> App<W> {
             && !self.lists_commands()
         {
             if let Some(row) = draw::search::result_at(search, self.area(), position) {
-                self.touch(OverlayInput::Row(row));
+                self.handle_overlay_input(OverlayInput::Row(row));
             }
             return;
         }
@@ -67,7 +67,7 @@ impl<W: Playable> App<W> {
             return;
         }
         if let Some(action) = self.key_at(place) {
-            return self.carry_out(action);
+            return self.dispatch_if_allowed(action);
         }
         if let Some(line) = draw::step_at(&self.frame(), self.area(), position) {
             return self.why_line(line);
@@ -79,7 +79,7 @@ impl<W: Playable> App<W> {
             Hit::Node(id) => self.press_node(id, Explainable::Node(id), place),
             Hit::Entry { node, index } => self.press_node(node, Explainable::Entry { node, index }, place),
             Hit::Line(line) => self.why_line(line),
-            Hit::Row(row) => self.touch(OverlayInput::Row(row)),
+            Hit::Row(row) => self.handle_overlay_input(OverlayInput::Row(row)),
             Hit::Time(at) => {
                 self.pressed = Some(PressedTarget::Time);
                 self.go_to_time(at);
@@ -102,7 +102,7 @@ impl<W: Playable> App<W> {
             self.view.overlay = None;
         }
         if self.view.overlay.is_some() {
-            self.touch(OverlayInput::Node(id));
+            self.handle_overlay_input(OverlayInput::Node(id));
         } else {
             let again = (self.view.selection == Selection::Node(id)).then_some(thing);
             self.pick(id);
@@ -149,14 +149,16 @@ impl<W: Playable> App<W> {
             to,
             false,
         ) {
-            Ok(command) => self.command(command),
+            Ok(command) => {
+                self.give_command(command);
+            }
             Err(sentence) => self.complain(sentence),
         }
     }
 
     pub(super) fn wheel(&mut self, place: Place, step: Step) {
         if self.view.overlay.is_some() {
-            return self.touch(OverlayInput::Choose(step));
+            return self.handle_overlay_input(OverlayInput::Choose(step));
         }
         match self.hit(place) {
             Hit::Entry { .. } | Hit::Pane(Pane::Logs) => self.scroll_logs(step),

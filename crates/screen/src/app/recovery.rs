@@ -129,7 +129,7 @@ impl<W: Playable> App<W> {
         self.view.permitted = self.files.get().permitted();
         self.session.end_at(self.files.get().ends_at());
         self.view.violation = self.session.violation();
-        self.follow_servers();
+        self.refresh_view();
         if past.is_err() {
             self.view.pace = Pace::Paused;
         }

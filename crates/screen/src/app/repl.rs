@@ -239,7 +239,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         self.is_paused = false;
 
         // This says why if time can't run.
-        self.runner.app.carry_out(Action::Run);
+        self.runner.app.dispatch_if_allowed(Action::Run);
         if std::mem::replace(&mut self.runner.app.view.pace, Pace::Paused) == Pace::Paused {
             return;
         }

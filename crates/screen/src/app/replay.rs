@@ -41,7 +41,7 @@ impl<W: Playable> App<W> {
 
         // A paused screen gets no tick, so the goals of a task would wait for the next key.
         if is_behind {
-            self.follow(Some(std::time::Duration::ZERO));
+            self.advance_activity(Some(std::time::Duration::ZERO));
         }
     }
 
@@ -74,6 +74,6 @@ impl<W: Playable> App<W> {
         } else if let Some(script) = script {
             self.check_repeated(&script);
         }
-        self.follow_servers();
+        self.refresh_view();
     }
 }

@@ -27,7 +27,7 @@ pub fn results_for<W: Playable>(app: &App<W>, question: &str) -> impl Serialize 
 pub fn open_result<W: Playable>(app: &mut App<W>, line: String) {
     app.view.toast = None;
     app.look_up(line);
-    app.follow_action();
+    app.refresh_after_action();
 }
 
 /// True if pasted text has a place. In the help, it begins a search.
@@ -124,7 +124,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Handles input for the search. Returns it if it is for the window instead.
-    pub(super) fn touch_search<'t>(&mut self, input: OverlayInput<'t>) -> Option<OverlayInput<'t>> {
+    pub(super) fn handle_search_input<'t>(&mut self, input: OverlayInput<'t>) -> Option<OverlayInput<'t>> {
         let chosen = self.search().map(|search| (search.chosen, search.results.len()));
         match (input, chosen) {
             (OverlayInput::Type(typed), _) if self.mode() == Mode::Help => {

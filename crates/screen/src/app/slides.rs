@@ -23,8 +23,8 @@ pub fn show_place<W: Playable>(app: &mut App<W>, address: SlideAddress) -> Resul
     };
     lecture.go_to(&mut cx, address)?;
 
-    app.follow_servers();
-    app.follow(None);
+    app.refresh_view();
+    app.advance_activity(None);
     Ok(())
 }
 
@@ -87,8 +87,8 @@ impl<W: Playable> App<W> {
         if let (UserActivity::Lecture(lecture), mut cx) = self.parts() {
             lecture.choose(&mut cx, choice);
         }
-        self.follow_servers();
-        self.follow(None);
+        self.refresh_view();
+        self.advance_activity(None);
         KeyOutcome::Consumed
     }
 }

@@ -52,7 +52,7 @@ impl<W: Playable> App<W> {
     pub(crate) fn playing(world: W, files: Owner<W>, start: Start) -> Self {
         let mut app = Self::with(world, files, start);
         app.begin_play(None);
-        app.follow(Some(Duration::ZERO));
+        app.advance_activity(Some(Duration::ZERO));
         app
     }
 }

@@ -84,7 +84,7 @@ impl<W: Playable> App<W> {
     pub fn tick(&mut self, wall: Duration) {
         self.pending_keys.pass_time(wall);
         self.pass_time(wall);
-        self.follow(Some(wall));
+        self.advance_activity(Some(wall));
     }
 
     fn pass_time(&mut self, wall: Duration) {
@@ -109,7 +109,7 @@ impl<W: Playable> App<W> {
             Pace::ToNextLine => self.let_time_run(|session| session.tick_to_line(wall, speed)),
             Pace::Paused => return,
         };
-        self.follow_servers();
+        self.refresh_view();
         self.after(ticked);
         self.tell_of_branch();
         self.show_complaint();

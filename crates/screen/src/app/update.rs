@@ -1,4 +1,12 @@
-//! Leads each action and each typed line to the function that carries it out.
+//! Dispatches actions and typed commands.
+//!
+//! An action passes through three functions:
+//!
+//! 1. [`App::update`] is the entry for hosts. It clears the toast before the action, and refreshes the view
+//!    after it.
+//! 2. `dispatch_if_allowed` refuses what this cluster can't do. An action that causes another one, such as
+//!    a typed line, calls it directly.
+//! 3. `dispatch_action` calls the handler of the action, and checks nothing.
 
 use raft_play_files::__private::language::remedies;
 use raft_play_files::__private::{drill_plan, latest_plan};
@@ -22,35 +30,40 @@ use crate::state::view::{Host, Pace, Tab};
 use crate::store::host::Overwrite;
 
 impl<W: Playable> App<W> {
-    /// Executes an action.
+    /// Executes an action, and refreshes everything that depends on the cluster.
     pub fn update(&mut self, action: Action) {
-        match action {
-            // These actions are not a response to the toast, so it stays.
-            Action::Resize(_) | Action::Leave(_) | Action::Suspend | Action::Repaint => {
-                self.carry_out(action);
-            }
-            action => {
-                let toast = self.view.toast.take();
-                if action == Action::Back {
-                    self.autosave.asked = None;
-                }
-                // If an error is shown, `Esc` only closes it.
-                let is_read = action == Action::Back
-                    && self.view.overlay.is_none()
-                    && toast.is_some_and(|toast| toast.is_error);
-                if !is_read {
-                    self.carry_out(action);
-                }
-                self.follow_action();
-            }
+        // These actions are not a response to the toast, so it stays.
+        let keeps_toast = matches!(
+            action,
+            Action::Resize(_) | Action::Leave(_) | Action::Suspend | Action::Repaint
+        );
+        if keeps_toast {
+            self.dispatch_if_allowed(action);
+            self.read_disk();
+            return;
         }
+
+        let toast = self.view.toast.take();
+        let is_escape = action == Action::Back;
+        if is_escape {
+            self.autosave.asked = None;
+        }
+
+        // If an error is shown, `Esc` only closes it.
+        let had_error = toast.is_some_and(|toast| toast.is_error);
+        let only_closes_error = is_escape && had_error && self.view.overlay.is_none();
+        if !only_closes_error {
+            self.dispatch_if_allowed(action);
+        }
+
+        self.refresh_after_action();
         self.read_disk();
     }
 
     /// Updates all that depends on the cluster, after an action of the user.
-    pub(super) fn follow_action(&mut self) {
-        self.follow_servers();
-        self.follow(None);
+    pub(super) fn refresh_after_action(&mut self) {
+        self.refresh_view();
+        self.advance_activity(None);
         self.show_complaint();
     }
 
@@ -63,7 +76,9 @@ impl<W: Playable> App<W> {
         self.session.read_disk(node);
     }
 
-    pub(super) fn carry_out(&mut self, action: Action) {
+    /// Dispatches an action, unless the state machine or the kind of cluster rules it out. Most actions
+    /// also need the past of an opened save, and are dropped while that is still being recovered.
+    pub(super) fn dispatch_if_allowed(&mut self, action: Action) {
         if self.machine_vtable().is_own() && needs_key_value(&action) {
             return self.complain(ONLY_KEY_VALUE);
         }
@@ -79,17 +94,19 @@ impl<W: Playable> App<W> {
                 .asked
                 .take_if(|asked| *asked == LeaveReason::Quitting);
         }
+
         if self.recover_before(&action) {
             let work = self.session.work_done();
-            self.execute(action);
+            self.dispatch_action(action);
             if self.session.work_done() > work {
                 self.autosave.asked = None;
             }
         }
     }
 
+    /// Calls the handler of an action.
     #[expect(clippy::too_many_lines, reason = "one line for each action")]
-    fn execute(&mut self, action: Action) {
+    fn dispatch_action(&mut self, action: Action) {
         match action {
             Action::ToggleRun => self.toggle_run(),
             Action::Run => self.go(Pace::Running),
@@ -123,14 +140,16 @@ impl<W: Playable> App<W> {
             Action::PickLeader => self.pick_leader(),
             Action::FollowLeader => self.select_leader(),
             Action::Back => self.back(),
-            Action::OnSelected(verb) => self.on_selected(verb),
-            Action::Do(command) => self.command(command),
+            Action::OnSelected(verb) => self.give_command_to_selected(verb),
+            Action::Do(command) => {
+                self.give_command(command);
+            }
             Action::ProposeNext => self.propose_next(),
             Action::ToggleWorkload => self.toggle_workload(),
             Action::Propose { to, command } => {
                 self.propose(to, &command);
             }
-            Action::Words(line) => self.as_typed(&line, |app| app.run_words(&line)),
+            Action::Words(line) => self.with_typed_verb(&line, |app| app.run_typed_line(&line)),
             Action::Ask(question) => self.ask(question),
             Action::Why => self.why(),
             Action::WhyLine(line) => self.why_line(line),
@@ -178,11 +197,11 @@ impl<W: Playable> App<W> {
             Action::Student(name) => self.try_open(Opening::Student(name)),
             Action::HandIn => self.hand_in(),
             Action::Export(name) => self.export(&name),
-            Action::Confirm => self.touch(OverlayInput::Confirm),
-            Action::Choose(step) => self.touch(OverlayInput::Choose(step)),
+            Action::Confirm => self.handle_overlay_input(OverlayInput::Confirm),
+            Action::Choose(step) => self.handle_overlay_input(OverlayInput::Choose(step)),
             Action::Complete => self.complete(),
-            Action::Edit(request) => self.touch(OverlayInput::Type(LineEdit::Key(request))),
-            Action::Paste(text) => self.touch(OverlayInput::Type(LineEdit::Text(&text))),
+            Action::Edit(request) => self.handle_overlay_input(OverlayInput::Type(LineEdit::Key(request))),
+            Action::Paste(text) => self.handle_overlay_input(OverlayInput::Type(LineEdit::Text(&text))),
             Action::MoveIntoGroup(id) => self.move_into_group(id),
             Action::NewGroup => self.new_group(),
             Action::LinkTo(id) => self.link_to(id),
@@ -201,19 +220,20 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Runs the palette command that a key is bound to.
-    fn run_words(&mut self, line: &str) {
+    /// Parses a line of the palette, and dispatches it.
+    fn run_typed_line(&mut self, line: &str) {
         match crate::input::palette::intent(line, &self.scope()) {
-            Ok(intent) => self.carry_out_intent(intent),
+            Ok(intent) => self.dispatch_intent(intent),
             Err(sentence) => self.complain(sentence),
         }
     }
 
-    pub(super) fn carry_out_intent(&mut self, intent: TypedIntent) {
+    /// Calls the handler of a typed line. Most lines are an [`Action`].
+    pub(super) fn dispatch_intent(&mut self, intent: TypedIntent) {
         match intent {
-            TypedIntent::Released(action) => self.carry_out(action),
+            TypedIntent::Released(action) => self.dispatch_if_allowed(action),
             TypedIntent::Help(search) => self.open_help(Some(search)),
-            TypedIntent::Each(commands) => self.do_each(commands),
+            TypedIntent::Each(commands) => self.give_commands(commands),
             TypedIntent::EndFaults => {
                 let commands = remedies(self.session.snapshot(), self.session.own_disks());
                 match left_by_healing(self.session.snapshot()) {
@@ -221,7 +241,7 @@ impl<W: Playable> App<W> {
                     None if commands.is_empty() => self.tell("No fault is on"),
                     None => {}
                 }
-                self.do_each(commands);
+                self.give_commands(commands);
             }
             TypedIntent::Open(_)
             | TypedIntent::Figure2(_)

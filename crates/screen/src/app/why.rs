@@ -68,7 +68,7 @@ impl<W: Playable> App<W> {
         if !is_shown {
             self.complain("This moment is no longer stored, so the picture stays as it is");
         }
-        self.follow_servers();
+        self.refresh_view();
     }
 
     /// Ends the picture of a step with its explanation, and the explanation if the run has moved on.

@@ -380,7 +380,7 @@ impl EventLoop {
                 .filter(|event| matches!(event, Event::Key(_)))
                 .cloned();
             let handled = Instant::now();
-            self.handle(app, input);
+            self.handle_event(app, input);
             if let Some(key) = key.filter(|_| handled.elapsed() >= SLOW_ACTION) {
                 self.io.borrow_mut().skip_repeats(&key);
             }
@@ -400,7 +400,8 @@ impl EventLoop {
         self.io.borrow().screen.size()
     }
 
-    fn handle<W: Playable>(&mut self, app: &mut App<W>, input: io::Result<Event>) {
+    /// Passes a key, pasted text, a mouse event or a new size to the application.
+    fn handle_event<W: Playable>(&mut self, app: &mut App<W>, input: io::Result<Event>) {
         match input {
             Ok(Event::FocusGained) => self.has_focus = true,
             Ok(Event::FocusLost) => self.has_focus = false,

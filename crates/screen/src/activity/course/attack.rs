@@ -118,7 +118,7 @@ impl LevelAttempt {
             session.go_on();
             // With the rule, a move of the attack can be impossible.
             drop(match turn.made {
-                Some(_) => session.unsaved_command(command),
+                Some(_) => session.execute_and_record(command),
                 None => session.scripted_command(command),
             });
         }

@@ -52,13 +52,13 @@ impl<W: Playable> Session<W> {
         self.world.happened().saturating_sub(self.begun) <= REPLAY_MOST
     }
 
-    /// Executes a command and records it.
+    /// Executes a command of the user, records it, and counts it as work that must be saved.
     ///
     /// # Errors
     ///
     /// Returns the reason if the command is invalid. Nothing is recorded then.
     pub fn command(&mut self, command: Command) -> Result<(), CommandError> {
-        self.unsaved_command(command)?;
+        self.execute_and_record(command)?;
         self.note_change();
         if self.is_mirrored() {
             self.world.resume_files();
@@ -68,7 +68,7 @@ impl<W: Playable> Session<W> {
 
     /// Like [`command`](Self::command), for a command that is not the user's own.
     pub(crate) fn scripted_command(&mut self, command: Command) -> Result<(), CommandError> {
-        self.as_script(|session| session.unsaved_command(command))
+        self.as_script(|session| session.execute_and_record(command))
     }
 
     pub(super) fn as_script<T>(&mut self, commands: impl FnOnce(&mut Self) -> T) -> T {
@@ -78,8 +78,9 @@ impl<W: Playable> Session<W> {
         done
     }
 
-    /// Like [`command`](Self::command), for a command that is no work to be saved, such as a move in a level.
-    pub(crate) fn unsaved_command(&mut self, command: Command) -> Result<(), CommandError> {
+    /// Executes a command, records it in the timeline, and adds its events to the Story. The moves of a level
+    /// call this directly, because they are no work that must be saved.
+    pub(crate) fn execute_and_record(&mut self, command: Command) -> Result<(), CommandError> {
         if let Some(live) = self.live {
             if !live.follows {
                 let reason = "This is the past. End returns to the running cluster";

@@ -52,7 +52,7 @@ impl<M: Inspect + Default> World<M> {
             *serial = serial.or_else(|| Some(self.clients.next_serial(*session)));
         }
         self.record(TraceEvent::Commanded(command.clone()));
-        self.act(command);
+        self.dispatch_command(command);
         self.halt_on_violation();
         Ok(())
     }
@@ -68,8 +68,9 @@ impl<M: Inspect + Default> World<M> {
         self.running().filter(leads)
     }
 
+    /// Calls the handler of a command that is resolved and valid.
     #[expect(clippy::too_many_lines, reason = "one arm for each command")]
-    fn act(&mut self, command: Command) {
+    fn dispatch_command(&mut self, command: Command) {
         match command {
             Command::Propose { to, command } => {
                 self.propose(
