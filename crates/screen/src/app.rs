@@ -5,8 +5,6 @@
 //! produce the same pictures. Files are accessed only through the traits in `store::files`. `App` never
 //! accesses the terminal.
 
-use std::collections::BTreeMap;
-
 mod activity_info;
 mod autosave;
 mod commands;
@@ -19,6 +17,7 @@ pub(crate) mod line_runner;
 mod links;
 mod log_cursor;
 mod messages;
+mod open_dialog;
 mod opening;
 mod overlay;
 mod panes;
@@ -36,10 +35,10 @@ mod time;
 pub(crate) mod travel;
 mod update;
 mod why;
+mod windows;
 
 use raft_play_files::lesson::Step as Note;
 use raft_simulator::__private::{MachineVtable, ServerNames};
-use raft_simulator::playground::{BranchId, Moment};
 use ratatui::layout::Rect;
 
 pub(crate) use self::activity_info::ActivityInfo;
@@ -56,71 +55,59 @@ use crate::cluster::session::{PastRecovery, Playable, Session};
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed::Speed;
 use crate::describe::request;
-use crate::describe::why::RowExplanation;
 use crate::draw::draw_frame;
 use crate::input::keymap;
 use crate::input::keymap::KeyHint;
 use crate::input::palette::CommandScope;
 use crate::state::action::{Exit, Size};
-use crate::state::explanation::ArrivalPreview;
 use crate::state::first_steps::FirstSteps;
 use crate::state::frame::FrameInput;
 use crate::state::overlay::Mode;
-use crate::state::prompt::History;
-use crate::state::search::SearchSession;
 use crate::state::servers::Servers;
-use crate::state::view::{Host, Motion, OpenRow, Overlay, Pace, PaneInput, View};
+use crate::state::view::{Host, Motion, OpenRow, Pace, PaneInput, View};
 use crate::store::files::Owner;
 pub use crate::store::files::Repeat;
 
 /// The application: a cluster, the user's view of it, and the saves.
 pub struct App<W: Playable> {
+    /// The cluster, with its Story and its history.
     session: Session<W>,
-    view: View,
-    files: Owner<W>,
-    activity: UserActivity,
-    openings: opening::OpeningHistory,
-    /// All saves, unfiltered. The open dialog shows those that match its filter.
-    shelf: Vec<OpenRow>,
-    /// The last search. It counts only while its window is open.
-    search: Option<SearchSession>,
-    /// Cached previews of saves, by name. Valid while the open dialog is open.
-    previews: BTreeMap<String, Vec<String>>,
-    /// The number in the last proposal of `Action::ProposeNext`.
-    proposed: u64,
-    toast_state: ToastState,
-    size: Size,
-    pressed: Option<PressedTarget>,
-    request: Option<AppRequest>,
-    /// The most recent share code.
-    shared: Option<String>,
-    /// The file of the latest export, until a page has taken it.
-    exported: Option<String>,
-    /// The input history of each prompt.
-    typed: BTreeMap<Mode, History>,
-    /// The name of the typed command that is being executed.
-    typed_verb: Option<&'static str>,
-    /// True while the prompt for a save shows the earlier name, and the user has not touched it.
-    is_name_offered: bool,
-    /// A recorded run that must be repeated before the user can act.
-    to_repeat: Option<Repeat>,
-    /// The script of that run, which knows what the run must reach.
-    repeated: Option<Box<raft_play_files::save::script::Script>>,
     /// Time stands still until the past of an opened save is recovered.
     recovery: Option<Box<PastRecovery<W>>>,
-    pending_keys: keys::PendingKeys,
-    autosave: AutosaveState,
-    background_save: Option<saving::BackgroundSave>,
-    /// The window that the palette has replaced. `:export` shows it again.
-    covered: Option<Overlay>,
-    /// The steps that go with the latest [`Overlay::Because`].
-    arrival: Option<ArrivalPreview>,
-    /// The chain of causes that goes with the latest [`Overlay::Why`], whose line is the chosen step.
-    explanation: Option<RowExplanation>,
-    /// The session's position when the user last chose a step. The explanation ends if that changes.
-    asked_at: Option<(BranchId, Moment, Moment)>,
+    pending_repeat: replay::PendingRepeat,
+    /// The number in the last proposal of `Action::ProposeNext`.
+    proposed: u64,
+
+    activity: UserActivity,
+    openings: opening::OpeningHistory,
+
+    /// What is open and selected.
+    view: View,
+    windows: windows::WindowStates,
+    toast_state: ToastState,
+    size: Size,
     /// True if a page lays out the slides itself, so that their text is never divided into screenfuls.
     is_laid_out_by_host: bool,
+
+    pending_keys: keys::PendingKeys,
+    pressed: Option<PressedTarget>,
+    /// The name of the typed command that is being executed.
+    typed_verb: Option<&'static str>,
+
+    files: Owner<W>,
+    autosave: AutosaveState,
+    background_save: Option<saving::BackgroundSave>,
+    host_output: HostOutput,
+}
+
+/// Results of actions that wait until the host asks for them.
+#[derive(Default)]
+struct HostOutput {
+    request: Option<AppRequest>,
+    /// The most recent share code.
+    share_code: Option<String>,
+    /// The file of the latest export, until a page has taken it.
+    exported_file: Option<String>,
 }
 
 /// A request to the host of the screen.
@@ -198,37 +185,26 @@ impl<W: Playable> App<W> {
         free.first_steps = first_steps;
         let mut app = Self {
             session,
-            view,
-            files,
+            recovery: None,
+            pending_repeat: replay::PendingRepeat::default(),
+            proposed: 0,
             activity: UserActivity::Free(free),
             openings: opening::OpeningHistory::default(),
-            shelf: Vec::new(),
-            search: None,
-            previews: BTreeMap::new(),
-            proposed: 0,
+            view,
+            windows: windows::WindowStates::default(),
             toast_state: ToastState::default(),
             size: Size {
                 width: 80,
                 height: 24,
             },
-            pressed: None,
-            request: None,
-            shared: None,
-            exported: None,
-            typed: BTreeMap::new(),
-            typed_verb: None,
-            is_name_offered: false,
-            to_repeat: None,
-            repeated: None,
-            recovery: None,
+            is_laid_out_by_host: false,
             pending_keys: keys::PendingKeys::default(),
+            pressed: None,
+            typed_verb: None,
+            files,
             autosave: AutosaveState::default(),
             background_save: None,
-            covered: None,
-            arrival: None,
-            explanation: None,
-            asked_at: None,
-            is_laid_out_by_host: false,
+            host_output: HostOutput::default(),
         };
         app.cx().begin_keeping(None);
         app
@@ -283,14 +259,14 @@ impl<W: Playable> App<W> {
 
     /// Returns everything that a picture needs.
     pub(crate) fn frame(&self) -> FrameInput<'_> {
-        let explains_message = matches!(self.view.overlay, Some(Overlay::Because(_)));
+        let overlay = self.view.overlay.as_ref();
         FrameInput {
             slide: self.shown_slide(),
             search: self.search(),
-            arrival: self.arrival.as_ref().filter(|_| explains_message),
-            explanation: self.open_explanation(),
+            arrival: self.windows.why.arrival_in(overlay),
+            explanation: self.windows.why.explanation_in(overlay),
             is_unsaved: self.unsaved().is_some(),
-            offers_name: self.offers_name(),
+            offers_name: self.windows.save_dialog.offers_name(overlay),
             ..FrameInput::shown(&self.session, &self.view)
         }
     }
@@ -327,17 +303,17 @@ impl<W: Playable> App<W> {
 
     /// Returns true if there is a request to the host.
     pub fn has_request(&self) -> bool {
-        self.request.is_some()
+        self.host_output.request.is_some()
     }
 
     /// Takes the pending request to the host.
     pub fn take_request(&mut self) -> Option<AppRequest> {
-        self.request.take()
+        self.host_output.request.take()
     }
 
     /// Returns the most recent share code. Terminals without a clipboard print it on exit.
     pub fn shared(&self) -> Option<&str> {
-        self.shared.as_deref()
+        self.host_output.share_code.as_deref()
     }
 
     /// Reports the progress of long work to this watcher, which can stop the work.

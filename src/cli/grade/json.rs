@@ -15,7 +15,7 @@ pub(super) fn print(rows: &[SubmissionRow], out: &mut impl Write) -> io::Result<
     for SubmissionRow { file, result, .. } in rows {
         match result {
             Ok(graded) => {
-                serde_json::to_writer(&mut *out, &GradeReport::of(graded, &graded.decided(), file))?
+                serde_json::to_writer(&mut *out, &GradeReport::of(graded, &graded.decided(), file))?;
             }
             Err(error) => serde_json::to_writer(&mut *out, &json!({"file": file, "error": error}))?,
         }

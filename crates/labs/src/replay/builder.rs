@@ -138,18 +138,7 @@ pub(super) fn build(
     let has_one_clock = events
         .iter()
         .all(|located| (located.file, located.part) == (events[0].file, events[0].part));
-    let mut builder = StepBuilder {
-        configuration: events
-            .iter()
-            .find_map(|located| located.event.configuration(&ids)),
-        ids,
-        servers: BTreeMap::new(),
-        under_way: BTreeMap::new(),
-        arrivals: Vec::new(),
-        is_complete: true,
-        has_receipts: false,
-        unknown: Unknown::default(),
-    };
+    let mut builder = StepBuilder::new(ids, &events);
     let begin = events
         .first()
         .map(|first| first.seconds)
@@ -287,6 +276,21 @@ struct StepBuilder {
 }
 
 impl StepBuilder {
+    fn new(ids: BTreeMap<u64, NodeId>, events: &[LocatedEvent]) -> Self {
+        Self {
+            configuration: events
+                .iter()
+                .find_map(|located| located.event.configuration(&ids)),
+            ids,
+            servers: BTreeMap::new(),
+            under_way: BTreeMap::new(),
+            arrivals: Vec::new(),
+            is_complete: true,
+            has_receipts: false,
+            unknown: Unknown::default(),
+        }
+    }
+
     fn id(&self, number: u64) -> NodeId {
         self.ids.get(&number).copied().unwrap_or(NodeId::new(number))
     }

@@ -38,7 +38,7 @@ impl<W: Playable> App<W> {
                 .clone()
                 .filter(|_| self.view.toast.is_some()),
             shows_keys: self.mode() == Mode::Help && self.search().is_none(),
-            offers_name: self.offers_name(),
+            offers_name: self.windows.save_dialog.offers_name(self.view.overlay.as_ref()),
         }
     }
 

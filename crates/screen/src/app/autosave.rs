@@ -55,12 +55,12 @@ impl<W: Playable> App<W> {
             self.complain(format!("Your work is not saved automatically: {reason}"));
         }
 
-        self.request = Some(AppRequest::Suspend);
+        self.host_output.request = Some(AppRequest::Suspend);
     }
 
     /// Asks to end the program.
     pub(crate) fn end(&mut self, exit: Exit) {
-        self.request = Some(AppRequest::Leave(exit));
+        self.host_output.request = Some(AppRequest::Leave(exit));
     }
 
     /// Saves the cluster as `last`, unless the user has only looked at it and `last` has work. Returns the

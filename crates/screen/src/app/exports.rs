@@ -23,7 +23,7 @@ const RECENT_NANOS: u64 = 300_000_000;
 /// Returns the file into which the screen was exported, once. A page that shows another picture exports that
 /// one instead.
 pub fn take_export<W: Playable>(app: &mut App<W>) -> Option<String> {
-    app.exported.take()
+    app.host_output.exported_file.take()
 }
 
 impl<W: Playable> App<W> {
@@ -97,7 +97,7 @@ impl<W: Playable> App<W> {
             } else if self.shown_lesson().is_some_and(|lesson| lesson.reads_pictures) {
                 self.tell("A link can't contain the files of pictures, so it shows their descriptions.");
             }
-            self.request = Some(AppRequest::Copy(code));
+            self.host_output.request = Some(AppRequest::Copy(code));
             return;
         }
         let address = self
@@ -114,8 +114,8 @@ impl<W: Playable> App<W> {
              Not in your clipboard? :share FILE saves the code",
             code.len()
         ));
-        self.request = Some(AppRequest::Copy(code.clone()));
-        self.shared = Some(code);
+        self.host_output.request = Some(AppRequest::Copy(code.clone()));
+        self.host_output.share_code = Some(code);
     }
 
     /// Writes a space-time diagram. Without times, it covers the most recent part of the run.
@@ -194,7 +194,7 @@ impl<W: Playable> App<W> {
         let written = self.files.get_mut().screenshot(name, &screenshot);
 
         let file = written.as_ref().ok().and_then(|path| path.file_name());
-        self.exported = file.map(|file| file.to_string_lossy().into_owned());
+        self.host_output.exported_file = file.map(|file| file.to_string_lossy().into_owned());
         self.report(written, ExportKind::Picture, "The picture is in");
     }
 

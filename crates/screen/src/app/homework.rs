@@ -128,7 +128,7 @@ impl<W: Playable> App<W> {
                 let (line, question) = (format!("answer {number} {}", asked.answer), asked.text.clone());
                 let mut palette = palette::begun_with(&line, &self.scope());
                 self.remark_in(&mut palette);
-                self.covered = self.view.overlay.replace(Overlay::Palette(palette));
+                self.windows.behind_palette = self.view.overlay.replace(Overlay::Palette(palette));
                 self.openings.is_answering = true;
                 self.tell(question);
             }

@@ -14,6 +14,7 @@ use raft_play_files::save::{BYTES_MAX, SavedRun};
 use self::look_up::{ResultVisit, ReturnPath};
 use super::App;
 use super::homework::ReplacedAnswer;
+use super::replay::PendingRepeat;
 use crate::activity::UserActivity;
 use crate::activity::course::{CourseActivity, CourseSubject, make_ordinary};
 use crate::activity::free::FreePlay;
@@ -280,12 +281,12 @@ impl<W: Playable> App<W> {
         match relation {
             None => self.openings.left = left.into_iter().collect(),
             Some(OpeningRelation::NextEdit) if self.openings.left.len() < EDITS_UNDONE => {
-                self.openings.left.extend(left)
+                self.openings.left.extend(left);
             }
             Some(OpeningRelation::NextEdit | OpeningRelation::Return) => {}
         }
         (self.activity, self.openings.actions) = (UserActivity::default(), 0);
-        (self.to_repeat, self.repeated) = (None, None);
+        self.pending_repeat = PendingRepeat::default();
         self.openings.answers.clear();
         if let Some(background_save) = &mut self.background_save {
             background_save.work = None;
@@ -350,7 +351,7 @@ impl<W: Playable> App<W> {
         if files.ends_at().is_some() || files.assignment(self.session.run_so_far()).is_some() {
             self.activity = UserActivity::Task(Box::default());
         }
-        self.to_repeat = files.take_run();
+        self.pending_repeat.run = files.take_run();
         self.warn_of_start();
         self.begin_recovery(pose.unwrap_or_default());
         self.refresh_view();

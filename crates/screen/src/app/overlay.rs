@@ -12,12 +12,11 @@ use crate::cluster::story::Step;
 use crate::input::palette::{self, Entered};
 use crate::state::action::{Action, Question};
 use crate::state::explanation::AskedIn;
-use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::prompt;
 use crate::state::search::SearchSession;
 use crate::state::sliders::Slider;
-use crate::state::view::{Host, OpenDialog, OpenRow, Overlay, SaveDialog};
+use crate::state::view::Overlay;
 
 /// Input for an overlay.
 pub(super) enum OverlayInput<'a> {
@@ -103,67 +102,12 @@ impl<W: Playable> App<W> {
             Question::Links => self.link_table(),
             Question::Sliders => Some(Overlay::Sliders(Slider::default())),
             Question::Point => self.finger(),
-            Question::Save => Some(Overlay::Save(self.save_dialog())),
-            Question::Open => Some(Overlay::Open(self.open_dialog())),
+            Question::Save => Some(Overlay::Save(self.new_save_dialog())),
+            Question::Open => Some(Overlay::Open(self.new_open_dialog())),
         };
 
-        // A window with a line to type in is no picture.
-        let before = std::mem::replace(&mut self.view.overlay, overlay);
-        self.covered = before.filter(|before| before.input().is_none());
-        if let Some(typed) = self.typed.get_mut(&self.mode()) {
-            typed.restart();
-        }
-    }
-
-    fn open_dialog(&mut self) -> OpenDialog {
-        // The names in the history must not move while the user chooses. The header shows a failure.
-        if self.autosave.saver.clock.is_some() && self.cx().has_work() && self.files.get().saves_last() {
-            let _ = self.cx().flush();
-        }
-        self.shelf = self.list_saves();
-
-        // A page lists the lectures itself.
-        if self.view.host == Host::Terminal
-            && !self.machine_vtable().is_own()
-            && let Some(first) = self.shelf.iter().position(|row| !row.is_own())
-        {
-            self.shelf.splice(first..first, OpenRow::lectures());
-        }
-
-        self.search = None;
-        self.previews.clear();
-        let mut dialog = OpenDialog {
-            rows: self.shelf.clone(),
-            ..OpenDialog::default()
-        };
-        self.preview(&mut dialog);
-        dialog
-    }
-
-    /// Updates the preview of the selected save. Previews are cached while the dialog is open.
-    fn preview(&mut self, dialog: &mut OpenDialog) {
-        dialog.preview = match dialog.rows.get(dialog.chosen) {
-            Some(row) if row.is_lecture() => {
-                vec!["Slides with questions for a class. PgDn goes forward.".to_owned()]
-            }
-            Some(row) => {
-                let files = self.files.get();
-                let known = self.previews.entry(row.name.clone());
-                known.or_insert_with(|| files.preview(&row.name)).clone()
-            }
-            None => Vec::new(),
-        };
-    }
-
-    /// Updates the preview if the open dialog is open.
-    pub(super) fn refresh_preview(&mut self) {
-        match self.view.overlay.take() {
-            Some(Overlay::Open(mut dialog)) => {
-                self.preview(&mut dialog);
-                self.view.overlay = Some(Overlay::Open(dialog));
-            }
-            other => self.view.overlay = other,
-        }
+        let previous = std::mem::replace(&mut self.view.overlay, overlay);
+        self.windows.prepare_opened(self.mode(), previous);
     }
 
     /// Closes the overlay. Returns to the view in which the user asked for an explanation, if there
@@ -215,14 +159,14 @@ impl<W: Playable> App<W> {
 
     fn pass_to_overlay(&mut self, overlay_input: OverlayInput<'_>) {
         let pages = self.help_pages();
-        let typed_before = self.typed.entry(self.mode()).or_default();
+        let input_history = self.windows.input_histories.entry(self.view.mode()).or_default();
         let cluster = self.session.snapshot();
         let Some(overlay) = &mut self.view.overlay else {
             return;
         };
         match (&overlay_input, overlay.input()) {
-            (OverlayInput::Type(_), _) => typed_before.restart(),
-            (OverlayInput::Confirm, Some(input)) => typed_before.remember(input.value()),
+            (OverlayInput::Type(_), _) => input_history.restart(),
+            (OverlayInput::Confirm, Some(input)) => input_history.remember(input.value()),
             (
                 OverlayInput::Choose(_)
                 | OverlayInput::Node(_)
@@ -238,7 +182,7 @@ impl<W: Playable> App<W> {
                 // The input history is above the list. While it is shown, the arrow keys walk
                 // through it.
                 let is_selecting = palette.selected.is_some();
-                if (is_selecting || !typed_before.walk(step, &mut palette.input))
+                if (is_selecting || !input_history.walk(step, &mut palette.input))
                     && palette::select(palette, step)
                 {
                     return;
@@ -255,32 +199,15 @@ impl<W: Playable> App<W> {
             }
             (Overlay::Palette(_), OverlayInput::Confirm) => self.enter_palette(),
 
-            (Overlay::Open(dialog), OverlayInput::Choose(step)) => {
-                prompt::choose(&mut dialog.chosen, dialog.rows.len(), step);
-                self.refresh_preview();
-            }
-            (Overlay::Open(dialog), OverlayInput::Type(edit)) => {
-                edit.into_line(&mut dialog.filter);
-                prompt::filter(dialog, &self.shelf);
-                let dialog = dialog.clone();
-                self.search_beyond(&dialog);
-                self.refresh_preview();
-            }
-            (Overlay::Open(dialog), OverlayInput::Row(row)) if row < dialog.rows.len() => {
-                let before = std::mem::replace(&mut dialog.chosen, row);
-                self.confirm_second(before == row);
-            }
-            (Overlay::Open(dialog), OverlayInput::Confirm) => {
-                let dialog = dialog.clone();
-                self.open_chosen(&dialog);
-            }
+            (Overlay::Open(_), input) => self.handle_open_dialog_input(input),
 
             (Overlay::Save(dialog), OverlayInput::Choose(step)) => {
-                self.is_name_offered &= !typed_before.walk(step, &mut dialog.name);
-                dialog.overwrite = None;
+                self.windows
+                    .save_dialog
+                    .browse_history(dialog, input_history, step);
             }
             (Overlay::Save(dialog), OverlayInput::Type(edit)) => {
-                type_name(edit, dialog, std::mem::take(&mut self.is_name_offered));
+                self.windows.save_dialog.edit_name(dialog, edit);
             }
             (Overlay::Save(dialog), OverlayInput::Confirm) => {
                 let dialog = dialog.clone();
@@ -289,7 +216,7 @@ impl<W: Playable> App<W> {
 
             (Overlay::Propose(input), OverlayInput::Type(edit)) => edit.into_line(input),
             (Overlay::Propose(input) | Overlay::Filter(input), OverlayInput::Choose(step)) => {
-                if typed_before.walk(step, input) {
+                if input_history.walk(step, input) {
                     self.filter_as_typed();
                 }
             }
@@ -345,7 +272,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Confirms the overlay if the clicked row was selected already.
-    fn confirm_second(&mut self, was_chosen: bool) {
+    pub(super) fn confirm_second(&mut self, was_chosen: bool) {
         if was_chosen {
             self.handle_overlay_input(OverlayInput::Confirm);
         }
@@ -391,7 +318,7 @@ impl<W: Playable> App<W> {
             feedback.refused = None;
         }
         if matches!(action, Action::Export(_)) {
-            match self.covered.clone() {
+            match self.windows.behind_palette.clone() {
                 Some(Overlay::Why(line)) => self.show_step(line),
                 covered => self.view.overlay = covered,
             }
@@ -445,17 +372,6 @@ impl<W: Playable> App<W> {
         }
     }
 
-    fn open_chosen(&mut self, dialog: &OpenDialog) {
-        let typed = dialog.filter.value().trim();
-        match dialog.rows.get(dialog.chosen) {
-            Some(row) if row.is_lecture() => self.try_open(Opening::Lecture(row.name.clone(), (1, 1))),
-            Some(row) => self.try_open(Opening::Name(row.name.clone())),
-            // If no row matches, the typed text can be a path.
-            None if !typed.is_empty() => self.try_open(Opening::Name(typed.to_owned())),
-            None => self.complain("No saves found. Type the path of one."),
-        }
-    }
-
     pub(super) fn move_into_group(&mut self, id: NodeId) {
         if self.session.snapshot().node(id).is_none() {
             self.complain(prompt::missing_server(
@@ -495,18 +411,4 @@ impl<W: Playable> App<W> {
             }
         }
     }
-}
-
-/// Types into the dialog for saving. A name that the dialog has offered is like selected text.
-fn type_name(edit: LineEdit<'_>, dialog: &mut SaveDialog, is_offered: bool) {
-    if is_offered
-        && matches!(
-            edit,
-            LineEdit::Text(_) | LineEdit::Key(InputRequest::InsertChar(_))
-        )
-    {
-        dialog.name.reset();
-    }
-    edit.into_line(&mut dialog.name);
-    dialog.overwrite = None;
 }

@@ -232,7 +232,7 @@ impl<W: Playable> App<W> {
             Err(sentence) => return self.complain(sentence),
         };
         if answer.is_survey() && self.view.host == Host::Terminal {
-            self.arrival = None;
+            self.windows.why.arrival = None;
             self.view.overlay = Some(Overlay::Because(Box::new(Because {
                 thing: asked,
                 cause: Cause::Untold(names.apply(&answer.sentence())),

@@ -155,7 +155,7 @@ impl<W: Playable> App<W> {
                 events: script.after.unwrap_or(u32::MAX),
                 back_to: None,
             });
-            self.repeated = Some(Box::new(script));
+            self.pending_repeat.script = Some(Box::new(script));
         }
     }
 

@@ -5,9 +5,13 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
 use raft_play_files::__private::slides::is_lesson_name;
+use tui_input::InputRequest;
 
 use super::App;
+use super::overlay::LineEdit;
 use crate::cluster::session::Playable;
+use crate::cluster::story::Step;
+use crate::state::prompt::History;
 use crate::state::view::{Overlay, SaveDialog};
 use crate::store::autosaver::POLL;
 use crate::store::error::FileError;
@@ -32,20 +36,53 @@ impl Drop for BackgroundSave {
     }
 }
 
+/// The state of the prompt for the name of a save.
+#[derive(Default)]
+pub(super) struct SaveDialogState {
+    /// True while the prompt shows the name of the earlier save, and the user has not touched it.
+    is_name_offered: bool,
+}
+
+impl SaveDialogState {
+    /// True if the prompt is open, and typing replaces its name.
+    pub(super) fn offers_name(&self, overlay: Option<&Overlay>) -> bool {
+        self.is_name_offered && matches!(overlay, Some(Overlay::Save(_)))
+    }
+
+    /// Edits the name. A name that the prompt has offered is like selected text: typing replaces it.
+    pub(super) fn edit_name(&mut self, dialog: &mut SaveDialog, edit: LineEdit<'_>) {
+        let inserts_text = matches!(
+            edit,
+            LineEdit::Text(_) | LineEdit::Key(InputRequest::InsertChar(_))
+        );
+        if self.is_name_offered && inserts_text {
+            dialog.name.reset();
+        }
+        self.is_name_offered = false;
+
+        edit.into_line(&mut dialog.name);
+        dialog.overwrite = None;
+    }
+
+    /// Shows the previous or the next name that the user has entered before, if there is one.
+    pub(super) fn browse_history(&mut self, dialog: &mut SaveDialog, history: &mut History, step: Step) {
+        let has_moved = history.walk(step, &mut dialog.name);
+        if has_moved {
+            self.is_name_offered = false;
+        }
+        dialog.overwrite = None;
+    }
+}
+
 impl<W: Playable> App<W> {
     /// Returns the prompt for a name. It offers that of the cluster's own save.
-    pub(super) fn save_dialog(&mut self) -> SaveDialog {
+    pub(super) fn new_save_dialog(&mut self) -> SaveDialog {
         let name = self.autosave.own_save.as_ref().map(|own| own.name.clone());
-        self.is_name_offered = name.is_some();
+        self.windows.save_dialog.is_name_offered = name.is_some();
         SaveDialog {
             name: name.unwrap_or_default().into(),
             overwrite: None,
         }
-    }
-
-    /// True if the prompt for a save is open, and typing replaces its name.
-    pub(super) fn offers_name(&self) -> bool {
-        self.is_name_offered && matches!(self.view.overlay, Some(Overlay::Save(_)))
     }
 
     /// Saves under the name in the prompt.
@@ -55,7 +92,7 @@ impl<W: Playable> App<W> {
             return self.complain("Type a name for the save.");
         }
 
-        let is_own = self.is_name_offered && self.is_own_save(name);
+        let is_own = self.windows.save_dialog.is_name_offered && self.is_own_save(name);
         let is_agreed = is_own || dialog.overwrite.is_some();
         self.save(name, if is_agreed { Overwrite::Yes } else { Overwrite::No });
     }
@@ -115,19 +152,21 @@ impl<W: Playable> App<W> {
     /// Waits for the save that is being written, and reports its result. Returns true if it is written,
     /// and `None` if no save has ended in this time.
     pub(super) fn await_save(&mut self, limit: Duration) -> Option<bool> {
-        let (background_save, saver) = (self.background_save.as_ref()?, &self.autosave.saver);
-        let begun = saver.now();
+        let background_save = self.background_save.as_ref()?;
+        let begun = self.autosave.saver.now();
+        let has_time_left = || self.autosave.saver.now().saturating_sub(begun) < limit;
         let saved = loop {
             match background_save.result.recv_timeout(limit.min(POLL)) {
                 Ok(saved) => break saved,
-                Err(RecvTimeoutError::Timeout) if saver.now().saturating_sub(begun) < limit => {}
+                Err(RecvTimeoutError::Timeout) if has_time_left() => {}
                 Err(RecvTimeoutError::Timeout) => return None,
                 Err(RecvTimeoutError::Disconnected) => {
                     break Err(Refusal::Failed("The thread that saves has failed".to_owned()));
                 }
             }
         };
-        let (background_save, is_written) = (self.background_save.take()?, saved.is_ok());
+        let background_save = self.background_save.take()?;
+        let is_written = saved.is_ok();
         self.report_save(
             &background_save.name,
             background_save.work,
@@ -150,7 +189,7 @@ impl<W: Playable> App<W> {
                 self.tell(format!("Saved as {}", path.display()));
             }
             Err(FileError::Exists(path)) => {
-                self.is_name_offered = false;
+                self.windows.save_dialog.is_name_offered = false;
                 self.view.overlay = Some(Overlay::Save(SaveDialog {
                     name: name.to_owned().into(),
                     overwrite: Some(path.display().to_string()),

@@ -38,15 +38,12 @@ pub fn takes_text<W: Playable>(app: &App<W>) -> bool {
 impl<W: Playable> App<W> {
     pub(super) fn open_help(&mut self, question: Option<String>) {
         self.view.overlay = Some(Overlay::Help(0));
-        self.search = question.map(|question| self.search_for(question.into()));
+        self.windows.search = question.map(|question| self.search_for(question.into()));
     }
 
     /// Returns the search that is on the screen.
     pub(crate) fn search(&self) -> Option<&SearchSession> {
-        match self.mode() {
-            Mode::Help | Mode::Open => self.search.as_ref(),
-            _ => None,
-        }
+        self.windows.search_in(self.mode())
     }
 
     /// True if the help shows all commands instead of results.
@@ -102,9 +99,9 @@ impl<W: Playable> App<W> {
             return KeyOutcome::Ignored;
         };
 
-        match (&self.search, key.code) {
+        match (&self.windows.search, key.code) {
             (None, KeyCode::Char('/')) => {
-                self.search = Some(SearchSession {
+                self.windows.search = Some(SearchSession {
                     returns_to_keys: true,
                     ..SearchSession::default()
                 });
@@ -112,7 +109,7 @@ impl<W: Playable> App<W> {
             (None, _) => return KeyOutcome::Ignored,
             (Some(search), KeyCode::Esc) if search.returns_to_keys => {
                 *page = 0;
-                self.search = None;
+                self.windows.search = None;
             }
             // Both windows have the same keys.
             (Some(_), _) => match keymap::action(Mode::Open, key) {
@@ -128,11 +125,11 @@ impl<W: Playable> App<W> {
         let chosen = self.search().map(|search| (search.chosen, search.results.len()));
         match (input, chosen) {
             (OverlayInput::Type(typed), _) if self.mode() == Mode::Help => {
-                let mut before = self.search.take().unwrap_or_default();
+                let mut before = self.windows.search.take().unwrap_or_default();
                 typed.into_line(&mut before.input);
 
                 self.view.overlay = Some(Overlay::Help(0));
-                self.search = Some(SearchSession {
+                self.windows.search = Some(SearchSession {
                     returns_to_keys: before.returns_to_keys,
                     ..self.search_for(before.input)
                 });
@@ -158,7 +155,7 @@ impl<W: Playable> App<W> {
     pub(super) fn search_beyond(&mut self, dialog: &OpenDialog) {
         let typed = dialog.filter.value().trim();
         if typed.is_empty() || is_path(typed) {
-            self.search = None;
+            self.windows.search = None;
             return;
         }
 
@@ -169,7 +166,7 @@ impl<W: Playable> App<W> {
             .retain(|result| saves.iter().all(|save| save.link != result.link));
         search.results.splice(..0, saves);
 
-        self.search = Some(search);
+        self.windows.search = Some(search);
         self.choose_result(dialog.chosen);
     }
 
@@ -181,7 +178,7 @@ impl<W: Playable> App<W> {
             self.refresh_preview();
         }
 
-        let Some(search) = &mut self.search else {
+        let Some(search) = &mut self.windows.search else {
             return;
         };
         search.chosen = chosen;
@@ -194,7 +191,7 @@ impl<W: Playable> App<W> {
 
     /// True if the user has chosen a save, or has typed the name of one that the list lacks.
     fn means_save(&mut self, chosen: usize) -> bool {
-        let (Some(Overlay::Open(dialog)), Some(search)) = (&self.view.overlay, &self.search) else {
+        let (Some(Overlay::Open(dialog)), Some(search)) = (&self.view.overlay, &self.windows.search) else {
             return false;
         };
         if chosen < dialog.rows.len() || search.results.is_empty() {
@@ -223,7 +220,7 @@ impl<W: Playable> App<W> {
                 self.look_up(line);
             }
             Some(ResultLink::Types(beginning)) => {
-                self.covered = None;
+                self.windows.behind_palette = None;
                 self.view.overlay = Some(Overlay::Palette(palette::begun_with(&beginning, &self.scope())));
             }
             None => {}

@@ -216,7 +216,7 @@ impl<W: Playable> App<W> {
             }
             Action::Leave(exit) => self.quit(exit),
             Action::Suspend => self.suspend(),
-            Action::Repaint => self.request = Some(AppRequest::Repaint),
+            Action::Repaint => self.host_output.request = Some(AppRequest::Repaint),
         }
     }
 

@@ -1,6 +1,6 @@
 //! Answers "Why?" for a row of the Story, a single event, or a thing in the picture.
 
-use raft_simulator::playground::Weight;
+use raft_simulator::playground::{BranchId, Moment, Weight};
 
 use super::App;
 use crate::cluster::session::Playable;
@@ -11,6 +11,35 @@ use crate::state::explanation::{self, ArrivalPreview, AskedIn, Because, Explaina
 use crate::state::prompt;
 use crate::state::view::Overlay;
 
+/// The content of the windows that answer "Why?".
+#[derive(Default)]
+pub(super) struct WhyState {
+    /// The chain of causes that goes with the latest [`Overlay::Why`], whose line is the chosen step.
+    explanation: Option<RowExplanation>,
+    /// The session's position when the user last chose a step. The explanation ends if that changes.
+    asked_at: Option<(BranchId, Moment, Moment)>,
+    /// The steps of Figure 2 that go with the latest [`Overlay::Because`].
+    pub(super) arrival: Option<ArrivalPreview>,
+}
+
+impl WhyState {
+    /// Returns the chain of causes, if this overlay shows one of its steps.
+    pub(super) fn explanation_in(&self, overlay: Option<&Overlay>) -> Option<&RowExplanation> {
+        let (Some(Overlay::Why(line)), Some(explanation)) = (overlay, &self.explanation) else {
+            return None;
+        };
+        explanation.place_of(*line).is_some().then_some(explanation)
+    }
+
+    /// Returns the steps that a message would take on arrival, if this overlay explains a message.
+    pub(super) fn arrival_in(&self, overlay: Option<&Overlay>) -> Option<&ArrivalPreview> {
+        match overlay {
+            Some(Overlay::Because(_)) => self.arrival.as_ref(),
+            _ => None,
+        }
+    }
+}
+
 impl<W: Playable> App<W> {
     fn passed(&self) -> usize {
         self.session.journey().passed(self.session.story().len())
@@ -18,12 +47,7 @@ impl<W: Playable> App<W> {
 
     /// Returns the chain of causes, if one is open.
     pub(super) fn open_explanation(&self) -> Option<&RowExplanation> {
-        let Some(Overlay::Why(line)) = self.view.overlay else {
-            return None;
-        };
-        self.explanation
-            .as_ref()
-            .filter(|own| own.place_of(line).is_some())
+        self.windows.why.explanation_in(self.view.overlay.as_ref())
     }
 
     /// Explains the row with the cursor, or the last one that was not routine, or the event at which time
@@ -55,13 +79,13 @@ impl<W: Playable> App<W> {
         let explanation =
             RowExplanation::of(self.session.story(), row, self.passed(), &self.scene().outlook());
         self.show_step(explanation.last_line());
-        self.explanation = Some(explanation);
+        self.windows.why.explanation = Some(explanation);
     }
 
     /// Explains a line, and lets the picture show its moment.
     pub(super) fn show_step(&mut self, line: usize) {
         self.view.overlay = Some(Overlay::Why(line));
-        self.asked_at = Some(self.session.extent());
+        self.windows.why.asked_at = Some(self.session.extent());
 
         // A prompt has no picture.
         let is_shown = self.toast_state.is_at_prompt || self.session.begin_glimpse(line, request::SHOWN);
@@ -73,7 +97,7 @@ impl<W: Playable> App<W> {
 
     /// Ends the picture of a step with its explanation, and the explanation if the run has moved on.
     pub(super) fn follow_explanation(&mut self) {
-        let has_moved = self.asked_at != Some(self.session.extent());
+        let has_moved = self.windows.why.asked_at != Some(self.session.extent());
         match self.view.overlay {
             Some(Overlay::Why(_)) if !has_moved => return,
             Some(Overlay::Why(_)) => self.view.overlay = None,
@@ -83,7 +107,7 @@ impl<W: Playable> App<W> {
     }
 
     fn why_event(&mut self, line: usize) {
-        self.explanation = None;
+        self.windows.why.explanation = None;
         self.show_step(line);
     }
 
@@ -102,7 +126,7 @@ impl<W: Playable> App<W> {
             let rows = rows.filter(|_| story.filter().is_none());
             let passed = self.passed().max(line + 1);
             let now = story.outlook(self.session.snapshot());
-            self.explanation = rows
+            self.windows.why.explanation = rows
                 .map(|row| RowExplanation::of(story, row, passed, &now))
                 .find(has_it);
         }
@@ -119,7 +143,7 @@ impl<W: Playable> App<W> {
             &story[..self.passed()],
         ) {
             Ok(because) => {
-                self.arrival = ArrivalPreview::of(thing, self.session.snapshot());
+                self.windows.why.arrival = ArrivalPreview::of(thing, self.session.snapshot());
                 self.view.overlay = Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
             }
             Err(sentence) => self.complain(sentence),

@@ -101,7 +101,7 @@ impl DecisionDisplay {
                 collector.acceptance(check, "has saved", range, collector.name(*range.start()));
             }
             ServerDecision::Check(check, ConsistencyResult::Kept(ref range)) => {
-                collector.late_request(check, range)
+                collector.late_request(check, range);
             }
             ServerDecision::Retry { follower, next, hint } => {
                 collector.retry(follower, next);

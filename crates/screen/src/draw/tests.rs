@@ -32,7 +32,7 @@ fn screen(cluster: &ClusterView, story: &Story, view: &View, size: (u16, u16)) -
                 &fixture::keys(),
                 &fixture::bar(),
                 frame,
-            )
+            );
         })
         .unwrap();
     terminal.backend().buffer().clone()

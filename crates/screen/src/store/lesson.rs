@@ -109,7 +109,7 @@ pub(crate) fn change_view(view: &mut View, line: &str, cluster: &ClusterView) ->
         TypedIntent::Released(Action::Zoom(pane)) => view.zoom = pane,
         TypedIntent::Released(Action::Pick(id)) => view.selection = Selection::Node(id),
         TypedIntent::Released(Action::PickLeader | Action::FollowLeader) => {
-            view.selection = Selection::Leader
+            view.selection = Selection::Leader;
         }
         TypedIntent::Released(Action::SetSpeed(speed)) => view.speed = speed,
         TypedIntent::Report => {}

@@ -542,7 +542,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             match reply {
                 ReplyChannel::Once(sender) | ReplyChannel::Change(_, sender) => drop(sender.send(end)),
                 ReplyChannel::Stream(stream, token) => {
-                    self.streams.add_answer(stream, StreamAnswer { token, end })
+                    self.streams.add_answer(stream, StreamAnswer { token, end });
                 }
             }
         }

@@ -158,7 +158,7 @@ impl StudentMistake {
             (Self::Refuses(_), _) => wrong.reply = Some(false),
             (Self::GivesUp, _) => wrong.state.role = DrillRole::Follower,
             (Self::CommitsWhatMatches, DrillMessageBody::AppendEntries(request)) => {
-                wrong.state.commit = request.last()
+                wrong.state.commit = request.last();
             }
             (Self::LeadsEarly, _) => wrong.state.role = DrillRole::Leader,
             (Self::IgnoresRefusal, DrillMessageBody::AppendReply { is_success, .. }) => {

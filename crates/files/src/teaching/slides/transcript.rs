@@ -29,7 +29,7 @@ pub(crate) fn transcript(text: &str) -> Vec<(String, Vec<SpokenText>)> {
             }
             (MarkdownElement::Content(block), Some((_, slides))) => current(slides).add(&block),
             (MarkdownElement::SpeakerNotes(notes), Some((_, slides))) => {
-                current(slides).paragraphs.extend(notes)
+                current(slides).paragraphs.extend(notes);
             }
             (MarkdownElement::Choices(choices), Some((_, slides))) => {
                 let right = choices.iter().find(|(_, is_right)| *is_right);

@@ -200,7 +200,7 @@ pub(super) fn wrap(text: &[TextSpan], plain: ColourRole, room: u16) -> Vec<TextR
             TextSpan::Words(text, style) => words.add(text, SlideStyle::of(style, plain)),
             TextSpan::Break => rows.extend(words.take_rows()),
             TextSpan::Picture(picture) => {
-                words.add(&format!(" {} ", picture.label()), ColourRole::Faint.into())
+                words.add(&format!(" {} ", picture.label()), ColourRole::Faint.into());
             }
         }
     }

@@ -75,7 +75,7 @@ pub(in crate::draw) fn draw(
         let pen = &mut Pen::new(buffer, list, y);
         match opened_row_line {
             OpenedRowLine::Row(row) => {
-                draw_line(input, &StoryItem::Row(row), false, lifelines.as_ref(), theme, pen)
+                draw_line(input, &StoryItem::Row(row), false, lifelines.as_ref(), theme, pen);
             }
             OpenedRowLine::Title(line, is_first) => {
                 if let Some(lifelines) = &lifelines {

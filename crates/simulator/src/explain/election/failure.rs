@@ -75,7 +75,7 @@ impl ElectionAttempt {
                 kind = ElectionFailureKind::Removed;
             }
             ElectionFailureKind::Split if memory.elections.win_of(self.term).is_some() => {
-                kind = ElectionFailureKind::Taken
+                kind = ElectionFailureKind::Taken;
             }
             _ => {}
         }

@@ -186,7 +186,7 @@ impl<'a, 'p> InlineParser<'a, 'p> {
     pub(super) fn write(&mut self, words: &str) {
         match &mut self.diversion {
             Some(OffSlideText::Description { words: all, .. } | OffSlideText::Notes(all)) => {
-                all.push_str(words)
+                all.push_str(words);
             }
             Some(OffSlideText::Hidden(_)) => {}
             None if self.note_divs.hides(self.line) => self.write_div_note(words),

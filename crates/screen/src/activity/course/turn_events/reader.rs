@@ -72,7 +72,7 @@ impl TurnEventReader<'_> {
             }),
             ServerEffect::Saved(through, vote) => self.note_flush(server, through, vote),
             ServerEffect::Message(message, problem) => {
-                self.note_message(message, problem.map(UnreachableReason::from))
+                self.note_message(message, problem.map(UnreachableReason::from));
             }
             ServerEffect::Stopped(how, unsaved_vote) => self.note_stop(server, &how, unsaved_vote),
             // A retry gets the answer of its first attempt, too.

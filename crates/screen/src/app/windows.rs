@@ -1,0 +1,48 @@
+//! The state of the windows that [`Overlay`] has no room for, because that type is released and can't grow.
+//!
+//! `view.overlay` alone says which window is open. The state of a closed window is stale. So it is reset
+//! when the window opens, or read through a method that looks at the overlay first.
+
+use std::collections::BTreeMap;
+
+use super::open_dialog::OpenDialogState;
+use super::saving::SaveDialogState;
+use super::why::WhyState;
+use crate::state::overlay::Mode;
+use crate::state::prompt::History;
+use crate::state::search::SearchSession;
+use crate::state::view::Overlay;
+
+/// The private state of each window.
+#[derive(Default)]
+pub(super) struct WindowStates {
+    pub(super) open_dialog: OpenDialogState,
+    pub(super) save_dialog: SaveDialogState,
+    pub(super) why: WhyState,
+    /// The latest search of the help or of the open dialog.
+    pub(super) search: Option<SearchSession>,
+    /// The window that the palette has replaced. `:export` shows it again.
+    pub(super) behind_palette: Option<Overlay>,
+    /// The lines that were entered in each prompt. They outlast its window.
+    pub(super) input_histories: BTreeMap<Mode, History>,
+}
+
+impl WindowStates {
+    /// Returns the search, if the window of this mode shows one.
+    pub(super) fn search_in(&self, mode: Mode) -> Option<&SearchSession> {
+        match mode {
+            Mode::Help | Mode::Open => self.search.as_ref(),
+            _ => None,
+        }
+    }
+
+    /// Prepares the window of `mode`, which has just replaced `previous`.
+    pub(super) fn prepare_opened(&mut self, mode: Mode, previous: Option<Overlay>) {
+        // A window with a line to type in is no picture to export.
+        self.behind_palette = previous.filter(|overlay| overlay.input().is_none());
+
+        if let Some(history) = self.input_histories.get_mut(&mode) {
+            history.restart();
+        }
+    }
+}
