@@ -368,7 +368,7 @@ impl<W: Playable> Session<W> {
         if let (Some(live), Some(known_until)) = (&mut self.live, self.world.receive()) {
             live.known_until = known_until;
             if !live.follows {
-                self.look();
+                self.refresh_derived_state();
             }
         }
     }
@@ -397,7 +397,7 @@ impl<W: Playable> Session<W> {
 
     /// Takes over new lines of the story, except those that are known from before. Returns true if
     /// there were any lines.
-    fn harvest(&mut self) -> bool {
+    fn collect_story_lines(&mut self) -> bool {
         let mut lines = drain_told(&mut self.world);
         if self.is_scripted {
             credit_to_script(&mut lines);

@@ -6,14 +6,14 @@ use super::super::arguments::optional;
 use super::super::client::{close_session, propose, propose_in, read, session, workload};
 use super::super::normalize::ArgumentForm;
 use super::{ClusterVerb, verb};
-use crate::language::command_kind::CommandKind as Kind;
+use crate::language::command_kind::CommandKind;
 
 pub(super) static VERBS: &[ClusterVerb] = &[
     verb(
         "propose",
         "propose TEXT",
         "send a write to the leader, or to another server",
-        Kind::Propose,
+        CommandKind::Propose,
         propose,
     )
     .in_full("propose [N] TEXT")
@@ -23,7 +23,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "workload",
         "workload RATE",
         "keep sending this many requests per second",
-        Kind::Propose,
+        CommandKind::Propose,
         workload,
     )
     .in_full("workload RATE|off")
@@ -32,7 +32,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "open-session",
         "open-session",
         "open a session, which expires after 60s by default",
-        Kind::Session,
+        CommandKind::Session,
         session,
     )
     .in_full("open-session [TIME]")
@@ -41,7 +41,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "propose-in",
         "propose-in SESSION TEXT",
         "send a write in a session",
-        Kind::Propose,
+        CommandKind::Propose,
         propose_in,
     )
     .in_full("propose-in SESSION [N] TEXT")
@@ -51,7 +51,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "close-session",
         "close-session SESSION",
         "close a session",
-        Kind::Session,
+        CommandKind::Session,
         close_session,
     )
     .in_full("close-session SESSION [N]")
@@ -61,9 +61,9 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "retry",
         "retry",
         "send the last write again",
-        Kind::Retry,
-        |text, cluster| {
-            let to = optional(text).map(|text| cluster.node(text)).transpose()?;
+        CommandKind::Retry,
+        |text, context| {
+            let to = optional(text).map(|text| context.node(text)).transpose()?;
             Ok(Command::Retry { to })
         },
     )
@@ -73,7 +73,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "read",
         "read KEY",
         "read a key at the leader, or at another server",
-        Kind::Read,
+        CommandKind::Read,
         read,
     )
     .in_full("read [N] KEY [by log|index|lease]")

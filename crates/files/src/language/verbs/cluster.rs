@@ -7,14 +7,14 @@ use super::super::cluster::{about_node, break_rule, compact, keep_rule, promote,
 use super::super::node::snapshot;
 use super::super::normalize::ArgumentForm;
 use super::{ClusterVerb, several, verb};
-use crate::language::command_kind::CommandKind as Kind;
+use crate::language::command_kind::CommandKind;
 
 pub(super) static VERBS: &[ClusterVerb] = &[
     verb(
         "election-timeout",
         "election-timeout SPAN",
         "set the range of the election timeouts",
-        Kind::Set,
+        CommandKind::Set,
         |text, _| {
             let (min_ms, max_ms) = whole_span(text)?;
             Ok(Command::ElectionTimeout { min_ms, max_ms })
@@ -26,7 +26,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "heartbeat",
         "heartbeat TIME",
         "set the milliseconds between two heartbeats",
-        Kind::Set,
+        CommandKind::Set,
         |text, _| {
             let every_ms = u64::from(count(text.trim_end_matches("ms"), 3_600_000)?);
             Ok(Command::Heartbeat { every_ms })
@@ -37,7 +37,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "batch",
         "batch COUNT",
         "limit the number of entries in a message",
-        Kind::Set,
+        CommandKind::Set,
         |text, _| {
             let entries = count(text, 1_000_000)?;
             Ok(Command::Batch { entries })
@@ -48,8 +48,8 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "transfer",
         "transfer NODE",
         "hand the leadership to a server",
-        Kind::Transfer,
-        |text, cluster| about_node(text, cluster, Command::Transfer),
+        CommandKind::Transfer,
+        |text, context| about_node(text, context, Command::Transfer),
     )
     .in_full("transfer N [via N]")
     .like(ArgumentForm::Servers, "transfer 2"),
@@ -57,7 +57,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "lease",
         "lease SWITCH",
         "let leaders answer reads by lease",
-        Kind::Protect,
+        CommandKind::Protect,
         |text, _| Ok(Command::Lease(switch(text)?)),
     )
     .in_full("lease on|off")
@@ -66,7 +66,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "uncommitted-limit",
         "uncommitted-limit BYTES",
         "limit the size of a leader's uncommitted entries",
-        Kind::Set,
+        CommandKind::Set,
         |text, _| {
             let bytes = u64::from(count(text, u32::MAX)?);
             Ok(Command::UncommittedLimit { bytes })
@@ -78,7 +78,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "snapshot",
         "snapshot NODE",
         "take a snapshot at a server",
-        Kind::Compact,
+        CommandKind::Compact,
         snapshot,
     )
     .in_full("snapshot NODES|all")
@@ -87,7 +87,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "compact",
         "compact ENTRIES",
         "take a snapshot after this many entries or bytes",
-        Kind::Compact,
+        CommandKind::Compact,
         compact,
     )
     .in_full("compact COUNT|off [bytes] [keep COUNT]")
@@ -96,7 +96,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "chunk",
         "chunk BYTES",
         "limit the bytes of a snapshot in one message",
-        Kind::Set,
+        CommandKind::Set,
         |text, _| {
             let bytes = u64::from(count(text, u32::MAX)?);
             Ok(Command::Chunk { bytes })
@@ -108,12 +108,12 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "join",
         "join",
         "add a server to the members, as a learner",
-        Kind::Join,
-        |text, cluster| match text.trim() {
+        CommandKind::Join,
+        |text, context| match text.trim() {
             "" => Ok(Command::Join),
             seed => {
                 let seed = seed.strip_prefix("via ").unwrap_or(seed);
-                Ok(Command::JoinVia(cluster.node(seed.trim())?))
+                Ok(Command::JoinVia(context.node(seed.trim())?))
             }
         },
     )
@@ -123,7 +123,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "promote",
         "promote NODE",
         "make a learner a voter",
-        Kind::Reconfigure,
+        CommandKind::Reconfigure,
         promote,
     )
     .in_full("promote N [force] [via N]")
@@ -132,8 +132,8 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "demote",
         "demote NODE",
         "make a voter a learner",
-        Kind::Reconfigure,
-        |text, cluster| about_node(text, cluster, Command::Demote),
+        CommandKind::Reconfigure,
+        |text, context| about_node(text, context, Command::Demote),
     )
     .in_full("demote N [via N]")
     .like(ArgumentForm::Servers, "demote 2"),
@@ -141,8 +141,8 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "remove",
         "remove NODE",
         "remove a server from the members",
-        Kind::Reconfigure,
-        |text, cluster| about_node(text, cluster, Command::Remove),
+        CommandKind::Reconfigure,
+        |text, context| about_node(text, context, Command::Remove),
     )
     .in_full("remove N [via N]")
     .like(ArgumentForm::Servers, "remove 2"),
@@ -150,7 +150,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "reconfigure",
         "reconfigure NODES",
         "change several members at once",
-        Kind::Reconfigure,
+        CommandKind::Reconfigure,
         voters,
     )
     .in_full("reconfigure VOTERS [+ LEARNERS] [force] [via N]")
@@ -160,7 +160,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "autopromote",
         "autopromote SWITCH",
         "promote learners once they have caught up",
-        Kind::Set,
+        CommandKind::Set,
         |text, _| Ok(Command::AutoPromote(switch(text)?)),
     )
     .in_full("autopromote on|off")
@@ -169,7 +169,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "reroute",
         "reroute SWITCH",
         "let followers forward requests to the leader",
-        Kind::Set,
+        CommandKind::Set,
         |text, _| Ok(Command::Reroute(switch(text)?)),
     )
     .in_full("reroute on|off")
@@ -178,7 +178,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "gossip",
         "gossip SWITCH",
         "let servers exchange their addresses",
-        Kind::Set,
+        CommandKind::Set,
         |text, _| Ok(Command::Gossip(switch(text)?)),
     )
     .in_full("gossip on|off")
@@ -187,12 +187,12 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "lose-route",
         "lose-route NODE of NODE",
         "make a server forget the address of another one",
-        Kind::Cut,
-        |text, cluster| {
+        CommandKind::Cut,
+        |text, context| {
             let (at, of) = required(text)?
                 .split_once(" of ")
                 .ok_or("Name both servers, as in 2 of 5: S2 forgets S5's address")?;
-            let (at, of) = (cluster.node(at.trim())?, cluster.node(of.trim())?);
+            let (at, of) = (context.node(at.trim())?, context.node(of.trim())?);
             Ok(Command::LoseRoute { at, of })
         },
     )
@@ -203,10 +203,10 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "readdress",
         "readdress NODE",
         "give a server a new address",
-        Kind::Set,
-        |text, cluster| {
+        CommandKind::Set,
+        |text, context| {
             required(text)
-                .and_then(|text| cluster.node(text))
+                .and_then(|text| context.node(text))
                 .map(Command::Readdress)
         },
     )
@@ -217,7 +217,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "prevote",
         "prevote SWITCH",
         "let servers ask before they start an election",
-        Kind::Protect,
+        CommandKind::Protect,
         |text, _| Ok(Command::PreVote(switch(text)?)),
     )
     .in_full("prevote on|off")
@@ -226,7 +226,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "checkquorum",
         "checkquorum SWITCH",
         "make a leader without a majority step down",
-        Kind::Protect,
+        CommandKind::Protect,
         |text, _| Ok(Command::CheckQuorum(switch(text)?)),
     )
     .in_full("checkquorum on|off")
@@ -235,7 +235,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "break",
         "break RULE",
         "make all servers ignore a rule of Raft",
-        Kind::Break,
+        CommandKind::Break,
         break_rule,
     )
     .like(ArgumentForm::Rule, "break one-vote-per-term"),
@@ -243,7 +243,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "keep",
         "keep RULE",
         "keep a broken rule again",
-        Kind::Keep,
+        CommandKind::Keep,
         keep_rule,
     )
     .like(ArgumentForm::Rule, "keep one-vote-per-term"),

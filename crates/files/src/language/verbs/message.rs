@@ -7,15 +7,15 @@ use super::super::message::on_message;
 use super::super::node::node_command;
 use super::super::normalize::ArgumentForm;
 use super::{ClusterVerb, verb};
-use crate::language::command_kind::CommandKind as Kind;
+use crate::language::command_kind::CommandKind;
 
 pub(super) static VERBS: &[ClusterVerb] = &[
     verb(
         "drop",
         "drop ID",
         "lose a message, or the oldest one on a link",
-        Kind::Drop,
-        |text, cluster| on_message(text, cluster, Command::Drop),
+        CommandKind::Drop,
+        |text, context| on_message(text, context, Command::Drop),
     )
     .in_full("drop ID|LINK")
     .like(ArgumentForm::Link, "drop leader>2"),
@@ -23,8 +23,8 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "hold",
         "hold ID",
         "hold a message until it is released",
-        Kind::Hold,
-        |text, cluster| on_message(text, cluster, Command::Hold),
+        CommandKind::Hold,
+        |text, context| on_message(text, context, Command::Hold),
     )
     .in_full("hold ID|LINK")
     .like(ArgumentForm::Link, "hold leader>2"),
@@ -32,8 +32,8 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "release",
         "release ID",
         "release a held message",
-        Kind::Deliver,
-        |text, cluster| on_message(text, cluster, Command::Release),
+        CommandKind::Deliver,
+        |text, context| on_message(text, context, Command::Release),
     )
     .in_full("release ID|LINK")
     .like(ArgumentForm::Link, "release leader>2"),
@@ -41,8 +41,8 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "deliver",
         "deliver ID",
         "deliver a message now",
-        Kind::Deliver,
-        |text, cluster| on_message(text, cluster, Command::Deliver),
+        CommandKind::Deliver,
+        |text, context| on_message(text, context, Command::Deliver),
     )
     .in_full("deliver ID|LINK")
     .like(ArgumentForm::Link, "deliver leader>2"),
@@ -50,8 +50,8 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "duplicate",
         "duplicate ID",
         "duplicate a message",
-        Kind::Duplicate,
-        |text, cluster| on_message(text, cluster, Command::Duplicate),
+        CommandKind::Duplicate,
+        |text, context| on_message(text, context, Command::Duplicate),
     )
     .in_full("duplicate ID|LINK")
     .like(ArgumentForm::Link, "duplicate leader>2"),
@@ -59,7 +59,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "manual",
         "manual SWITCH",
         "choose each event yourself",
-        Kind::Set,
+        CommandKind::Set,
         |text, _| Ok(Command::Manual(switch(text)?)),
     )
     .in_full("manual on|off")
@@ -68,8 +68,8 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "finish-write",
         "finish-write N",
         "finish a server's pending disk write",
-        Kind::Time,
-        |text, cluster| node_command(text, cluster, Command::FinishWrite),
+        CommandKind::Time,
+        |text, context| node_command(text, context, Command::FinishWrite),
     )
     .or(&["write-done"])
     .like(ArgumentForm::Servers, "finish-write 2"),
@@ -77,8 +77,8 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "finish-snapshot",
         "finish-snapshot N",
         "complete a server's current snapshot",
-        Kind::Time,
-        |text, cluster| node_command(text, cluster, Command::FinishSnapshot),
+        CommandKind::Time,
+        |text, context| node_command(text, context, Command::FinishSnapshot),
     )
     .or(&["snapshot-done"])
     .like(ArgumentForm::Servers, "finish-snapshot 2"),
@@ -86,8 +86,8 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "gossip-now",
         "gossip-now N",
         "exchange addresses now",
-        Kind::Time,
-        |text, cluster| node_command(text, cluster, Command::GossipNow),
+        CommandKind::Time,
+        |text, context| node_command(text, context, Command::GossipNow),
     )
     .like(ArgumentForm::Servers, "gossip-now 2"),
 ];

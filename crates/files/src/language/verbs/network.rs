@@ -7,16 +7,16 @@ use super::super::network::{cut, heal, isolate, link_setting, mend};
 use super::super::normalize::ArgumentForm;
 use super::super::shape::shape;
 use super::{ClusterVerb, several, verb};
-use crate::language::command_kind::CommandKind as Kind;
+use crate::language::command_kind::CommandKind;
 
 pub(super) static VERBS: &[ClusterVerb] = &[
     verb(
         "partition",
         "partition GROUPS",
         "split the network into groups of servers",
-        Kind::Partition,
-        |text, cluster| {
-            let groups = required(text).and_then(|text| cluster.groups(text))?;
+        CommandKind::Partition,
+        |text, context| {
+            let groups = required(text).and_then(|text| context.groups(text))?;
             Ok(Command::Partition(groups))
         },
     )
@@ -26,7 +26,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "isolate",
         "isolate N",
         "cut one server off from all others",
-        Kind::Partition,
+        CommandKind::Partition,
         isolate,
     )
     .like(ArgumentForm::Isolated, "isolate leader"),
@@ -34,7 +34,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "cut",
         "cut LINK",
         "cut a link, or one direction of it",
-        Kind::Cut,
+        CommandKind::Cut,
         cut,
     )
     .like(ArgumentForm::Link, "cut 1-2"),
@@ -42,7 +42,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "restore",
         "restore LINK",
         "restore a link, or one direction of it",
-        Kind::Heal,
+        CommandKind::Heal,
         mend,
     )
     .or(&["mend"])
@@ -51,7 +51,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "shape",
         "shape FORM",
         "give the network a ready-made shape",
-        Kind::Cut,
+        CommandKind::Cut,
         shape,
     )
     .in_full("shape ring|star|bridge|one-way|minority|flaky [N]")
@@ -60,7 +60,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "heal",
         "heal",
         "restore all links, or end every fault with “all”",
-        Kind::Heal,
+        CommandKind::Heal,
         heal,
     )
     .in_full("heal [all]")
@@ -69,9 +69,9 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "loss",
         "loss SHARE",
         "lose a share of the messages",
-        Kind::Link,
-        |text, cluster| {
-            link_setting(text, cluster, |settings, text| {
+        CommandKind::Link,
+        |text, context| {
+            link_setting(text, context, |settings, text| {
                 settings.loss_ppm = share(text)?;
                 Ok(())
             })
@@ -83,9 +83,9 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "duplication",
         "duplication SHARE",
         "duplicate a share of the messages",
-        Kind::Link,
-        |text, cluster| {
-            link_setting(text, cluster, |settings, text| {
+        CommandKind::Link,
+        |text, context| {
+            link_setting(text, context, |settings, text| {
                 settings.duplication_ppm = share(text)?;
                 Ok(())
             })
@@ -97,9 +97,9 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "reordering",
         "reordering SHARE",
         "reorder a share of the messages",
-        Kind::Link,
-        |text, cluster| {
-            link_setting(text, cluster, |settings, text| {
+        CommandKind::Link,
+        |text, context| {
+            link_setting(text, context, |settings, text| {
                 settings.reordering_ppm = share(text)?;
                 Ok(())
             })
@@ -111,9 +111,9 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "straggling",
         "straggling SHARE",
         "delay a share of the messages for seconds",
-        Kind::Link,
-        |text, cluster| {
-            link_setting(text, cluster, |settings, text| {
+        CommandKind::Link,
+        |text, context| {
+            link_setting(text, context, |settings, text| {
                 settings.straggling_ppm = share(text)?;
                 Ok(())
             })
@@ -125,9 +125,9 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "latency",
         "latency SPAN",
         "set the delay of messages",
-        Kind::Link,
-        |text, cluster| {
-            link_setting(text, cluster, |settings, text| {
+        CommandKind::Link,
+        |text, context| {
+            link_setting(text, context, |settings, text| {
                 settings.latency = span(text)?;
                 Ok(())
             })

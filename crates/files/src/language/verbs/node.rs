@@ -6,15 +6,15 @@ use super::super::arguments::{bare, required};
 use super::super::node::{disk, drift, elect, is_alive, is_frozen, is_up, on_nodes, restart};
 use super::super::normalize::ArgumentForm;
 use super::{ClusterVerb, several, verb};
-use crate::language::command_kind::CommandKind as Kind;
+use crate::language::command_kind::CommandKind;
 
 pub(super) static VERBS: &[ClusterVerb] = &[
     several(
         "crash",
         "crash N",
         "stop servers, but keep their files",
-        Kind::Crash,
-        |text, cluster| on_nodes(text, cluster, is_alive, |node| Command::Crash(node.id)),
+        CommandKind::Crash,
+        |text, context| on_nodes(text, context, is_alive, |node| Command::Crash(node.id)),
     )
     .in_full("crash NODES|all")
     .or(&["stop", "kill"])
@@ -23,8 +23,8 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "cut-power",
         "cut-power N",
         "stop servers, and lose their unsynced data",
-        Kind::Crash,
-        |text, cluster| on_nodes(text, cluster, is_alive, |node| Command::CutPower(node.id)),
+        CommandKind::Crash,
+        |text, context| on_nodes(text, context, is_alive, |node| Command::CutPower(node.id)),
     )
     .in_full("cut-power NODES|all")
     .or(&["power-cut"])
@@ -33,16 +33,16 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "tear",
         "tear N",
         "cut the power in the middle of a disk write",
-        Kind::Crash,
-        |text, cluster| Ok(Command::Tear(required(text).and_then(|text| cluster.node(text))?)),
+        CommandKind::Crash,
+        |text, context| Ok(Command::Tear(required(text).and_then(|text| context.node(text))?)),
     )
     .like(ArgumentForm::Servers, "tear 2"),
     several(
         "freeze",
         "freeze N",
         "suspend servers, which forget nothing",
-        Kind::Freeze,
-        |text, cluster| on_nodes(text, cluster, is_up, |node| Command::Freeze(node.id)),
+        CommandKind::Freeze,
+        |text, context| on_nodes(text, context, is_up, |node| Command::Freeze(node.id)),
     )
     .in_full("freeze NODES|all")
     .like(ArgumentForm::Servers, "freeze 2"),
@@ -50,7 +50,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "restart",
         "restart N",
         "start stopped servers, or thaw frozen ones",
-        Kind::Restart,
+        CommandKind::Restart,
         restart,
     )
     .in_full("restart NODES|all")
@@ -60,8 +60,8 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "thaw",
         "thaw N",
         "let frozen servers continue",
-        Kind::Thaw,
-        |text, cluster| on_nodes(text, cluster, is_frozen, |node| Command::Thaw(node.id)),
+        CommandKind::Thaw,
+        |text, context| on_nodes(text, context, is_frozen, |node| Command::Thaw(node.id)),
     )
     .in_full("thaw NODES|all")
     .like(ArgumentForm::Servers, "thaw 2"),
@@ -69,8 +69,8 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "fire-timer",
         "fire-timer N",
         "make the timers of servers expire now",
-        Kind::Time,
-        |text, cluster| on_nodes(text, cluster, is_up, |node| Command::FireTimer(node.id)),
+        CommandKind::Time,
+        |text, context| on_nodes(text, context, is_up, |node| Command::FireTimer(node.id)),
     )
     .in_full("fire-timer NODES|all")
     .or(&["fire"])
@@ -79,7 +79,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "elect",
         "elect N",
         "make a server start an election",
-        Kind::Time,
+        CommandKind::Time,
         elect,
     )
     .or(&["campaign"])
@@ -88,8 +88,8 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "tie-timers",
         "tie-timers",
         "make all or some election timers expire together",
-        Kind::Time,
-        |text, cluster| Ok(Command::TieTimers(cluster.nodes(text)?)),
+        CommandKind::Time,
+        |text, context| Ok(Command::TieTimers(context.nodes(text)?)),
     )
     .in_full("tie-timers [NODES]")
     .or(&["tie"])
@@ -98,7 +98,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "spread-timers",
         "spread-timers",
         "space the election timers evenly",
-        Kind::Time,
+        CommandKind::Time,
         |text, _| bare(text, Command::SpreadTimers),
     )
     .or(&["spread"]),
@@ -106,7 +106,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "disk",
         "disk SPAN",
         "set how long a sync takes, or give a disk a fault",
-        Kind::Disk,
+        CommandKind::Disk,
         disk,
     )
     .in_full("disk [N] SPAN|fails|full|repaired")
@@ -115,7 +115,7 @@ pub(super) static VERBS: &[ClusterVerb] = &[
         "drift",
         "drift N SHARE",
         "make a server's clock run fast or slow",
-        Kind::Drift,
+        CommandKind::Drift,
         drift,
     )
     .in_full("drift N [-]SHARE")

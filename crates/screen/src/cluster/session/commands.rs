@@ -94,8 +94,8 @@ impl<W: Playable> Session<W> {
         let left = self.timeline.command(&mut self.world, given, command);
         self.branched(left, told);
         self.leave_cursor();
-        self.harvest();
-        self.look();
+        self.collect_story_lines();
+        self.refresh_derived_state();
         Ok(())
     }
 
@@ -117,8 +117,8 @@ impl<W: Playable> Session<W> {
                 session.replay_all(commands, until, events)
             })
         });
-        self.harvest();
-        self.look();
+        self.collect_story_lines();
+        self.refresh_derived_state();
         replayed
     }
 
@@ -141,7 +141,7 @@ impl<W: Playable> Session<W> {
         self.world.command(timed.command.clone())?;
         self.timeline
             .command(&mut self.world, given, timed.command.clone());
-        self.harvest();
+        self.collect_story_lines();
         Ok(())
     }
 
@@ -170,7 +170,7 @@ impl<W: Playable> Session<W> {
             left -= 1;
             left > 0
         });
-        self.harvest();
+        self.collect_story_lines();
         stop != StopReason::Interrupted
     }
 

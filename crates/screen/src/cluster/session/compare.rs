@@ -26,7 +26,7 @@ impl<W: Playable> Session<W> {
         });
         let is_back = self.return_to(&here);
         self.travels.put_back(kept);
-        self.look();
+        self.refresh_derived_state();
 
         let ([Some(one), Some(other)], true) = (sides, is_back) else {
             return None;

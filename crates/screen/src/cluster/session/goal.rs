@@ -51,8 +51,8 @@ impl<W: Playable> Session<W> {
     pub(crate) fn aim_along(&mut self, run: &RunSegment) {
         self.goal = Some(CommandPlayer::to(run.until, run.events).after(run.commands.iter().cloned()));
         self.run_while(self.world.now(), &|| true);
-        self.harvest();
-        self.look();
+        self.collect_story_lines();
+        self.refresh_derived_state();
     }
 
     /// Returns the time at which a goal that was just set is given up.
@@ -97,15 +97,15 @@ impl<W: Playable> Session<W> {
             let has_time = self.time_limit(GOAL_LIMIT);
             self.at_once(|session| {
                 session.play(&mut player, |session| {
-                    session.harvest();
+                    session.collect_story_lines();
                     has_time()
                 })
             });
             self.goal = Some(player);
         }
 
-        self.harvest();
-        self.look();
+        self.collect_story_lines();
+        self.refresh_derived_state();
         self.goal.as_ref().is_none_or(CommandPlayer::is_done)
     }
 }

@@ -75,7 +75,7 @@ impl<W: Playable> Session<W> {
 
         let mut player = CommandPlayer::to(time, events).up_to(self.end.unwrap_or(time));
         let stop = self.play_past_side_effects(&mut player, |_| true);
-        self.look();
+        self.refresh_derived_state();
         if stop == StopReason::Interrupted {
             WaitOutcome::Stopped
         } else {

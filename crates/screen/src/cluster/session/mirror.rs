@@ -27,7 +27,7 @@ impl<W: Playable> Session<W> {
 
     pub(crate) fn mirror(&mut self, mirror_target: MirrorTarget) {
         self.mirror_target = mirror_target;
-        self.look();
+        self.refresh_derived_state();
     }
 
     pub(crate) fn is_mirrored(&self) -> bool {

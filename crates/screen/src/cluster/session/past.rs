@@ -155,7 +155,7 @@ impl<W: Playable> PastRecovery<W> {
                     self.done += 1;
                 }
             } else if session.replay_portion(branch.end.at, branch.end.after) {
-                session.look();
+                session.refresh_derived_state();
                 if branch
                     .reached
                     .is_some_and(|state| state != Fingerprint::of(&session.cluster))

@@ -79,7 +79,7 @@ impl<W: Playable> PlayerCluster for RunningSession<'_, W> {
 
     fn command(&mut self, command: Command) -> Result<(), CommandError> {
         // The lines so far must not be credited to the script.
-        self.0.harvest();
+        self.0.collect_story_lines();
         self.0.scripted_command(command)
     }
 

@@ -73,7 +73,7 @@ impl<W: Playable> Session<W> {
         self.leave_undone();
         self.leave_cursor();
         let ticked = self.run_for(wall, speed);
-        self.look();
+        self.refresh_derived_state();
         ticked
     }
 
@@ -90,11 +90,11 @@ impl<W: Playable> Session<W> {
         self.timeline.run_until(&mut self.world, target);
         let follows = target == live.known_until;
         self.live = Some(LiveState { follows, ..live });
-        self.harvest();
+        self.collect_story_lines();
         if follows && self.world.forget_past() {
             self.timeline = Timeline::new(&mut self.world);
         }
-        self.look();
+        self.refresh_derived_state();
         if self.world.violation().is_some() {
             Ticked::Violation
         } else {
@@ -153,7 +153,7 @@ impl<W: Playable> Session<W> {
         if ticked != Ticked::RunsOn {
             self.search = None;
         }
-        self.look();
+        self.refresh_derived_state();
         ticked
     }
 
@@ -172,7 +172,7 @@ impl<W: Playable> Session<W> {
         let mut has_line = false;
         let mut events: u32 = 0;
         let stop = self.play(&mut player, |session| {
-            has_line = session.harvest();
+            has_line = session.collect_story_lines();
             events += 1;
             let is_late = events.is_multiple_of(EVENTS_AT_ONCE) && !has_time();
             !has_line && !is_late && !session.is_note_over
@@ -181,7 +181,7 @@ impl<W: Playable> Session<W> {
         if stop == StopReason::Limit && self.is_alive() {
             self.timeline.run_until(&mut self.world, target);
         }
-        if has_line || self.harvest() {
+        if has_line || self.collect_story_lines() {
             return self.stop_at_line(told);
         }
         Ticked::RunsOn
@@ -233,7 +233,7 @@ impl<W: Playable> Session<W> {
                 }
                 Some(rate) => left = left.saturating_sub(self.run_slice(left, rate, speed, &has_time)),
             }
-            self.harvest();
+            self.collect_story_lines();
         }
         if self.has_reached_goal() {
             Ticked::Goal

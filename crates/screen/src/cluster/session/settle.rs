@@ -22,7 +22,7 @@ impl<W: Playable> Session<W> {
         self.leave_cursor();
 
         let outcome = self.run_rounds(follows_command);
-        self.look();
+        self.refresh_derived_state();
         outcome
     }
 

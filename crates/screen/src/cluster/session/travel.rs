@@ -119,7 +119,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Updates everything that is derived from the state of the cluster.
-    pub(super) fn look(&mut self) {
+    pub(super) fn refresh_derived_state(&mut self) {
         // A live cluster is looked at in each frame, although the session has not moved.
         if self.snapshot_at != (self.timeline.branch().id(), self.timeline.here(&self.world)) {
             self.moment_preview = None;
@@ -209,7 +209,7 @@ impl<W: Playable> Session<W> {
         if let Some(line) = recent.find(is_it).filter(|_| server.is_some()) {
             self.travels.cursor = Some(line);
             self.story.choose_row(None);
-            self.look();
+            self.refresh_derived_state();
         }
     }
 
@@ -238,8 +238,8 @@ impl<W: Playable> Session<W> {
         if let Some(live) = &mut self.live {
             live.follows = true;
             self.timeline.run_until(&mut self.world, live.known_until);
-            self.harvest();
-            self.look();
+            self.collect_story_lines();
+            self.refresh_derived_state();
         }
         has_arrived
     }
@@ -279,10 +279,10 @@ impl<W: Playable> Session<W> {
             live.follows = false;
         }
         self.unspent = std::time::Duration::ZERO;
-        self.harvest();
+        self.collect_story_lines();
         self.travels.cursor = cursor;
         self.story.choose_row(None);
-        self.look();
+        self.refresh_derived_state();
     }
 
     /// Makes the last command and the one before it one step for [`undo`](Self::undo).
@@ -421,8 +421,8 @@ impl<W: Playable> Session<W> {
         if !self.timeline.is_past(&self.world) {
             self.timeline
                 .run_until(&mut self.world, here.at.after(Duration::from_millis(1)));
-            self.harvest();
-            self.look();
+            self.collect_story_lines();
+            self.refresh_derived_state();
         }
         if !self.go_to(here) || self.scripted_command(first.command.clone()).is_err() {
             return false;
@@ -545,7 +545,7 @@ impl<W: Playable> Session<W> {
 
         let deleted = self.travels.bookmarks.remove(place);
         self.note_work();
-        self.look();
+        self.refresh_derived_state();
         Some(deleted.name)
     }
 
@@ -558,7 +558,7 @@ impl<W: Playable> Session<W> {
         });
         bookmarks.sort_by_key(|bookmark| bookmark.moment);
         self.note_work();
-        self.look();
+        self.refresh_derived_state();
     }
 
     /// Goes to a bookmark. Returns `None` if there is no bookmark with this name.

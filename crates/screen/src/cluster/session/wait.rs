@@ -44,8 +44,8 @@ impl<W: Playable> Session<W> {
         if let Some(end) = end {
             self.timeline.run_until(&mut self.world, end);
         }
-        self.harvest();
-        self.look();
+        self.collect_story_lines();
+        self.refresh_derived_state();
 
         let condition = match wait {
             WaitCommand::Until(condition) => Some(condition),
@@ -84,7 +84,7 @@ impl<W: Playable> Session<W> {
         let mut has_time = self.patience();
         loop {
             let stop = self.play(player, |session| {
-                session.harvest();
+                session.collect_story_lines();
                 has_time() && goes_on(session)
             });
             if stop != StopReason::Violation || !self.pass_side_effect() {
