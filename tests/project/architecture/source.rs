@@ -67,6 +67,20 @@ impl Source {
         }
     }
 
+    /// Returns true if the file defines a function, a type, a constant or a module of this name.
+    pub fn defines(&self, name: &str) -> bool {
+        const KEYWORDS: [&str; 8] = ["const", "enum", "fn", "mod", "static", "struct", "trait", "type"];
+        let is_definition = |pair: &[String]| KEYWORDS.contains(&pair[0].as_str()) && pair[1] == name;
+        self.words.windows(2).any(is_definition)
+    }
+
+    /// Returns true if the header of an `impl` block in the file names this type.
+    pub fn implements(&self, name: &str) -> bool {
+        let blocks = self.words.split(|word| word == "impl").skip(1);
+        let mut headers = blocks.flat_map(|block| block.iter().take_while(|word| *word != "{"));
+        headers.any(|word| word == name)
+    }
+
     /// Returns the identifiers and the punctuation.
     pub fn words(&self) -> Vec<&str> {
         self.words.iter().map(String::as_str).collect()
