@@ -1,16 +1,18 @@
 //! The application state and its update function.
 //!
-//! [`App`] combines a session (the cluster) with a view (what the user has chosen to see). It
-//! changes only in [`App::update`] and [`App::tick`]. The same world, actions and ticks always
+//! [`App`] combines a session (the cluster) with a view (what the user has chosen to see). A host drives it
+//! with [`App::press_key`], [`App::update`] and [`App::tick`]. The same world, keys, actions and ticks always
 //! produce the same pictures. Files are accessed only through the traits in `store::files`. `App` never
 //! accesses the terminal.
 
 mod activity_info;
 mod autosave;
 mod commands;
+mod course;
 pub(crate) mod exports;
 pub(crate) mod handout;
 mod homework;
+mod key_bar;
 mod keys;
 mod lesson;
 pub(crate) mod line_runner;
@@ -26,7 +28,8 @@ mod possible;
 mod recovery;
 pub(crate) mod repl;
 mod replay;
-mod restart;
+mod reseed;
+mod save_dialog;
 mod saving;
 pub(crate) mod search;
 pub(crate) mod slides;
@@ -74,6 +77,7 @@ pub struct App<W: Playable> {
     session: Session<W>,
     /// Time stands still until the past of an opened save is recovered.
     recovery: Option<Box<PastRecovery<W>>>,
+    /// The run of a script or a share code, until [`App::catch_up`] has repeated it.
     pending_repeat: replay::PendingRepeat,
     /// The number in the last proposal of `Action::ProposeNext`.
     proposed: u64,
@@ -90,6 +94,7 @@ pub struct App<W: Playable> {
     is_laid_out_by_host: bool,
 
     pending_keys: keys::PendingKeys,
+    /// The start of a drag, while the mouse button is down.
     pressed: Option<PressedTarget>,
     /// The name of the typed command that is being executed.
     typed_verb: Option<&'static str>,
@@ -241,7 +246,7 @@ impl<W: Playable> App<W> {
     /// restarts, and the latest requests.
     fn refresh_view(&mut self) {
         self.view.last_leader = self.view.followed_leader(self.session.snapshot());
-        self.view.stopped_last = self.stopped_last();
+        self.view.stopped_last = self.find_server_to_restart();
         self.follow_explanation();
         self.view.requests = match self.session.moment_preview() {
             Some(moment_preview) => moment_preview.requests.clone(),

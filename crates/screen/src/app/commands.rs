@@ -56,13 +56,13 @@ impl<W: Playable> App<W> {
     /// One `u` undoes them all.
     pub(super) fn give_commands(&mut self, commands: Vec<Command>) {
         // A recovered past counts towards the task's limit.
-        if !self.recover_before(&Action::Run) || !self.is_permitted(&commands) {
+        if !self.recover_past() || !self.is_permitted(&commands) {
             return;
         }
 
         let before = self.session.commands().len();
         for (place, command) in commands.into_iter().enumerate() {
-            self.dispatch_if_allowed(Action::Do(command));
+            self.dispatch_if_supported(Action::Do(command));
             if self.session.commands().len() <= before + place {
                 break;
             }
@@ -96,11 +96,11 @@ impl<W: Playable> App<W> {
         permitted.map_err(|sentence| self.complain(sentence)).is_ok()
     }
 
-    /// Gives the command of a key such as `c` to the selected server. `r` prefers a stopped server.
-    pub(super) fn give_command_to_selected(&mut self, verb: Verb) {
+    /// Gives the command of a key such as `c`. It acts on the selected server, but `r` prefers a stopped one.
+    pub(super) fn apply_server_verb(&mut self, verb: Verb) {
         let cluster = self.session.snapshot();
         let selected = self.view.selected(cluster).and_then(|id| cluster.node(id));
-        let stopped = || self.stopped_last().and_then(|id| cluster.node(id));
+        let stopped = || self.find_server_to_restart().and_then(|id| cluster.node(id));
         let target = match verb {
             Verb::Restart => stopped().or(selected),
             Verb::Crash | Verb::CutPower | Verb::Freeze | Verb::FireTimer => selected,
@@ -113,8 +113,8 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns the selected server if it is stopped, else the stopped server that the user stopped
-    /// last.
-    pub(super) fn stopped_last(&self) -> Option<NodeId> {
+    /// last, else any stopped server.
+    pub(super) fn find_server_to_restart(&self) -> Option<NodeId> {
         let cluster = self.session.snapshot();
         let is_stopped = |id: &NodeId| {
             let node = cluster.node(*id);

@@ -10,9 +10,8 @@ use raft_consensus::types::NodeId;
 use super::App;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
-use crate::draw::slide::letters_of;
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
-use crate::input::keymap::{self, KeyGroup, KeyHint};
+use crate::input::keymap;
 use crate::input::palette;
 use crate::state::action::Action;
 use crate::state::view::{Overlay, PartitionDraft};
@@ -80,7 +79,8 @@ pub(super) fn on_latin_layout(key: KeyPress) -> Option<KeyPress> {
 
 impl<W: Playable> App<W> {
     /// The handlers that see a key before the key table does, in this order. The first one that consumes
-    /// the key ends its way.
+    /// the key ends the search. A handler that changes the cluster or the activity must refresh the view,
+    /// which [`update`](Self::update) does for it if the change is an action.
     const KEY_HANDLERS: [KeyHandler<W>; 6] = [
         Self::handle_search_key,
         Self::handle_rule_help_key,
@@ -204,39 +204,5 @@ impl<W: Playable> App<W> {
             _ => return KeyOutcome::Ignored,
         }
         KeyOutcome::Consumed
-    }
-
-    /// Returns the hints of the key bar.
-    pub(super) fn bar(&self, width: u16) -> Vec<KeyHint> {
-        // The window of a search names its own keys.
-        if self.search().is_some() {
-            return Vec::new();
-        }
-
-        let mut bar = keymap::bar(&self.scene(), width);
-        // In a lecture, this key is the start button of a clicker.
-        bar.retain(|hint| self.activity.lecture().is_none() || hint.keys != KeyCode::F(5).to_string());
-
-        // A slide has no hints of its own.
-        if let Some(slide) = self
-            .shown_slide()
-            .filter(|_| !self.view.presents && self.view.overlay.is_none())
-        {
-            let hint = |keys: String, what: &str| KeyHint {
-                keys,
-                what: what.to_owned(),
-                group: KeyGroup::Time,
-            };
-            let answer = (slide.choices > 0).then(|| hint(letters_of(slide), "answer"));
-            let taken: Vec<String> = ('a'..='z').take(slide.choices).map(String::from).collect();
-            bar.retain(|hint| !taken.contains(&hint.keys));
-            bar.splice(
-                ..0,
-                answer
-                    .into_iter()
-                    .chain([hint(KeyCode::PageDown.to_string(), "next")]),
-            );
-        }
-        bar
     }
 }

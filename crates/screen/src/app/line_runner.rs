@@ -229,11 +229,11 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
         let intent = match intent.map_err(mistake)? {
             // The screen would prefer the selected server to the newest leader.
-            TypedIntent::Released(Action::Propose { to, command }) => {
-                TypedIntent::Released(Action::Do(Command::Propose { to, command }))
+            TypedIntent::Action(Action::Propose { to, command }) => {
+                TypedIntent::Action(Action::Do(Command::Propose { to, command }))
             }
             // In a task, `submit` alone would spend a command on a value that the student never chose.
-            TypedIntent::Released(Action::ProposeNext)
+            TypedIntent::Action(Action::ProposeNext)
                 if line.is_translated && self.app.view.assignment.is_some() =>
             {
                 return Err(mistake(
@@ -241,7 +241,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
                 ));
             }
             // The screen would draw another seed.
-            TypedIntent::Released(Action::NewCluster(nodes)) => {
+            TypedIntent::Action(Action::NewCluster(nodes)) => {
                 TypedIntent::Open(Opening::New(Some(nodes), Some(self.app.session.snapshot().seed)))
             }
             intent => intent,

@@ -415,8 +415,8 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Counts an action, unless it only types, closes or leads to another action.
-    pub(super) fn note_action(&mut self, action: &Action) {
+    /// Counts an action, unless it only types, closes or leads to another action. Returns true if it counts.
+    pub(super) fn count_action(&mut self, action: &Action) -> bool {
         let is_passive = match action {
             Action::Confirm | Action::Choose(_) | Action::Complete => self.mode() == Mode::Palette,
             Action::Resize(_)
@@ -438,6 +438,7 @@ impl<W: Playable> App<W> {
             let (_, shown, _) = self.session.extent();
             self.openings.commands_of_slide = shown.commands;
         }
+        !is_passive
     }
 
     /// True if undo means the last opening. It does if the user has left work just before, or if the new

@@ -107,7 +107,7 @@ impl<W: Playable> App<W> {
         };
 
         let previous = std::mem::replace(&mut self.view.overlay, overlay);
-        self.windows.prepare_opened(self.mode(), previous);
+        self.windows.prepare_prompt(self.mode(), previous);
     }
 
     /// Closes the overlay. Returns to the view in which the user asked for an explanation, if there
@@ -201,18 +201,7 @@ impl<W: Playable> App<W> {
 
             (Overlay::Open(_), input) => self.handle_open_dialog_input(input),
 
-            (Overlay::Save(dialog), OverlayInput::Choose(step)) => {
-                self.windows
-                    .save_dialog
-                    .browse_history(dialog, input_history, step);
-            }
-            (Overlay::Save(dialog), OverlayInput::Type(edit)) => {
-                self.windows.save_dialog.edit_name(dialog, edit);
-            }
-            (Overlay::Save(dialog), OverlayInput::Confirm) => {
-                let dialog = dialog.clone();
-                self.save_as(&dialog);
-            }
+            (Overlay::Save(_), input) => self.handle_save_dialog_input(input),
 
             (Overlay::Propose(input), OverlayInput::Type(edit)) => edit.into_line(input),
             (Overlay::Propose(input) | Overlay::Filter(input), OverlayInput::Choose(step)) => {
@@ -330,7 +319,7 @@ impl<W: Playable> App<W> {
             }
             Some(_) | None => "",
         };
-        self.with_typed_verb(line, |app| app.dispatch_if_allowed(action));
+        self.with_typed_verb(line, |app| app.dispatch_if_supported(action));
         self.add_answer(feedback);
 
         // If a command was refused, the palette stays open and shows the reason, so that the user

@@ -67,7 +67,7 @@ impl<W: Playable> App<W> {
             return;
         }
         if let Some(action) = self.key_at(place) {
-            return self.dispatch_if_allowed(action);
+            return self.dispatch_if_supported(action);
         }
         if let Some(line) = draw::step_at(&self.frame(), self.area(), position) {
             return self.why_line(line);

@@ -232,7 +232,7 @@ impl<W: Playable> App<W> {
             Err(sentence) => return self.complain(sentence),
         };
         if answer.is_survey() && self.view.host == Host::Terminal {
-            self.windows.why.arrival = None;
+            self.windows.why.clear_arrival();
             self.view.overlay = Some(Overlay::Because(Box::new(Because {
                 thing: asked,
                 cause: Cause::Untold(names.apply(&answer.sentence())),

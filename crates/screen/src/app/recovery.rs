@@ -79,11 +79,14 @@ impl<W: Playable> App<W> {
                 self.end_recovery(Err("you skipped it".to_owned()));
                 false
             }
-            _ => {
-                self.recover(PER_ACTION);
-                self.recovery.is_none()
-            }
+            _ => self.recover_past(),
         }
+    }
+
+    /// Continues any recovery for as long as an action may wait. Returns true if the past is complete.
+    pub(super) fn recover_past(&mut self) -> bool {
+        self.recover(PER_ACTION);
+        self.recovery.is_none()
     }
 
     fn recover(&mut self, longest: Duration) {

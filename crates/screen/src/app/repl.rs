@@ -174,7 +174,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         let remark = feedback.done.or_else(|| self.way_to_old_leader(parsed));
         let opening = self.runner.position().opening;
         let is_wait = matches!(parsed.intent, TypedIntent::Wait(_));
-        let is_turn = matches!(parsed.intent, TypedIntent::Released(Action::TurnNotes(_)));
+        let is_turn = matches!(parsed.intent, TypedIntent::Action(Action::TurnNotes(_)));
         self.runner.execute(parsed)?;
 
         // A note would play over many frames. A second turn goes to its end at once.
@@ -210,7 +210,7 @@ impl<'a, W: Playable> Repl<'a, W> {
 
     /// A write goes to the newest leader, but the user may want to see it fail at the old one.
     fn way_to_old_leader(&self, parsed: &ParsedLine) -> Option<String> {
-        let TypedIntent::Released(Action::Do(Command::Propose { to: None, command })) = &parsed.intent else {
+        let TypedIntent::Action(Action::Do(Command::Propose { to: None, command })) = &parsed.intent else {
             return None;
         };
         let scope = self.runner.scope();
@@ -239,7 +239,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         self.is_paused = false;
 
         // This says why if time can't run.
-        self.runner.app.dispatch_if_allowed(Action::Run);
+        self.runner.app.dispatch_if_supported(Action::Run);
         if std::mem::replace(&mut self.runner.app.view.pace, Pace::Paused) == Pace::Paused {
             return;
         }
@@ -252,7 +252,7 @@ impl<'a, W: Playable> Repl<'a, W> {
         let is_step = matches!(
             parsed.intent,
             TypedIntent::Row(_)
-                | TypedIntent::Released(Action::NextLine | Action::PreviousLine | Action::ToMark(_))
+                | TypedIntent::Action(Action::NextLine | Action::PreviousLine | Action::ToMark(_))
         );
         self.print_news();
         let before = self.runner.app.session.here();

@@ -5,14 +5,10 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
 use std::time::Duration;
 
 use raft_play_files::__private::slides::is_lesson_name;
-use tui_input::InputRequest;
 
 use super::App;
-use super::overlay::LineEdit;
 use crate::cluster::session::Playable;
-use crate::cluster::story::Step;
-use crate::state::prompt::History;
-use crate::state::view::{Overlay, SaveDialog};
+use crate::state::view::Overlay;
 use crate::store::autosaver::POLL;
 use crate::store::error::FileError;
 use crate::store::files::OwnSave;
@@ -36,67 +32,7 @@ impl Drop for BackgroundSave {
     }
 }
 
-/// The state of the prompt for the name of a save.
-#[derive(Default)]
-pub(super) struct SaveDialogState {
-    /// True while the prompt shows the name of the earlier save, and the user has not touched it.
-    is_name_offered: bool,
-}
-
-impl SaveDialogState {
-    /// True if the prompt is open, and typing replaces its name.
-    pub(super) fn offers_name(&self, overlay: Option<&Overlay>) -> bool {
-        self.is_name_offered && matches!(overlay, Some(Overlay::Save(_)))
-    }
-
-    /// Edits the name. A name that the prompt has offered is like selected text: typing replaces it.
-    pub(super) fn edit_name(&mut self, dialog: &mut SaveDialog, edit: LineEdit<'_>) {
-        let inserts_text = matches!(
-            edit,
-            LineEdit::Text(_) | LineEdit::Key(InputRequest::InsertChar(_))
-        );
-        if self.is_name_offered && inserts_text {
-            dialog.name.reset();
-        }
-        self.is_name_offered = false;
-
-        edit.into_line(&mut dialog.name);
-        dialog.overwrite = None;
-    }
-
-    /// Shows the previous or the next name that the user has entered before, if there is one.
-    pub(super) fn browse_history(&mut self, dialog: &mut SaveDialog, history: &mut History, step: Step) {
-        let has_moved = history.walk(step, &mut dialog.name);
-        if has_moved {
-            self.is_name_offered = false;
-        }
-        dialog.overwrite = None;
-    }
-}
-
 impl<W: Playable> App<W> {
-    /// Returns the prompt for a name. It offers that of the cluster's own save.
-    pub(super) fn new_save_dialog(&mut self) -> SaveDialog {
-        let name = self.autosave.own_save.as_ref().map(|own| own.name.clone());
-        self.windows.save_dialog.is_name_offered = name.is_some();
-        SaveDialog {
-            name: name.unwrap_or_default().into(),
-            overwrite: None,
-        }
-    }
-
-    /// Saves under the name in the prompt.
-    pub(super) fn save_as(&mut self, dialog: &SaveDialog) {
-        let name = dialog.name.value().trim();
-        if name.is_empty() {
-            return self.complain("Type a name for the save.");
-        }
-
-        let is_own = self.windows.save_dialog.is_name_offered && self.is_own_save(name);
-        let is_agreed = is_own || dialog.overwrite.is_some();
-        self.save(name, if is_agreed { Overwrite::Yes } else { Overwrite::No });
-    }
-
     /// True if this is the cluster's own save, and neither another window nor an editor has changed it.
     pub(super) fn is_own_save(&self, name: &str) -> bool {
         let stored = self.files.get().own_save(name);
@@ -184,16 +120,12 @@ impl<W: Playable> App<W> {
                     let stored = self.files.get().own_save(&name);
                     self.autosave.own_save = stored.or(Some(OwnSave { name, stamp: None }));
                 }
-                let is_its_dialog = |overlay: &mut Overlay| matches!(overlay, Overlay::Save(_));
-                self.view.overlay.take_if(is_its_dialog);
+                let is_save_dialog = |overlay: &mut Overlay| matches!(overlay, Overlay::Save(_));
+                self.view.overlay.take_if(is_save_dialog);
                 self.tell(format!("Saved as {}", path.display()));
             }
             Err(FileError::Exists(path)) => {
-                self.windows.save_dialog.is_name_offered = false;
-                self.view.overlay = Some(Overlay::Save(SaveDialog {
-                    name: name.to_owned().into(),
-                    overwrite: Some(path.display().to_string()),
-                }));
+                self.ask_to_overwrite(name, &path);
             }
             Err(error) => self.complain(error),
         }

@@ -111,9 +111,9 @@ impl<W: Playable> App<W> {
             (Some(CursorTarget::Event(line)), _) => self.session.go_to_line(line),
             (Some(CursorTarget::Edge), Step::Back) => self.session.go_home(),
             (Some(CursorTarget::Edge), Step::Forward) => self.session.go_to_end(),
-            (None, Step::Back) => return self.dispatch_if_allowed(Action::PreviousLine),
+            (None, Step::Back) => return self.dispatch_if_supported(Action::PreviousLine),
             // The next row is not known before it has happened, so time runs to the next event.
-            (None, Step::Forward) => return self.dispatch_if_allowed(Action::NextLine),
+            (None, Step::Forward) => return self.dispatch_if_supported(Action::NextLine),
         };
         self.openings.actions += 1;
         self.arrive(has_arrived);

@@ -4,24 +4,25 @@
 //!
 //! 1. [`App::update`] is the entry for hosts. It clears the toast before the action, and refreshes the view
 //!    after it.
-//! 2. `dispatch_if_allowed` refuses what this cluster can't do. An action that causes another one, such as
+//! 2. `dispatch_if_supported` refuses what this cluster can't do. An action that causes another one, such as
 //!    a typed line, calls it directly.
-//! 3. `dispatch_action` calls the handler of the action, and checks nothing.
+//! 3. `dispatch_action` calls the handler of the action.
+//!
+//! A typed line is parsed into a [`TypedIntent`], because `Action` is released and can't grow. The prompt
+//! passes that to `dispatch_intent`. The palette must return an action instead. For `:crash 2` that is
+//! `Action::Do`. A line without an action, such as `:crash 2,3`, becomes `Action::Words`, which
+//! `run_typed_line` parses again for `dispatch_intent`.
 
 use raft_play_files::__private::language::remedies;
-use raft_play_files::__private::{drill_plan, latest_plan};
 
 use super::overlay::{LineEdit, OverlayInput};
 use super::{App, AppRequest};
-use crate::activity::UserActivity;
 use crate::activity::autosave::LeaveReason;
-use crate::activity::course::CourseRequest;
 use crate::cluster::filter::Filter;
 use crate::cluster::session::Playable;
 use crate::cluster::speed;
 use crate::describe::faults::left_by_healing;
 use crate::state::action::Action;
-use crate::state::course::Learn;
 use crate::state::intent::TypedIntent;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
@@ -38,7 +39,7 @@ impl<W: Playable> App<W> {
             Action::Resize(_) | Action::Leave(_) | Action::Suspend | Action::Repaint
         );
         if keeps_toast {
-            self.dispatch_if_allowed(action);
+            self.dispatch_if_supported(action);
             self.read_disk();
             return;
         }
@@ -53,7 +54,7 @@ impl<W: Playable> App<W> {
         let had_error = toast.is_some_and(|toast| toast.is_error);
         let only_closes_error = is_escape && had_error && self.view.overlay.is_none();
         if !only_closes_error {
-            self.dispatch_if_allowed(action);
+            self.dispatch_if_supported(action);
         }
 
         self.refresh_after_action();
@@ -78,7 +79,7 @@ impl<W: Playable> App<W> {
 
     /// Dispatches an action, unless the state machine or the kind of cluster rules it out. Most actions
     /// also need the past of an opened save, and are dropped while that is still being recovered.
-    pub(super) fn dispatch_if_allowed(&mut self, action: Action) {
+    pub(super) fn dispatch_if_supported(&mut self, action: Action) {
         if self.machine_vtable().is_own() && needs_key_value(&action) {
             return self.complain(ONLY_KEY_VALUE);
         }
@@ -86,21 +87,24 @@ impl<W: Playable> App<W> {
             return self.complain(self.view.servers.refusal());
         }
 
-        let actions = self.openings.actions;
-        self.note_action(&action);
-        if self.openings.actions > actions {
+        let was_counted = self.count_action(&action);
+        if was_counted {
             // The user has gone on, and may have forgotten the warning.
             self.autosave
                 .asked
                 .take_if(|asked| *asked == LeaveReason::Quitting);
         }
 
-        if self.recover_before(&action) {
-            let work = self.session.work_done();
-            self.dispatch_action(action);
-            if self.session.work_done() > work {
-                self.autosave.asked = None;
-            }
+        let is_ready = self.recover_before(&action);
+        if !is_ready {
+            return;
+        }
+
+        let work_before = self.session.work_done();
+        self.dispatch_action(action);
+        if self.session.work_done() > work_before {
+            // An earlier warning about unsaved work does not cover the new work.
+            self.autosave.asked = None;
         }
     }
 
@@ -140,7 +144,7 @@ impl<W: Playable> App<W> {
             Action::PickLeader => self.pick_leader(),
             Action::FollowLeader => self.select_leader(),
             Action::Back => self.back(),
-            Action::OnSelected(verb) => self.give_command_to_selected(verb),
+            Action::OnSelected(verb) => self.apply_server_verb(verb),
             Action::Do(command) => {
                 self.give_command(command);
             }
@@ -220,7 +224,7 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Parses a line of the palette, and dispatches it.
+    /// Parses the line of an [`Action::Words`], and dispatches its intent.
     fn run_typed_line(&mut self, line: &str) {
         match crate::input::palette::intent(line, &self.scope()) {
             Ok(intent) => self.dispatch_intent(intent),
@@ -228,10 +232,10 @@ impl<W: Playable> App<W> {
         }
     }
 
-    /// Calls the handler of a typed line. Most lines are an [`Action`].
+    /// Calls the handler of a typed line, unless the kind of cluster rules it out.
     pub(super) fn dispatch_intent(&mut self, intent: TypedIntent) {
         match intent {
-            TypedIntent::Released(action) => self.dispatch_if_allowed(action),
+            TypedIntent::Action(action) => self.dispatch_if_supported(action),
             TypedIntent::Help(search) => self.open_help(Some(search)),
             TypedIntent::Each(commands) => self.give_commands(commands),
             TypedIntent::EndFaults => {
@@ -256,47 +260,13 @@ impl<W: Playable> App<W> {
             TypedIntent::Open(opening) => self.try_open(opening),
             TypedIntent::Figure2(is_plain) => self.begin_again(is_plain),
             // These are about the whole run, so its past must be there.
-            TypedIntent::Wait(_) | TypedIntent::Note(_) | TypedIntent::Row(_)
-                if !self.recover_before(&Action::Run) => {}
+            TypedIntent::Wait(_) | TypedIntent::Note(_) | TypedIntent::Row(_) if !self.recover_past() => {}
             TypedIntent::Wait(wait) => self.wait(&wait, self.view.last_leader),
             TypedIntent::Row(step) => self.move_by_row(step),
             TypedIntent::Seed(seed) => self.reseed(seed),
             TypedIntent::Note(text) => self.note(text.as_deref()),
             TypedIntent::Possible(text) => self.ask_in_words(&text),
             TypedIntent::Report => self.complain("Only a script and the prompt of --repl print JSON"),
-        }
-    }
-
-    fn learn(&mut self, action: Learn) {
-        let seed = self.session.snapshot().seed;
-        let done = match (action, self.parts()) {
-            (Learn::Drill, _) => Ok(Some(CourseRequest::Open(Opening::quiz(drill_plan(
-                latest_plan(seed),
-                &[],
-            ))))),
-            (Learn::Begin(place), _) => {
-                let place = place.map(|(chapter, step)| format!("{chapter}.{step}"));
-                Ok(Some(CourseRequest::Open(Opening::Course(place))))
-            }
-            (Learn::Quiz(seed), _) => Ok(Some(CourseRequest::Open(Opening::Quiz(
-                seed.map(raft_play_files::quiz::Plan::first),
-                raft_play_files::quiz::EXERCISES,
-            )))),
-            (
-                action,
-                (
-                    UserActivity::Course(course) | UserActivity::Quiz(course) | UserActivity::Story(course),
-                    mut cx,
-                ),
-            ) => course.act(&mut cx, action),
-            _ => Err("The course is not open. :learn opens it".to_owned()),
-        };
-        match done {
-            Ok(Some(CourseRequest::Pick(id))) => self.pick(id),
-            Ok(Some(CourseRequest::Open(opening))) => self.try_open(opening),
-            Ok(Some(CourseRequest::Leave)) => self.leave_course(),
-            Ok(None) => {}
-            Err(sentence) => self.complain(sentence),
         }
     }
 

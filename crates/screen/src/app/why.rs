@@ -19,7 +19,7 @@ pub(super) struct WhyState {
     /// The session's position when the user last chose a step. The explanation ends if that changes.
     asked_at: Option<(BranchId, Moment, Moment)>,
     /// The steps of Figure 2 that go with the latest [`Overlay::Because`].
-    pub(super) arrival: Option<ArrivalPreview>,
+    arrival: Option<ArrivalPreview>,
 }
 
 impl WhyState {
@@ -29,6 +29,11 @@ impl WhyState {
             return None;
         };
         explanation.place_of(*line).is_some().then_some(explanation)
+    }
+
+    /// Forgets the steps of a message, before an overlay explains something else.
+    pub(super) fn clear_arrival(&mut self) {
+        self.arrival = None;
     }
 
     /// Returns the steps that a message would take on arrival, if this overlay explains a message.
@@ -46,7 +51,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns the chain of causes, if one is open.
-    pub(super) fn open_explanation(&self) -> Option<&RowExplanation> {
+    pub(super) fn shown_explanation(&self) -> Option<&RowExplanation> {
         self.windows.why.explanation_in(self.view.overlay.as_ref())
     }
 
@@ -95,7 +100,7 @@ impl<W: Playable> App<W> {
         self.refresh_view();
     }
 
-    /// Ends the picture of a step with its explanation, and the explanation if the run has moved on.
+    /// Closes the explanation if the run has moved on. Once it is closed, the picture returns to the present.
     pub(super) fn follow_explanation(&mut self) {
         let has_moved = self.windows.why.asked_at != Some(self.session.extent());
         match self.view.overlay {
@@ -111,7 +116,8 @@ impl<W: Playable> App<W> {
         self.show_step(line);
     }
 
-    /// Explains a line. If it is a step of the open chain, or of a row that it decides, it is chosen there.
+    /// Explains a line of the Story. If the open chain of causes contains it, that step is selected. Otherwise
+    /// this opens the chain of a row that the line decides, or explains the line alone.
     pub(super) fn why_line(&mut self, line: usize) {
         if line >= self.session.story().len() {
             return;
@@ -121,7 +127,7 @@ impl<W: Playable> App<W> {
         let story = self.session.story();
 
         let has_it = |own: &RowExplanation| own.place_of(line).is_some();
-        if !self.open_explanation().is_some_and(has_it) {
+        if !self.shown_explanation().is_some_and(has_it) {
             let rows = subject::rows_of(story, line).into_iter();
             let rows = rows.filter(|_| story.filter().is_none());
             let passed = self.passed().max(line + 1);
@@ -156,7 +162,7 @@ impl<W: Playable> App<W> {
         let Some(line) = self.view.explained() else {
             return;
         };
-        if let Some(explanation) = self.open_explanation() {
+        if let Some(explanation) = self.shown_explanation() {
             let mut place = explanation.place_of(line).unwrap_or(0);
             prompt::choose(&mut place, explanation.steps.len(), step);
             self.show_step(explanation.steps[place].line);
@@ -176,7 +182,7 @@ impl<W: Playable> App<W> {
     pub(super) fn explain_neighbour(&mut self, step: Step) {
         let story = self.session.story();
         let of_line = || story.history().row_of_line(self.view.explained()?);
-        let Some(row) = self.open_explanation().map(|own| own.row).or_else(of_line) else {
+        let Some(row) = self.shown_explanation().map(|own| own.row).or_else(of_line) else {
             return;
         };
         let neighbour = subject::neighbours(story, row, step, self.passed()).next();

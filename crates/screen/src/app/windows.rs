@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use super::open_dialog::OpenDialogState;
-use super::saving::SaveDialogState;
+use super::save_dialog::SaveDialogState;
 use super::why::WhyState;
 use crate::state::overlay::Mode;
 use crate::state::prompt::History;
@@ -19,7 +19,8 @@ pub(super) struct WindowStates {
     pub(super) open_dialog: OpenDialogState,
     pub(super) save_dialog: SaveDialogState,
     pub(super) why: WhyState,
-    /// The latest search of the help or of the open dialog.
+    /// The latest search of the help or of the open dialog. While it is shown, it handles the
+    /// selection in place of its window.
     pub(super) search: Option<SearchSession>,
     /// The window that the palette has replaced. `:export` shows it again.
     pub(super) behind_palette: Option<Overlay>,
@@ -36,8 +37,8 @@ impl WindowStates {
         }
     }
 
-    /// Prepares the window of `mode`, which has just replaced `previous`.
-    pub(super) fn prepare_opened(&mut self, mode: Mode, previous: Option<Overlay>) {
+    /// Prepares the window of `mode`, which an `Action::Ask` has just opened in place of `previous`.
+    pub(super) fn prepare_prompt(&mut self, mode: Mode, previous: Option<Overlay>) {
         // A window with a line to type in is no picture to export.
         self.behind_palette = previous.filter(|overlay| overlay.input().is_none());
 

@@ -52,7 +52,7 @@ pub(crate) fn intent(line: &str, scope: &CommandScope<'_>) -> Result<TypedIntent
         Ok((command, ours)) => read(command, &ours.arguments, scope),
         // Some names belong to a key only.
         Err(error) => keymap::action_for(line.trim())
-            .map(TypedIntent::Released)
+            .map(TypedIntent::Action)
             .ok_or(error),
     }
 }
@@ -68,7 +68,7 @@ fn read(command: &PaletteCommand, rest: &str, scope: &CommandScope<'_>) -> Resul
     let intent = command.parse(&lines, scope);
     // A key may do what the bare name alone does not say: `c` crashes the selected server.
     intent.or_else(|error| match keymap::action_for(&joined(command.name, rest)) {
-        Some(action) => Ok(TypedIntent::Released(action)),
+        Some(action) => Ok(TypedIntent::Action(action)),
         None if rest.is_empty() && command.usage != command.name => Err(needs_more(command, scope)),
         None => Err(error),
     })

@@ -13,8 +13,8 @@ use crate::cluster::story::Step;
 /// The meaning of a line of the palette.
 #[derive(Clone, Debug)]
 pub(crate) enum TypedIntent {
-    /// A released action.
-    Released(Action),
+    /// An action that a key can have, too.
+    Action(Action),
     /// Executes commands at the same moment. A task allows all of them, or none.
     Each(Vec<Command>),
     /// Ends all faults, restores all links, and starts all servers.
@@ -43,7 +43,7 @@ impl TypedIntent {
     /// Returns the action with the same effect. `line` is the line of the palette that asked for it.
     pub(crate) fn into_action(self, line: &str) -> Action {
         match self {
-            Self::Released(action) => action,
+            Self::Action(action) => action,
             Self::Each(_)
             | Self::EndFaults
             | Self::Open(_)

@@ -16,7 +16,7 @@ use super::sliders::Slider;
 use super::view::{LinkChoice, OpenDialog, Palette, PartitionDraft, SaveDialog};
 use crate::cluster::compare::Comparison;
 
-/// An overlay. Time is paused while one is open, except for the sliders.
+/// An overlay. Time is paused while one is open, except for the sliders and the task.
 #[derive(Clone, Debug)]
 pub enum Overlay {
     /// The list of all keys, at this page. Pages are counted from 0.

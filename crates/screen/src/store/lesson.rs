@@ -105,13 +105,13 @@ pub(crate) fn change_view(view: &mut View, line: &str, cluster: &ClusterView) ->
         servers: Servers::Simulated,
     };
     match palette::intent(line, &scope)? {
-        TypedIntent::Released(Action::ToggleFields) => view.shows_fields = !view.shows_fields,
-        TypedIntent::Released(Action::Zoom(pane)) => view.zoom = pane,
-        TypedIntent::Released(Action::Pick(id)) => view.selection = Selection::Node(id),
-        TypedIntent::Released(Action::PickLeader | Action::FollowLeader) => {
+        TypedIntent::Action(Action::ToggleFields) => view.shows_fields = !view.shows_fields,
+        TypedIntent::Action(Action::Zoom(pane)) => view.zoom = pane,
+        TypedIntent::Action(Action::Pick(id)) => view.selection = Selection::Node(id),
+        TypedIntent::Action(Action::PickLeader | Action::FollowLeader) => {
             view.selection = Selection::Leader;
         }
-        TypedIntent::Released(Action::SetSpeed(speed)) => view.speed = speed,
+        TypedIntent::Action(Action::SetSpeed(speed)) => view.speed = speed,
         TypedIntent::Report => {}
         _ => return Err("This needs an argument".to_owned()),
     }

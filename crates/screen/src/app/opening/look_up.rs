@@ -61,7 +61,7 @@ impl<W: Playable> App<W> {
             left: std::mem::take(&mut self.openings.left),
             commands_of_slide: self.openings.commands_of_slide,
         };
-        self.dispatch_if_allowed(Action::Words(line));
+        self.dispatch_if_supported(Action::Words(line));
 
         let Some(left) = self.openings.left.last_mut() else {
             // Nothing was opened.

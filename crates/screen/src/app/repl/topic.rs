@@ -38,7 +38,7 @@ pub(super) enum PrintedPane {
 impl ReplyTopic {
     pub(super) fn of(intent: &TypedIntent) -> Self {
         match intent {
-            TypedIntent::Released(action) => Self::of_action(action),
+            TypedIntent::Action(action) => Self::of_action(action),
             TypedIntent::Each(_)
             | TypedIntent::EndFaults
             | TypedIntent::Open(Opening::New(..) | Opening::Lecture(..))

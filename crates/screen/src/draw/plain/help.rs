@@ -107,7 +107,7 @@ fn print_result(result: &SearchResult, scope: &CommandScope<'_>, out: &mut Plain
     if let Some(ResultLink::Opens(line)) = &result.link {
         let opens_here = matches!(
             palette::intent(line, scope),
-            Ok(TypedIntent::Released(Action::Open(_)) | TypedIntent::Open(Opening::Lecture(..)))
+            Ok(TypedIntent::Action(Action::Open(_)) | TypedIntent::Open(Opening::Lecture(..)))
         );
         if opens_here {
             out.item(&format!("To see it, type: {line}"));

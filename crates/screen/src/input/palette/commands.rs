@@ -96,8 +96,8 @@ fn verb(name: &str) -> PaletteCommand {
 fn intent_of(commands: Vec<Command>) -> TypedIntent {
     match <[Command; 1]>::try_from(commands) {
         // The application chooses the receiver, and tells the user.
-        Ok([Command::Propose { to, command }]) => TypedIntent::Released(Action::Propose { to, command }),
-        Ok([command]) => TypedIntent::Released(Action::Do(command)),
+        Ok([Command::Propose { to, command }]) => TypedIntent::Action(Action::Propose { to, command }),
+        Ok([command]) => TypedIntent::Action(Action::Do(command)),
         Err(commands) => TypedIntent::Each(commands),
     }
 }
@@ -134,7 +134,7 @@ impl PaletteCommand {
                 let exception = ours.and_then(|text| (self.exception)(text.trim()));
                 exception.unwrap_or_else(|| Ok(intent_of(parsed.commands)))
             }
-            CommandParser::Action(parse) => parse(text, scope).map(TypedIntent::Released),
+            CommandParser::Action(parse) => parse(text, scope).map(TypedIntent::Action),
             CommandParser::Intent(parse) => parse(text, scope),
         };
         parse(text).or_else(|error| match self.parser {

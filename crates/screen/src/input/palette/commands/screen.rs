@@ -28,7 +28,7 @@ pub(super) fn zoom(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
 
 pub(super) fn status(text: &str, _: &CommandScope<'_>) -> Result<TypedIntent, String> {
     match text {
-        "" => Ok(TypedIntent::Released(Action::Zoom(Some(Pane::Logs)))),
+        "" => Ok(TypedIntent::Action(Action::Zoom(Some(Pane::Logs)))),
         "json" => Ok(TypedIntent::Report),
         _ => Err("Examples: status, status 3, status json".to_owned()),
     }
@@ -86,7 +86,7 @@ pub(super) fn tab(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
 /// Parses the name of a lecture, and its first slide as on the command line.
 pub(super) fn lecture(text: &str, _: &CommandScope<'_>) -> Result<TypedIntent, String> {
     let Some((name, slide)) = required(text)?.rsplit_once(" --from ") else {
-        return Ok(TypedIntent::Released(Action::Lecture(text.to_owned())));
+        return Ok(TypedIntent::Action(Action::Lecture(text.to_owned())));
     };
 
     match parse_place(slide.trim()) {
@@ -113,7 +113,7 @@ pub(super) fn notes(text: &str, _: &CommandScope<'_>) -> Result<Action, String> 
 /// Parses the text of a slide. `note hide` and the like are short for `notes hide`.
 pub(super) fn note(text: &str, scope: &CommandScope<'_>) -> Result<TypedIntent, String> {
     if let Ok(action) = notes(text, scope) {
-        return Ok(TypedIntent::Released(action));
+        return Ok(TypedIntent::Action(action));
     }
     Ok(TypedIntent::Note(
         Some(required(text)?)

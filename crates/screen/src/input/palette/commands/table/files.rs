@@ -126,7 +126,7 @@ fn of_teaching() -> Vec<PaletteCommand> {
                     .map(raft_play_files::course::parse_place)
                     .transpose()
                 {
-                    return Ok(TypedIntent::Released(Action::Learn(Learn::Begin(numbers))));
+                    return Ok(TypedIntent::Action(Action::Learn(Learn::Begin(numbers))));
                 }
                 raft_play_files::course::Course::included().find(text)?;
                 Ok(TypedIntent::Open(Opening::Course(Some(text.to_owned()))))
@@ -160,9 +160,7 @@ fn of_teaching() -> Vec<PaletteCommand> {
             |text, scope| {
                 // Among own names, `S1` can be the second server.
                 Ok(match text.parse() {
-                    Ok(question) if scope.names.is_empty() => {
-                        TypedIntent::Released(Action::Possible(question))
-                    }
+                    Ok(question) if scope.names.is_empty() => TypedIntent::Action(Action::Possible(question)),
                     Ok(_) | Err(_) => TypedIntent::Possible(text.to_owned()),
                 })
             },
@@ -171,7 +169,7 @@ fn of_teaching() -> Vec<PaletteCommand> {
         .like("possible S2 leads next"),
         intent("quiz", "quiz", "answer questions about logs", |text, _| {
             Ok(match optional(text) {
-                None => TypedIntent::Released(Action::Learn(Learn::Quiz(None))),
+                None => TypedIntent::Action(Action::Learn(Learn::Quiz(None))),
                 Some(seed) => TypedIntent::Open(Opening::quiz(seed.parse()?)),
             })
         })
@@ -200,11 +198,9 @@ fn of_the_program() -> Vec<PaletteCommand> {
             "help",
             "list the keys, or search for an answer",
             |text, _| {
-                Ok(
-                    optional(text).map_or(TypedIntent::Released(Action::Help), |text| {
-                        TypedIntent::Help(text.to_owned())
-                    }),
-                )
+                Ok(optional(text).map_or(TypedIntent::Action(Action::Help), |text| {
+                    TypedIntent::Help(text.to_owned())
+                }))
             },
         )
         .in_full("help [WORDS]")

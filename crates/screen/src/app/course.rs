@@ -1,0 +1,46 @@
+//! Opens the course, a quiz or a drill, and passes the learner's actions to it.
+
+use raft_play_files::__private::{drill_plan, latest_plan};
+use raft_play_files::quiz;
+
+use super::App;
+use crate::activity::UserActivity;
+use crate::activity::course::CourseRequest;
+use crate::cluster::session::Playable;
+use crate::state::course::Learn;
+use crate::state::opening::Opening;
+
+impl<W: Playable> App<W> {
+    pub(super) fn learn(&mut self, action: Learn) {
+        let seed = self.session.snapshot().seed;
+        let done = match (action, self.parts()) {
+            (Learn::Drill, _) => Ok(Some(CourseRequest::Open(Opening::quiz(drill_plan(
+                latest_plan(seed),
+                &[],
+            ))))),
+            (Learn::Begin(place), _) => {
+                let place = place.map(|(chapter, step)| format!("{chapter}.{step}"));
+                Ok(Some(CourseRequest::Open(Opening::Course(place))))
+            }
+            (Learn::Quiz(seed), _) => Ok(Some(CourseRequest::Open(Opening::Quiz(
+                seed.map(quiz::Plan::first),
+                quiz::EXERCISES,
+            )))),
+            (
+                action,
+                (
+                    UserActivity::Course(course) | UserActivity::Quiz(course) | UserActivity::Story(course),
+                    mut cx,
+                ),
+            ) => course.act(&mut cx, action),
+            _ => Err("The course is not open. :learn opens it".to_owned()),
+        };
+        match done {
+            Ok(Some(CourseRequest::Pick(id))) => self.pick(id),
+            Ok(Some(CourseRequest::Open(opening))) => self.try_open(opening),
+            Ok(Some(CourseRequest::Leave)) => self.leave_course(),
+            Ok(None) => {}
+            Err(sentence) => self.complain(sentence),
+        }
+    }
+}

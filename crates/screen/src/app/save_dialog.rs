@@ -1,0 +1,105 @@
+//! The prompt for the name of a save.
+
+use std::path::Path;
+
+use tui_input::InputRequest;
+
+use super::App;
+use super::overlay::{LineEdit, OverlayInput};
+use crate::cluster::session::Playable;
+use crate::cluster::story::Step;
+use crate::state::overlay::Mode;
+use crate::state::prompt::History;
+use crate::state::view::{Overlay, SaveDialog};
+use crate::store::host::Overwrite;
+
+/// The state of the prompt for the name of a save.
+#[derive(Default)]
+pub(super) struct SaveDialogState {
+    /// True while the prompt shows the name of the earlier save, and the user has not touched it.
+    is_name_offered: bool,
+}
+
+impl SaveDialogState {
+    /// True if the prompt is open, and typing replaces its name.
+    pub(super) fn offers_name(&self, overlay: Option<&Overlay>) -> bool {
+        self.is_name_offered && matches!(overlay, Some(Overlay::Save(_)))
+    }
+
+    /// Edits the name. A name that the prompt has offered is like selected text: typing replaces it.
+    fn edit_name(&mut self, dialog: &mut SaveDialog, edit: LineEdit<'_>) {
+        let inserts_text = matches!(
+            edit,
+            LineEdit::Text(_) | LineEdit::Key(InputRequest::InsertChar(_))
+        );
+        if self.is_name_offered && inserts_text {
+            dialog.name.reset();
+        }
+        self.is_name_offered = false;
+
+        edit.into_line(&mut dialog.name);
+        dialog.overwrite = None;
+    }
+
+    /// Shows the previous or the next name that the user has entered before, if there is one.
+    fn browse_history(&mut self, dialog: &mut SaveDialog, history: &mut History, step: Step) {
+        let has_moved = history.walk(step, &mut dialog.name);
+        if has_moved {
+            self.is_name_offered = false;
+        }
+        dialog.overwrite = None;
+    }
+}
+
+impl<W: Playable> App<W> {
+    /// Returns the prompt for a name. It offers that of the cluster's own save.
+    pub(super) fn new_save_dialog(&mut self) -> SaveDialog {
+        let name = self.autosave.own_save.as_ref().map(|own| own.name.clone());
+        self.windows.save_dialog.is_name_offered = name.is_some();
+        SaveDialog {
+            name: name.unwrap_or_default().into(),
+            overwrite: None,
+        }
+    }
+
+    /// Opens the prompt with the question whether the save may replace the file at `path`.
+    pub(super) fn ask_to_overwrite(&mut self, name: &str, path: &Path) {
+        self.windows.save_dialog.is_name_offered = false;
+        self.view.overlay = Some(Overlay::Save(SaveDialog {
+            name: name.to_owned().into(),
+            overwrite: Some(path.display().to_string()),
+        }));
+    }
+
+    /// Edits the name, recalls an earlier one, or saves.
+    pub(super) fn handle_save_dialog_input(&mut self, input: OverlayInput<'_>) {
+        let Some(Overlay::Save(dialog)) = &mut self.view.overlay else {
+            return;
+        };
+
+        match input {
+            OverlayInput::Choose(step) => {
+                let history = self.windows.input_histories.entry(Mode::Save).or_default();
+                self.windows.save_dialog.browse_history(dialog, history, step);
+            }
+            OverlayInput::Type(edit) => self.windows.save_dialog.edit_name(dialog, edit),
+            OverlayInput::Confirm => {
+                let dialog = dialog.clone();
+                self.save_as(&dialog);
+            }
+            OverlayInput::Row(_) | OverlayInput::Node(_) => {}
+        }
+    }
+
+    /// Saves under the name in the prompt.
+    fn save_as(&mut self, dialog: &SaveDialog) {
+        let name = dialog.name.value().trim();
+        if name.is_empty() {
+            return self.complain("Type a name for the save.");
+        }
+
+        let is_own = self.windows.save_dialog.is_name_offered && self.is_own_save(name);
+        let is_agreed = is_own || dialog.overwrite.is_some();
+        self.save(name, if is_agreed { Overwrite::Yes } else { Overwrite::No });
+    }
+}
