@@ -155,7 +155,7 @@ fn warn(sentence: &str) {
 fn screen<M>(
     _: raft_play_files::save::Shelf,
     _: &ScreenArgs,
-    _: start::RunStart,
+    _: start::RunStartSpec,
     _: bool,
 ) -> Result<ExitCode, CliError> {
     Err(CliError::NoScreen)

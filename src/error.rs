@@ -11,7 +11,7 @@ use raft_play_files::save::script::ScriptError;
 use raft_play_files::save::{DocumentError, SaveError};
 use raft_play_grading::__private::grade::GradeError;
 use raft_play_labs::__private::golab::GoLabError;
-use raft_play_labs::__private::programs::FailedStartFlag;
+use raft_play_labs::__private::programs::ProgramSpawnError;
 use raft_play_labs::replay::ReplayError;
 #[cfg(feature = "serve")]
 use raft_play_service::__private::serve;
@@ -197,8 +197,8 @@ impl CliError {
 // `CliError` is exhaustive, so it can't get a variant for each crate. Their errors become the variants that
 // have the right exit code.
 
-impl From<FailedStartFlag> for CliError {
-    fn from(error: FailedStartFlag) -> Self {
+impl From<ProgramSpawnError> for CliError {
+    fn from(error: ProgramSpawnError) -> Self {
         Self::Usage(error.to_string())
     }
 }

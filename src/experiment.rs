@@ -44,7 +44,7 @@ use std::time::Duration;
 
 use raft_consensus::__private::{AnyRule, with_plain_figure_2};
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::StartLabels;
+use raft_play_files::__private::StartStateLabels;
 use raft_play_files::__private::language::{Rehearsal, StoredCommand, TimedStoredCommand};
 use raft_play_files::digest::number_below;
 use raft_play_files::lesson::Condition;
@@ -52,7 +52,7 @@ use raft_play_files::save::{Save, SaveError, Template};
 use raft_simulator::playground::TimedCommand;
 use serde::Deserialize;
 
-use self::file::{PlannedCommand, TimeRange};
+use self::file::{ScheduledTrialCommand, TimeRange};
 
 /// A question about clusters, which many trials answer.
 #[derive(Clone, Debug)]
@@ -74,7 +74,7 @@ pub struct Experiment {
     /// The name of its file, for errors.
     name: String,
     /// Commands of every trial.
-    commands: Vec<PlannedCommand>,
+    commands: Vec<ScheduledTrialCommand>,
     /// True if all trials follow plain Figure 2.
     is_figure_2: bool,
     /// The rules that are broken in all trials.
@@ -160,8 +160,8 @@ impl Case {
     }
 
     /// Returns the names of its servers, and its first index.
-    pub(crate) fn labels(&self) -> StartLabels {
-        StartLabels::of(&self.start)
+    pub(crate) fn labels(&self) -> StartStateLabels {
+        StartStateLabels::of(&self.start)
     }
 }
 

@@ -11,7 +11,7 @@ use raft_play_files::__private::labels_in;
 use raft_play_files::__private::language::ambiguities_in;
 use raft_play_files::__private::lookup::check_scene_files;
 use raft_play_files::__private::slides::{
-    AuthorFinding, ContentLoss, FirstSlideMoment, check_scene, check_script, has_marks, line_of_note,
+    AuthorFinding, FirstSlideMoment, SlideContentProblem, check_scene, check_script, has_marks, line_of_note,
     write_lesson,
 };
 use raft_play_files::lecture::Lecture;
@@ -25,8 +25,8 @@ use raft_server::machine::KeyValue;
 use raft_simulator::__private::MachineVtable;
 
 use super::start::{
-    self, OpenArgs, PreparedCluster, RuleArgs, RunStart, RunSubject, ScriptCommands, ScriptForm, StartArgs,
-    WorldSource,
+    self, OpenArgs, PreparedCluster, RuleArgs, RunStartSpec, RunSubject, ScriptCommands, ScriptForm,
+    StartArgs, WorldSource,
 };
 use super::{grade, values};
 use crate::error::CliError;
@@ -77,7 +77,7 @@ pub(crate) struct CheckArgs {
 }
 
 /// The findings of a file.
-struct CheckedDocument {
+struct DocumentFindings {
     name: String,
     findings: Vec<AuthorFinding>,
 }
@@ -94,7 +94,7 @@ pub(super) fn check(args: &CheckArgs, out: &mut impl Write) -> Result<ExitCode, 
         ..StartArgs::default()
     };
 
-    let mut start = match RunStart::read(&shelf, options)? {
+    let mut start = match RunStartSpec::read(&shelf, options)? {
         Ok(start) => start,
         Err(suggestion) if suggestion.command == "experiment" && args.slides.is_none() => {
             return report(&[of_experiment(&suggestion.file, args, out)?], out);
@@ -146,7 +146,7 @@ fn text_of(shelf: &Shelf, name: &str) -> String {
     }
 }
 
-fn of_slides(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<CheckedDocument>, CliError> {
+fn of_slides(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<DocumentFindings>, CliError> {
     if let Some(text) = lesson::text_of(shelf, name) {
         return Ok(vec![of_lesson(
             shelf,
@@ -157,7 +157,7 @@ fn of_slides(shelf: &Shelf, name: &str, out: &mut impl Write) -> Result<Vec<Chec
     }
 
     let lecture = Lecture::named(name)?;
-    let mut checked = vec![CheckedDocument {
+    let mut checked = vec![DocumentFindings {
         name: name.to_owned(),
         findings: check_scene_files(shelf, &lecture),
     }];
@@ -178,7 +178,7 @@ fn of_lesson(
     name: &str,
     text: &str,
     out: &mut impl Write,
-) -> Result<CheckedDocument, CliError> {
+) -> Result<DocumentFindings, CliError> {
     let lecture = lesson::read_file(shelf, name, text);
     if lecture.mistakes().next().is_none() {
         slides::list(&lecture, out)?;
@@ -187,7 +187,7 @@ fn of_lesson(
     let mut findings = lesson::overflows(&lecture);
     findings.extend(lecture.findings);
     findings.sort_by_key(|finding| finding.line);
-    Ok(CheckedDocument {
+    Ok(DocumentFindings {
         name: name.to_owned(),
         findings,
     })
@@ -199,7 +199,7 @@ fn of_scene(
     text: &str,
     name: &str,
     is_in_lecture: bool,
-) -> Result<CheckedDocument, CliError> {
+) -> Result<DocumentFindings, CliError> {
     let name = name.to_owned();
 
     // A lecture shows the bookmarks in place of the notes.
@@ -209,9 +209,15 @@ fn of_scene(
         let lecture = lesson::read_written(&written, &name).map_err(CliError::Usage)?;
         let too_long = lesson::overflows(&lecture).into_iter();
         let findings = too_long
-            .map(|it| AuthorFinding::of_loss(ContentLoss::TooLong, 1, format!("a bookmark: {}", it.text)))
+            .map(|it| {
+                AuthorFinding::of_loss(
+                    SlideContentProblem::TooLong,
+                    1,
+                    format!("a bookmark: {}", it.text),
+                )
+            })
             .collect();
-        return Ok(CheckedDocument { name, findings });
+        return Ok(DocumentFindings { name, findings });
     }
 
     let mut findings = check_scene(&run.save, text, is_in_lecture)?;
@@ -220,7 +226,7 @@ fn of_scene(
         findings.extend(problem.map(|problem| AuthorFinding::mistake(line_of_note(text, place), problem)));
     }
     findings.sort_by_key(|finding| finding.line);
-    Ok(CheckedDocument { name, findings })
+    Ok(DocumentFindings { name, findings })
 }
 
 fn texts_of(step: &Step) -> impl Iterator<Item = &str> {
@@ -234,7 +240,11 @@ fn texts_of(step: &Step) -> impl Iterator<Item = &str> {
     texts.flatten().map(String::as_str)
 }
 
-fn of_script(shelf: &Shelf, mut start: RunStart, out: &mut impl Write) -> Result<CheckedDocument, CliError> {
+fn of_script(
+    shelf: &Shelf,
+    mut start: RunStartSpec,
+    out: &mut impl Write,
+) -> Result<DocumentFindings, CliError> {
     let mut cluster = start
         .clusters::<KeyValue>(shelf)?
         .pop()
@@ -258,7 +268,7 @@ fn of_script(shelf: &Shelf, mut start: RunStart, out: &mut impl Write) -> Result
 
     if let Some(refusal) = cluster.hold_to_task(&mut form)? {
         let findings = vec![AuthorFinding::mistake(refusal.line, refusal.problem)];
-        return Ok(CheckedDocument { name, findings });
+        return Ok(DocumentFindings { name, findings });
     }
 
     let rehearsal = cluster.rehearsal::<KeyValue>(MachineVtable::key_value(), None)?;
@@ -271,11 +281,11 @@ fn of_script(shelf: &Shelf, mut start: RunStart, out: &mut impl Write) -> Result
         }
         ScriptForm::Exact(_) => unreachable!("a lesson and a share code take no script"),
     };
-    Ok(CheckedDocument { name, findings })
+    Ok(DocumentFindings { name, findings })
 }
 
 /// Plays the first trial of each case.
-fn of_experiment(name: &str, args: &CheckArgs, out: &mut impl Write) -> Result<CheckedDocument, CliError> {
+fn of_experiment(name: &str, args: &CheckArgs, out: &mut impl Write) -> Result<DocumentFindings, CliError> {
     if args.nodes.is_some() || args.commands.is_some() {
         let problem = format!("{name} has its own clusters and commands. Leave out --nodes and --commands");
         return Err(CliError::Usage(problem));
@@ -305,15 +315,15 @@ fn of_experiment(name: &str, args: &CheckArgs, out: &mut impl Write) -> Result<C
         findings.extend(check_scene(&trial, "", false)?);
     }
     findings.dedup();
-    Ok(CheckedDocument {
+    Ok(DocumentFindings {
         name: name.to_owned(),
         findings,
     })
 }
 
-fn report(checked: &[CheckedDocument], out: &mut impl Write) -> Result<ExitCode, CliError> {
+fn report(checked: &[DocumentFindings], out: &mut impl Write) -> Result<ExitCode, CliError> {
     let mut mistakes = 0;
-    for CheckedDocument { name, findings } in checked {
+    for DocumentFindings { name, findings } in checked {
         for finding in findings {
             let kind = if finding.is_mistake { "" } else { "remark: " };
             writeln!(
@@ -330,17 +340,17 @@ fn report(checked: &[CheckedDocument], out: &mut impl Write) -> Result<ExitCode,
     let findings = checked.iter().flat_map(|checked| &checked.findings);
     let is_too_long = findings
         .clone()
-        .any(|finding| finding.loss == Some(ContentLoss::TooLong));
+        .any(|finding| finding.loss == Some(SlideContentProblem::TooLong));
     let changes_text = findings
         .clone()
-        .any(|finding| finding.loss.is_some_and(ContentLoss::changes_text));
+        .any(|finding| finding.loss.is_some_and(SlideContentProblem::changes_text));
     let verdict = match mistakes {
         0 if changes_text => "No command fails.".to_owned(),
         0 => "Everything plays.".to_owned(),
         1 => "1 mistake.".to_owned(),
         count => format!("{count} mistakes."),
     };
-    match ContentLoss::summary(&findings) {
+    match SlideContentProblem::summary(&findings) {
         Some(losses) => writeln!(out, "{verdict} {losses}")?,
         None if mistakes == 0 => writeln!(out, "Everything plays, and all texts fit.")?,
         None => writeln!(out, "{verdict}")?,

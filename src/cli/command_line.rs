@@ -20,7 +20,7 @@ use super::help::GroupedHelp as _;
 use super::screen_args::{AddedScreenArgs, FileArg};
 #[cfg(feature = "serve")]
 use super::serve;
-use super::start::{ExplicitOptions, RuleArgs, RunStart, SuggestedCommand};
+use super::start::{ExplicitRunOptions, RuleArgs, RunStartSpec, SuggestedCommand};
 #[cfg(all(feature = "serve", feature = "tui"))]
 use super::watch;
 #[cfg(feature = "web")]
@@ -66,7 +66,7 @@ pub(crate) enum Subcommand {
     Run {
         // This comes first, because `args` takes the values away.
         #[command(flatten)]
-        explicit: ExplicitOptions,
+        explicit: ExplicitRunOptions,
         #[command(flatten)]
         args: run::RunArgs,
         #[command(flatten)]
@@ -78,7 +78,7 @@ pub(crate) enum Subcommand {
     Fuzz {
         // This comes first, because `args` takes the values of `--break` away.
         #[command(flatten)]
-        broken: fuzz::BrokenRules,
+        broken: fuzz::RulesToBreak,
         #[command(flatten)]
         args: fuzz::FuzzArgs,
     },
@@ -215,7 +215,7 @@ impl CommandLine {
         vtable: &'static MachineVtable,
     ) -> Result<ExitCode, CliError> {
         let saves = shelf_for(vtable, &self.screen)?;
-        match RunStart::read(&saves, self.screen.options(&self.added, &self.file))? {
+        match RunStartSpec::read(&saves, self.screen.options(&self.added, &self.file))? {
             Ok(start) => screen::<M>(saves, &self.screen, start, self.added.is_prompt),
             Err(suggestion) => match self.subcommand_for(&suggestion).filter(|_| !vtable.is_own()) {
                 Some(subcommand) => subcommand.perform(),

@@ -227,13 +227,13 @@ fn save_limit<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<u64>,
 }
 
 fn keys<'de, D: Deserializer<'de>>(deserializer: D) -> Result<UserKeys, D::Error> {
-    deserializer.deserialize_map(KeysVisitor)
+    deserializer.deserialize_map(KeyBindingsVisitor)
 }
 
 /// Checks the keys entry by entry, so that errors contain the right line.
-struct KeysVisitor;
+struct KeyBindingsVisitor;
 
-impl<'de> Visitor<'de> for KeysVisitor {
+impl<'de> Visitor<'de> for KeyBindingsVisitor {
     type Value = UserKeys;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -242,12 +242,12 @@ impl<'de> Visitor<'de> for KeysVisitor {
 
     fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<UserKeys, A::Error> {
         let mut lines: Vec<UserLine> = Vec::new();
-        while let Some(BoundCommand(words)) = map.next_key()? {
+        while let Some(KeyBindingCommand(words)) = map.next_key()? {
             if lines.iter().any(|line| line.words == words) {
                 return Err(A::Error::custom(format!("`{}` is listed twice", brief(&words))));
             }
-            let keys = map.next_value::<Vec<KeyName>>()?;
-            let keys = keys.into_iter().map(|KeyName(key)| key).collect();
+            let keys = map.next_value::<Vec<ParsedKeyName>>()?;
+            let keys = keys.into_iter().map(|ParsedKeyName(key)| key).collect();
             lines.push(UserLine { words, keys });
             // Only check the entries against each other here. They are compared with the built-in
             // keys at the end, when all are known.
@@ -257,9 +257,9 @@ impl<'de> Visitor<'de> for KeysVisitor {
     }
 }
 
-struct BoundCommand(String);
+struct KeyBindingCommand(String);
 
-impl<'de> Deserialize<'de> for BoundCommand {
+impl<'de> Deserialize<'de> for KeyBindingCommand {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let words = String::deserialize(deserializer)?;
         if keymap::knows(&words) {
@@ -273,9 +273,9 @@ impl<'de> Deserialize<'de> for BoundCommand {
     }
 }
 
-struct KeyName(Key);
+struct ParsedKeyName(Key);
 
-impl<'de> Deserialize<'de> for KeyName {
+impl<'de> Deserialize<'de> for ParsedKeyName {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let name = String::deserialize(deserializer)?;
         keymap::parse_key(&name).map(Self).map_err(D::Error::custom)

@@ -20,11 +20,11 @@ use raft_play_labs::__private::programs::{check_starts, clusters_at_once, is_for
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_system::signals;
 use raft_play_system::signals::Signal;
-use raft_simulator::__private::{ExaminationCounts, MachineVtable, examined_in};
+use raft_simulator::__private::{MachineVtable, StateMachineCheckCounts, examined_in};
 use raft_simulator::fuzz::{Campaign, Counter, Coverage, Options, Run, Workload};
 use raft_simulator::playground::ProgramSource;
 
-pub(crate) use self::broken::BrokenRules;
+pub(crate) use self::broken::RulesToBreak;
 use super::progress::ProgressLine;
 use super::values::{self, Seeds};
 use crate::error::CliError;
@@ -423,8 +423,8 @@ fn print_summary(
 }
 
 /// Says what a pass means for the user's state machine.
-fn print_checks(examined: ExaminationCounts, out: &mut impl Write) -> io::Result<()> {
-    let ExaminationCounts {
+fn print_checks(examined: StateMachineCheckCounts, out: &mut impl Write) -> io::Result<()> {
+    let StateMachineCheckCounts {
         commands,
         states,
         snapshots,

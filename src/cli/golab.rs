@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use clap::{Args, Subcommand};
-use raft_play_labs::__private::golab::BuiltLab;
+use raft_play_labs::__private::golab::CompiledGoLab;
 use raft_play_labs::programs::interrupt_on_signals;
 use raft_play_system::shell::SHELL;
 
@@ -50,7 +50,7 @@ pub(crate) struct BuildArgs {
     #[arg(long, value_name = "FILE", default_value = "raft-server")]
     out: PathBuf,
     #[command(flatten)]
-    hints: SolutionHints,
+    hints: GoFieldNameHints,
     /// Ignore your Persister: raft-play keeps term, vote and log through a crash
     #[arg(long)]
     no_persistence: bool,
@@ -61,7 +61,7 @@ pub(crate) struct BuildArgs {
 
 /// The student's hints about the solution.
 #[derive(Clone, Debug, Default, clap::Args)]
-struct SolutionHints {
+struct GoFieldNameHints {
     /// A field whose name is not a usual one: `log=history`, or with its value for yes: `success=Err=0`
     #[arg(long, value_name = "MEANING=FIELD")]
     map: Vec<String>,
@@ -73,7 +73,7 @@ pub(super) fn golab(command: &GoLabCommand, out: &mut impl Write) -> Result<Exit
     let (GoLabCommand::Test(test::TestArgs { folder, .. })
     | GoLabCommand::Show(show::ShowArgs { folder, .. })
     | GoLabCommand::Build(BuildArgs { folder, .. })) = command;
-    let lab = timed("building", || BuiltLab::build(folder, &interrupted));
+    let lab = timed("building", || CompiledGoLab::build(folder, &interrupted));
     if interrupted.load(Ordering::Relaxed) {
         return Err(CliError::Interrupted);
     }
@@ -86,7 +86,7 @@ pub(super) fn golab(command: &GoLabCommand, out: &mut impl Write) -> Result<Exit
 }
 
 /// Returns the tests that match a pattern. There is at least one.
-fn tests(lab: &BuiltLab<'_>, pattern: &str) -> Result<Vec<String>, CliError> {
+fn tests(lab: &CompiledGoLab<'_>, pattern: &str) -> Result<Vec<String>, CliError> {
     let tests = lab.list(pattern)?;
     if tests.is_empty() {
         let all = lab.list(".")?;
@@ -109,7 +109,7 @@ fn tests(lab: &BuiltLab<'_>, pattern: &str) -> Result<Vec<String>, CliError> {
     Ok(tests)
 }
 
-fn show_command(folder: &Path, test: &str, seed: u64, hints: &SolutionHints) -> String {
+fn show_command(folder: &Path, test: &str, seed: u64, hints: &GoFieldNameHints) -> String {
     let folder = SHELL.quote(&folder.display().to_string());
     let maps: Vec<_> = hints
         .map
@@ -122,7 +122,7 @@ fn show_command(folder: &Path, test: &str, seed: u64, hints: &SolutionHints) -> 
     )
 }
 
-fn build(lab: &BuiltLab<'_>, args: &BuildArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+fn build(lab: &CompiledGoLab<'_>, args: &BuildArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
     let probe = lab.probe(&args.hints.map, args.no_persistence)?;
     if args.vet {
         lab.vet()?;

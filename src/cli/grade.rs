@@ -12,13 +12,13 @@ use std::sync::PoisonError;
 use std::time::Duration;
 
 use raft_play_files::__private::language::ambiguities_in;
-use raft_play_files::__private::{GradingScale, labels_of_task};
+use raft_play_files::__private::{TaskPointAllocation, labels_of_task};
 use raft_play_files::homework;
 use raft_play_files::homework::{Grade, Task, TaskText, plain_name};
 use raft_play_files::save::scalar::neutralised;
 use raft_play_grading::__private::grade::answers::MarkingTable;
 use raft_play_grading::__private::grade::gradebook::Gradebook;
-use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionRow, grade_one};
+use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionGradeRow, grade_one};
 use raft_play_grading::__private::grade::roster::Roster;
 use raft_play_grading::__private::grade::submissions::Submission;
 use raft_play_grading::__private::grade::{copies, line_of, marks, students, submissions};
@@ -116,7 +116,7 @@ pub(super) fn check_task(
     for remark in on_names.into_iter().chain(conditions.flat_map(ambiguities_in)) {
         writeln!(out, "{}: remark: {remark}", neutralised(text.name()))?;
     }
-    check::check(&task, &GradingScale::of(&task, text), out)
+    check::check(&task, &TaskPointAllocation::of(&task, text), out)
 }
 
 /// Runs the solutions from the start of the task, and prints their grades. A file that can't be read
@@ -177,7 +177,7 @@ pub(super) fn grade(
 
     let mut rows = grade_all(args, &text, found.submissions);
     copies::note(&mut rows, roster);
-    rows.iter_mut().for_each(SubmissionRow::hide_name);
+    rows.iter_mut().for_each(SubmissionGradeRow::hide_name);
     if let Some(marking_table) = &mut marking_table {
         marking_table.exchange(&mut rows)?;
     }
@@ -195,7 +195,7 @@ pub(super) fn grade(
 /// Prints the gradebook with the grades in it.
 fn import(
     mut gradebook: Gradebook,
-    rows: &[SubmissionRow],
+    rows: &[SubmissionGradeRow],
     added: &AddedGradeArgs,
     out: &mut impl Write,
     complaints: &mut impl Write,
@@ -231,7 +231,7 @@ fn import(
 
 /// Prints the grades in a format.
 fn report(
-    rows: &[SubmissionRow],
+    rows: &[SubmissionGradeRow],
     (task, text): (&Task, &TaskText),
     format: GradeFormat,
     out: &mut impl Write,
@@ -244,7 +244,7 @@ fn report(
         writeln!(complaints, "{}", neutralised(error))?;
     }
 
-    let scale = GradingScale::of(task, text);
+    let scale = TaskPointAllocation::of(task, text);
     let sheets = || rows.iter().map(|row| row.sheet(&scale)).collect::<Vec<_>>();
     match format {
         GradeFormat::Text => text::print(rows, out)?,
@@ -272,8 +272,8 @@ enum GradeVerdict {
 }
 
 impl GradeVerdict {
-    fn worst(rows: &[SubmissionRow]) -> Self {
-        let of = |row: &SubmissionRow| match row.result.as_ref().map(GradedSolution::verdict) {
+    fn worst(rows: &[SubmissionGradeRow]) -> Self {
+        let of = |row: &SubmissionGradeRow| match row.result.as_ref().map(GradedSolution::verdict) {
             Err(_) => Self::Unreadable,
             Ok(None) => Self::Unknown,
             Ok(Some(false)) => Self::Failed,
@@ -297,7 +297,7 @@ impl GradeVerdict {
     clippy::disallowed_types,
     reason = "all threads show their progress in one line"
 )]
-fn grade_all(args: &GradeArgs, task: &TaskText, submissions: Vec<Submission>) -> Vec<SubmissionRow> {
+fn grade_all(args: &GradeArgs, task: &TaskText, submissions: Vec<Submission>) -> Vec<SubmissionGradeRow> {
     let line = std::sync::Mutex::new((ProgressLine::new(true), 0));
     let all = submissions.len();
     let rows = submissions.into_par_iter().map(|submission| {
@@ -321,7 +321,7 @@ fn grade_all(args: &GradeArgs, task: &TaskText, submissions: Vec<Submission>) ->
         line.1 += 1;
         let finished = line.1;
         line.0.show(|| format!("{finished} of {all} solutions"));
-        SubmissionRow {
+        SubmissionGradeRow {
             file,
             result,
             owner,

@@ -9,7 +9,7 @@ use std::path::Path;
 use clap::{Arg, Command};
 use linearizability::nearest::nearest;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::language::{DiskOverrides, NameResolver, ParseContext, verb_in};
+use raft_play_files::__private::language::{DiskOverrides, ParseContext, ServerNameResolver, verb_in};
 use raft_play_files::__private::slides::lecture_names;
 use raft_play_files::save::Shelf;
 use raft_play_files::save::scalar::neutralised;
@@ -120,7 +120,7 @@ pub fn corrected(program: &Command, words: &[OsString]) -> Option<String> {
 }
 
 /// An option, a file, or an option with its value.
-struct Argument {
+struct CommandLineArgument {
     option: Option<String>,
     value: Option<String>,
 }
@@ -131,7 +131,7 @@ struct CommandLineDraft<'a> {
     run: &'a Command,
     /// The words that are not read yet.
     rest: VecDeque<String>,
-    ours: Vec<Argument>,
+    ours: Vec<CommandLineArgument>,
     /// True if the user has asked for a run without a screen.
     is_run: bool,
 }
@@ -164,7 +164,7 @@ impl<'a> CommandLineDraft<'a> {
         if name == "run" || HEADLESS.contains(&&*name) {
             self.is_run = true;
         } else if !is_option && let Some(file) = self.existing(word) {
-            self.ours.push(Argument {
+            self.ours.push(CommandLineArgument {
                 option: None,
                 value: Some(file),
             });
@@ -192,7 +192,7 @@ impl<'a> CommandLineDraft<'a> {
 
     fn push(&mut self, option: &str, value: Option<String>) {
         let option = Some(option.to_owned());
-        self.ours.push(Argument { option, value });
+        self.ours.push(CommandLineArgument { option, value });
     }
 
     /// Chooses between `run` and the screen, and returns the line without the options that this choice lacks.
@@ -209,7 +209,7 @@ impl<'a> CommandLineDraft<'a> {
         line.extend(is_run.then(|| "run".to_owned()));
 
         let command = if is_run { self.run } else { self.screen };
-        for Argument { option, value } in self.ours {
+        for CommandLineArgument { option, value } in self.ours {
             if option
                 .as_ref()
                 .is_none_or(|name| option_in(command, name).is_some())
@@ -326,7 +326,7 @@ fn understood(line: &str, nodes: u64) -> Option<String> {
         cluster: &world.snapshot(),
         selected: None,
         disks: &DiskOverrides::new(),
-        names: NameResolver::on_screen(ServerNames::usual()),
+        names: ServerNameResolver::on_screen(ServerNames::usual()),
         machine_vtable: vtable,
     };
     for command in verb.read(&arguments, &context).ok()?.commands {

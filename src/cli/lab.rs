@@ -19,7 +19,7 @@ use raft_play_files::save::{Overwrite, SaveError};
 use raft_play_grading::__private::grade::marks;
 use raft_play_grading::__private::grade::marks::{ItemMark, MarkOutcome, MarkSheet, PointTotals};
 use raft_play_labs::__private::lab::situation::{FailedRun, LabStartError};
-use raft_play_labs::__private::lab::stages::{LabSituation, LabStage, REVISION, STAGES, stage_of};
+use raft_play_labs::__private::lab::stages::{LabStage, LabTestSituation, REVISION, STAGES, stage_of};
 use raft_play_labs::__private::lab::{SEEDS, random};
 use raft_play_labs::__private::programs::{check_starts, last_words};
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel, interrupt_on_signals};
@@ -98,7 +98,7 @@ pub(super) fn stage(text: &str) -> Result<usize, String> {
 }
 
 /// A test that the program failed.
-struct TestFailure {
+struct LabTestFailure {
     /// What a correct program does.
     expected: String,
     /// The mistake, in a sentence.
@@ -114,7 +114,7 @@ struct TestFailure {
     commands: PathBuf,
 }
 
-impl TestFailure {
+impl LabTestFailure {
     fn lines(&self) -> Vec<String> {
         let printed = self.printed.iter().map(|line| format!("| {line}"));
         [self.sentence.clone()]
@@ -127,12 +127,12 @@ impl TestFailure {
 }
 
 /// The result of a stage.
-struct TestedStage {
+struct LabStageResult {
     number: usize,
     revision: u8,
     sheet: MarkSheet,
     /// The first failure.
-    failure: Option<TestFailure>,
+    failure: Option<LabTestFailure>,
 }
 
 /// Lists the stages, or tests a program in one or all of them.
@@ -227,7 +227,7 @@ pub(super) fn lab(args: &LabArgs, added: &AddedLabArgs, out: &mut impl Write) ->
 }
 
 /// Writes the results for other programs.
-fn report(stages: Vec<TestedStage>, format: GradeFormat, out: &mut impl Write) -> io::Result<()> {
+fn report(stages: Vec<LabStageResult>, format: GradeFormat, out: &mut impl Write) -> io::Result<()> {
     if format == GradeFormat::Json {
         return stages
             .iter()
@@ -265,7 +265,7 @@ fn report_marks(sheets: Vec<MarkSheet>, format: GradeFormat, out: &mut impl Writ
     }
 }
 
-fn json_of(stage: &TestedStage) -> serde_json::Value {
+fn json_of(stage: &LabStageResult) -> serde_json::Value {
     let failure = stage.failure.as_ref();
     let marks = &stage.sheet.marks;
     let tests = marks.iter().map(
@@ -301,7 +301,7 @@ struct ProgramTester<'a> {
 
 impl ProgramTester<'_> {
     /// Returns the tests of a stage. `None` means the random runs.
-    fn tests<'s>(&self, stage: &'s LabStage) -> impl Iterator<Item = Option<&'s LabSituation>> + use<'s> {
+    fn tests<'s>(&self, stage: &'s LabStage) -> impl Iterator<Item = Option<&'s LabTestSituation>> + use<'s> {
         let revision = self.revision;
         let situations = stage.situations.iter();
         situations
@@ -331,7 +331,7 @@ impl ProgramTester<'_> {
         }
     }
 
-    fn stage(&mut self, number: usize, stage: &LabStage) -> Result<TestedStage, CliError> {
+    fn stage(&mut self, number: usize, stage: &LabStage) -> Result<LabStageResult, CliError> {
         let mut sheet = self.sheet(number, "Not run, because of an earlier mistake");
         writeln!(
             self.out,
@@ -367,7 +367,7 @@ impl ProgramTester<'_> {
             }
         }
         writeln!(self.out)?;
-        Ok(TestedStage {
+        Ok(LabStageResult {
             number,
             revision: self.revision,
             sheet,
@@ -379,7 +379,7 @@ impl ProgramTester<'_> {
     fn mistake(
         &mut self,
         (number, stage): (usize, &LabStage),
-        situation: Option<&LabSituation>,
+        situation: Option<&LabTestSituation>,
         programs: &Programs,
         name: &str,
     ) -> Result<Option<FailedRun>, CliError> {
@@ -433,13 +433,13 @@ impl ProgramTester<'_> {
         (expected, rule): (&str, &str),
         mut mistake: FailedRun,
         programs: &Programs,
-    ) -> Result<TestFailure, CliError> {
+    ) -> Result<LabTestFailure, CliError> {
         check_starts(programs)?;
         mistake.wrong_steps.retain(|step| applies(stage, step.rule));
         mistake.wrong_steps.truncate(EXPLAINED_MAX);
 
         let printed = last_words(programs).iter().filter(|_| mistake.is_protocol);
-        let failure = TestFailure {
+        let failure = LabTestFailure {
             expected: expected.to_owned(),
             printed: printed
                 .map(|line| neutralised(&line.replace('\t', "    ")))

@@ -41,7 +41,7 @@ const FRAME: Duration = Duration::from_millis(200);
 
 /// Importance of a line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum NoteTone {
+enum SpeakerNoteEmphasis {
     Faint,
     Normal,
     Strong,
@@ -49,7 +49,7 @@ enum NoteTone {
 }
 
 /// Returns the notes as lines. `now` is in milliseconds since 1970.
-fn lines(shared: &Shared, now: u64) -> Vec<(NoteTone, String)> {
+fn lines(shared: &Shared, now: u64) -> Vec<(SpeakerNoteEmphasis, String)> {
     let notes = &shared.notes;
     let (scene, scenes) = notes.place;
     let (note, count) = notes.note;
@@ -65,9 +65,9 @@ fn lines(shared: &Shared, now: u64) -> Vec<(NoteTone, String)> {
         None => format!("0:00{planned}. The clock starts with the first PgDn"),
     };
     let mut lines = vec![
-        (NoteTone::Strong, format!("{time}   {}", notes.lecture)),
+        (SpeakerNoteEmphasis::Strong, format!("{time}   {}", notes.lecture)),
         (
-            NoteTone::Faint,
+            SpeakerNoteEmphasis::Faint,
             format!(
                 "Scene {scene} of {scenes}: {}. Note {note} of {count}",
                 notes.scene
@@ -78,27 +78,30 @@ fn lines(shared: &Shared, now: u64) -> Vec<(NoteTone, String)> {
     match (elapsed, ends) {
         (Some(elapsed), Some(ends)) if elapsed > ends => {
             lines.push((
-                NoteTone::Warning,
+                SpeakerNoteEmphasis::Warning,
                 format!("{} behind the plan", clock(elapsed - ends)),
             ));
         }
-        (_, Some(ends)) => lines.push((NoteTone::Faint, format!("This scene ends at {}", clock(ends)))),
+        (_, Some(ends)) => lines.push((
+            SpeakerNoteEmphasis::Faint,
+            format!("This scene ends at {}", clock(ends)),
+        )),
         (_, None) => {}
     }
     lines.extend([
-        (NoteTone::Normal, String::new()),
-        (NoteTone::Faint, "The audience reads".to_owned()),
-        (NoteTone::Strong, notes.shown.clone()),
-        (NoteTone::Normal, String::new()),
+        (SpeakerNoteEmphasis::Normal, String::new()),
+        (SpeakerNoteEmphasis::Faint, "The audience reads".to_owned()),
+        (SpeakerNoteEmphasis::Strong, notes.shown.clone()),
+        (SpeakerNoteEmphasis::Normal, String::new()),
     ]);
     lines.extend(
         notes
             .say
             .iter()
-            .map(|point| (NoteTone::Normal, format!("• {point}"))),
+            .map(|point| (SpeakerNoteEmphasis::Normal, format!("• {point}"))),
     );
     if !notes.say.is_empty() {
-        lines.push((NoteTone::Normal, String::new()));
+        lines.push((SpeakerNoteEmphasis::Normal, String::new()));
     }
     let next = if notes.is_playing {
         "Time is running. PgDn"
@@ -106,8 +109,8 @@ fn lines(shared: &Shared, now: u64) -> Vec<(NoteTone, String)> {
         "PgDn"
     };
     lines.extend([
-        (NoteTone::Faint, next.to_owned()),
-        (NoteTone::Strong, notes.next.clone()),
+        (SpeakerNoteEmphasis::Faint, next.to_owned()),
+        (SpeakerNoteEmphasis::Strong, notes.next.clone()),
     ]);
     lines
 }
@@ -170,21 +173,21 @@ fn draw(found: &Found, hint: &str, theme: &Theme, area: Rect, buffer: &mut ratat
     let lines = match found {
         Found::Lecture(shared) => lines(shared, now_ms()),
         Found::Nothing => vec![
-            (NoteTone::Strong, "Waiting for a lecture".to_owned()),
+            (SpeakerNoteEmphasis::Strong, "Waiting for a lecture".to_owned()),
             (
-                NoteTone::Normal,
+                SpeakerNoteEmphasis::Normal,
                 "Start one in another terminal: raft-play --lecture raft-basics".to_owned(),
             ),
         ],
-        Found::Problem(problem) => vec![(NoteTone::Warning, problem.clone())],
+        Found::Problem(problem) => vec![(SpeakerNoteEmphasis::Warning, problem.clone())],
     };
     let mut row = 0;
     for (tone, line) in &lines {
         let style: Style = match tone {
-            NoteTone::Faint => theme.faint,
-            NoteTone::Normal => theme.base,
-            NoteTone::Strong => theme.strong,
-            NoteTone::Warning => theme.warn,
+            SpeakerNoteEmphasis::Faint => theme.faint,
+            SpeakerNoteEmphasis::Normal => theme.base,
+            SpeakerNoteEmphasis::Strong => theme.strong,
+            SpeakerNoteEmphasis::Warning => theme.warn,
         };
         for part in wrap(line, area.width.saturating_sub(2)) {
             if row + 1 < area.height {

@@ -8,14 +8,14 @@ use std::process::ExitCode;
 
 use clap::Args;
 use raft_play_files::__private::typed::{
-    ParsedQuestion, asked_of, labels_of, remarks_on, scene_of, with_labels, with_names,
+    ParsedPossibilityQuestion, asked_of, labels_of, remarks_on, scene_of, with_labels, with_names,
 };
-use raft_play_files::__private::{LogLabels, labelled, labels_in};
+use raft_play_files::__private::{LogTableLabels, labelled, labels_in};
 use raft_play_files::possible::{Answer, Question, State, Verdict, ask, ask_of_logs};
 use raft_play_files::save::{BYTES_MAX, Overwrite, SavedRun, Shelf};
 use raft_simulator::__private::MachineVtable;
 
-use self::opening::{AskedCluster, open_cluster, refuse_task};
+use self::opening::{PossibilityQueryCluster, open_cluster, refuse_task};
 use super::progress::ProgressLine;
 use super::{Format, start};
 use crate::error::CliError;
@@ -81,12 +81,12 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
         args.save_name(),
     );
     let subject = match (&args.logs, &name) {
-        (Some(logs), _) => AskedCluster::Logs(logs.parse().map_err(CliError::Usage)?),
+        (Some(logs), _) => PossibilityQueryCluster::Logs(logs.parse().map_err(CliError::Usage)?),
         (None, name) => open_cluster(&shelf, name.as_deref().unwrap_or_default())?,
     };
     let (state, run) = match subject {
-        AskedCluster::Logs(state) => (state, None),
-        AskedCluster::Saved(run) => {
+        PossibilityQueryCluster::Logs(state) => (state, None),
+        PossibilityQueryCluster::Saved(run) => {
             let labels = labels_in(&run).cloned().unwrap_or_default();
             (with_labels(State::default(), labels), Some(*run))
         }
@@ -132,7 +132,7 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
                 answer.answer = Verdict::Unknown;
             }
             let question = state.named(&question.sentence());
-            let json = serde_json::to_string(&PossibleReport {
+            let json = serde_json::to_string(&PossibilityAnswerReport {
                 answer: &answer,
                 question,
                 cluster_size,
@@ -166,7 +166,7 @@ pub(super) fn possible(args: &PossibleArgs, out: &mut impl Write) -> Result<Exit
 fn save_run(
     answer: &Answer,
     question: Question,
-    labels: LogLabels,
+    labels: LogTableLabels,
     (path, shelf): (&Path, &Shelf),
 ) -> Result<(), CliError> {
     let Some(save) = scene_of(answer, question, &labels.shown_names()) else {
@@ -178,12 +178,12 @@ fn save_run(
     };
 
     // Labels need a newer format, so a save has them only if they say something.
-    let labels = Some(labels).filter(|labels| *labels != LogLabels::default());
+    let labels = Some(labels).filter(|labels| *labels != LogTableLabels::default());
     shelf.write_run(path, &labelled(save.into(), labels), Overwrite::Replace)?;
     Ok(())
 }
 
-fn question_of(args: &PossibleArgs, state: &State) -> Result<ParsedQuestion, String> {
+fn question_of(args: &PossibleArgs, state: &State) -> Result<ParsedPossibilityQuestion, String> {
     let words = &args.words[usize::from(args.logs.is_none() && args.load.is_none())..];
     let mut parsed = match (args.all, words) {
         (true, []) => asked_of(state, "all")?,
@@ -200,7 +200,7 @@ fn question_of(args: &PossibleArgs, state: &State) -> Result<ParsedQuestion, Str
 
 /// An answer with the question that was understood.
 #[derive(serde::Serialize)]
-struct PossibleReport<'a> {
+struct PossibilityAnswerReport<'a> {
     #[serde(flatten)]
     answer: &'a Answer,
     question: String,

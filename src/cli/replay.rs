@@ -8,7 +8,9 @@ use std::sync::{Arc, LazyLock};
 
 use raft_consensus::types::VirtualTime;
 use raft_play_labs::__private::output;
-use raft_play_labs::__private::replay::{DoubtfulViolation, LoggedRun, ParsedLogs, RunDispute, read_all};
+use raft_play_labs::__private::replay::{
+    DoubtfulViolation, LoggedRun, ParsedLogs, RunBoundaryAmbiguity, read_all,
+};
 use raft_play_labs::replay::Mapping;
 use raft_server::machine::KeyValue;
 use raft_simulator::__private::MachineVtable;
@@ -156,7 +158,7 @@ struct ReplayReport<'a> {
     suspicion: Option<DoubtfulViolation>,
     /// Why the files leave open which events belong to the run, if that affects the verdict.
     #[serde(skip)]
-    dispute: Option<RunDispute>,
+    dispute: Option<RunBoundaryAmbiguity>,
     /// True if the text log of a library says too little for "no violation" to mean something.
     #[serde(skip)]
     is_thin: bool,
@@ -170,8 +172,8 @@ impl<'a> ReplayReport<'a> {
         let suspicion = end_at_suspicion(&mut read)?;
         // A run that goes on past a stray title lacks no event, so it can't hide a violation.
         let dispute = read.dispute.take().filter(|dispute| match dispute {
-            RunDispute::Boundaries { .. } => true,
-            RunDispute::StrayTitle { .. } => suspicion.is_some(),
+            RunBoundaryAmbiguity::Boundaries { .. } => true,
+            RunBoundaryAmbiguity::StrayTitle { .. } => suspicion.is_some(),
         });
 
         let LoggedRun {

@@ -19,16 +19,16 @@ pub(super) struct RunReport {
     violations: Vec<ViolationReport>,
     /// Steps of programs that break a rule of Figure 2. Only runs with programs have them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    wrong_steps: Vec<WrongStepReport>,
+    wrong_steps: Vec<RuleBreakingStepReport>,
     trace_hash: String,
     nodes: Vec<NodeReport>,
     messages_delivered: u64,
-    clients: ClientCounts,
+    clients: ClientRequestCounts,
 }
 
 /// The numbers of client requests. `asked` is the sum of the others.
 #[derive(Debug, Serialize)]
-struct ClientCounts {
+struct ClientRequestCounts {
     asked: u64,
     /// Requests with a result, and refused requests, which had no effect.
     answered: u64,
@@ -50,7 +50,7 @@ struct ViolationReport {
 
 /// A step of a program that breaks a rule of Figure 2.
 #[derive(Debug, Serialize)]
-struct WrongStepReport {
+struct RuleBreakingStepReport {
     time_s: f64,
     server: u64,
     rule: &'static str,
@@ -94,11 +94,11 @@ impl RunReport {
             ),
             commit: highest(cluster, |node| node.commit.number()),
             violations: violations.iter().map(ViolationReport::of).collect(),
-            wrong_steps: wrong_steps.iter().map(WrongStepReport::of).collect(),
+            wrong_steps: wrong_steps.iter().map(RuleBreakingStepReport::of).collect(),
             trace_hash: hash_text(cluster.trace_hash),
             nodes: cluster.nodes.iter().map(NodeReport::of::<M>).collect(),
             messages_delivered: cluster.delivered,
-            clients: ClientCounts {
+            clients: ClientRequestCounts {
                 asked: requests.asked,
                 answered: requests.answered,
                 unknown: requests.unknown,
@@ -124,7 +124,7 @@ fn seconds(time: VirtualTime) -> f64 {
     time.nanos() as f64 / 1e9
 }
 
-impl WrongStepReport {
+impl RuleBreakingStepReport {
     fn of(step: &WrongStep) -> Self {
         Self {
             time_s: seconds(step.at),

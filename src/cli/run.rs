@@ -27,13 +27,13 @@ use raft_simulator::check::Property;
 use raft_simulator::playground::{Spacetime, TimedCommand, World};
 
 pub(super) use self::line::{print_line, terminal_columns};
-use self::output::RunOutput;
+use self::output::RunOutputWriter;
 use self::plan::{RunPlan, options, without_files};
 use self::playing::HeadlessRun;
 use super::progress::ProgressLine;
 use super::report::{hash_text, json_of};
 use super::start::{
-    self, ExplicitOptions, OpenArgs, RuleArgs, RunStart, SceneTexts, StartedCluster, WorldSource,
+    self, ExplicitRunOptions, OpenArgs, RuleArgs, RunStartSpec, SceneTexts, StartedCluster, WorldSource,
 };
 use super::values::{self, Expectation};
 use super::{Format, Host};
@@ -145,7 +145,7 @@ pub(crate) struct AddedRunArgs {
 pub(super) fn run<M: Inspect + Default>(
     vtable: &'static MachineVtable,
     args: &RunArgs,
-    (added, explicit): (&AddedRunArgs, ExplicitOptions),
+    (added, explicit): (&AddedRunArgs, ExplicitRunOptions),
     out: &mut impl Write,
     complaints: &mut impl Write,
 ) -> Result<ExitCode, CliError> {
@@ -155,7 +155,7 @@ pub(super) fn run<M: Inspect + Default>(
         ));
     }
     let shelf = start::shelf(vtable, args.save_limit);
-    let mut start = RunStart::read(&shelf, options(args, added, explicit))??;
+    let mut start = RunStartSpec::read(&shelf, options(args, added, explicit))??;
     start.script_first_lines(&shelf)?;
     #[cfg(feature = "tui")]
     if let start::RunSubject::Recording(path) = &start.subject {
@@ -259,7 +259,7 @@ fn run_cluster<M: Inspect + Default>(
         diagram_of::<M>(&world.snapshot(), from, to.min(end), vtable, scene.names())
     });
     let mut run = HeadlessRun {
-        output: RunOutput::new(args, added, narrator, diagram, out),
+        output: RunOutputWriter::new(args, added, narrator, diagram, out),
         scripted: commands
             .iter()
             .filter(|timed| start::is_scheduled(timed, &then))

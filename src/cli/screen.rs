@@ -13,7 +13,7 @@ use raft_play_files::recording;
 use raft_play_files::save::{BYTES_MAX, SavedRun, Shelf};
 use raft_play_labs::programs::{NamedProgram, Programs, TimeTravel};
 use raft_play_screen::__private::{
-    PromptOptions, arrange_view, blank_desk, converse, give_first, labels_on, lesson, mirror_to_temporary,
+    ReplOptions, arrange_view, blank_desk, converse, give_first, labels_on, lesson, mirror_to_temporary,
     observing, show_as_typed, showing,
 };
 use raft_play_screen::app::{App, Repeat, Start};
@@ -35,7 +35,7 @@ use raft_server::machine::{Inspect, KeyValue};
 use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{HostKind, ProgramSource as _};
 
-use self::first::FirstScreen;
+use self::first::ScreenStartupPlan;
 use super::config::{self, ScreenConfig};
 use super::replay::ReplayedCluster;
 use super::report::json_of;
@@ -129,7 +129,7 @@ fn show_recording(path: &Path, args: &ScreenArgs) -> Result<ExitCode, CliError> 
 pub(super) fn screen<M: Inspect + Default>(
     shelf: Shelf,
     args: &ScreenArgs,
-    start: start::RunStart,
+    start: start::RunStartSpec,
     is_prompt: bool,
 ) -> Result<ExitCode, CliError> {
     if let RunSubject::Recording(path) = &start.subject {
@@ -148,9 +148,9 @@ pub(super) fn screen<M: Inspect + Default>(
 
     let usual_nodes = config::read(args.config.as_deref())?.nodes;
     let file_warnings = start.file_warnings.clone();
-    let mut first = FirstScreen {
+    let mut first = ScreenStartupPlan {
         is_prompt,
-        ..FirstScreen::of::<M>(start, &shelf, args, usual_nodes)?
+        ..ScreenStartupPlan::of::<M>(start, &shelf, args, usual_nodes)?
     };
     if !is_prompt {
         // The full screen covers standard error.
@@ -211,7 +211,7 @@ fn show_with(
 fn screen_of<M: Inspect + Default>(
     shelf: Shelf,
     args: &ScreenArgs,
-    mut first: FirstScreen,
+    mut first: ScreenStartupPlan,
     replayed: Option<&ReplayedCluster>,
 ) -> Result<ExitCode, CliError> {
     let config = config::read(args.config.as_deref())?;
@@ -294,7 +294,7 @@ fn screen_of<M: Inspect + Default>(
         });
     }
     let code = if first.is_prompt {
-        let options = PromptOptions::<NarratedWorld<M>> {
+        let options = ReplOptions::<NarratedWorld<M>> {
             is_paused,
             first_lines: &first.lines,
             log: args.log_file.as_ref(),
@@ -381,7 +381,7 @@ fn mouse(is_off: bool, config: &ScreenConfig) -> Mouse {
 }
 
 /// Returns the command that comes closest without a screen.
-fn headless(args: &ScreenArgs, first: &FirstScreen, shelf: &Shelf) -> String {
+fn headless(args: &ScreenArgs, first: &ScreenStartupPlan, shelf: &Shelf) -> String {
     let programs = programs_of(&args.programs).options();
     if let Some(options) = &first.options {
         return format!("{} run {options}{programs} --for 10s", played_by(shelf).program);

@@ -11,7 +11,7 @@ use std::thread;
 use clap::Args;
 use raft_consensus::types::NodeId;
 use raft_play_service::__private::http_client::server_address;
-use raft_play_service::__private::serve::join::Cluster;
+use raft_play_service::__private::serve::join::ClusterInfoResponse;
 use raft_play_service::__private::serve::stored::{ELECTION_TIMEOUTS_MS, StoredOptions};
 use raft_play_service::__private::serve::{
     HTTP_PORT, LISTEN_PORT, ServerRunError, check, checked_address, demo, join, output, read_token, recovery,
@@ -175,7 +175,7 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
     let cluster = args
         .join
         .as_deref()
-        .map(|member| Cluster::of(member, secret.as_deref(), &is_over));
+        .map(|member| ClusterInfoResponse::of(member, secret.as_deref(), &is_over));
     let cluster = cluster.transpose();
     let folder = match (&args.data_dir, &args.join, &cluster) {
         (Some(directory), ..) => Some(directory.clone()),
@@ -219,7 +219,7 @@ pub(super) fn serve(args: &ServeArgs, out: &mut impl Write) -> Result<ExitCode, 
 fn options(
     args: &ServeArgs,
     directory: &Path,
-    cluster: Result<Option<Cluster>, ServerRunError>,
+    cluster: Result<Option<ClusterInfoResponse>, ServerRunError>,
     is_over: &AtomicBool,
 ) -> Result<StoredOptions, CliError> {
     let before = StoredOptions::read(directory)?;

@@ -3,9 +3,9 @@
 //! | step | module |
 //! |---|---|
 //! | the [`StartArgs`] of a command | `args` |
-//! | a [`RunStart`]: what they name, without contradictions | this one, `subject`, `kind` |
+//! | a [`RunStartSpec`]: what they name, without contradictions | this one, `subject`, `kind` |
 //! | its [`PreparedCluster`]s: each a state, and the commands that follow | `cluster`, `slides` |
-//! | a `Schedule`: those commands with exact moments | `script` |
+//! | a `RunSchedule`: those commands with exact moments | `script` |
 //! | a running world | `world`, `labels` |
 
 mod args;
@@ -21,18 +21,18 @@ use std::path::{Path, PathBuf};
 
 use raft_play_files::__private::played_by;
 use raft_play_files::__private::slides::{
-    ClusterOrigin, ClusterSetup, ContentLoss, PlainScript, SlideAddress,
+    ClusterOrigin, ClusterSetup, ParsedCommandScript, SlideAddress, SlideContentProblem,
 };
 use raft_play_files::homework::{Solution, TaskText};
 use raft_play_files::save::Shelf;
 use raft_play_files::save::scalar::neutralised;
 
 pub(super) use self::args::StartArgs;
-pub(crate) use self::args::{ExplicitOptions, OpenArgs, RuleArgs};
+pub(crate) use self::args::{ExplicitRunOptions, OpenArgs, RuleArgs};
 pub(super) use self::cluster::PreparedCluster;
 use self::script::ScriptText;
 pub(super) use self::script::{ScriptCommands, ScriptForm, is_scheduled};
-use self::subject::{NameMeaning, named, warning_about, warning_about_lecture};
+use self::subject::{ResolvedFileArgument, named, warning_about, warning_about_lecture};
 pub(super) use self::subject::{RunSubject, SuggestedCommand};
 pub(super) use self::world::{SceneTexts, StartedCluster, WorldSource, begin, save, shelf};
 use crate::error::CliError;
@@ -47,7 +47,7 @@ const SEED: u64 = 1;
     not(feature = "tui"),
     expect(dead_code, reason = "only the screen reads some fields")
 )]
-pub(super) struct RunStart {
+pub(super) struct RunStartSpec {
     pub(super) subject: RunSubject,
     pub(super) nodes: Option<u64>,
     pub(super) seed: Option<u64>,
@@ -74,7 +74,7 @@ pub(super) struct RunStart {
     pub(super) remarks: Vec<String>,
 }
 
-impl RunStart {
+impl RunStartSpec {
     /// Finds what the options name. The inner error is a file that another command reads.
     pub(super) fn read(
         shelf: &Shelf,
@@ -90,11 +90,13 @@ impl RunStart {
         for name in options.file.into_iter().chain(options.open.load.as_deref()) {
             let found = named(shelf, name)?;
             file_warnings.extend(warning_about(shelf, name, &found));
-            is_solution |= matches!(found, NameMeaning::Solution(_));
+            is_solution |= matches!(found, ResolvedFileArgument::Solution(_));
             match found {
-                NameMeaning::Other(suggestion) => return Ok(Err(suggestion)),
-                NameMeaning::Subject(subject) => subjects.push((format!("`{}`", neutralised(name)), subject)),
-                NameMeaning::Script(text) | NameMeaning::Solution(text) => {
+                ResolvedFileArgument::Other(suggestion) => return Ok(Err(suggestion)),
+                ResolvedFileArgument::Subject(subject) => {
+                    subjects.push((format!("`{}`", neutralised(name)), subject));
+                }
+                ResolvedFileArgument::Script(text) | ResolvedFileArgument::Solution(text) => {
                     if let Some(other) = script.replace(text) {
                         let (name, other) = (neutralised(name), other.path.display());
                         return Err(CliError::Usage(format!(
@@ -180,7 +182,7 @@ impl RunStart {
         );
         let commands = self.commands.get_or_insert_with(|| ScriptCommands {
             path: "--do".into(),
-            form: ScriptForm::Plain(PlainScript::default()),
+            form: ScriptForm::Plain(ParsedCommandScript::default()),
         });
         let (ScriptForm::Plain(plain), false) = (&mut commands.form, has_own_run) else {
             return Err(CliError::Usage(
@@ -259,7 +261,7 @@ impl RunStart {
 
         let about_files = plain
             .findings
-            .extract_if(.., |it| it.loss == Some(ContentLoss::OtherFile));
+            .extract_if(.., |it| it.loss == Some(SlideContentProblem::OtherFile));
         self.file_warnings.extend(about_files.map(|it| it.text));
 
         let ClusterSetup {

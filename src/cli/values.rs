@@ -21,12 +21,12 @@ use crate::experiment;
 /// An option for which shells suggest names. Other values, such as paths, are accepted too if
 /// `parser` accepts them.
 #[derive(Clone)]
-pub(super) struct SuggestingParser<P> {
+pub(super) struct ShellCompletionParser<P> {
     pub(super) names: fn() -> Vec<&'static str>,
     pub(super) parser: P,
 }
 
-impl<P: TypedValueParser> TypedValueParser for SuggestingParser<P> {
+impl<P: TypedValueParser> TypedValueParser for ShellCompletionParser<P> {
     type Value = P::Value;
 
     fn parse_ref(
@@ -70,23 +70,23 @@ pub(super) fn rules() -> Vec<&'static str> {
 }
 
 /// Parses a save: a path, or one of [`scenes`].
-pub(super) fn save_name() -> SuggestingParser<StringValueParser> {
+pub(super) fn save_name() -> ShellCompletionParser<StringValueParser> {
     let (names, parser) = (scenes as fn() -> _, StringValueParser::new());
-    SuggestingParser { names, parser }
+    ShellCompletionParser { names, parser }
 }
 
 /// Parses anything that opens on the screen: a path, or the name of something included.
-pub(super) fn file_name() -> SuggestingParser<StringValueParser> {
-    SuggestingParser {
+pub(super) fn file_name() -> ShellCompletionParser<StringValueParser> {
+    ShellCompletionParser {
         names: || [scenes(), tasks(), lectures()].concat(),
         parser: StringValueParser::new(),
     }
 }
 
 /// Parses a task: a path, or one of [`tasks`].
-pub(super) fn task_name() -> SuggestingParser<StringValueParser> {
+pub(super) fn task_name() -> ShellCompletionParser<StringValueParser> {
     let (names, parser) = (tasks as fn() -> _, StringValueParser::new());
-    SuggestingParser { names, parser }
+    ShellCompletionParser { names, parser }
 }
 
 /// Returns the names of the built-in experiments.
@@ -95,9 +95,9 @@ pub(super) fn experiments() -> Vec<&'static str> {
 }
 
 /// Parses an experiment: a path, or one of [`experiments`].
-pub(super) fn experiment_name() -> SuggestingParser<StringValueParser> {
+pub(super) fn experiment_name() -> ShellCompletionParser<StringValueParser> {
     let (names, parser) = (experiments as fn() -> _, StringValueParser::new());
-    SuggestingParser { names, parser }
+    ShellCompletionParser { names, parser }
 }
 
 /// Parses the name of a student.
@@ -109,9 +109,9 @@ pub(super) fn student(text: &str) -> Result<String, String> {
 }
 
 /// Parses a lecture: a path, names of scenes, or one of [`lectures`].
-pub(super) fn lecture_name() -> SuggestingParser<StringValueParser> {
+pub(super) fn lecture_name() -> ShellCompletionParser<StringValueParser> {
     let (names, parser) = (lectures as fn() -> _, StringValueParser::new());
-    SuggestingParser { names, parser }
+    ShellCompletionParser { names, parser }
 }
 
 /// Parses a scene of a lecture and its note, such as `3.2`. Without a note, it is the first one. The released
@@ -129,23 +129,23 @@ pub(super) fn lecture_place(text: &str) -> Result<(usize, usize), String> {
 type ParseValueFn<T> = fn(&str) -> Result<T, String>;
 
 /// Parses the name of a rule.
-pub(super) fn rule_name() -> SuggestingParser<ParseValueFn<Rule>> {
+pub(super) fn rule_name() -> ShellCompletionParser<ParseValueFn<Rule>> {
     let (names, parser) = (rules as fn() -> _, rule_named as ParseValueFn<Rule>);
-    SuggestingParser { names, parser }
+    ShellCompletionParser { names, parser }
 }
 
 /// Parses the name of any rule. A part of a released rule gives that rule.
-pub(super) fn any_rule_name() -> SuggestingParser<ParseValueFn<Rule>> {
-    SuggestingParser {
+pub(super) fn any_rule_name() -> ShellCompletionParser<ParseValueFn<Rule>> {
+    ShellCompletionParser {
         names: rules,
         parser: |text| any_rule_named(text).map(AnyRule::whole),
     }
 }
 
 /// Like [`any_rule_name`], without losing the part.
-pub(super) fn any_rule() -> SuggestingParser<ParseValueFn<AnyRule>> {
+pub(super) fn any_rule() -> ShellCompletionParser<ParseValueFn<AnyRule>> {
     let (names, parser) = (rules as fn() -> _, any_rule_named as ParseValueFn<AnyRule>);
-    SuggestingParser { names, parser }
+    ShellCompletionParser { names, parser }
 }
 
 /// The expected result of a run.

@@ -16,7 +16,7 @@ use raft_play_service::__private::http_client::{agent_with, server_address, url_
 
 use super::screen::{AppearanceArgs, show_observed};
 use crate::error::CliError;
-use crate::watch::collector::{self, ObservationCollector};
+use crate::watch::collector::{self, WatchedClusterConnection};
 use crate::watch::covers_cluster;
 use crate::words::shell_word;
 
@@ -92,7 +92,7 @@ pub(super) fn watch(args: &WatchArgs) -> Result<ExitCode, CliError> {
         Recorder::new(file).map_err(unwritable)
     });
     let collector =
-        ObservationCollector::start(&first, silent, args.token_file.clone(), recorder.transpose()?)?;
+        WatchedClusterConnection::start(&first, silent, args.token_file.clone(), recorder.transpose()?)?;
     let mut collector = collector;
     let mut observations = Vec::new();
     let begun = Instant::now();

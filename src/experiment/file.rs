@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::{StoredCommand, StoredCommands, locate_orders};
-use raft_play_files::__private::{StartCondition, start_after};
+use raft_play_files::__private::{ConditionWithServerNames, start_after};
 use raft_play_files::lesson::{CommandKind, ConditionError};
 use raft_play_files::save;
 use raft_play_files::save::scalar::{List, Seconds, neutralised};
@@ -71,7 +71,7 @@ pub(super) fn duration<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Dur
 /// A command of every trial.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields, rename = "TimedCommand")]
-pub(super) struct PlannedCommand {
+pub(super) struct ScheduledTrialCommand {
     pub(super) at: TimeRange,
     #[serde(rename = "do")]
     pub(super) command: StoredCommand,
@@ -102,7 +102,7 @@ struct ExperimentFile<'a> {
     #[serde(default, borrow)]
     vary: List<AxisFile<'a>, AXES_MAX>,
     #[serde(default)]
-    commands: List<PlannedCommand, ITEMS_MAX>,
+    commands: List<ScheduledTrialCommand, ITEMS_MAX>,
     measure: MeasureFile,
 }
 
@@ -111,14 +111,14 @@ struct ExperimentFile<'a> {
 #[serde(rename = "Measure")]
 enum MeasureFile {
     Time {
-        until: StartCondition,
+        until: ConditionWithServerNames,
     },
     Terms {
         #[serde(default)]
-        until: Option<StartCondition>,
+        until: Option<ConditionWithServerNames>,
     },
     Share {
-        of: StartCondition,
+        of: ConditionWithServerNames,
     },
     Answered {
         #[serde(deserialize_with = "duration")]
@@ -128,7 +128,7 @@ enum MeasureFile {
 
 impl MeasureFile {
     fn for_case(&self, case: &Case) -> Result<Measure, ConditionError> {
-        let named = |condition: &StartCondition| condition.for_start(&case.labels());
+        let named = |condition: &ConditionWithServerNames| condition.for_start(&case.labels());
         Ok(match self {
             Self::Time { until } => Measure::Time { until: named(until)? },
             Self::Terms { until } => Measure::Terms {
@@ -169,13 +169,13 @@ impl MeasureFile {
 struct AxisFile<'a> {
     name: String,
     #[serde(borrow)]
-    values: List<ValueFile<'a>, ITEMS_MAX>,
+    values: List<AxisValueFile<'a>, ITEMS_MAX>,
 }
 
 /// A value of a property.
 #[derive(Deserialize)]
 #[serde(rename = "Value", deny_unknown_fields)]
-struct ValueFile<'a> {
+struct AxisValueFile<'a> {
     name: String,
     /// Starting state, instead of that of the experiment. It keeps the settings that it does not name.
     #[serde(default, borrow)]
@@ -329,7 +329,7 @@ impl ExperimentFile<'_> {
         }
 
         let common = Template::parse_start(self.start, text, name)?;
-        let case_of = |values: &Vec<&ValueFile<'_>>| {
+        let case_of = |values: &Vec<&AxisValueFile<'_>>| {
             let (mut start, mut earlier) = (common.clone(), vec![self.start]);
             let mut inherited = Vec::new();
             for own in values.iter().filter_map(|value| value.start) {

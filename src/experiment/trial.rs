@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use raft_consensus::types::{Term, VirtualTime};
 use raft_play_files::__private::language::{Rehearsal, WaitCommand};
-use raft_play_files::__private::player::{CommandPlayer, PlayerCluster as _, StopReason};
+use raft_play_files::__private::player::{CommandPlayer, PlayableCluster as _, PlayerStopReason};
 use raft_play_files::lesson::Condition;
 use raft_play_files::save::Save;
 use raft_simulator::playground::{CommandError, HostKind, ImageError, RequestOutcome, TimedCommand, World};
@@ -141,7 +141,7 @@ impl Trial {
         &mut self,
         player: CommandPlayer,
         mut watch: impl FnMut(&mut Rehearsal),
-    ) -> Result<StopReason, TrialError> {
+    ) -> Result<PlayerStopReason, TrialError> {
         let stop = self.rehearsal.play_while(player, |rehearsal, _| {
             watch(rehearsal);
             true
@@ -157,8 +157,13 @@ impl Trial {
         }
 
         match self.play(CommandPlayer::giving(commands), |_| {})? {
-            StopReason::Refused(TimedCommand { at, .. }, source) => Err(TrialError::Command { at, source }),
-            StopReason::Goal | StopReason::Limit | StopReason::Interrupted | StopReason::Violation => Ok(()),
+            PlayerStopReason::Refused(TimedCommand { at, .. }, source) => {
+                Err(TrialError::Command { at, source })
+            }
+            PlayerStopReason::Goal
+            | PlayerStopReason::Limit
+            | PlayerStopReason::Interrupted
+            | PlayerStopReason::Violation => Ok(()),
         }
     }
 
@@ -171,7 +176,7 @@ impl Trial {
     fn run_until(&mut self, condition: &Condition) -> Result<Option<VirtualTime>, TrialError> {
         let player = self.rehearsal.player_for(&WaitCommand::Until(condition.clone()));
         let stop = self.play(player.up_to(self.end), |_| {})?;
-        Ok((stop == StopReason::Goal).then(|| self.rehearsal.now()))
+        Ok((stop == PlayerStopReason::Goal).then(|| self.rehearsal.now()))
     }
 
     /// Returns the share of the remaining time during which a condition is met, in percent.

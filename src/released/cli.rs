@@ -14,7 +14,7 @@ use crate::cli::IgnoredArgs;
 use crate::cli::command_line::Subcommand;
 #[cfg(feature = "serve")]
 use crate::cli::serve;
-use crate::cli::start::{ExplicitOptions, RuleArgs};
+use crate::cli::start::{ExplicitRunOptions, RuleArgs};
 #[cfg(all(feature = "serve", feature = "tui"))]
 use crate::cli::watch;
 #[cfg(feature = "web")]
@@ -145,7 +145,7 @@ fn subcommand_of(task: Task) -> Subcommand {
         Task::Possible(args) => Subcommand::Possible(args),
         Task::Quiz(args) => Subcommand::Quiz(args),
         Task::Run(args) => Subcommand::Run {
-            explicit: ExplicitOptions {
+            explicit: ExplicitRunOptions {
                 // In that release, a save kept its own seed.
                 has_seed: args.save_to_load.is_none() && args.seed != 1,
                 has_duration: args.duration != Duration::from_secs(10),
@@ -154,7 +154,7 @@ fn subcommand_of(task: Task) -> Subcommand {
             added: run::AddedRunArgs::default(),
         },
         Task::Fuzz(args) => Subcommand::Fuzz {
-            broken: fuzz::BrokenRules(args.rules.iter().copied().map(AnyRule::Whole).collect()),
+            broken: fuzz::RulesToBreak(args.rules.iter().copied().map(AnyRule::Whole).collect()),
             args,
         },
         Task::CheckHistory(args) => Subcommand::CheckHistory {

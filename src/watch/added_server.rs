@@ -21,12 +21,12 @@ const LOG: &str = "log";
 
 /// A server that leaves the cluster when its standard input is closed. That happens also if this
 /// process is killed.
-pub(super) struct AddedServer {
+pub(super) struct SpawnedServerProcess {
     process: Child,
     folder: PathBuf,
 }
 
-impl AddedServer {
+impl SpawnedServerProcess {
     /// Starts a server that joins the cluster of this one.
     pub(super) fn start(url: &str, token: Option<&Path>) -> std::io::Result<Self> {
         let folder = tempfile::Builder::new().prefix("raft-play-").tempdir()?;

@@ -45,7 +45,7 @@ const REPORT_MAX: u64 = 64 << 20;
 const UNKNOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// News for the thread that puts them in order.
-pub(crate) enum MergerInput {
+pub(crate) enum ObservationMergerInput {
     /// A server has answered, or could not be reached.
     Report(NodeId, Box<Result<PollResponse, String>>),
     /// The user has given a command, or the cluster did not carry it out, at this time.
@@ -64,13 +64,13 @@ pub(crate) struct PollResponse {
 }
 
 /// The screen's connection with a running cluster.
-pub(crate) struct ObservationCollector {
+pub(crate) struct WatchedClusterConnection {
     observations: Receiver<(Vec<Observation>, VirtualTime)>,
     sender: RequestSender,
     messages: Receiver<String>,
 }
 
-impl ObservationCollector {
+impl WatchedClusterConnection {
     /// Starts to watch the cluster of the servers that have just answered. `silent` are the
     /// addresses of those that have not.
     pub(crate) fn start(
@@ -127,7 +127,7 @@ impl ObservationCollector {
     }
 }
 
-impl LiveCluster for ObservationCollector {
+impl LiveCluster for WatchedClusterConnection {
     fn receive(&mut self) -> (Vec<Observation>, VirtualTime) {
         let (mut all, mut until) = (Vec::new(), VirtualTime::default());
         for (observations, complete) in self.observations.try_iter() {
@@ -157,12 +157,12 @@ pub(crate) fn ask(agent: &ureq::Agent, url: &str, (after, calls): (u64, u64)) ->
 }
 
 /// Waits until a server answers for the first time.
-fn find(url: &str, secret: Option<&str>, input: &Sender<MergerInput>) {
+fn find(url: &str, secret: Option<&str>, input: &Sender<ObservationMergerInput>) {
     let agent = agent_with(PATIENCE, secret);
     loop {
         thread::sleep(PAUSE);
         if let Ok(report) = ask(&agent, url, (0, 0)) {
-            drop(input.send(MergerInput::Found(url.to_owned(), Box::new(report))));
+            drop(input.send(ObservationMergerInput::Found(url.to_owned(), Box::new(report))));
             return;
         }
     }
@@ -175,7 +175,7 @@ fn poll(
     secret: Option<&str>,
     mut urls: Vec<String>,
     addresses: &Receiver<Vec<String>>,
-    input: &Sender<MergerInput>,
+    input: &Sender<ObservationMergerInput>,
 ) {
     let agent = agent_with(PATIENCE, secret);
     let (mut url, mut after) = (urls[0].clone(), (0, 0));
@@ -204,7 +204,10 @@ fn poll(
             asked,
             answered,
         });
-        if input.send(MergerInput::Report(id, Box::new(response))).is_err() {
+        if input
+            .send(ObservationMergerInput::Report(id, Box::new(response)))
+            .is_err()
+        {
             return;
         }
         thread::sleep(pause);
@@ -250,7 +253,7 @@ struct ObservationMerger {
     others: Vec<Observation>,
     /// Everything up to this time was passed on.
     passed_on: VirtualTime,
-    input: Sender<MergerInput>,
+    input: Sender<ObservationMergerInput>,
     observations: Sender<(Vec<Observation>, VirtualTime)>,
     recorder: Option<Recorder<File>>,
     messages: Sender<String>,
@@ -259,18 +262,18 @@ struct ObservationMerger {
 }
 
 impl ObservationMerger {
-    fn run(mut self, received: &Receiver<MergerInput>) {
+    fn run(mut self, received: &Receiver<ObservationMergerInput>) {
         loop {
             match received.recv_timeout(INTERVAL) {
-                Ok(MergerInput::Report(id, response)) => match *response {
+                Ok(ObservationMergerInput::Report(id, response)) => match *response {
                     Ok(response) => self.on_answer(id, response),
                     Err(reason) => self.on_failure(id, &reason),
                 },
-                Ok(MergerInput::Command(at, what)) => {
+                Ok(ObservationMergerInput::Command(at, what)) => {
                     let at = self.time(at, (0, 0));
                     self.others.push(Observation { at, what });
                 }
-                Ok(MergerInput::Found(url, report)) => {
+                Ok(ObservationMergerInput::Found(url, report)) => {
                     self.given.insert(report.journal.id, url);
                     self.meet(&report.journal);
                 }

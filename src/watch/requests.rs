@@ -17,8 +17,8 @@ use raft_server::unix_time;
 use raft_simulator::playground::Command;
 use ureq::http::StatusCode;
 
-use super::added_server::AddedServer;
-use super::collector::{MergerInput, is_on_this_computer};
+use super::added_server::SpawnedServerProcess;
+use super::collector::{ObservationMergerInput, is_on_this_computer};
 use crate::error::CliError;
 
 /// Maximum time for a request. Without a majority, a write waits.
@@ -29,7 +29,7 @@ const LOOK: Duration = Duration::from_millis(200);
 
 /// Something that the user wants.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum UserRequest {
+pub(crate) enum WatchedClusterRequest {
     /// A request to a server.
     Http(HttpRequest),
     /// Another server, as a process on this computer. It leaves the cluster with the screen.
@@ -121,7 +121,7 @@ fn is_key(text: &str) -> bool {
     !text.is_empty() && !text.contains(char::is_whitespace)
 }
 
-impl UserRequest {
+impl WatchedClusterRequest {
     /// Converts a command of the screen.
     ///
     /// # Errors
@@ -146,8 +146,8 @@ fn escaped(key: &str) -> String {
 }
 
 /// A task for the thread that sends the requests.
-enum SenderTask {
-    Command(Command, UserRequest),
+enum RequestWorkerMessage {
+    Command(Command, WatchedClusterRequest),
     /// A server that can be asked.
     Address(NodeId, String),
     /// The screen is closed. The sender gets a message about each server that the user has added.
@@ -156,12 +156,12 @@ enum SenderTask {
 
 /// Sends requests on a thread of its own, so that the screen never waits.
 #[derive(Clone)]
-pub(crate) struct RequestSender(Sender<SenderTask>);
+pub(crate) struct RequestSender(Sender<RequestWorkerMessage>);
 
 impl RequestSender {
     pub(crate) fn start(
         token: Option<PathBuf>,
-        input: Sender<MergerInput>,
+        input: Sender<ObservationMergerInput>,
         messages: Sender<String>,
     ) -> Result<Self, CliError> {
         let secret = token.as_deref().map(read_token).transpose()?;
@@ -187,21 +187,24 @@ impl RequestSender {
     ///
     /// Returns a message for the user if real servers can't do this.
     pub(crate) fn send(&self, command: &Command) -> Result<(), String> {
-        let request = UserRequest::of(command)?;
-        drop(self.0.send(SenderTask::Command(command.clone(), request)));
+        let request = WatchedClusterRequest::of(command)?;
+        drop(
+            self.0
+                .send(RequestWorkerMessage::Command(command.clone(), request)),
+        );
         Ok(())
     }
 
     /// Adds a server that can be asked.
     pub(crate) fn may_ask(&self, id: NodeId, url: String) {
-        drop(self.0.send(SenderTask::Address(id, url)));
+        drop(self.0.send(RequestWorkerMessage::Address(id, url)));
     }
 
     /// Lets the servers that the user has added leave the cluster. Returns a message about each, when
     /// it has stopped.
     pub(crate) fn end(&self) -> Receiver<String> {
         let (sender, ends) = unbounded();
-        drop(self.0.send(SenderTask::End(sender)));
+        drop(self.0.send(RequestWorkerMessage::End(sender)));
         ends
     }
 }
@@ -212,17 +215,17 @@ struct RequestWorker {
     servers: Vec<(NodeId, String)>,
     token: Option<PathBuf>,
     secret: Option<String>,
-    input: Sender<MergerInput>,
+    input: Sender<ObservationMergerInput>,
     messages: Sender<String>,
-    added: Vec<AddedServer>,
+    added: Vec<SpawnedServerProcess>,
     agent: ureq::Agent,
 }
 
 impl RequestWorker {
-    fn run(mut self, tasks: &Receiver<SenderTask>) {
+    fn run(mut self, tasks: &Receiver<RequestWorkerMessage>) {
         loop {
             match tasks.recv_timeout(LOOK) {
-                Ok(SenderTask::Address(id, url)) => {
+                Ok(RequestWorkerMessage::Address(id, url)) => {
                     self.servers.retain(|(known, _)| *known != id);
                     // Without a secret, only servers on this computer accept changes.
                     let place = if is_on_this_computer(&url) {
@@ -232,13 +235,13 @@ impl RequestWorker {
                     };
                     self.servers.insert(place, (id, url));
                 }
-                Ok(SenderTask::Command(command, request)) => {
+                Ok(RequestWorkerMessage::Command(command, request)) => {
                     if let Some(message) = self.carry_out(command, &request) {
                         drop(self.messages.send(message));
                     }
                 }
-                Ok(SenderTask::End(ends)) => {
-                    self.added.iter_mut().for_each(AddedServer::begin_end);
+                Ok(RequestWorkerMessage::End(ends)) => {
+                    self.added.iter_mut().for_each(SpawnedServerProcess::begin_end);
                     for added in self.added.drain(..) {
                         drop(ends.send(added.wait()));
                     }
@@ -271,13 +274,13 @@ impl RequestWorker {
     }
 
     /// Returns a message for the user if there is something to say.
-    fn carry_out(&mut self, command: Command, request: &UserRequest) -> Option<String> {
+    fn carry_out(&mut self, command: Command, request: &WatchedClusterRequest) -> Option<String> {
         let (command, target) = self.addressed(command);
         // The story must tell this before its effects.
         self.tell(Observed::Commanded(command.clone()));
         let (what, RequestFailure { verb, reason }) = match request {
-            UserRequest::Http(request) => (&*request.what, self.ask(target, request)?),
-            UserRequest::AddServer => match self.add_server() {
+            WatchedClusterRequest::Http(request) => (&*request.what, self.ask(target, request)?),
+            WatchedClusterRequest::AddServer => match self.add_server() {
                 Ok(()) => {
                     let started =
                         "Another server starts on this computer. It leaves the cluster with this screen";
@@ -300,7 +303,10 @@ impl RequestWorker {
     }
 
     fn tell(&self, what: Observed) {
-        drop(self.input.send(MergerInput::Command(unix_time(), what)));
+        drop(
+            self.input
+                .send(ObservationMergerInput::Command(unix_time(), what)),
+        );
     }
 
     /// Returns the command with the server that gets it, for the story.
@@ -349,7 +355,8 @@ impl RequestWorker {
         let mut urls = self.servers.iter().map(|(_, url)| url);
         let url = urls.find(|url| super::collector::ask(&agent, url, (0, 0)).is_ok());
         let url = url.ok_or_else(|| std::io::Error::other("no server can be reached"))?;
-        self.added.push(AddedServer::start(url, self.token.as_deref())?);
+        self.added
+            .push(SpawnedServerProcess::start(url, self.token.as_deref())?);
         Ok(())
     }
 }

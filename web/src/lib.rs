@@ -6,7 +6,7 @@
 //! Two views show it: `surface.js` draws `view()`, and `text.js` paints `rows()`.
 //!
 //! ```text
-//! new Lab(options)           options: JSON, see `Options`. Throws a sentence if `open` can't be opened.
+//! new Lab(options)           options: JSON, see `PageStartOptions`. Throws a sentence if `open` can't be opened.
 //! lab.tick(nowMs)            lets the cluster run. Returns the milliseconds until the next frame, or -1
 //!                            to sleep until the next input.
 //! lab.view(first)            the moment as JSON, for the graphical view (`raft_play_screen::hosts::page`).
@@ -23,7 +23,7 @@
 //! lab.addFile(name, text)    adds a file from the user's computer. Returns true if it is a lecture
 //! lab.openFile(name)         opens an added file: a save, a task, a lecture or a lesson. Returns the message
 //! lab.saveAutomatically()    from now on, keeps the cluster in the browser after each action
-//! lab.changedRun()           the run as a save for `Options::resume`, if the user has changed it
+//! lab.changedRun()           the run as a save for `PageStartOptions::resume`, if the user has changed it
 //! lab.leave()                keeps the cluster in the browser, because the page may be closed
 //! lab.position()             the parts of the address that follow the screen, as JSON
 //! lab.isUnsaved()            true if closing the page would lose work
@@ -36,7 +36,7 @@
 //!                            Returns true while something is dragged
 //! lab.resize(columns, rows)  the size of the text screen
 //! lab.types()                true if keys type text now: a phone shows its keyboard
-//! lab.takeRequest()          a request to the page as JSON, see `PageRequest`. Call it after each `tick`,
+//! lab.takeRequest()          a request to the page as JSON, see `PageActionRequest`. Call it after each `tick`,
 //!                            `command`, `key` and `pointer`, until it returns `undefined`
 //! ```
 //!
@@ -82,13 +82,14 @@ use raft_simulator::playground::HostKind;
 use ratatui::Terminal;
 use ratatui::backend::{Backend as _, TestBackend};
 use serde::{Deserialize, Serialize};
-use store::{BrowserSlots, BrowserStore, PageRequests, UploadedFiles};
+use store::{BrowserHistorySlots, BrowserStore, PageActionRequests, UploadedFiles};
 use wasm_bindgen::prelude::*;
 
 /// How the page starts the lab.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Options {
+#[serde(rename = "Options")]
+struct PageStartOptions {
     /// Columns of the text screen.
     columns: u16,
     /// Rows of the text screen.
@@ -139,7 +140,7 @@ enum Theme {
 /// A request of the lab to the page.
 #[derive(Debug, Serialize)]
 #[serde(tag = "kind", rename_all = "lowercase")]
-enum PageRequest {
+enum PageActionRequest {
     /// Copy a link to this page with `#share=` and this code.
     Copy {
         /// The share code.
@@ -192,7 +193,7 @@ pub struct Lab {
     help: Vec<KeyHint>,
     theme: Theme,
     last_tick: Option<Duration>,
-    requests: PageRequests,
+    requests: PageActionRequests,
     uploads: UploadedFiles,
 }
 
@@ -203,10 +204,10 @@ impl Lab {
     pub fn new(options: &str) -> Result<Lab, String> {
         browser::report_panics();
         keymap::install(keys()?);
-        let options: Options = serde_json::from_str(options).map_err(|error| error.to_string())?;
+        let options: PageStartOptions = serde_json::from_str(options).map_err(|error| error.to_string())?;
         let opening = options.opening()?;
         let place = options.place(&opening);
-        let (requests, uploads) = (PageRequests::default(), UploadedFiles::default());
+        let (requests, uploads) = (PageActionRequests::default(), UploadedFiles::default());
         uploads.borrow_mut().extend(options.files);
         let store = BrowserStore {
             requests: Rc::clone(&requests),
@@ -225,7 +226,7 @@ impl Lab {
             },
             ..Start::default()
         };
-        let history = (!options.embedded).then(|| Arc::new(BrowserSlots) as Arc<dyn Slots>);
+        let history = (!options.embedded).then(|| Arc::new(BrowserHistorySlots) as Arc<dyn Slots>);
         let mut app =
             App::showing(opening, (desk, history), None, start).map_err(|error| error.to_string())?;
         if let Some(place) = place {
@@ -515,7 +516,7 @@ impl Lab {
     pub fn take_request(&mut self) -> Option<String> {
         if let Some(navigation) = self.app.take_navigation() {
             let left = navigation.left.and_then(|run| run.text(BYTES_MAX).ok());
-            return Some(json(&PageRequest::Navigate {
+            return Some(json(&PageActionRequest::Navigate {
                 address: navigation.address,
                 left,
             }));
@@ -523,8 +524,8 @@ impl Lab {
         if let Some(request) = self.requests.borrow_mut().pop_front() {
             let exported = take_export(&mut self.app);
             return Some(json(&match request {
-                PageRequest::Download { name, text } if exported.as_ref() == Some(&name) => {
-                    PageRequest::Export { name, text }
+                PageActionRequest::Download { name, text } if exported.as_ref() == Some(&name) => {
+                    PageActionRequest::Export { name, text }
                 }
                 request => request,
             }));
@@ -532,7 +533,7 @@ impl Lab {
         match self.app.take_request()? {
             AppRequest::Copy(code) => {
                 let is_lesson = unpack_lesson(&code).is_some();
-                Some(json(&PageRequest::Copy { code, is_lesson }))
+                Some(json(&PageActionRequest::Copy { code, is_lesson }))
             }
             AppRequest::Repaint => {
                 self.repaint();
@@ -547,7 +548,7 @@ impl Lab {
 /// The most columns and rows of the text screen.
 const SIDE_MAX: u16 = 500;
 
-impl Options {
+impl PageStartOptions {
     /// Returns the slide to go to, if the opening does not name it already.
     fn place(&self, opening: &Opening) -> Option<SlideAddress> {
         let is_needed = match opening {

@@ -13,7 +13,7 @@ pub struct PaintChanges {
     /// over all calls.
     looks: Vec<String>,
     /// The changed rows: the number of the row, then its runs.
-    rows: Vec<(usize, Vec<CellRun>)>,
+    rows: Vec<(usize, Vec<StyledCellRun>)>,
     /// The cell of the cursor (column, row), if text is being typed.
     pub cursor: Option<(u16, u16)>,
     /// The latest line of the story, for screen readers.
@@ -22,13 +22,13 @@ pub struct PaintChanges {
 
 /// Cells with the same look: the number of the look, the number of columns, and the text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-struct CellRun(usize, u32, String);
+struct StyledCellRun(usize, u32, String);
 
 /// Remembers what the page shows.
 #[derive(Debug, Default)]
 pub struct PagePainter {
     looks: BTreeMap<String, usize>,
-    rows: Vec<Vec<CellRun>>,
+    rows: Vec<Vec<StyledCellRun>>,
 }
 
 impl PagePainter {
@@ -41,9 +41,9 @@ impl PagePainter {
     pub fn changes(&mut self, buffer: &Buffer, ink: Ink<'_>) -> PaintChanges {
         let mut changes = PaintChanges::default();
         for (number, row) in picture::styled(buffer, ink).into_iter().enumerate() {
-            let runs: Vec<CellRun> = row
+            let runs: Vec<StyledCellRun> = row
                 .into_iter()
-                .map(|run| CellRun(self.look(run.css, &mut changes.looks), run.columns, run.text))
+                .map(|run| StyledCellRun(self.look(run.css, &mut changes.looks), run.columns, run.text))
                 .collect();
             if self.rows.get(number) == Some(&runs) {
                 continue;
@@ -82,7 +82,7 @@ mod tests {
         let mut painter = PagePainter::default();
         let first = painter.changes(&buffer, ink);
         assert_eq!((first.looks.len(), first.rows.len()), (2, 2));
-        assert_eq!(first.rows[0].1[0], CellRun(0, 2, "ab".to_owned()));
+        assert_eq!(first.rows[0].1[0], StyledCellRun(0, 2, "ab".to_owned()));
         assert!(painter.changes(&buffer, ink).rows.is_empty());
         buffer.set_string(0, 1, "new", Style::new());
         let second = painter.changes(&buffer, ink);

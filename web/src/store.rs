@@ -17,7 +17,7 @@ use raft_play_screen::store::history::Slots;
 use raft_play_screen::store::library::{Overwrite, Refusal};
 use raft_play_screen::store::simulated::Store;
 
-use crate::PageRequest;
+use crate::PageActionRequest;
 use crate::browser;
 
 /// The browser's storage belongs to all pages of a site. Our names begin with this.
@@ -33,7 +33,7 @@ const CHOOSE: &str = "file";
 const EXTENSION: &str = "ron";
 
 /// Requests to the page, oldest first.
-pub type PageRequests = Rc<RefCell<VecDeque<PageRequest>>>;
+pub type PageActionRequests = Rc<RefCell<VecDeque<PageActionRequest>>>;
 
 /// The files that the user dropped on the page or chose in the file dialog: their texts by name. The text of
 /// a picture is an address that contains it.
@@ -42,7 +42,7 @@ pub type UploadedFiles = Rc<RefCell<BTreeMap<String, String>>>;
 /// The store of a page.
 #[derive(Debug, Default)]
 pub struct BrowserStore {
-    pub requests: PageRequests,
+    pub requests: PageActionRequests,
     pub uploads: UploadedFiles,
 }
 
@@ -165,13 +165,15 @@ impl Store for BrowserStore {
 
     fn inform_speaker(&mut self, notes: &SpeakerNotes) -> Result<(), String> {
         let notes = Box::new(notes.clone());
-        self.requests.borrow_mut().push_back(PageRequest::Speak { notes });
+        self.requests
+            .borrow_mut()
+            .push_back(PageActionRequest::Speak { notes });
         Ok(())
     }
 
     fn check_ready(&self, name: &str) -> Result<(), String> {
         if name == CHOOSE {
-            self.requests.borrow_mut().push_back(PageRequest::Open);
+            self.requests.borrow_mut().push_back(PageActionRequest::Open);
             return Err("Choose a file. It opens at once.".to_owned());
         }
         Ok(())
@@ -238,7 +240,7 @@ impl Store for BrowserStore {
             .unwrap_or_default()
             .to_string_lossy()
             .into_owned();
-        self.requests.borrow_mut().push_back(PageRequest::Download {
+        self.requests.borrow_mut().push_back(PageActionRequest::Download {
             name: name.clone(),
             text: text.to_owned(),
         });
@@ -265,9 +267,9 @@ impl Store for BrowserStore {
 const HISTORY_BYTES_MAX: u64 = 2 << 20;
 
 /// The history of the user's work in the browser's storage.
-pub(crate) struct BrowserSlots;
+pub(crate) struct BrowserHistorySlots;
 
-impl Slots for BrowserSlots {
+impl Slots for BrowserHistorySlots {
     fn size(&self, name: &str) -> Option<u64> {
         browser::saved(&place(name)).map(|text| text.len() as u64)
     }
@@ -364,7 +366,7 @@ mod tests {
 
         store.save("mine.ron", &save, Overwrite::No).unwrap();
         let request = store.requests.borrow_mut().pop_front();
-        let Some(PageRequest::Download { name, text }) = request else {
+        let Some(PageActionRequest::Download { name, text }) = request else {
             panic!("no download: {request:?}");
         };
         assert_eq!(name, "mine.ron");

@@ -8,8 +8,8 @@ mod tests;
 use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
-use self::evicted::EvictedEntries;
-use self::runs::{EntryRuns, fitting};
+use self::evicted::EvictedEntryMetadata;
+use self::runs::{SealedLogChunks, fitting};
 use crate::types::{Configuration, Entries, Entry, LogIndex, LogPosition, Payload, Term};
 
 /// A log. Two logs are equal if they have equal entries at equal indices. The division into runs
@@ -25,9 +25,9 @@ pub struct Log {
     /// The configuration at `base`, then all later ones with the indices of their entries.
     configurations: Vec<(LogIndex, Arc<Configuration>)>,
     /// The first entries, if they are only in the store.
-    evicted: EvictedEntries,
+    evicted: EvictedEntryMetadata,
     /// The other entries up to the last [`seal`](Self::seal).
-    runs: EntryRuns,
+    runs: SealedLogChunks,
     /// Entries since the last [`seal`](Self::seal).
     tail: Vec<Entry>,
     /// Total weight of `tail` in bytes.
@@ -48,8 +48,8 @@ impl Log {
             base,
             last: base,
             configurations: vec![(base.index, configuration)],
-            evicted: EvictedEntries::default(),
-            runs: EntryRuns::default(),
+            evicted: EvictedEntryMetadata::default(),
+            runs: SealedLogChunks::default(),
             tail: Vec::new(),
             tail_weight: 0,
         }

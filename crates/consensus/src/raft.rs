@@ -2,7 +2,7 @@
 
 use crate::batch::{DurabilityRequirement, PendingOutput};
 use crate::event::{Event, IgnoreReason, IgnoredInput, Observer, RoleName, emit};
-use crate::extensions::safeguards::Safeguards;
+use crate::extensions::safeguards::OperationalSafeguards;
 use crate::io::{Input, Output, TimerChange};
 use crate::rule::{Rule, RuleSet};
 use crate::settings::Settings;
@@ -27,7 +27,7 @@ pub struct Raft {
     /// The leader, while the connection from it is closed. It has probably crashed.
     pub(super) disconnected_leader: Option<NodeId>,
     /// `None` until they are [enabled](Self::enable_safeguards).
-    pub(super) safeguards: Option<Safeguards>,
+    pub(super) safeguards: Option<OperationalSafeguards>,
 }
 
 impl Raft {

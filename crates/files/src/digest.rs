@@ -3,9 +3,9 @@
 use rustc_stable_hash::FromStableHash;
 use rustc_stable_hash::hashers::{SipHasher128Hash, StableSipHasher128};
 
-struct TextHasher(u128);
+struct StableHashOutput(u128);
 
-impl FromStableHash for TextHasher {
+impl FromStableHash for StableHashOutput {
     type Hash = SipHasher128Hash;
 
     fn from(SipHasher128Hash([high, low]): SipHasher128Hash) -> Self {
@@ -18,7 +18,7 @@ pub fn digest(text: &str) -> u128 {
     use std::hash::Hasher as _;
     let mut hasher = StableSipHasher128::new();
     hasher.write(text.as_bytes());
-    hasher.finish::<TextHasher>().0
+    hasher.finish::<StableHashOutput>().0
 }
 
 /// Returns a number below `end` that depends only on the text. The result is 0 if `end` is 0.

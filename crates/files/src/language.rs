@@ -33,17 +33,17 @@ pub use self::condition::{ChangeLevel, ambiguities_in, condition_with_names, dec
 pub use self::faults::{DiskOverrides, remedies};
 pub(crate) use self::message::empty_link;
 pub use self::message::{message_kind, message_label};
-pub use self::names::NameResolver;
+pub use self::names::ServerNameResolver;
 pub use self::rule::{any_rule_named, rule_named};
 pub use self::stored_command::{
     StoredCommand, StoredCommandError, StoredCommands, TimedStoredCommand, locate_orders,
 };
 pub use self::synonyms::{CommandSynonym, means, unclear};
-pub(crate) use self::unparse::run::RunUnparser;
+pub(crate) use self::unparse::run::RunCommandFormatter;
 pub use self::unparse::run::verb_of;
 pub(crate) use self::unparse::spelling_of;
-pub use self::verbs::{ClusterVerb, ParsedArguments, verb_called, verb_in, verbs};
-pub use self::vocabulary::{CanonicalLine, CommandLookupError, CommandName, CommandVocabulary};
+pub use self::verbs::{ClusterCommandSpec, ParsedCommands, verb_called, verb_in, verbs};
+pub use self::vocabulary::{CanonicalLine, CommandLookupEntry, CommandLookupError, CommandVocabulary};
 pub use self::wait::{WAIT_MAX, WaitCommand, seed};
 
 /// Splits a line into its first word and the rest. `x=5` alone is a proposal. [`CommandVocabulary::read`] also knows

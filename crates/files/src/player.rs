@@ -2,7 +2,7 @@
 //!
 //! The screen, lessons, `run`, grading, experiments, counterexamples, levels and the lab all use it. So a
 //! condition stops at the same event everywhere. Callers differ only in named options, and in what they do
-//! about a [`StopReason`].
+//! about a [`PlayerStopReason`].
 
 mod goal;
 mod schedule;
@@ -16,9 +16,9 @@ use std::time::Duration;
 use raft_consensus::types::{NodeId, Term, VirtualTime};
 use raft_simulator::playground::{CommandError, TimedCommand};
 
-use self::goal::PlayerGoal;
+use self::goal::PlaybackGoal;
 pub use self::schedule::CommandSchedule;
-pub use self::simulation::PlayerCluster;
+pub use self::simulation::PlayableCluster;
 use crate::language::condition::{Condition, Watch};
 use crate::language::{WAIT_MAX, WaitCommand};
 
@@ -26,7 +26,7 @@ use crate::language::{WAIT_MAX, WaitCommand};
 #[derive(Clone, Debug)]
 pub struct CommandPlayer {
     commands: VecDeque<TimedCommand>,
-    goal: PlayerGoal,
+    goal: PlaybackGoal,
     /// Nothing happens after this time.
     limit: Option<VirtualTime>,
     stops_at_violations: bool,
@@ -43,7 +43,7 @@ pub enum PlayerStep<'a> {
 
 /// The reason why [`CommandPlayer::play`] has returned. A further call goes on from there.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum StopReason {
+pub enum PlayerStopReason {
     /// All commands are given, and the goal is reached.
     Goal,
     /// Nothing more happens up to the limit. Time stays at the last step.
@@ -65,7 +65,7 @@ enum NextPlayerStep {
 }
 
 impl CommandPlayer {
-    const fn new(goal: PlayerGoal) -> Self {
+    const fn new(goal: PlaybackGoal) -> Self {
         Self {
             commands: VecDeque::new(),
             goal,
@@ -76,7 +76,7 @@ impl CommandPlayer {
 
     /// Plays all events before `time` and the first `events` at `time`, and moves time there.
     pub const fn to(time: VirtualTime, events: u32) -> Self {
-        Self::new(PlayerGoal::Moment(time, events))
+        Self::new(PlaybackGoal::Moment(time, events))
     }
 
     /// Plays all events up to and including `time`, and moves time there.
@@ -86,7 +86,7 @@ impl CommandPlayer {
 
     /// Plays a number of events.
     pub const fn events(count: u64) -> Self {
-        Self::new(PlayerGoal::Events(count))
+        Self::new(PlaybackGoal::Events(count))
     }
 
     /// Plays until the caller or the limit stops it.
@@ -123,7 +123,7 @@ impl CommandPlayer {
 
     /// Plays a note of a scene: for at least `time`, and until its condition is met. It must be created before
     /// the note's commands are given, because the condition can be about what they change.
-    pub fn for_note(until: Option<Condition>, time: Duration, cluster: &mut impl PlayerCluster) -> Self {
+    pub fn for_note(until: Option<Condition>, time: Duration, cluster: &mut impl PlayableCluster) -> Self {
         let mut watch = until.map(Watch::new);
         if let Some(watch) = &mut watch {
             watch.is_met(&cluster.snapshot(), &[]);
@@ -134,7 +134,7 @@ impl CommandPlayer {
     }
 
     fn watching(watch: Option<Watch>, earliest: VirtualTime, skipped: usize, now: VirtualTime) -> Self {
-        let goal = PlayerGoal::condition(watch, earliest, skipped);
+        let goal = PlaybackGoal::condition(watch, earliest, skipped);
         let limit = now.after(WAIT_MAX).max(goal.time().unwrap_or_default());
         Self::new(goal).up_to(limit)
     }
@@ -184,46 +184,46 @@ impl CommandPlayer {
 
     /// True if the goal is reached.
     pub const fn is_done(&self) -> bool {
-        matches!(self.goal, PlayerGoal::Reached)
+        matches!(self.goal, PlaybackGoal::Reached)
     }
 
     /// Checks the goal again, because the cluster may have been changed from outside.
-    pub fn check(&mut self, cluster: &mut impl PlayerCluster) -> bool {
+    pub fn check(&mut self, cluster: &mut impl PlayableCluster) -> bool {
         self.goal.forget_check();
         self.is_at_goal(cluster)
     }
 
-    fn is_at_goal(&mut self, cluster: &mut impl PlayerCluster) -> bool {
+    fn is_at_goal(&mut self, cluster: &mut impl PlayableCluster) -> bool {
         self.commands.is_empty() && self.goal.is_reached(cluster)
     }
 
     /// Plays without interruption.
-    pub fn play(&mut self, cluster: &mut impl PlayerCluster) -> StopReason {
+    pub fn play(&mut self, cluster: &mut impl PlayableCluster) -> PlayerStopReason {
         self.play_while(cluster, |_, _| true)
     }
 
     /// Plays as long as `goes_on` returns true. It is called after each step.
-    pub fn play_while<S: PlayerCluster>(
+    pub fn play_while<S: PlayableCluster>(
         &mut self,
         cluster: &mut S,
         mut goes_on: impl FnMut(&mut S, PlayerStep<'_>) -> bool,
-    ) -> StopReason {
+    ) -> PlayerStopReason {
         let mut may_go_on = true;
         loop {
             // The goal is checked even after an interruption, so that `is_done` is never behind.
             let is_at_goal = self.is_at_goal(cluster);
             if !may_go_on {
-                return StopReason::Interrupted;
+                return PlayerStopReason::Interrupted;
             }
             if is_at_goal {
-                return StopReason::Goal;
+                return PlayerStopReason::Goal;
             }
 
             if self.stops_at_violations && cluster.is_halted() {
-                return StopReason::Violation;
+                return PlayerStopReason::Violation;
             }
             let Some(next) = self.next(cluster) else {
-                return StopReason::Limit;
+                return PlayerStopReason::Limit;
             };
 
             // This comes last, so that a violation by the final step still shows.
@@ -233,7 +233,7 @@ impl CommandPlayer {
             match next {
                 NextPlayerStep::Event => {
                     if !cluster.step() {
-                        return StopReason::Limit;
+                        return PlayerStopReason::Limit;
                     }
                     self.goal.note_event(self.commands.is_empty(), cluster.news());
                     may_go_on = goes_on(cluster, PlayerStep::Event);
@@ -242,14 +242,14 @@ impl CommandPlayer {
                     let timed = self.commands.pop_front().expect("a command is next");
                     cluster.move_to(timed.at);
                     if let Err(error) = cluster.command(timed.command.clone()) {
-                        return StopReason::Refused(timed, error);
+                        return PlayerStopReason::Refused(timed, error);
                     }
                     may_go_on = goes_on(cluster, PlayerStep::Command(&timed));
                 }
                 NextPlayerStep::Time(time) => {
                     cluster.move_to(time);
                     if !self.goal.note_time(cluster.now()) {
-                        return StopReason::Limit;
+                        return PlayerStopReason::Limit;
                     }
                 }
             }
@@ -257,7 +257,7 @@ impl CommandPlayer {
     }
 
     /// Returns `None` if nothing more happens up to the limit.
-    fn next(&self, cluster: &impl PlayerCluster) -> Option<NextPlayerStep> {
+    fn next(&self, cluster: &impl PlayableCluster) -> Option<NextPlayerStep> {
         let moment = self.commands.front().map(|next| (next.at, next.after));
         let moment = moment.or_else(|| self.goal.moment(cluster.now()));
         let is_in_time = |at: VirtualTime| self.limit.is_none_or(|limit| at <= limit);

@@ -27,7 +27,8 @@ const LINE_MAX: usize = 16 << 20;
 
 /// The first line of a recording.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Header {
+#[serde(rename = "Header")]
+struct RecordingHeader {
     /// Version of the format.
     recording: u32,
     /// Version of the program that wrote it. It must be the same, because events have no format of
@@ -156,7 +157,7 @@ impl<W: Write> Recorder<W> {
     ///
     /// If the file can't be written.
     pub fn new(mut out: W) -> io::Result<Self> {
-        let header = Header {
+        let header = RecordingHeader {
             recording: VERSION,
             program: env!("CARGO_PKG_VERSION").to_owned(),
         };
@@ -211,7 +212,7 @@ pub fn read(path: &Path) -> Result<Vec<Observation>, RecordingError> {
         }
         let wrong = |reason: String| RecordingError::Line { line: number, reason };
         if number == 1 {
-            let header: Header = parse(&line).map_err(wrong)?;
+            let header: RecordingHeader = parse(&line).map_err(wrong)?;
             if header.recording > VERSION {
                 return Err(RecordingError::Version(header.program));
             }

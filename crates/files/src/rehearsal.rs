@@ -23,11 +23,11 @@ pub use self::effect::{
 pub use self::facts::why_unmet;
 use crate::language::condition::{ChangeLevel, Condition, Watch, latest_leader};
 use crate::language::{
-    NameResolver, ParseContext, StoredCommand, StoredCommandError, TimedStoredCommand, WAIT_MAX, WaitCommand,
-    commands_of, spelling_of,
+    ParseContext, ServerNameResolver, StoredCommand, StoredCommandError, TimedStoredCommand, WAIT_MAX,
+    WaitCommand, commands_of, spelling_of,
 };
 use crate::lesson::{CommandKind, LectureNote};
-use crate::player::{CommandPlayer, CommandSchedule, PlayerCluster, PlayerStep, StopReason};
+use crate::player::{CommandPlayer, CommandSchedule, PlayableCluster, PlayerStep, PlayerStopReason};
 
 /// Maximum number of events that are played in advance. Five idle servers have 11,000 in a minute.
 pub(crate) const EVENTS_MAX: u64 = 500_000;
@@ -207,7 +207,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
 
     /// Returns the names of the servers for sentences.
     pub(crate) fn shown_names(&self) -> ServerNames {
-        NameResolver::in_file(&self.names).shown()
+        ServerNameResolver::in_file(&self.names).shown()
     }
 
     /// Returns the line that a person would type for a command now.
@@ -231,7 +231,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
             cluster: &self.world.snapshot(),
             selected: None,
             disks: &raft_simulator::__private::own_disks(&self.world),
-            names: NameResolver::in_file(&self.names),
+            names: ServerNameResolver::in_file(&self.names),
             machine_vtable: self.machine_vtable,
         })
     }
@@ -304,7 +304,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
     /// Plays up to a goal with this condition, and says why if it is out of reach.
     fn reach(&mut self, player: CommandPlayer, condition: Option<&Condition>) -> Result<(), RehearsalError> {
         let time = player.time();
-        if self.play(player)? == StopReason::Goal {
+        if self.play(player)? == PlayerStopReason::Goal {
             return Ok(());
         }
         if self.world.is_manual() && Some(self.now()) < time {
@@ -315,7 +315,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
     }
 
     /// Plays within the budget of events.
-    pub fn play(&mut self, player: CommandPlayer) -> Result<StopReason, RehearsalError> {
+    pub fn play(&mut self, player: CommandPlayer) -> Result<PlayerStopReason, RehearsalError> {
         self.play_while(player, |_, _| true)
     }
 
@@ -324,7 +324,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
         &mut self,
         mut player: CommandPlayer,
         mut goes_on: impl FnMut(&mut Self, PlayerStep<'_>) -> bool,
-    ) -> Result<StopReason, RehearsalError> {
+    ) -> Result<PlayerStopReason, RehearsalError> {
         let mut is_exhausted = false;
         let stop = player.play_while(self, |this, step| {
             if step == PlayerStep::Event {
@@ -408,7 +408,7 @@ impl<M: Inspect + Default> Rehearsal<M> {
     }
 }
 
-impl<M: Inspect + Default> PlayerCluster for Rehearsal<M> {
+impl<M: Inspect + Default> PlayableCluster for Rehearsal<M> {
     fn now(&self) -> VirtualTime {
         self.world.now()
     }
@@ -434,7 +434,7 @@ impl<M: Inspect + Default> PlayerCluster for Rehearsal<M> {
     }
 
     fn move_to(&mut self, time: VirtualTime) {
-        PlayerCluster::move_to(&mut self.world, time);
+        PlayableCluster::move_to(&mut self.world, time);
     }
 
     fn command(&mut self, command: Command) -> Result<(), CommandError> {

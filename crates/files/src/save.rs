@@ -95,8 +95,8 @@ pub use self::document::DocumentError;
 pub use self::error::{SaveError, SyntaxError};
 pub use self::fingerprint::Fingerprint;
 use self::format::{PastFile, SaveFile, SaveHeader};
-use self::from_file::LocatedProblem;
-use self::locate::{SaveLocation, locate};
+use self::from_file::LocatedSaveProblem;
+use self::locate::{SaveProblemLocation, locate};
 use self::overview::SaveOverview;
 pub use self::past::{Past, SavedRun};
 use self::run::parse_run;
@@ -340,7 +340,7 @@ fn number_of(word: &str) -> Option<u64> {
 
 /// Whether the cluster of a save must be started once, to see that it is possible.
 #[derive(Clone, Copy)]
-enum StartValidation {
+enum ClusterStartValidation {
     Needed,
     /// It has started with another seed. A seed only draws times, and a start costs as much as a short run.
     Done,
@@ -348,7 +348,7 @@ enum StartValidation {
 
 /// Creates a save from its structure. Errors contain the position in the text.
 fn save_of(file: SaveFile, text: &str, name: &str, vtable: &MachineVtable) -> Result<Save, SaveError> {
-    build_save(file, text, name, vtable, StartValidation::Needed)
+    build_save(file, text, name, vtable, ClusterStartValidation::Needed)
 }
 
 fn build_save(
@@ -356,7 +356,7 @@ fn build_save(
     text: &str,
     name: &str,
     vtable: &MachineVtable,
-    validation: StartValidation,
+    validation: ClusterStartValidation,
 ) -> Result<Save, SaveError> {
     let refused = |problem: String| SaveError::Scene {
         name: name.to_owned(),
@@ -367,10 +367,10 @@ fn build_save(
         .check_name(file.machine.as_deref())
         .map_err(|error| refused(error.to_string()))?;
 
-    let mut parts = typed::TypedSaveParts::of(&file);
+    let mut parts = typed::UnresolvedSaveParts::of(&file);
     parts.name_servers().map_err(|(place, error)| SaveError::Scene {
         name: name.to_owned(),
-        place: place_in(text, Some(SaveLocation::Element("notes", place))),
+        place: place_in(text, Some(SaveProblemLocation::Element("notes", place))),
         problem: error.to_string(),
     })?;
     if vtable.is_own() && parts.is_typed() {
@@ -383,18 +383,18 @@ fn build_save(
     let solution = file.solution.clone();
     let is_continued = file.trace.is_some();
     let image =
-        from_file::image_of(file).map_err(|LocatedProblem { location, problem }| SaveError::Scene {
+        from_file::image_of(file).map_err(|LocatedSaveProblem { location, problem }| SaveError::Scene {
             name: name.to_owned(),
             place: place_in(text, location),
             problem: problem.0,
         })?;
     let objection = match validation {
-        StartValidation::Needed => (vtable.try_image)(image.clone()).map(Some),
-        StartValidation::Done => Ok(None),
+        ClusterStartValidation::Needed => (vtable.try_image)(image.clone()).map(Some),
+        ClusterStartValidation::Done => Ok(None),
     };
     let objection = objection.map_err(|source| SaveError::Image {
         name: name.to_owned(),
-        place: place_in(text, source.node().map(SaveLocation::Node)),
+        place: place_in(text, source.node().map(SaveProblemLocation::Node)),
         source: Box::new(source),
     })?;
     let (notes, then) = parts.resolve(&image).map_err(|error| SaveError::Scene {
@@ -409,14 +409,14 @@ fn build_save(
     {
         return Err(SaveError::Scene {
             name: name.to_owned(),
-            place: place_in(text, Some(SaveLocation::Element("notes", place))),
+            place: place_in(text, Some(SaveProblemLocation::Element("notes", place))),
             problem,
         });
     }
     if let Some(first) = then.first().filter(|first| first.at < image.now) {
         return Err(SaveError::Scene {
             name: name.to_owned(),
-            place: place_in(text, Some(SaveLocation::Field("then"))),
+            place: place_in(text, Some(SaveProblemLocation::Field("then"))),
             problem: format!(
                 "the save is at {} s, but `then` contains a command for {} s. Delete it",
                 image.now, first.at
@@ -544,7 +544,7 @@ impl Template {
             "",
             &self.name,
             MachineVtable::key_value(),
-            StartValidation::Done,
+            ClusterStartValidation::Done,
         )
     }
 }
@@ -606,7 +606,7 @@ fn other_kind(text: &str) -> Option<&'static str> {
         ),
     ];
     let mut kinds = kinds.into_iter();
-    let (_, kind) = kinds.find(|(field, _)| locate(text, SaveLocation::Field(field)).is_some())?;
+    let (_, kind) = kinds.find(|(field, _)| locate(text, SaveProblemLocation::Field(field)).is_some())?;
     Some(kind)
 }
 
@@ -637,12 +637,12 @@ fn check_length(bytes: u64, name: &str, most: u64) -> Result<(), SaveError> {
 /// it is not found.
 #[doc(hidden)]
 pub fn place_of(text: &str, field: &'static str) -> String {
-    place_in(text, Some(SaveLocation::Field(field)))
+    place_in(text, Some(SaveProblemLocation::Field(field)))
 }
 
 /// Returns the position of a part for an error message, `line 3, column 5: `, or an empty text if
 /// it is not found.
-pub(crate) fn place_in(text: &str, location: Option<SaveLocation>) -> String {
+pub(crate) fn place_in(text: &str, location: Option<SaveProblemLocation>) -> String {
     let found = location.and_then(|location| locate(text, location));
     found.map_or_else(String::new, |(line, column)| {
         format!("line {line}, column {column}: ")

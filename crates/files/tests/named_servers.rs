@@ -1,9 +1,9 @@
 //! A lecturer's names for the servers in lessons and saves.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::language::{CanonicalLine, CommandName, CommandVocabulary};
+use raft_play_files::__private::language::{CanonicalLine, CommandLookupEntry, CommandVocabulary};
 use raft_play_files::__private::slides::{
-    CompileEnvironment, CompiledLecture, FirstSlideMoment, SlideSetup, write_lesson,
+    CompiledLecture, FirstSlideMoment, LectureCompileHost, SlideClusterSetup, write_lesson,
 };
 use raft_play_files::save::share::Begun;
 use raft_play_files::save::{self, Past, SavedRun};
@@ -13,16 +13,16 @@ use raft_simulator::playground::{ClusterView, Command};
 /// Has no files and no commands for the view.
 struct NoScreen;
 
-impl CompileEnvironment for NoScreen {
+impl LectureCompileHost for NoScreen {
     fn line_of(&self, typed: &str) -> Result<CanonicalLine, String> {
         let mut vocabulary = CommandVocabulary::of_verbs(MachineVtable::key_value());
-        let others = ["logs", "seed", "until", "wait"].map(|name| CommandName {
+        let others = ["logs", "seed", "until", "wait"].map(|name| CommandLookupEntry {
             name,
             aliases: &[],
             takes_text: true,
             has_prefixes: false,
         });
-        vocabulary.command_names.extend(others);
+        vocabulary.lookup_entries.extend(others);
         vocabulary.read(typed).map_err(|error| error.to_string())
     }
 
@@ -36,7 +36,7 @@ impl CompileEnvironment for NoScreen {
 }
 
 /// Returns the run before the first slide of a lesson.
-fn beginning_of(text: &str) -> SlideSetup {
+fn beginning_of(text: &str) -> SlideClusterSetup {
     let mut lecture = CompiledLecture::read(text, "lesson.md", &NoScreen);
     assert_eq!(lecture.mistakes().next(), None, "{text}");
     lecture.parts.remove(0).setup.unwrap()
@@ -53,7 +53,7 @@ fn a_written_lesson_has_the_names_and_plays_the_same_run() {
             "logs {first}: 1 / {second}: 1 / {third}: 1\nelect {second}\nuntil {second} leads\n\
              write {second} owner=S1\nuntil entry owner=S1 at {third}"
         );
-        let SlideSetup { start, run, .. } = beginning_of(&format!("```raft\n{block}\n```\nEnd"));
+        let SlideClusterSetup { start, run, .. } = beginning_of(&format!("```raft\n{block}\n```\nEnd"));
 
         let mut past = Past::new(Some(Begun::Save(Box::new(start.save.clone()))));
         past.extend(run.commands.clone(), run.until, run.events);

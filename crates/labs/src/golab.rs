@@ -28,23 +28,24 @@ use serde::Deserialize;
 use tempfile::TempDir;
 
 pub use self::error::GoLabError;
-use self::folders::LabFolders;
-use self::run::{TestEnd, TestRun};
-use self::solution::{CopiedSolution, GoSolution};
+use self::folders::GoLabFolderPool;
+use self::run::{GoTestOutcome, TestRun};
+use self::solution::{GoSolution, InstrumentedSolution};
 use self::toolchain::GoToolchain;
 
 /// A solution that is built.
-pub struct BuiltLab<'a> {
+pub struct CompiledGoLab<'a> {
     folder: TempDir,
     toolchain: GoToolchain,
-    copy: CopiedSolution,
-    folders: LabFolders,
+    copy: InstrumentedSolution,
+    folders: GoLabFolderPool,
     interrupted: &'a AtomicBool,
 }
 
 /// The fields of a solution, as three servers have used them.
 #[derive(Debug, Deserialize)]
-pub struct Probe {
+#[serde(rename = "Probe")]
+pub struct GoFieldProbeReport {
     /// A question that the student must answer first. Empty if all is understood.
     question: String,
     /// Why no program can be built, although the tests can be watched. Empty if one can.
@@ -60,7 +61,7 @@ pub struct Probe {
     known: String,
 }
 
-impl<'a> BuiltLab<'a> {
+impl<'a> CompiledGoLab<'a> {
     /// Builds the tests of the solution in or below a folder.
     pub fn build(folder: &Path, interrupted: &'a AtomicBool) -> Result<Self, GoLabError> {
         if cfg!(windows) {
@@ -69,7 +70,7 @@ impl<'a> BuiltLab<'a> {
         let solution = GoSolution::find(folder)?;
         let folder = tempfile::tempdir().map_err(GoLabError::Temporary)?;
         let toolchain = GoToolchain::patched(folder.path(), &solution.folder())?;
-        let folders = LabFolders::of(solution.home(), &solution.folder());
+        let folders = GoLabFolderPool::of(solution.home(), &solution.folder());
         let copy = solution.copy_to(&folder.path().join("src"))?;
         let lab = Self {
             folder,
@@ -96,7 +97,7 @@ impl<'a> BuiltLab<'a> {
         let mut runs = Vec::new();
         for seed in [1, 2, 2, 2] {
             let test_run = self.execute("-test.run=^$", seed, &[("RAFT_PLAY_MODE", "self-test")])?;
-            if test_run.end != TestEnd::Passed {
+            if test_run.end != GoTestOutcome::Passed {
                 return Ok(false);
             }
             runs.push(
@@ -123,7 +124,7 @@ impl<'a> BuiltLab<'a> {
     /// Returns the names of the tests that match a pattern of `go test -run`.
     pub fn list(&self, pattern: &str) -> Result<Vec<String>, GoLabError> {
         let run = self.execute(&format!("-test.list={pattern}"), 0, &[])?;
-        if run.end != TestEnd::Passed {
+        if run.end != GoTestOutcome::Passed {
             return Err(GoLabError::List(failure::sentence(&run)));
         }
         let lines = run.output.lines().into_iter().map(|print| print.text);
@@ -132,12 +133,22 @@ impl<'a> BuiltLab<'a> {
     }
 
     /// Runs a test with a seed. With a probe, it checks Figure 2.
-    pub fn test(&self, test: &str, seed: u64, probe: Option<&Probe>) -> Result<TestRun, GoLabError> {
+    pub fn test(
+        &self,
+        test: &str,
+        seed: u64,
+        probe: Option<&GoFieldProbeReport>,
+    ) -> Result<TestRun, GoLabError> {
         self.run_as(if self.is_raft() { "test" } else { "service" }, test, seed, probe)
     }
 
     /// Repeats the run of [`test`](Self::test), with a log. Without a probe, it has no states.
-    pub fn log(&self, test: &str, seed: u64, probe: Option<&Probe>) -> Result<TestRun, GoLabError> {
+    pub fn log(
+        &self,
+        test: &str,
+        seed: u64,
+        probe: Option<&GoFieldProbeReport>,
+    ) -> Result<TestRun, GoLabError> {
         let run = self.run_as("log", test, seed, probe)?;
         if run.output.has_unknown_snapshot() {
             return self.run_as("log without entries", test, seed, probe);
@@ -150,7 +161,7 @@ impl<'a> BuiltLab<'a> {
         mode: &str,
         test: &str,
         seed: u64,
-        probe: Option<&Probe>,
+        probe: Option<&GoFieldProbeReport>,
     ) -> Result<TestRun, GoLabError> {
         let known = probe.map_or("", |probe| &probe.known);
         let variables = [("RAFT_PLAY_MODE", mode), ("RAFT_PLAY_KNOWN", known)];
@@ -159,7 +170,7 @@ impl<'a> BuiltLab<'a> {
 
     /// Learns the names of the fields. `hints` are the values of `--map`.
     /// If `is_unsaved`, the Persister is ignored.
-    pub fn probe(&self, hints: &[String], is_unsaved: bool) -> Result<Probe, GoLabError> {
+    pub fn probe(&self, hints: &[String], is_unsaved: bool) -> Result<GoFieldProbeReport, GoLabError> {
         if !self.is_raft() {
             return Err(GoLabError::NoRaft);
         }
@@ -170,7 +181,7 @@ impl<'a> BuiltLab<'a> {
             ("RAFT_PLAY_UNSAVED", if is_unsaved { "yes" } else { "" }),
         ];
         let run = self.execute("-test.run=^$", 0, &variables)?;
-        let probe = serde_json::from_str::<Probe>(&run.output.json());
+        let probe = serde_json::from_str::<GoFieldProbeReport>(&run.output.json());
         let probe = probe.map_err(|_| GoLabError::Probe(failure::sentence(&run)))?;
         if probe.question.is_empty() {
             Ok(probe)
@@ -180,7 +191,7 @@ impl<'a> BuiltLab<'a> {
     }
 
     /// Writes the program for one server.
-    pub fn write_program(&self, probe: &Probe, path: &Path) -> Result<(), GoLabError> {
+    pub fn write_program(&self, probe: &GoFieldProbeReport, path: &Path) -> Result<(), GoLabError> {
         if !probe.unfit.is_empty() {
             return Err(GoLabError::Unfit(probe.unfit.clone()));
         }

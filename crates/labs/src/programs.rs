@@ -24,8 +24,8 @@ use raft_play_system::signals;
 use raft_play_system::signals::Signal;
 use raft_simulator::playground::{Program, ProgramSource};
 
-pub(crate) use self::fields::CheckedObject;
-use self::history::{ForwardProgram, RewindableProgram};
+pub(crate) use self::fields::TypoCheckedObject;
+use self::history::{ForwardOnlyProgram, RewindableProgram};
 pub(crate) use self::message::{read_log, read_message};
 use self::process::ProgramLauncher;
 
@@ -166,7 +166,7 @@ impl ProgramSource for Programs {
             let launcher = ProgramLauncher::new(id, program.words.clone(), self);
             let program: Box<dyn Program> = match self.time_travel {
                 TimeTravel::Possible => Box::new(RewindableProgram::start(launcher)?),
-                TimeTravel::Impossible => Box::new(ForwardProgram::start(launcher)?),
+                TimeTravel::Impossible => Box::new(ForwardOnlyProgram::start(launcher)?),
             };
             Ok((id, program))
         });

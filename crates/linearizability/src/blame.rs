@@ -5,7 +5,7 @@
 //! search could order, and at most as long as a known contradiction. Usually it is one of the two.
 
 use super::model::Model;
-use super::search::{Call, Limits, Refutation, SearchDecision, Stuck, decide};
+use super::search::{Call, Limits, OrderSearchOutcome, Refutation, Stuck, decide};
 use super::window::OrderedAnswers;
 
 /// Returns the first answer that can't be explained, and the orders of the operations before it.
@@ -29,18 +29,20 @@ where
         let (places, calls) = answers.first(tried).of(calls);
         let back = |order: Vec<usize>| order.into_iter().map(|at| places[at]).collect();
         match decide(model, &calls, limits) {
-            SearchDecision::Order(order) => {
+            OrderSearchOutcome::Order(order) => {
                 (ordered, orders) = (tried, vec![back(order)]);
                 step *= 2;
             }
-            SearchDecision::None(other) => {
+            OrderSearchOutcome::None(other) => {
                 if other.placed > ordered {
                     (ordered, orders) = (other.placed, other.orders.into_iter().map(back).collect());
                 }
                 unordered = other.contradiction.unwrap_or(tried);
                 step = 1;
             }
-            SearchDecision::OutOfMemory | SearchDecision::OutOfSteps => (unordered, step) = (tried, 1),
+            OrderSearchOutcome::OutOfMemory | OrderSearchOutcome::OutOfSteps => {
+                (unordered, step) = (tried, 1);
+            }
         }
     }
     Stuck {

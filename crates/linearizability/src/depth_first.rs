@@ -25,13 +25,13 @@ use super::history::Moment;
 use super::list::{EventList, call_of};
 use super::memo::{LastOperation, SearchState, VisitNumber, VisitedStates};
 use super::model::{Certainty, Model};
-use super::outlook::{OperationClass, StateDependentAnswer, classes, goals};
+use super::outlook::{EqualUnknownOperations, StateDependentAnswer, classes, goals};
 use super::search::{Call, Limits};
-use super::unknown_sets::{OperationSetId, UnknownOperationSets};
+use super::unknown_sets::{OperationSetId, OperationSetInterner};
 
 /// Result of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum SearchEnd {
+pub(super) enum DepthFirstOutcome {
     /// An order that explains every answer.
     Order(Vec<usize>),
     /// No order exists. All were tried.
@@ -47,7 +47,7 @@ pub(super) enum SearchEnd {
 /// Whether the search avoids operations that use up something another operation needs. With this
 /// heuristic it can miss an order, but usually finds one much sooner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum AvoidWaste {
+pub(super) enum SearchPruningMode {
     Yes,
     No,
 }
@@ -61,7 +61,7 @@ pub(super) struct DepthFirstSearch<'a, M: Model> {
     limits: Limits,
     /// Number of next answers for which the search checks if they are still reachable.
     lookahead: usize,
-    avoid_waste: AvoidWaste,
+    search_pruning_mode: SearchPruningMode,
     steps: u64,
     /// Number of steps when the search last made progress.
     steps_to_best: u64,
@@ -69,14 +69,14 @@ pub(super) struct DepthFirstSearch<'a, M: Model> {
     known: Vec<(usize, &'a M::Step)>,
     /// Position of each of these operations in a set of open operations.
     slots: Vec<u32>,
-    classes: Vec<OperationClass<'a, M::Step>>,
+    classes: Vec<EqualUnknownOperations<'a, M::Step>>,
     /// For each answer, the next one from there that depends on the value.
     goals: Vec<Option<StateDependentAnswer>>,
     /// For each answer, the number of earlier answers of operations that reset the value.
     resets: Vec<usize>,
     list: EventList,
     memo: VisitedStates<M::State>,
-    sets: UnknownOperationSets,
+    sets: OperationSetInterner,
     /// For each operation in `known`, whether it was selected.
     is_placed: Vec<bool>,
     /// Set of selected operations that were answered after the first one that was not selected.
@@ -93,12 +93,12 @@ struct StackFrame<S> {
     before: SearchState<S>,
     visit: VisitNumber,
     /// Next candidate after undoing it, or `None` if nothing else is necessary.
-    next: Option<NextOperation>,
+    next: Option<NextCandidateCursor>,
 }
 
 /// The next operation to try.
 #[derive(Clone, Copy, Debug)]
-enum NextOperation {
+enum NextCandidateCursor {
     /// A node of the list. Only a call that keeps the next answer reachable is tried.
     Promising(u32),
     /// A node of the list. Only a call that does not keep it reachable is tried.
@@ -114,7 +114,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
         state: M::State,
         calls: &'a [Call<M::Step>],
         lookahead: usize,
-        avoid_waste: AvoidWaste,
+        search_pruning_mode: SearchPruningMode,
         limits: Limits,
     ) -> Self {
         let mut known: Vec<(Moment, usize)> = Vec::new();
@@ -144,7 +144,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
             model,
             limits,
             lookahead,
-            avoid_waste,
+            search_pruning_mode,
             steps: 0,
             steps_to_best: 0,
             is_placed: vec![false; known.len()],
@@ -156,7 +156,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
             resets,
             list,
             memo,
-            sets: UnknownOperationSets::new(),
+            sets: OperationSetInterner::new(),
             now: SearchState {
                 answered: 0,
                 state,
@@ -169,28 +169,28 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
     }
 
     /// Searches for an order. Stops after `patience` steps without progress.
-    pub(super) fn run(&mut self, patience: u64) -> SearchEnd {
-        let mut next = NextOperation::Promising(self.list.first());
+    pub(super) fn run(&mut self, patience: u64) -> DepthFirstOutcome {
+        let mut next = NextCandidateCursor::Promising(self.list.first());
         loop {
             if self.now.answered as usize == self.known.len() {
-                return SearchEnd::Order(self.order_to(self.visit));
+                return DepthFirstOutcome::Order(self.order_to(self.visit));
             }
             if self.steps > self.limits.steps {
-                return SearchEnd::OutOfSteps;
+                return DepthFirstOutcome::OutOfSteps;
             }
             if self.memo.bytes() + self.sets.bytes() > self.limits.bytes {
-                return SearchEnd::OutOfMemory;
+                return DepthFirstOutcome::OutOfMemory;
             }
             if self.steps - self.steps_to_best > patience {
-                return SearchEnd::OutOfPatience;
+                return DepthFirstOutcome::OutOfPatience;
             }
             if self.advance(next) {
-                next = NextOperation::Promising(self.list.first());
+                next = NextCandidateCursor::Promising(self.list.first());
                 continue;
             }
             match self.undo() {
                 Some(other) => next = other,
-                None => return SearchEnd::Exhausted,
+                None => return DepthFirstOutcome::Exhausted,
             }
         }
     }
@@ -213,8 +213,8 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
 
     /// Selects the next possible operation, starting with a candidate. Returns false if there is
     /// none.
-    fn advance(&mut self, mut candidate: NextOperation) -> bool {
-        if let NextOperation::Promising(first) = candidate
+    fn advance(&mut self, mut candidate: NextCandidateCursor) -> bool {
+        if let NextCandidateCursor::Promising(first) = candidate
             && first == self.list.first()
             && let Some(idle) = self.idle()
         {
@@ -223,33 +223,33 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
         }
         loop {
             let (taken, state, next) = match candidate {
-                NextOperation::Unknown(0) => return false,
-                NextOperation::Unknown(above) => {
+                NextCandidateCursor::Unknown(0) => return false,
+                NextCandidateCursor::Unknown(above) => {
                     let class = above - 1;
                     (
                         LastOperation::Unknown(class),
                         self.after_class(class),
-                        NextOperation::Unknown(class),
+                        NextCandidateCursor::Unknown(class),
                     )
                 }
-                NextOperation::Promising(node) => {
+                NextCandidateCursor::Promising(node) => {
                     let Some(operation) = call_of(node) else {
-                        candidate = NextOperation::Other(self.list.first());
+                        candidate = NextCandidateCursor::Other(self.list.first());
                         continue;
                     };
                     let state = self.after_known(operation);
                     let state = state.filter(|state| self.is_promising(*state));
-                    let next = NextOperation::Promising(self.list.after(node));
+                    let next = NextCandidateCursor::Promising(self.list.after(node));
                     (LastOperation::Known(operation), state, next)
                 }
-                NextOperation::Other(node) => {
+                NextCandidateCursor::Other(node) => {
                     let Some(operation) = call_of(node) else {
-                        candidate = NextOperation::Unknown(self.last_class());
+                        candidate = NextCandidateCursor::Unknown(self.last_class());
                         continue;
                     };
                     let state = self.after_known(operation);
                     let state = state.filter(|state| !self.is_promising(*state));
-                    let next = NextOperation::Other(self.list.after(node));
+                    let next = NextCandidateCursor::Other(self.list.after(node));
                     (LastOperation::Known(operation), state, next)
                 }
             };
@@ -266,7 +266,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
         self.steps += 1;
         let step = self.known[operation as usize].1;
         let state = self.model.after(self.now.state, step)?;
-        let is_spared = self.avoid_waste == AvoidWaste::Yes && self.model.wastes(step, state);
+        let is_spared = self.search_pruning_mode == SearchPruningMode::Yes && self.model.wastes(step, state);
         (!is_spared).then_some(state)
     }
 
@@ -314,7 +314,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
     /// Returns the value after one more operation of a class. Returns `None` if none is left that
     /// was already called, or if selecting it is useless.
     fn after_class(&mut self, class: u32) -> Option<M::State> {
-        let OperationClass { step, members } = &self.classes[class as usize];
+        let EqualUnknownOperations { step, members } = &self.classes[class as usize];
         let used = self.sets.count(self.now.used, class) as usize;
         members
             .get(used)
@@ -334,7 +334,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
 
     /// Selects an operation. Returns false if this leads to a search state that was already
     /// visited, or from which a later answer is unreachable.
-    fn select(&mut self, taken: LastOperation, state: M::State, next: Option<NextOperation>) -> bool {
+    fn select(&mut self, taken: LastOperation, state: M::State, next: Option<NextCandidateCursor>) -> bool {
         let before = self.now;
         match taken {
             LastOperation::Known(operation) => self.lift(operation),
@@ -367,7 +367,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
     }
 
     /// Undoes selections up to the last one with an alternative, and returns the alternative.
-    fn undo(&mut self) -> Option<NextOperation> {
+    fn undo(&mut self) -> Option<NextCandidateCursor> {
         loop {
             let frame = self.taken.pop()?;
             self.restore(frame.taken, frame.before);
@@ -459,7 +459,7 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
 
 fn step_of<'a, S>(
     known: &[(usize, &'a S)],
-    classes: &[OperationClass<'a, S>],
+    classes: &[EqualUnknownOperations<'a, S>],
     taken: LastOperation,
 ) -> (&'a S, Certainty) {
     match taken {

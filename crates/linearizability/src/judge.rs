@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::history::{History, Moment, Operation};
 use super::key_value::SingleKeyModel;
 use super::replay::KnownValue;
-use super::search::{Finding, Limits, SearchDecision, Stuck, decide, search};
+use super::search::{Finding, Limits, OrderSearchOutcome, Stuck, decide, search};
 
 /// Result of checking a history.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -87,14 +87,14 @@ impl Report {
 
 /// Knowledge of the time before some operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum EarlierState {
+pub(super) enum InitialValueKnowledge {
     /// The operations are at the beginning of the history, so the initial value is known.
     Nothing,
     /// Earlier operations are left out, so the value is unknown.
     Anything,
 }
 
-impl EarlierState {
+impl InitialValueKnowledge {
     /// Returns what is known before a stretch. `None` is the beginning of the history.
     pub(super) fn of(begin: Option<Moment>) -> Self {
         begin.map_or(Self::Nothing, |_| Self::Anything)
@@ -116,7 +116,7 @@ pub fn judge(history: &History, limits: Limits) -> Report {
     report.unknown = history.operations.iter().filter(is_unknown).count();
     for (key, places) in keys {
         let known = places.iter().map(|at| (*at, true)).collect::<Vec<_>>();
-        let before = EarlierState::Nothing;
+        let before = InitialValueKnowledge::Nothing;
         match judge_key(history, key, &known, before, limits) {
             Finding::Order(_) => {}
             Finding::None(stuck) => report
@@ -141,7 +141,7 @@ pub(super) fn judge_key(
     history: &History,
     key: &str,
     operations: &[(usize, bool)],
-    before: EarlierState,
+    before: InitialValueKnowledge,
     limits: Limits,
 ) -> Finding {
     let (mut model, calls) = SingleKeyModel::of(history, key, &taken_for(history, operations), before);
@@ -162,14 +162,14 @@ pub(super) fn has_order(
     history: &History,
     key: &str,
     operations: &[(usize, bool)],
-    before: EarlierState,
+    before: InitialValueKnowledge,
     limits: Limits,
 ) -> Option<bool> {
     let (mut model, calls) = SingleKeyModel::of(history, key, &taken_for(history, operations), before);
     match decide(&mut model, &calls, limits) {
-        SearchDecision::Order(_) => Some(true),
-        SearchDecision::None(_) => Some(false),
-        SearchDecision::OutOfMemory | SearchDecision::OutOfSteps => None,
+        OrderSearchOutcome::Order(_) => Some(true),
+        OrderSearchOutcome::None(_) => Some(false),
+        OrderSearchOutcome::OutOfMemory | OrderSearchOutcome::OutOfSteps => None,
     }
 }
 
@@ -187,7 +187,7 @@ impl Failure {
         history: &History,
         key: &str,
         operations: &[(usize, bool)],
-        before: EarlierState,
+        before: InitialValueKnowledge,
         stuck: Stuck,
     ) -> Self {
         let Stuck { blamed, orders } = stuck;

@@ -9,16 +9,16 @@
 use std::cmp::Ordering;
 use std::ops::Range;
 
-use super::future_needs::{FutureNeeds, needed_by};
+use super::future_needs::{FutureValueDemand, needed_by};
 use super::history::{Action, Answer, History, Operation};
-use super::judge::EarlierState;
+use super::judge::InitialValueKnowledge;
 use super::model::{Certainty, Model, Part};
 use super::pieces::SubstringSet;
 use super::search::Call;
 
 /// A value of the key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum KeyState {
+pub(super) enum AbstractKeyValue {
     /// There is no value.
     Nothing,
     /// The beginning of a relevant text.
@@ -38,18 +38,18 @@ pub(super) enum KeyState {
 
 /// An operation with its answer.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum KeyStep<'a> {
+pub(super) enum AnsweredKeyOperation<'a> {
     /// A read that saw this value.
-    Was(KeyState),
+    Was(AbstractKeyValue),
     /// A write of this value.
-    Becomes(KeyState),
+    Becomes(AbstractKeyValue),
     /// An append of this text, with the new value if the client knows it.
-    Grows(&'a str, Option<KeyState>),
+    Grows(&'a str, Option<AbstractKeyValue>),
     /// A compare-and-set.
     Swaps {
-        expected: KeyState,
-        new: KeyState,
-        told: SwapAnswer,
+        expected: AbstractKeyValue,
+        new: AbstractKeyValue,
+        told: CompareAndSetAnswer,
     },
     /// A delete, with whether there was a value if the client knows it.
     Goes(Option<bool>),
@@ -59,7 +59,7 @@ pub(super) enum KeyStep<'a> {
 
 /// Answer to a compare-and-set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum SwapAnswer {
+pub(super) enum CompareAndSetAnswer {
     /// The answer is unknown.
     Nothing,
     /// The value was replaced.
@@ -67,7 +67,7 @@ pub(super) enum SwapAnswer {
     /// The value was not the expected one.
     Mismatch,
     /// The value was this one, and not the expected one.
-    Was(KeyState),
+    Was(AbstractKeyValue),
 }
 
 /// Model of a single key.
@@ -77,13 +77,13 @@ pub(super) struct SingleKeyModel<'a> {
     texts: Vec<&'a str>,
     /// The appended texts that occur in a relevant text that some operation needs.
     pieces: SubstringSet,
-    initial: KeyState,
+    initial: AbstractKeyValue,
     /// True if some answer can distinguish an irrelevant value from no value, or from an expected
     /// one.
     is_unseen_noticed: bool,
     /// Number of future operations that need each text. `None` if counting takes too long, or if
     /// there are deletes, after which a value can begin anew at any time.
-    future_needs: Option<FutureNeeds>,
+    future_value_demand: Option<FutureValueDemand>,
 }
 
 impl<'a> SingleKeyModel<'a> {
@@ -93,8 +93,8 @@ impl<'a> SingleKeyModel<'a> {
         history: &'a History,
         name: &str,
         operations: &[(&'a Operation, bool)],
-        before: EarlierState,
-    ) -> (Self, Vec<Call<KeyStep<'a>>>) {
+        before: InitialValueKnowledge,
+    ) -> (Self, Vec<Call<AnsweredKeyOperation<'a>>>) {
         let mut texts: Vec<&str> = operations
             .iter()
             .flat_map(|(operation, is_known)| seen(operation, *is_known))
@@ -104,18 +104,18 @@ impl<'a> SingleKeyModel<'a> {
         let mut key = Self {
             texts,
             pieces: SubstringSet::default(),
-            initial: KeyState::Nothing,
+            initial: AbstractKeyValue::Nothing,
             is_unseen_noticed: operations.iter().any(|(operation, is_known)| {
                 let is_mismatch = operation.answer() == Some(&Answer::Mismatch);
                 let is_deleted =
                     operation.action == Action::Delete && operation.answer() == Some(&Answer::Done);
                 *is_known && (is_mismatch || is_deleted)
             }),
-            future_needs: None,
+            future_value_demand: None,
         };
         key.initial = match before {
-            EarlierState::Nothing => key.value(history.initial_of(name)),
-            EarlierState::Anything => KeyState::Anything,
+            InitialValueKnowledge::Nothing => key.value(history.initial_of(name)),
+            InitialValueKnowledge::Anything => AbstractKeyValue::Anything,
         };
         let calls = operations.iter().map(|(operation, is_known)| Call {
             called: operation.called,
@@ -126,13 +126,15 @@ impl<'a> SingleKeyModel<'a> {
         (key, calls)
     }
 
-    fn value(&self, text: Option<&str>) -> KeyState {
-        text.map_or(KeyState::Nothing, |text| self.begun(0..self.texts.len(), 0, text))
+    fn value(&self, text: Option<&str>) -> AbstractKeyValue {
+        text.map_or(AbstractKeyValue::Nothing, |text| {
+            self.begun(0..self.texts.len(), 0, text)
+        })
     }
 
     /// Returns the value that continues with `rest` after `length` bytes that the texts in `among`
     /// share.
-    fn begun(&self, among: Range<usize>, length: usize, rest: &str) -> KeyState {
+    fn begun(&self, among: Range<usize>, length: usize, rest: &str) -> AbstractKeyValue {
         let rest = rest.as_bytes();
         let texts = &self.texts[among.clone()];
         let tail = |text: &&str| text.as_bytes()[length..].cmp(rest) == Ordering::Less;
@@ -140,79 +142,85 @@ impl<'a> SingleKeyModel<'a> {
         let begins = |text: &&str| text.as_bytes()[length..].starts_with(rest);
         let count = texts[skipped..].partition_point(begins);
         if count == 0 {
-            return KeyState::Unseen;
+            return AbstractKeyValue::Unseen;
         }
         let first = among.start + skipped;
-        KeyState::Begun {
+        AbstractKeyValue::Begun {
             first,
             end: first + count,
             length: length + rest.len(),
         }
     }
 
-    fn grown(&self, value: KeyState, piece: &str) -> KeyState {
+    fn grown(&self, value: AbstractKeyValue, piece: &str) -> AbstractKeyValue {
         match value {
-            KeyState::Nothing => self.value(Some(piece)),
-            KeyState::Begun { first, end, length } => self.begun(first..end, length, piece),
-            KeyState::Unseen => KeyState::Unseen,
-            KeyState::Anything => KeyState::Anything,
+            AbstractKeyValue::Nothing => self.value(Some(piece)),
+            AbstractKeyValue::Begun { first, end, length } => self.begun(first..end, length, piece),
+            AbstractKeyValue::Unseen => AbstractKeyValue::Unseen,
+            AbstractKeyValue::Anything => AbstractKeyValue::Anything,
         }
     }
 
     /// True if the value can end with `piece`. Irrelevant values can end with anything.
-    fn may_end(&self, value: KeyState, piece: &str) -> bool {
+    fn may_end(&self, value: AbstractKeyValue, piece: &str) -> bool {
         match value {
-            KeyState::Begun { first, length, .. } => {
+            AbstractKeyValue::Begun { first, length, .. } => {
                 self.texts[first].as_bytes()[..length].ends_with(piece.as_bytes())
             }
-            KeyState::Nothing => false,
-            KeyState::Unseen | KeyState::Anything => true,
+            AbstractKeyValue::Nothing => false,
+            AbstractKeyValue::Unseen | AbstractKeyValue::Anything => true,
         }
     }
 
     /// Returns the value after a step if the value before it is unknown.
-    fn after_anything(&self, step: &KeyStep<'a>) -> Option<KeyState> {
+    fn after_anything(&self, step: &AnsweredKeyOperation<'a>) -> Option<AbstractKeyValue> {
         match *step {
-            KeyStep::Was(value) | KeyStep::Becomes(value) => Some(value),
-            KeyStep::Grows(_, None) => Some(KeyState::Anything),
-            KeyStep::Grows(piece, Some(told)) => self.may_end(told, piece).then_some(told),
-            KeyStep::Swaps { expected, new, told } => match told {
-                SwapAnswer::Nothing | SwapAnswer::Mismatch => Some(KeyState::Anything),
-                SwapAnswer::Done => Some(new),
-                SwapAnswer::Was(value) => (value != expected).then_some(value),
+            AnsweredKeyOperation::Was(value) | AnsweredKeyOperation::Becomes(value) => Some(value),
+            AnsweredKeyOperation::Grows(_, None) => Some(AbstractKeyValue::Anything),
+            AnsweredKeyOperation::Grows(piece, Some(told)) => self.may_end(told, piece).then_some(told),
+            AnsweredKeyOperation::Swaps { expected, new, told } => match told {
+                CompareAndSetAnswer::Nothing | CompareAndSetAnswer::Mismatch => {
+                    Some(AbstractKeyValue::Anything)
+                }
+                CompareAndSetAnswer::Done => Some(new),
+                CompareAndSetAnswer::Was(value) => (value != expected).then_some(value),
             },
-            KeyStep::Goes(_) => Some(KeyState::Nothing),
-            KeyStep::Never => None,
+            AnsweredKeyOperation::Goes(_) => Some(AbstractKeyValue::Nothing),
+            AnsweredKeyOperation::Never => None,
         }
     }
 
-    fn step(&self, operation: &'a Operation, is_known: bool) -> KeyStep<'a> {
+    fn step(&self, operation: &'a Operation, is_known: bool) -> AnsweredKeyOperation<'a> {
         let answer = operation.answer().filter(|_| is_known);
         let value = |text: &Option<String>| self.value(text.as_deref());
         match (&operation.action, answer) {
-            (Action::Get, Some(Answer::Value(text))) => KeyStep::Was(value(text)),
-            (Action::Set(text), Some(Answer::Done) | None) => KeyStep::Becomes(self.value(Some(text))),
-            (Action::Append(piece), Some(Answer::Done) | None) => KeyStep::Grows(piece, None),
-            (Action::Append(piece), Some(Answer::Value(text @ Some(_)))) => {
-                KeyStep::Grows(piece, Some(value(text)))
+            (Action::Get, Some(Answer::Value(text))) => AnsweredKeyOperation::Was(value(text)),
+            (Action::Set(text), Some(Answer::Done) | None) => {
+                AnsweredKeyOperation::Becomes(self.value(Some(text)))
             }
-            (Action::CompareAndSet { expected, new }, answer) => KeyStep::Swaps {
+            (Action::Append(piece), Some(Answer::Done) | None) => AnsweredKeyOperation::Grows(piece, None),
+            (Action::Append(piece), Some(Answer::Value(text @ Some(_)))) => {
+                AnsweredKeyOperation::Grows(piece, Some(value(text)))
+            }
+            (Action::CompareAndSet { expected, new }, answer) => AnsweredKeyOperation::Swaps {
                 expected: self.value(Some(expected)),
                 new: self.value(Some(new)),
                 told: match answer {
-                    None => SwapAnswer::Nothing,
-                    Some(Answer::Done) => SwapAnswer::Done,
-                    Some(Answer::Mismatch) => SwapAnswer::Mismatch,
-                    Some(Answer::Value(text)) => SwapAnswer::Was(value(text)),
+                    None => CompareAndSetAnswer::Nothing,
+                    Some(Answer::Done) => CompareAndSetAnswer::Done,
+                    Some(Answer::Mismatch) => CompareAndSetAnswer::Mismatch,
+                    Some(Answer::Value(text)) => CompareAndSetAnswer::Was(value(text)),
                 },
             },
-            (Action::Delete, None) => KeyStep::Goes(None),
-            (Action::Delete, Some(Answer::Done)) => KeyStep::Goes(Some(true)),
-            (Action::Delete, Some(Answer::Value(None))) => KeyStep::Goes(Some(false)),
+            (Action::Delete, None) => AnsweredKeyOperation::Goes(None),
+            (Action::Delete, Some(Answer::Done)) => AnsweredKeyOperation::Goes(Some(true)),
+            (Action::Delete, Some(Answer::Value(None))) => AnsweredKeyOperation::Goes(Some(false)),
             (Action::Get, None | Some(Answer::Done | Answer::Mismatch))
             | (Action::Set(_), Some(Answer::Value(_) | Answer::Mismatch))
             | (Action::Append(_), Some(Answer::Value(None) | Answer::Mismatch))
-            | (Action::Delete, Some(Answer::Value(Some(_)) | Answer::Mismatch)) => KeyStep::Never,
+            | (Action::Delete, Some(Answer::Value(Some(_)) | Answer::Mismatch)) => {
+                AnsweredKeyOperation::Never
+            }
         }
     }
 }
@@ -231,216 +239,231 @@ fn seen(operation: &Operation, is_known: bool) -> impl Iterator<Item = &str> {
 }
 
 /// Returns the text that a step appends.
-fn piece_of<'a>(step: &KeyStep<'a>) -> Option<&'a str> {
+fn piece_of<'a>(step: &AnsweredKeyOperation<'a>) -> Option<&'a str> {
     match *step {
-        KeyStep::Grows(piece, _) => Some(piece),
-        KeyStep::Was(_) | KeyStep::Becomes(_) | KeyStep::Swaps { .. } | KeyStep::Goes(_) | KeyStep::Never => {
-            None
-        }
+        AnsweredKeyOperation::Grows(piece, _) => Some(piece),
+        AnsweredKeyOperation::Was(_)
+        | AnsweredKeyOperation::Becomes(_)
+        | AnsweredKeyOperation::Swaps { .. }
+        | AnsweredKeyOperation::Goes(_)
+        | AnsweredKeyOperation::Never => None,
     }
 }
 
 impl<'a> Model for SingleKeyModel<'a> {
-    type Step = KeyStep<'a>;
-    type State = KeyState;
+    type Step = AnsweredKeyOperation<'a>;
+    type State = AbstractKeyValue;
 
-    fn initial(&self) -> KeyState {
+    fn initial(&self) -> AbstractKeyValue {
         self.initial
     }
 
-    fn anything(&self) -> Option<KeyState> {
-        Some(KeyState::Anything)
+    fn anything(&self) -> Option<AbstractKeyValue> {
+        Some(AbstractKeyValue::Anything)
     }
 
-    fn after(&self, state: KeyState, step: &KeyStep<'a>) -> Option<KeyState> {
-        if state == KeyState::Anything {
+    fn after(&self, state: AbstractKeyValue, step: &AnsweredKeyOperation<'a>) -> Option<AbstractKeyValue> {
+        if state == AbstractKeyValue::Anything {
             return self.after_anything(step);
         }
         match *step {
-            KeyStep::Was(value) => (state == value).then_some(state),
-            KeyStep::Becomes(value) => Some(value),
-            KeyStep::Grows(piece, told) => {
+            AnsweredKeyOperation::Was(value) => (state == value).then_some(state),
+            AnsweredKeyOperation::Becomes(value) => Some(value),
+            AnsweredKeyOperation::Grows(piece, told) => {
                 let grown = self.grown(state, piece);
                 told.is_none_or(|told| told == grown).then_some(grown)
             }
-            KeyStep::Swaps { expected, new, told } => {
+            AnsweredKeyOperation::Swaps { expected, new, told } => {
                 let is_expected = state == expected;
                 let after = if is_expected { new } else { state };
                 let fits = match told {
-                    SwapAnswer::Nothing => true,
-                    SwapAnswer::Done => is_expected,
-                    SwapAnswer::Mismatch => !is_expected,
-                    SwapAnswer::Was(value) => !is_expected && state == value,
+                    CompareAndSetAnswer::Nothing => true,
+                    CompareAndSetAnswer::Done => is_expected,
+                    CompareAndSetAnswer::Mismatch => !is_expected,
+                    CompareAndSetAnswer::Was(value) => !is_expected && state == value,
                 };
                 fits.then_some(after)
             }
-            KeyStep::Goes(told) => {
-                let is_there = state != KeyState::Nothing;
+            AnsweredKeyOperation::Goes(told) => {
+                let is_there = state != AbstractKeyValue::Nothing;
                 told.is_none_or(|told| told == is_there)
-                    .then_some(KeyState::Nothing)
+                    .then_some(AbstractKeyValue::Nothing)
             }
-            KeyStep::Never => None,
+            AnsweredKeyOperation::Never => None,
         }
     }
 
     /// A step to an irrelevant value is useless if no answer distinguishes that value from others.
-    fn after_unknown(&self, state: KeyState, step: &KeyStep<'a>) -> Option<KeyState> {
+    fn after_unknown(
+        &self,
+        state: AbstractKeyValue,
+        step: &AnsweredKeyOperation<'a>,
+    ) -> Option<AbstractKeyValue> {
         let after = self.settled(self.after(state, step)?);
-        (after != KeyState::Unseen || self.is_unseen_noticed).then_some(after)
+        (after != AbstractKeyValue::Unseen || self.is_unseen_noticed).then_some(after)
     }
 
-    fn part(&self, step: &KeyStep<'a>) -> Part {
+    fn part(&self, step: &AnsweredKeyOperation<'a>) -> Part {
         match step {
-            KeyStep::Was(_) | KeyStep::Never => Part {
+            AnsweredKeyOperation::Was(_) | AnsweredKeyOperation::Never => Part {
                 changes: false,
                 depends: true,
                 resets: false,
             },
-            KeyStep::Grows(_, told) => Part {
+            AnsweredKeyOperation::Grows(_, told) => Part {
                 changes: true,
                 depends: told.is_some(),
                 resets: false,
             },
-            KeyStep::Swaps { expected, new, told } => {
-                let changes = matches!(told, SwapAnswer::Done | SwapAnswer::Nothing) && expected != new;
+            AnsweredKeyOperation::Swaps { expected, new, told } => {
+                let changes = matches!(told, CompareAndSetAnswer::Done | CompareAndSetAnswer::Nothing)
+                    && expected != new;
                 Part {
                     changes,
-                    depends: matches!(told, SwapAnswer::Done | SwapAnswer::Was(_)),
+                    depends: matches!(told, CompareAndSetAnswer::Done | CompareAndSetAnswer::Was(_)),
                     resets: changes,
                 }
             }
-            KeyStep::Goes(Some(false)) => Part {
+            AnsweredKeyOperation::Goes(Some(false)) => Part {
                 changes: false,
                 depends: false,
                 resets: false,
             },
-            KeyStep::Becomes(_) | KeyStep::Goes(_) => Part::LEADS_ANYWHERE,
+            AnsweredKeyOperation::Becomes(_) | AnsweredKeyOperation::Goes(_) => Part::LEADS_ANYWHERE,
         }
     }
 
     /// Without a reset a value only grows.
-    fn leads_to(&self, state: KeyState, goal: &KeyStep<'a>) -> bool {
+    fn leads_to(&self, state: AbstractKeyValue, goal: &AnsweredKeyOperation<'a>) -> bool {
         let wanted = match *goal {
-            KeyStep::Was(value) | KeyStep::Grows(_, Some(value)) => value,
-            KeyStep::Swaps { expected, told, .. } => match told {
-                SwapAnswer::Was(value) => value,
-                SwapAnswer::Done => expected,
-                SwapAnswer::Nothing | SwapAnswer::Mismatch => return true,
+            AnsweredKeyOperation::Was(value) | AnsweredKeyOperation::Grows(_, Some(value)) => value,
+            AnsweredKeyOperation::Swaps { expected, told, .. } => match told {
+                CompareAndSetAnswer::Was(value) => value,
+                CompareAndSetAnswer::Done => expected,
+                CompareAndSetAnswer::Nothing | CompareAndSetAnswer::Mismatch => return true,
             },
-            KeyStep::Never => return false,
-            KeyStep::Becomes(_) | KeyStep::Grows(_, None) | KeyStep::Goes(_) => return true,
+            AnsweredKeyOperation::Never => return false,
+            AnsweredKeyOperation::Becomes(_)
+            | AnsweredKeyOperation::Grows(_, None)
+            | AnsweredKeyOperation::Goes(_) => return true,
         };
         match (state, wanted) {
-            (KeyState::Nothing | KeyState::Anything, _) | (KeyState::Unseen, KeyState::Unseen) => true,
+            (AbstractKeyValue::Nothing | AbstractKeyValue::Anything, _)
+            | (AbstractKeyValue::Unseen, AbstractKeyValue::Unseen) => true,
             (
-                KeyState::Begun { first, end, length },
-                KeyState::Begun {
+                AbstractKeyValue::Begun { first, end, length },
+                AbstractKeyValue::Begun {
                     first: wanted,
                     length: wanted_length,
                     ..
                 },
             ) => (first..end).contains(&wanted) && length <= wanted_length,
-            (KeyState::Begun { .. } | KeyState::Unseen, _) => false,
+            (AbstractKeyValue::Begun { .. } | AbstractKeyValue::Unseen, _) => false,
         }
     }
 
     /// Replacing one irrelevant value by another can't prevent any answer. A read of an unknown
     /// value reveals it, so it is not idle.
-    fn is_idle(&self, state: KeyState, step: &KeyStep<'a>) -> bool {
-        if state == KeyState::Anything {
+    fn is_idle(&self, state: AbstractKeyValue, step: &AnsweredKeyOperation<'a>) -> bool {
+        if state == AbstractKeyValue::Anything {
             return !self.part(step).changes && self.after_anything(step) == Some(state);
         }
         match *step {
-            KeyStep::Becomes(value) => {
-                let is_unseen = state == KeyState::Unseen && self.settled(value) == KeyState::Unseen;
+            AnsweredKeyOperation::Becomes(value) => {
+                let is_unseen =
+                    state == AbstractKeyValue::Unseen && self.settled(value) == AbstractKeyValue::Unseen;
                 is_unseen && !self.is_unseen_noticed
             }
-            KeyStep::Grows(piece, None) => {
-                state == KeyState::Unseen && !self.is_unseen_noticed && !self.pieces.may_hold(piece)
+            AnsweredKeyOperation::Grows(piece, None) => {
+                state == AbstractKeyValue::Unseen && !self.is_unseen_noticed && !self.pieces.may_hold(piece)
             }
-            KeyStep::Was(_)
-            | KeyStep::Grows(..)
-            | KeyStep::Swaps { .. }
-            | KeyStep::Goes(_)
-            | KeyStep::Never => !self.part(step).changes && self.after(state, step).is_some(),
+            AnsweredKeyOperation::Was(_)
+            | AnsweredKeyOperation::Grows(..)
+            | AnsweredKeyOperation::Swaps { .. }
+            | AnsweredKeyOperation::Goes(_)
+            | AnsweredKeyOperation::Never => !self.part(step).changes && self.after(state, step).is_some(),
         }
     }
 
     /// True if a step appends a text that some needed value contains, and the result is not such a
     /// value.
-    fn wastes(&self, step: &KeyStep<'a>, after: KeyState) -> bool {
+    fn wastes(&self, step: &AnsweredKeyOperation<'a>, after: AbstractKeyValue) -> bool {
         match *step {
-            KeyStep::Grows(piece, _) => after == KeyState::Unseen && self.pieces.may_hold(piece),
-            KeyStep::Was(_)
-            | KeyStep::Becomes(_)
-            | KeyStep::Swaps { .. }
-            | KeyStep::Goes(_)
-            | KeyStep::Never => false,
+            AnsweredKeyOperation::Grows(piece, _) => {
+                after == AbstractKeyValue::Unseen && self.pieces.may_hold(piece)
+            }
+            AnsweredKeyOperation::Was(_)
+            | AnsweredKeyOperation::Becomes(_)
+            | AnsweredKeyOperation::Swaps { .. }
+            | AnsweredKeyOperation::Goes(_)
+            | AnsweredKeyOperation::Never => false,
         }
     }
 
-    fn is_of_use(&self, step: &KeyStep<'a>) -> bool {
-        let is_seen = |value: KeyState| self.settled(value) != KeyState::Unseen;
+    fn is_of_use(&self, step: &AnsweredKeyOperation<'a>) -> bool {
+        let is_seen = |value: AbstractKeyValue| self.settled(value) != AbstractKeyValue::Unseen;
         self.is_unseen_noticed
             || match *step {
-                KeyStep::Was(_) | KeyStep::Never => false,
-                KeyStep::Becomes(value) => is_seen(value),
-                KeyStep::Swaps { new, .. } => is_seen(new),
-                KeyStep::Grows(piece, _) => self.pieces.may_hold(piece),
-                KeyStep::Goes(_) => true,
+                AnsweredKeyOperation::Was(_) | AnsweredKeyOperation::Never => false,
+                AnsweredKeyOperation::Becomes(value) => is_seen(value),
+                AnsweredKeyOperation::Swaps { new, .. } => is_seen(new),
+                AnsweredKeyOperation::Grows(piece, _) => self.pieces.may_hold(piece),
+                AnsweredKeyOperation::Goes(_) => true,
             }
     }
 
     /// A value that no future step needs is equivalent to an irrelevant one.
-    fn settled(&self, state: KeyState) -> KeyState {
-        let (Some(future_needs), KeyState::Begun { first, end, .. }) = (&self.future_needs, state) else {
+    fn settled(&self, state: AbstractKeyValue) -> AbstractKeyValue {
+        let (Some(future_value_demand), AbstractKeyValue::Begun { first, end, .. }) =
+            (&self.future_value_demand, state)
+        else {
             return state;
         };
-        if self.is_unseen_noticed || future_needs.may_use(first..end) {
+        if self.is_unseen_noticed || future_value_demand.may_use(first..end) {
             state
         } else {
-            KeyState::Unseen
+            AbstractKeyValue::Unseen
         }
     }
 
-    fn expect(&mut self, known: &[&KeyStep<'a>], unknown: &[&KeyStep<'a>]) {
+    fn expect(&mut self, known: &[&AnsweredKeyOperation<'a>], unknown: &[&AnsweredKeyOperation<'a>]) {
         let all = || known.iter().chain(unknown).copied();
         let mut needed: Vec<usize> = all().filter_map(needed_by).collect();
         needed.sort_unstable();
         needed.dedup();
         let needed: Vec<&str> = needed.into_iter().map(|text| self.texts[text]).collect();
         self.pieces = SubstringSet::of(&needed, all().filter_map(piece_of));
-        self.future_needs = FutureNeeds::of(self.texts.len(), known, unknown);
+        self.future_value_demand = FutureValueDemand::of(self.texts.len(), known, unknown);
     }
 
-    fn in_sight(&mut self, step: &KeyStep<'a>) {
-        if let Some(future_needs) = &mut self.future_needs {
-            future_needs.sight(step, 1);
+    fn in_sight(&mut self, step: &AnsweredKeyOperation<'a>) {
+        if let Some(future_value_demand) = &mut self.future_value_demand {
+            future_value_demand.sight(step, 1);
         }
     }
 
-    fn out_of_sight(&mut self, step: &KeyStep<'a>) {
-        if let Some(future_needs) = &mut self.future_needs {
-            future_needs.sight(step, -1);
+    fn out_of_sight(&mut self, step: &AnsweredKeyOperation<'a>) {
+        if let Some(future_value_demand) = &mut self.future_value_demand {
+            future_value_demand.sight(step, -1);
         }
     }
 
-    fn took(&mut self, step: &KeyStep<'a>, sure: Certainty) {
-        if let Some(future_needs) = &mut self.future_needs {
-            future_needs.note(step, sure, -1);
+    fn took(&mut self, step: &AnsweredKeyOperation<'a>, sure: Certainty) {
+        if let Some(future_value_demand) = &mut self.future_value_demand {
+            future_value_demand.note(step, sure, -1);
         }
     }
 
-    fn took_back(&mut self, step: &KeyStep<'a>, sure: Certainty) {
-        if let Some(future_needs) = &mut self.future_needs {
-            future_needs.note(step, sure, 1);
+    fn took_back(&mut self, step: &AnsweredKeyOperation<'a>, sure: Certainty) {
+        if let Some(future_value_demand) = &mut self.future_value_demand {
+            future_value_demand.note(step, sure, 1);
         }
     }
 
     /// True if a text is needed soon, no future write begins it, and the current value does not
     /// either.
-    fn strands(&self, state: KeyState) -> bool {
-        let future_needs = self.future_needs.as_ref();
-        future_needs.is_some_and(|future_needs| future_needs.strands(state))
+    fn strands(&self, state: AbstractKeyValue) -> bool {
+        let future_value_demand = self.future_value_demand.as_ref();
+        future_value_demand.is_some_and(|future_value_demand| future_value_demand.strands(state))
     }
 }

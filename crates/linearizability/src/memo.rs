@@ -2,7 +2,7 @@
 
 use std::hash::{Hash, Hasher};
 
-use super::unknown_sets::{OperationSetId, UnknownOperationSets};
+use super::unknown_sets::{OperationSetId, OperationSetInterner};
 
 /// Number of a visited search state, in the order of the visits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -96,7 +96,7 @@ impl<S: Copy + Eq + Hash> VisitedStates<S> {
     /// operations of unknown outcome.
     pub(super) fn visit(
         &mut self,
-        sets: &UnknownOperationSets,
+        sets: &OperationSetInterner,
         search_state: SearchState<S>,
         set: &[u64],
         way: (VisitNumber, LastOperation),

@@ -5,7 +5,7 @@ use super::model::Model;
 use super::search::Call;
 
 /// Equal operations with an unknown outcome.
-pub(super) struct OperationClass<'a, S> {
+pub(super) struct EqualUnknownOperations<'a, S> {
     /// The operation.
     pub(super) step: &'a S,
     /// The members in the order of their calls: the number of answers before the call, and the
@@ -28,7 +28,7 @@ pub(super) fn classes<'a, S: Ord>(
     unknown: &[usize],
     calls: &'a [Call<S>],
     answers: &[Moment],
-) -> Vec<OperationClass<'a, S>> {
+) -> Vec<EqualUnknownOperations<'a, S>> {
     let mut sorted: Vec<usize> = unknown.to_vec();
     sorted.sort_by(|left, right| calls[*left].step.cmp(&calls[*right].step));
     let groups = sorted.chunk_by(|left, right| calls[*left].step == calls[*right].step);
@@ -38,7 +38,7 @@ pub(super) fn classes<'a, S: Ord>(
             let rank = |at: &usize| u32::try_from(callable(at)).expect("there are fewer answers than 2³²");
             let mut members: Vec<_> = group.iter().map(|at| (rank(at), *at)).collect();
             members.sort_unstable();
-            OperationClass {
+            EqualUnknownOperations {
                 step: &calls[group[0]].step,
                 members,
             }

@@ -1,7 +1,7 @@
 //! Computes the values after an order of operations, in the simplest way.
 
 use super::history::{Action, Answer, History, Operation};
-use super::judge::EarlierState;
+use super::judge::InitialValueKnowledge;
 use super::words;
 
 /// A value, as far as it is known.
@@ -15,10 +15,10 @@ pub(super) enum KnownValue {
 
 impl KnownValue {
     /// Returns the initial value of a key.
-    pub(super) fn at_first(history: &History, key: &str, before: EarlierState) -> Self {
+    pub(super) fn at_first(history: &History, key: &str, before: InitialValueKnowledge) -> Self {
         match before {
-            EarlierState::Nothing => Self::Is(history.initial_of(key).map(str::to_owned)),
-            EarlierState::Anything => Self::Anything,
+            InitialValueKnowledge::Nothing => Self::Is(history.initial_of(key).map(str::to_owned)),
+            InitialValueKnowledge::Anything => Self::Anything,
         }
     }
 

@@ -15,7 +15,7 @@
 //! - Equal operations with an unknown outcome are used in the order of their calls.
 
 use super::blame;
-use super::depth_first::{AvoidWaste, DepthFirstSearch, SearchEnd};
+use super::depth_first::{DepthFirstOutcome, DepthFirstSearch, SearchPruningMode};
 use super::history::Moment;
 use super::model::Model;
 use super::window::{self, OrderedAnswers};
@@ -81,16 +81,18 @@ where
     M::Step: Clone,
 {
     match decide(model, calls, limits) {
-        SearchDecision::Order(order) => Finding::Order(order),
-        SearchDecision::None(refutation) => Finding::None(blame::locate(model, calls, limits, refutation)),
-        SearchDecision::OutOfMemory => Finding::OutOfMemory,
-        SearchDecision::OutOfSteps => Finding::OutOfSteps,
+        OrderSearchOutcome::Order(order) => Finding::Order(order),
+        OrderSearchOutcome::None(refutation) => {
+            Finding::None(blame::locate(model, calls, limits, refutation))
+        }
+        OrderSearchOutcome::OutOfMemory => Finding::OutOfMemory,
+        OrderSearchOutcome::OutOfSteps => Finding::OutOfSteps,
     }
 }
 
 /// Result of a search, before the contradiction is located.
 #[derive(Debug)]
-pub(super) enum SearchDecision {
+pub(super) enum OrderSearchOutcome {
     Order(Vec<usize>),
     None(Refutation),
     OutOfMemory,
@@ -112,10 +114,10 @@ pub(super) struct Refutation {
 /// The searches to make in turn, with their maximum number of steps without progress. After each
 /// one, the calls around the place where it got stuck are checked for a contradiction. If there is
 /// none, the next search has more patience.
-const ATTEMPTS: [(AvoidWaste, u64); 3] = [
-    (AvoidWaste::Yes, 50_000),
-    (AvoidWaste::No, 2_000_000),
-    (AvoidWaste::No, u64::MAX),
+const ATTEMPTS: [(SearchPruningMode, u64); 3] = [
+    (SearchPruningMode::Yes, 50_000),
+    (SearchPruningMode::No, 2_000_000),
+    (SearchPruningMode::No, u64::MAX),
 ];
 
 /// Number of next answers for which the search checks if they are still reachable. A larger number
@@ -123,30 +125,32 @@ const ATTEMPTS: [(AvoidWaste, u64); 3] = [
 const LOOKAHEAD: usize = 256;
 
 /// Decides whether an order exists.
-pub(super) fn decide<M: Model>(model: &mut M, calls: &[Call<M::Step>], limits: Limits) -> SearchDecision
+pub(super) fn decide<M: Model>(model: &mut M, calls: &[Call<M::Step>], limits: Limits) -> OrderSearchOutcome
 where
     M::Step: Clone,
 {
-    for (avoid_waste, patience) in ATTEMPTS {
+    for (search_pruning_mode, patience) in ATTEMPTS {
         let state = model.initial();
-        let mut search = DepthFirstSearch::new(model, state, calls, LOOKAHEAD, avoid_waste, limits);
+        let mut search = DepthFirstSearch::new(model, state, calls, LOOKAHEAD, search_pruning_mode, limits);
         let end = search.run(patience);
         let (placed, orders) = match end {
-            SearchEnd::Order(order) => return SearchDecision::Order(order),
-            SearchEnd::OutOfMemory => return SearchDecision::OutOfMemory,
-            SearchEnd::OutOfSteps => return SearchDecision::OutOfSteps,
-            SearchEnd::Exhausted | SearchEnd::OutOfPatience => (search.answered(), search.orders()),
+            DepthFirstOutcome::Order(order) => return OrderSearchOutcome::Order(order),
+            DepthFirstOutcome::OutOfMemory => return OrderSearchOutcome::OutOfMemory,
+            DepthFirstOutcome::OutOfSteps => return OrderSearchOutcome::OutOfSteps,
+            DepthFirstOutcome::Exhausted | DepthFirstOutcome::OutOfPatience => {
+                (search.answered(), search.orders())
+            }
         };
         let answers = OrderedAnswers::of(calls);
         let contradiction = window::contradiction(model, calls, &answers, placed);
-        let is_refuted = avoid_waste == AvoidWaste::No && end == SearchEnd::Exhausted;
+        let is_refuted = search_pruning_mode == SearchPruningMode::No && end == DepthFirstOutcome::Exhausted;
         if contradiction.is_some() || is_refuted {
-            return SearchDecision::None(Refutation {
+            return OrderSearchOutcome::None(Refutation {
                 placed,
                 orders,
                 contradiction,
             });
         }
     }
-    SearchDecision::OutOfSteps
+    OrderSearchOutcome::OutOfSteps
 }

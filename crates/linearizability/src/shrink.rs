@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use super::history::{Action, Answer, History, Moment};
-use super::judge::{EarlierState, Failure, has_order, judge_key};
+use super::judge::{Failure, InitialValueKnowledge, has_order, judge_key};
 use super::replay::KnownValue;
 use super::search::{Finding, Limits};
 
@@ -135,7 +135,7 @@ impl<'a> HistoryShrinker<'a> {
             self.history,
             &self.failure.key,
             &operations,
-            EarlierState::of(self.begin),
+            InitialValueKnowledge::of(self.begin),
             ATTEMPT,
         )
     }
@@ -191,7 +191,7 @@ impl<'a> HistoryShrinker<'a> {
     fn finish(mut self) -> Stretch {
         let (history, key) = (self.history, &self.failure.key);
         let operations = taken_for(&self.kept, &self.loose);
-        let before = EarlierState::of(self.begin);
+        let before = InitialValueKnowledge::of(self.begin);
         if let Finding::None(stuck) = judge_key(history, key, &operations, before, ATTEMPT) {
             self.failure = Failure::of(history, key, &operations, before, stuck);
         }
@@ -209,7 +209,7 @@ impl Stretch {
     /// Returns the initial value, and the value after each operation of the order.
     pub(super) fn values(&self, history: &History) -> Vec<KnownValue> {
         let failure = &self.failure;
-        let mut value = KnownValue::at_first(history, &failure.key, EarlierState::of(self.begin));
+        let mut value = KnownValue::at_first(history, &failure.key, InitialValueKnowledge::of(self.begin));
         let mut values = vec![value.clone()];
         for at in &failure.order {
             value.apply(&history.operations[*at], self.kept.contains(at));

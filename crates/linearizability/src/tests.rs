@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use super::depth_first::{AvoidWaste, DepthFirstSearch, SearchEnd};
+use super::depth_first::{DepthFirstOutcome, DepthFirstSearch, SearchPruningMode};
 use super::history::{Action, Answer, History, Operation};
-use super::judge::{EarlierState, judge};
-use super::key_value::{KeyState, KeyStep, SingleKeyModel};
+use super::judge::{InitialValueKnowledge, judge};
+use super::key_value::{AbstractKeyValue, AnsweredKeyOperation, SingleKeyModel};
 use super::model::Model;
 use super::picture::svg;
 use super::replay;
-use super::search::{Call, Finding, Limits, SearchDecision, Stuck, decide, search};
+use super::search::{Call, Finding, Limits, OrderSearchOutcome, Stuck, decide, search};
 use super::shrink::shorten;
 use super::window::{OrderedAnswers, contradiction};
 
@@ -117,30 +117,32 @@ fn with_wrong_answer(mut history: History, seed: u64) -> History {
     history
 }
 
-fn key(history: &History) -> (SingleKeyModel<'_>, Vec<Call<KeyStep<'_>>>) {
+fn key(history: &History) -> (SingleKeyModel<'_>, Vec<Call<AnsweredKeyOperation<'_>>>) {
     let operations: Vec<_> = history
         .operations
         .iter()
         .map(|operation| (operation, operation.answer().is_some()))
         .collect();
-    SingleKeyModel::of(history, "x", &operations, EarlierState::Nothing)
+    SingleKeyModel::of(history, "x", &operations, InitialValueKnowledge::Nothing)
 }
 
 /// Decides whether an order exists by trying everything, without looking ahead further than the
 /// next answer. Returns `None` if that takes too long.
 fn try_everything<'a>(
     key: &mut SingleKeyModel<'a>,
-    state: KeyState,
-    calls: &[Call<KeyStep<'a>>],
+    state: AbstractKeyValue,
+    calls: &[Call<AnsweredKeyOperation<'a>>],
 ) -> Option<bool> {
     let limits = Limits {
         bytes: 64 << 20,
         steps: 300_000,
     };
-    match DepthFirstSearch::new(key, state, calls, 0, AvoidWaste::No, limits).run(u64::MAX) {
-        SearchEnd::Order(_) => Some(true),
-        SearchEnd::Exhausted => Some(false),
-        SearchEnd::OutOfPatience | SearchEnd::OutOfMemory | SearchEnd::OutOfSteps => None,
+    match DepthFirstSearch::new(key, state, calls, 0, SearchPruningMode::No, limits).run(u64::MAX) {
+        DepthFirstOutcome::Order(_) => Some(true),
+        DepthFirstOutcome::Exhausted => Some(false),
+        DepthFirstOutcome::OutOfPatience | DepthFirstOutcome::OutOfMemory | DepthFirstOutcome::OutOfSteps => {
+            None
+        }
     }
 }
 
@@ -156,14 +158,14 @@ fn a_correct_history_has_no_contradiction_in_any_window() {
                 let state = if gone == 0 {
                     key.initial()
                 } else {
-                    KeyState::Anything
+                    AbstractKeyValue::Anything
                 };
                 let limits = Limits::default();
                 let mut search =
-                    DepthFirstSearch::new(&mut key, state, &part, usize::MAX, AvoidWaste::No, limits);
+                    DepthFirstSearch::new(&mut key, state, &part, usize::MAX, SearchPruningMode::No, limits);
                 let end = search.run(u64::MAX);
                 assert!(
-                    matches!(end, SearchEnd::Order(_)),
+                    matches!(end, DepthFirstOutcome::Order(_)),
                     "seed {seed}, {gone} to {count}: {part:?}"
                 );
             }
@@ -195,14 +197,14 @@ fn the_search_agrees_with_trying_everything() {
         };
         let (mut model, _) = self::key(&told);
         match decide(&mut model, &calls, Limits::default()) {
-            SearchDecision::Order(_) => assert!(expected, "seed {seed}"),
-            SearchDecision::None(refutation) => {
+            OrderSearchOutcome::Order(_) => assert!(expected, "seed {seed}"),
+            OrderSearchOutcome::None(refutation) => {
                 assert!(!expected, "seed {seed}: {refutation:?}");
                 assert_ne!(has_order(refutation.placed), Some(false), "seed {seed}");
                 let contradiction = refutation.contradiction.unwrap_or(answers.count());
                 assert_ne!(has_order(contradiction), Some(true), "seed {seed}");
             }
-            SearchDecision::OutOfMemory | SearchDecision::OutOfSteps => panic!("seed {seed}"),
+            OrderSearchOutcome::OutOfMemory | OrderSearchOutcome::OutOfSteps => panic!("seed {seed}"),
         }
         (yes, no) = (yes + u32::from(expected), no + u32::from(!expected));
         if let Finding::None(Stuck { blamed, .. }) = search(&mut model, &calls, Limits::default()) {
@@ -227,12 +229,21 @@ fn a_late_contradiction_is_found_in_a_window() {
         let (mut key, calls) = key(&told);
         let answers = OrderedAnswers::of(&calls);
         let state = key.initial();
-        let mut search =
-            DepthFirstSearch::new(&mut key, state, &calls, 64, AvoidWaste::Yes, Limits::default());
+        let mut search = DepthFirstSearch::new(
+            &mut key,
+            state,
+            &calls,
+            64,
+            SearchPruningMode::Yes,
+            Limits::default(),
+        );
         let end = search.run(20_000);
         let placed = search.answered();
         if let Some(count) = contradiction(&mut key, &calls, &answers, placed) {
-            assert!(!matches!(end, SearchEnd::Order(_)), "seed {seed}: {count}");
+            assert!(
+                !matches!(end, DepthFirstOutcome::Order(_)),
+                "seed {seed}: {count}"
+            );
             let (_, part) = answers.first(count).of(&calls);
             assert_ne!(try_everything(&mut key, state, &part), Some(true), "seed {seed}");
             found += u32::from(placed > 32);
@@ -282,7 +293,8 @@ fn a_stretch_from_the_middle_contradicts_itself() {
                 unwritten: value.clone(),
                 ..History::default()
             };
-            let (mut key, calls) = SingleKeyModel::of(&begun, "x", &operations, EarlierState::Nothing);
+            let (mut key, calls) =
+                SingleKeyModel::of(&begun, "x", &operations, InitialValueKnowledge::Nothing);
             let initial = key.initial();
             assert_ne!(
                 try_everything(&mut key, initial, &calls),

@@ -17,13 +17,13 @@ type ClassCounts = Box<[(u32, u32)]>;
 /// All sets that occurred in a search. Only the number of operations per class matters, because
 /// equal operations are used in the order of their calls.
 #[derive(Debug)]
-pub(super) struct UnknownOperationSets {
+pub(super) struct OperationSetInterner {
     sets: Vec<ClassCounts>,
     names: BTreeMap<ClassCounts, OperationSetId>,
     bytes: usize,
 }
 
-impl UnknownOperationSets {
+impl OperationSetInterner {
     pub(super) fn new() -> Self {
         let none = ClassCounts::default();
         Self {
@@ -88,7 +88,7 @@ mod tests {
 
     #[test]
     fn sets_are_compared_by_how_many_of_each_class() {
-        let mut sets = UnknownOperationSets::new();
+        let mut sets = OperationSetInterner::new();
         let one = sets.with(OperationSetId::NONE, 7);
         let two = sets.with(one, 7);
         let other = sets.with(one, 3);

@@ -9,7 +9,7 @@
 //!
 //! Calls after the end of the window are irrelevant. Answers after its end are ignored.
 
-use super::depth_first::{AvoidWaste, DepthFirstSearch, SearchEnd};
+use super::depth_first::{DepthFirstOutcome, DepthFirstSearch, SearchPruningMode};
 use super::history::Moment;
 use super::model::Model;
 use super::search::{Call, Limits};
@@ -114,8 +114,9 @@ where
         let state = if gone > 0 { anything } else { model.initial() };
         let mut is_refuted = |count: usize| {
             let (_, calls) = answers.between(gone, count).of(calls);
-            DepthFirstSearch::new(model, state, &calls, usize::MAX, AvoidWaste::No, LIMITS).run(u64::MAX)
-                == SearchEnd::Exhausted
+            DepthFirstSearch::new(model, state, &calls, usize::MAX, SearchPruningMode::No, LIMITS)
+                .run(u64::MAX)
+                == DepthFirstOutcome::Exhausted
         };
         let (mut low, mut high) = (placed, (placed + size + 1).min(answers.count()));
         if is_refuted(high) {

@@ -29,9 +29,9 @@ pub use crate::draw::plain::PlainPrintout;
 pub use crate::draw::plain::status::status_of;
 pub use crate::export::handout::LectureHandout;
 #[cfg(feature = "terminal")]
-pub use crate::hosts::repl::{PromptOptions, converse};
+pub use crate::hosts::repl::{ReplOptions, converse};
 pub use crate::released::renamed::Dialogue;
-pub use crate::store::begin::{DataFolder, blank_desk, cluster_at};
+pub use crate::store::begin::{ClusterDataFolder, blank_desk, cluster_at};
 
 /// Like [`ObservedWorld::recorded`], with the notation that `run` prints.
 #[cfg(feature = "terminal")]

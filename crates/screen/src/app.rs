@@ -46,7 +46,7 @@ use ratatui::layout::Rect;
 
 pub(crate) use self::activity_info::ActivityInfo;
 pub use self::opening::Navigation;
-use self::pointer::PressedTarget;
+use self::pointer::MousePressTarget;
 use crate::activity::UserActivity;
 use crate::activity::autosave::AutosaveState;
 use crate::activity::context::{self, ToastState};
@@ -54,7 +54,7 @@ use crate::activity::free::FreePlay;
 use crate::activity::notes::with_steps;
 pub use crate::activity::playback::NextTurn;
 use crate::cluster::progress::Watcher;
-use crate::cluster::session::{PastRecovery, Playable, Session};
+use crate::cluster::session::{Playable, Session, SessionHistoryRecovery};
 use crate::cluster::simulated::LostMessage;
 use crate::cluster::speed::Speed;
 use crate::describe::request;
@@ -76,14 +76,14 @@ pub struct App<W: Playable> {
     /// The cluster, with its Story and its history.
     session: Session<W>,
     /// Time stands still until the past of an opened save is recovered.
-    recovery: Option<Box<PastRecovery<W>>>,
+    recovery: Option<Box<SessionHistoryRecovery<W>>>,
     /// The run of a script or a share code, until [`App::catch_up`] has repeated it.
-    pending_repeat: replay::PendingRepeat,
+    pending_run_replay: replay::PendingRunReplay,
     /// The number in the last proposal of `Action::ProposeNext`.
     proposed: u64,
 
     activity: UserActivity,
-    openings: opening::OpeningHistory,
+    openings: opening::NavigationHistory,
 
     /// What is open and selected.
     view: View,
@@ -95,19 +95,19 @@ pub struct App<W: Playable> {
 
     pending_keys: keys::PendingKeys,
     /// The start of a drag, while the mouse button is down.
-    pressed: Option<PressedTarget>,
+    pressed: Option<MousePressTarget>,
     /// The name of the typed command that is being executed.
     typed_verb: Option<&'static str>,
 
     files: Owner<W>,
     autosave: AutosaveState,
     background_save: Option<saving::BackgroundSave>,
-    host_output: HostOutput,
+    host_output: PendingHostOutput,
 }
 
 /// Results of actions that wait until the host asks for them.
 #[derive(Default)]
-struct HostOutput {
+struct PendingHostOutput {
     request: Option<AppRequest>,
     /// The most recent share code.
     share_code: Option<String>,
@@ -191,10 +191,10 @@ impl<W: Playable> App<W> {
         let mut app = Self {
             session,
             recovery: None,
-            pending_repeat: replay::PendingRepeat::default(),
+            pending_run_replay: replay::PendingRunReplay::default(),
             proposed: 0,
             activity: UserActivity::Free(free),
-            openings: opening::OpeningHistory::default(),
+            openings: opening::NavigationHistory::default(),
             view,
             windows: windows::WindowStates::default(),
             toast_state: ToastState::default(),
@@ -209,7 +209,7 @@ impl<W: Playable> App<W> {
             files,
             autosave: AutosaveState::default(),
             background_save: None,
-            host_output: HostOutput::default(),
+            host_output: PendingHostOutput::default(),
         };
         app.cx().begin_keeping(None);
         app

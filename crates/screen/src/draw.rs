@@ -61,7 +61,7 @@ use ratatui::layout::{Position, Rect};
 
 pub(crate) use self::help::{HelpContent, signs_with};
 use self::layout::Layout;
-use self::logs::table::LogTable;
+use self::logs::table::LogTableLayout;
 use self::theme::{Theme, to_ascii};
 use crate::input::keymap::KeyHint;
 #[expect(deprecated, reason = "released paths stay")]
@@ -221,7 +221,7 @@ fn draw_main(frame: &FrameInput<'_>, theme: &Theme, layout: &Layout, bar: &[KeyH
         } else if layout.is_large {
             logs::draw(
                 input,
-                &LogTable::of(input, area, true).with_counts(shows_counts),
+                &LogTableLayout::of(input, area, true).with_counts(shows_counts),
                 theme,
                 buffer,
             );
@@ -258,10 +258,10 @@ pub(crate) fn visible_indices(frame: &FrameInput<'_>, area: Rect) -> Option<Rang
 }
 
 /// Returns the table of the logs, if they are visible.
-fn table<'a>(input: &PaneInput<'a>, layout: &Layout) -> Option<LogTable<'a>> {
+fn table<'a>(input: &PaneInput<'a>, layout: &Layout) -> Option<LogTableLayout<'a>> {
     let area = layout.logs.filter(|_| !input.view.shows_fields)?;
     let inner = if layout.is_large { area } else { pane::inner(area) };
-    Some(LogTable::of(input, inner, true))
+    Some(LogTableLayout::of(input, inner, true))
 }
 
 /// Returns the lines of the story that are visible on a screen of this size, by index.

@@ -3,8 +3,8 @@
 pub use crate::identity::recovery::found_beyond;
 pub use crate::machine::applying::{advance_time, apply_command};
 #[cfg(feature = "simulation")]
-pub use crate::machine::progress::{MachineCallProgress, RunningMachineCall};
-pub use crate::machine::typed::parts::{NestedPart, NestedValue, without_field_names};
+pub use crate::machine::progress::{MachineCallMonitor, RunningMachineCall};
+pub use crate::machine::typed::parts::{CompoundValuePart, CompoundValueText, without_field_names};
 pub use crate::network::hosts::{is_same_socket, is_wildcard};
 #[cfg(feature = "simulation")]
 pub use crate::node::image::{export_node, restore_node, restore_sync};

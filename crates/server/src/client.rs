@@ -24,14 +24,14 @@ use raft_consensus::types::{
 };
 
 use self::error::AskError;
-use self::handle::MachineType;
-use self::queue::ClientQueue;
-use self::requester::{ClusterRequester, USUAL_TIMEOUT};
+use self::handle::StateMachineTypeId;
+use self::queue::ClientMessageSender;
+use self::requester::{RetryingRequester, USUAL_TIMEOUT};
 use self::streams::Stream;
 use self::ticket::{Changed, Done, ReadDone, Ticket};
 use self::waiting::block_on;
 use self::watch::Watch;
-use crate::engine::mailbox::{EngineRequest, ReplyChannel, ServerMessage};
+use crate::engine::mailbox::{EngineRequest, MailboxMessage, ReplyChannel};
 use crate::node::{ClientAnswer, QueryClosure, StateQuery};
 use crate::reporting::journal::JournalPage;
 use crate::reporting::status::{Health, Status};
@@ -47,9 +47,9 @@ use crate::server::Ended;
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(super) id: NodeId,
-    pub(super) mailbox: ClientQueue,
+    pub(super) mailbox: ClientMessageSender,
     pub(super) watch: Watch,
-    pub(super) machine: MachineType,
+    pub(super) machine: StateMachineTypeId,
 }
 
 impl Client {
@@ -64,7 +64,7 @@ impl Client {
     /// [`propose_in`](Self::propose_in) to prevent this.
     pub fn propose_command(&self, command: impl Into<Bytes>) -> Ticket<Done> {
         let (sender, receiver) = oneshot::channel();
-        let message = ServerMessage::Command(command.into(), ReplyChannel::Once(sender));
+        let message = MailboxMessage::Command(command.into(), ReplyChannel::Once(sender));
         self.mailbox.send(message);
         Ticket::new(receiver, ticket::done)
     }
@@ -77,14 +77,14 @@ impl Client {
 
     fn ask_local(&self, query: StateQuery) -> Ticket<ReadDone> {
         let (sender, receiver) = oneshot::channel();
-        self.mailbox.send(ServerMessage::ReadLocal(query, sender));
+        self.mailbox.send(MailboxMessage::ReadLocal(query, sender));
         Ticket::new(receiver, ticket::read)
     }
 
     /// Asks a closure about each state after the entry `seen`, until it has its result.
     fn await_condition(&self, closure: Arc<QueryClosure>, seen: LogIndex) -> Ticket<ReadDone> {
         let (sender, receiver) = oneshot::channel();
-        self.mailbox.send(ServerMessage::Await(closure, seen, sender));
+        self.mailbox.send(MailboxMessage::Await(closure, seen, sender));
         Ticket::new(receiver, ticket::read)
     }
 
@@ -100,14 +100,14 @@ impl Client {
     #[doc(hidden)]
     pub async fn journal(&self, after: u64) -> Result<JournalPage, AskError> {
         let (sender, receiver) = oneshot::channel();
-        self.mailbox.send(ServerMessage::ReadJournal(after, sender));
+        self.mailbox.send(MailboxMessage::ReadJournal(after, sender));
         receiver.await.map_err(|_| AskError::Stopped)
     }
 
     /// Takes a snapshot now, instead of at the usual [length](crate::ServerOptions::limits) of the
     /// log. Does not wait until it is written.
     pub fn take_snapshot(&self) {
-        self.mailbox.send(ServerMessage::TakeSnapshot);
+        self.mailbox.send(MailboxMessage::TakeSnapshot);
     }
 
     /// Opens a client session (§8). In a session, each command takes effect at most once, even if
@@ -176,7 +176,7 @@ impl Client {
 
     /// Like [`add_server`](Self::add_server), but repeats the request, for example during an election.
     pub(crate) fn add_server_patiently(&self, token: JoinToken) -> Result<NodeId, AskError> {
-        let requester = ClusterRequester::new(vec![self.clone()], USUAL_TIMEOUT);
+        let requester = RetryingRequester::new(vec![self.clone()], USUAL_TIMEOUT);
         loop {
             if let Changed::JoinedBefore(node) = block_on(requester.ask(|server| server.add_learner(token)))?
             {
@@ -216,7 +216,7 @@ impl Client {
         let reply = ReplyChannel::Change(Box::new(change.clone()), sender);
         let request = EngineRequest::Client(ClientRequest::Reconfigure(change));
         self.mailbox
-            .send(ServerMessage::Request(Box::new(request), reply));
+            .send(MailboxMessage::Request(Box::new(request), reply));
         Ticket::new(receiver, ticket::changed)
     }
 
@@ -272,7 +272,7 @@ impl Client {
         let (sender, receiver) = oneshot::channel();
         // If the server has stopped, the message is dropped with its sender. The ticket then
         // returns an error.
-        self.mailbox.send(ServerMessage::Request(
+        self.mailbox.send(MailboxMessage::Request(
             Box::new(request),
             ReplyChannel::Once(sender),
         ));

@@ -10,7 +10,7 @@ mod sessions;
 mod snapshot;
 pub(crate) mod typed;
 
-pub(crate) use self::answer_file::AnswerFile;
+pub(crate) use self::answer_file::SessionAnswerFile;
 pub use self::key_value::{KeyValue, KeyValueCommand, KeyValueError};
 pub(crate) use self::sessions::ApplyError;
 pub use self::sessions::SessionRefusal;

@@ -50,9 +50,9 @@ use self::budget::MemoryBudget;
 use self::cache::EntryCache;
 use self::gossip::foreign;
 use self::proposals::OpenProposals;
-use self::snapshot::{PieceBacklog, SnapshotInProgress};
+use self::snapshot::{SnapshotInProgress, SnapshotPieceBacklog};
 use self::volume::VolumeState;
-use self::work::MachinePlace;
+use self::work::StateMachineLocation;
 use crate::machine::{Execution, SerialCheck, SessionTable, StateMachine};
 use crate::storage::wal::{Identity, WalOptions};
 
@@ -94,7 +94,7 @@ pub struct Node<M, S: Store> {
     routes: Routes,
     driver: Driver<S>,
     held: Vec<PendingSend<Envelope>>,
-    machine: MachinePlace<M>,
+    machine: StateMachineLocation<M>,
     applying: Applying,
     /// The snapshot that is being taken.
     taking: Option<SnapshotInProgress>,
@@ -107,7 +107,7 @@ pub struct Node<M, S: Store> {
     /// When to take another snapshot, after one could not be written or read.
     snapshot_retry: Backoff,
     /// Pieces of a snapshot from the leader that the host has not written yet.
-    backlog: PieceBacklog,
+    backlog: SnapshotPieceBacklog,
     budget: MemoryBudget,
     /// True if the state machine has refused a snapshot, and the limit is automatic.
     refuses_snapshots: bool,

@@ -17,40 +17,40 @@ use raft_consensus::types::{Incarnation, LogIndex, LogPosition, NodeId};
 use raft_consensus::{Log, Persistent};
 
 use crate::client::Client;
-use crate::client::handle::MachineType;
-use crate::client::queue::ClientQueue;
+use crate::client::handle::StateMachineTypeId;
+use crate::client::queue::ClientMessageSender;
 use crate::client::streams::OpenStreams;
 use crate::client::watch::{ThreadExitGuard, Watch};
 use crate::engine::admission::WriteAdmission;
 use crate::engine::apply::ApplyThread;
 use crate::engine::deferring::DeferringWal;
 use crate::engine::gauge::FreeSpaceGauge;
-use crate::engine::handover::HandoverBuffer;
-use crate::engine::log_reads::ReadThread;
-use crate::engine::mailbox::{Mailbox, ServerMessage};
+use crate::engine::handover::HandoverRequestBuffer;
+use crate::engine::log_reads::LogReadThread;
+use crate::engine::mailbox::{Mailbox, MailboxMessage};
 use crate::engine::open_requests::OpenRequests;
 use crate::engine::reads::ReadQueue;
 use crate::engine::run::Engine;
-use crate::engine::run::peers::PeerKnowledge;
+use crate::engine::run::peers::PeerIdentityChecks;
 use crate::engine::snapshots::SnapshotThread;
-use crate::engine::sync::{FinishedSyncs, WalSyncer};
+use crate::engine::sync::{FinishedSyncReceiver, WalSyncer};
 use crate::engine::timers::ServerTimers;
 use crate::identity::addresses::AddressBook;
 use crate::identity::begin::{Begin, BeginError};
-use crate::identity::founding::{self, FoundingFile};
+use crate::identity::founding::{self, FoundingIdFile};
 use crate::identity::{alarm, owner, starts};
-use crate::machine::{AnswerFile, StateMachine, message_of_panic};
-use crate::network::links::{ClosedLinks, IncomingLinks, PeerVersions};
+use crate::machine::{SessionAnswerFile, StateMachine, message_of_panic};
+use crate::network::links::{ClosedLinkErrors, IncomingLinks, PeerVersions};
 use crate::network::transport::Transport;
 use crate::node::cache::EntryCache;
 use crate::node::{Effects, Node, StartError};
 use crate::observer::TracingObserver;
 use crate::options::ServerOptions;
 use crate::reporting::journal::ServerJournal;
-use crate::reporting::report::{ChangeReporter, SyncTimeHistogram, report_end};
+use crate::reporting::report::{StatusChangeReporter, SyncTimeHistogram, report_end};
 use crate::reporting::status::{Health, Status};
 use crate::storage::real::{DirectoryError, RealDisk};
-use crate::storage::space::VolumeProbe;
+use crate::storage::space::DiskSpaceProbe;
 use crate::storage::wal::TornTail;
 
 /// Reason why a server did not start.
@@ -129,27 +129,27 @@ pub struct Server {
 /// The log store of a server, as its threads need it.
 struct StorageParts<M, S: GroupSync> {
     syncer: WalSyncer<S>,
-    finished_syncs: FinishedSyncs<S>,
+    finished_sync_receiver: FinishedSyncReceiver<S>,
     /// Called with the node when the server has stopped.
     close: fn(Node<M, S>),
     /// The directory for the files beside the log. `None` for a server in memory.
     disk: Option<RealDisk>,
-    volume: VolumeProbe,
+    volume: DiskSpaceProbe,
 }
 
 impl<M: StateMachine, S: GroupSync + 'static> StorageParts<M, S> {
     fn durable(
         options: &ServerOptions,
         disk: Option<RealDisk>,
-        volume: VolumeProbe,
+        volume: DiskSpaceProbe,
         close: fn(Node<M, S>),
     ) -> Result<Self, ServerError> {
         let name = format!("raft-sync-{}", options.id.number());
-        let (syncer, finished_syncs) =
+        let (syncer, finished_sync_receiver) =
             WalSyncer::with_thread(name, SyncTimeHistogram::of(options.id)).map_err(ServerError::Thread)?;
         Ok(Self {
             syncer,
-            finished_syncs,
+            finished_sync_receiver,
             close,
             disk,
             volume,
@@ -161,13 +161,13 @@ impl<M: StateMachine, S: GroupSync + 'static> StorageParts<M, S> {
         &mut self,
         node: &mut Node<M, S>,
         log: TracingObserver,
-    ) -> io::Result<(FoundingFile, AddressBook)> {
+    ) -> io::Result<(FoundingIdFile, AddressBook)> {
         let share = || self.disk.as_ref().and_then(Disk::share);
         let mut founding =
-            FoundingFile::open(share(), node.settings().cluster, &node.state().persistent.log)?;
+            FoundingIdFile::open(share(), node.settings().cluster, &node.state().persistent.log)?;
         let addresses = AddressBook::open(share(), node.routes_mut(), log)?;
         if let Some(disk) = &mut self.disk {
-            node.keep_answers_in(AnswerFile::open(disk.directory())?);
+            node.keep_answers_in(SessionAnswerFile::open(disk.directory())?);
             founding.mark()?;
             starts::record(disk, node.settings().raft.incarnation)?;
         }
@@ -242,7 +242,7 @@ impl Server {
         let prepared = begin.prepare(disk, options.identity(), options.wal);
         let (disk, genesis) = prepared.map_err(|source| ServerError::begin(directory, source))?;
         let settings = options.node_settings(genesis, starts::next(&disk).map_err(ServerError::Io)?);
-        let volume = VolumeProbe::of(directory.into());
+        let volume = DiskSpaceProbe::of(directory.into());
         let storage = StorageParts::durable(options, disk.share(), volume.clone(), |node| {
             DeferringWal::close(node.into_store());
         })?;
@@ -299,7 +299,7 @@ impl Server {
             node,
             effects,
             // The store can be on another volume than the directory.
-            StorageParts::durable(options, Some(disk), VolumeProbe::unknown(), drop)?,
+            StorageParts::durable(options, Some(disk), DiskSpaceProbe::unknown(), drop)?,
             connect,
         )
     }
@@ -328,13 +328,13 @@ impl Server {
             ..Persistent::default()
         };
         let (node, effects) = Node::with_store(settings, MemoryStore, genesis, machine)?;
-        let (syncer, finished_syncs) = WalSyncer::without_thread();
+        let (syncer, finished_sync_receiver) = WalSyncer::without_thread();
         let storage = StorageParts {
             syncer,
-            finished_syncs,
+            finished_sync_receiver,
             close: drop,
             disk: None,
-            volume: VolumeProbe::unknown(),
+            volume: DiskSpaceProbe::unknown(),
         };
         Self::run(options, node, effects, storage, connect)
     }
@@ -355,7 +355,7 @@ impl Server {
         };
         let mailbox = Mailbox {
             messages: messages.clone(),
-            closed_links: ClosedLinks::default(),
+            closed_link_errors: ClosedLinkErrors::default(),
             versions: PeerVersions::new(options.versions),
             unread: Arc::default(),
             node: options.id,
@@ -364,7 +364,7 @@ impl Server {
         };
         let StorageParts {
             syncer,
-            finished_syncs,
+            finished_sync_receiver,
             close,
             disk,
             volume,
@@ -374,20 +374,20 @@ impl Server {
         let (snapshots, snapshot_thread) =
             SnapshotThread::start(name("snapshot"), messages.clone()).map_err(ServerError::Thread)?;
         let reader = node.store().log_reader();
-        let started = reader.map(|reader| ReadThread::start(name("read"), reader, messages.clone()));
+        let started = reader.map(|reader| LogReadThread::start(name("read"), reader, messages.clone()));
         let (log_reads, read_thread) = started.transpose().map_err(ServerError::Thread)?.unzip();
         node.host(options, log_reads.is_some().then(EntryCache::default));
         let timers = ServerTimers::new(options);
         let links = IncomingLinks::new(&mailbox, options.election_timeout);
         let watch = Watch::new(Status::of(&node, 0, &links, timers.now()), health.clone());
         let engine = Engine {
-            peers: PeerKnowledge::new(&node, options, disk),
+            peers: PeerIdentityChecks::new(&node, options, disk),
             node,
             effects,
             transport: connect(mailbox.clone()),
             mailbox,
             messages: received,
-            synced: finished_syncs.receiver,
+            synced: finished_sync_receiver.receiver,
             syncer,
             applier,
             snapshots,
@@ -406,10 +406,10 @@ impl Server {
             streams: OpenStreams::default(),
             links,
             watch: watch.clone(),
-            reporter: ChangeReporter::new(options.id),
+            reporter: StatusChangeReporter::new(options.id),
             reads: ReadQueue::new(options.applying),
             admission: WriteAdmission::new(options.election_timeout),
-            handover: HandoverBuffer::new(options.election_timeout),
+            handover: HandoverRequestBuffer::new(options.election_timeout),
             removed: BTreeMap::new(),
             transfer: None,
             is_finishing: false,
@@ -421,7 +421,7 @@ impl Server {
             let end = end;
             let ended = catch_unwind(AssertUnwindSafe(|| engine.run()));
             // The sync thread ends after its last write, because the channel to it is closed.
-            let synced = finished_syncs.thread.map_or(Ok(()), JoinHandle::join);
+            let synced = finished_sync_receiver.thread.map_or(Ok(()), JoinHandle::join);
             let worked = apply_thread.join().and(snapshot_thread.join());
             let worked = worked.and(read_thread.map_or(Ok(()), JoinHandle::join));
             let ended = match ended {
@@ -442,9 +442,9 @@ impl Server {
         Ok(Self {
             client: Client {
                 id: options.id,
-                mailbox: ClientQueue::new(messages),
+                mailbox: ClientMessageSender::new(messages),
                 watch,
-                machine: MachineType::of::<M>(),
+                machine: StateMachineTypeId::of::<M>(),
             },
             thread: Some(thread.map_err(ServerError::Thread)?),
             cut: None,
@@ -481,7 +481,7 @@ impl Server {
     }
 
     fn stop(&mut self) -> Ended {
-        self.mailbox.send(ServerMessage::Shutdown);
+        self.mailbox.send(MailboxMessage::Shutdown);
         if let Some(thread) = self.thread.take() {
             // `ThreadExitGuard` records a panic.
             drop(thread.join());

@@ -379,7 +379,7 @@ mod tests {
     use crate::node::recovered_state;
     use crate::storage::Syncing;
     use crate::storage::real::RealDisk;
-    use crate::storage::space::VolumeProbe;
+    use crate::storage::space::DiskSpaceProbe;
     use crate::storage::wal::Wal;
 
     #[test]
@@ -401,7 +401,7 @@ mod tests {
         let open = |folder: &Path, founders: &Configuration| {
             let disk = RealDisk::open_with(folder, Syncing::Never).unwrap();
             let settings = options.node_settings(founders.clone(), Incarnation::new(1));
-            DeferringWal::open(disk, VolumeProbe::unknown(), &settings, 500)
+            DeferringWal::open(disk, DiskSpaceProbe::unknown(), &settings, 500)
                 .map(|(wal, content, _)| (wal, content))
         };
         check_store(tempfile::tempdir().unwrap().path(), open).unwrap();

@@ -11,29 +11,29 @@ pub use crate::playground::names::released_texts::{
 };
 pub use crate::playground::names::{ServerName, ServerNames, is_name};
 pub use crate::playground::panics::{CaughtPanic, caught, note_if_caught};
-pub use crate::playground::recording::{LoggedMistake, with_network};
+pub use crate::playground::recording::{RecordedRaftMistake, with_network};
 pub use crate::playground::spacetime::diagram_of;
 pub use crate::playground::timeline::send_past;
 pub use crate::playground::world::{
-    ExaminationCounts, FindingSide, MachineFinding, StateChange, StateContents, begin_world,
-    earlier_and_latest_violations, finding_in, last_change_in, narrator_for, own_disks, played_in,
-    request_ids, restore_world,
+    AppliedStateChange, StateComparisonSide, StateContents, StateMachineCheckCounts, StateMachineFinding,
+    begin_world, earlier_and_latest_violations, finding_in, last_change_in, narrator_for, own_disks,
+    played_in, request_ids, restore_world,
 };
 
 /// The account of a run: what has happened, why, and what is possible now.
 pub mod explain {
     pub use crate::explain::cause::{
-        ElectionFailure, ElectionFailureKind, EventReason, ExplainedViolation, LeaderSilence, LineCause,
-        StoryLineId, TimeoutReasons, UnsafeStep, harm_of,
+        ElectionFailure, ElectionFailureKind, ElectionTimeoutReasons, EventReason, ExplainedViolation,
+        MissedHeartbeatReason, StoryLineCause, StoryLineId, UnsafeStep, harm_of,
     };
-    pub use crate::explain::decision::{ConsistencyCheck, ConsistencyResult, ServerDecision};
-    pub use crate::explain::effects::{EffectFinder, ServerEffect};
+    pub use crate::explain::decision::{ConsistencyCheck, ConsistencyCheckResult, ServerDecision};
+    pub use crate::explain::effects::{ServerEffect, ServerEffectExtractor};
     pub use crate::explain::election::{ElectionAttempt, VoteExchange, VoterDecision};
-    pub use crate::explain::faults::reach::{LostDirection, ReachableVoters};
+    pub use crate::explain::faults::reach::{LostContactDirection, ReachableVoters};
     pub use crate::explain::faults::{FaultHistory, FaultKind, InjectedFault, is_delayed};
     pub use crate::explain::line_facts::{
-        AppendPurpose, EntryRange, LifelineRole, LifelineState, LineFacts, NamedEntry, RequestAnswer,
-        RequestContent, StoryEvent,
+        AppendPurpose, LabelledEntryRange, LabelledLogEntry, LifelineRole, LifelineServerState, LineFacts,
+        RequestAnswer, RequestContent, StoryEvent,
     };
     pub use crate::explain::memory::traffic::DeliveryProblem;
     pub use crate::explain::narrator::{
@@ -41,12 +41,12 @@ pub mod explain {
         trace_facts_of, with_names, without_log_file,
     };
     pub use crate::explain::outlook::commit::{
-        CommitProgress, ReplicationHoldup, ReplicationStage, acknowledged,
+        NextCommitStatus, ReplicationDelayReason, ReplicationStage, acknowledged,
     };
     pub use crate::explain::outlook::forecast::{
-        CampaignObstacle, DecidingFactor, ElectionForecast, Feasibility, VoteProspect,
+        CampaignObstacle, ElectionForecast, Feasibility, UncertaintyFactor, VoteProspect,
     };
-    pub use crate::explain::outlook::situation::{ClusterSituation, NoLeaderReason};
+    pub use crate::explain::outlook::situation::{LeadershipSituation, NoLeaderReason};
     pub use crate::explain::outlook::wait::{WaitReason, WaitReasonKind};
     pub use crate::explain::outlook::{ClusterOutlook, TraceFacts, UnreachableReason};
     pub use crate::explain::words::content::{change_of_members, content_of};
@@ -60,8 +60,8 @@ pub mod story {
     pub use crate::explain::story::history::{NarratedLine, StoryHistory};
     pub use crate::explain::story::row::StoryRow;
     pub use crate::explain::story::row_content::{
-        ElectionSummary, ElectionWinner, LogRepair, RequestLines, RequestStatus, RowContent, RowEventKind,
-        TrackedRequest, verb_and_server,
+        ElectionSummary, ElectionWinner, LogRepairSummary, RequestStatus, RequestStoryLineIds, RowContent,
+        RowEventKind, TrackedRequest, verb_and_server,
     };
     pub use crate::explain::story::rows::StoryRows;
     pub use crate::explain::story::sentence::{

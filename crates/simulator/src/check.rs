@@ -29,13 +29,13 @@ mod violation;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use self::archive::{CommittedEntries, EntryArchive};
-use self::beginning::ObservationStart;
-use self::requests::RequestLedger;
+use self::archive::{CommittedEntries, SeenEntryDigests};
+use self::beginning::CheckerStartPoint;
+use self::requests::RequestEffectChecker;
 use self::server::ObservedServer;
-use self::sessions::SessionLedger;
+use self::sessions::SessionEffectChecker;
 
-pub(crate) use self::beginning::LoadedBounds;
+pub(crate) use self::beginning::UnobservedHistoryBounds;
 pub use self::fact::{Ballot, Base, Effect, Fact, Found, Kept, WrongAnswer};
 pub use self::outline::Outline;
 pub use self::violation::{Property, Violation};
@@ -68,7 +68,7 @@ pub struct Checker {
     leaders: BTreeMap<Term, NodeId>,
     /// The vote of each server in each term.
     votes: BTreeMap<(Term, NodeId), NodeId>,
-    archive: EntryArchive,
+    archive: SeenEntryDigests,
     committed: CommittedEntries,
     /// Hash of the state in each snapshot by its last index, and the first server that had it.
     states: BTreeMap<LogIndex, (u64, NodeId)>,
@@ -79,13 +79,13 @@ pub struct Checker {
     /// Value of `acknowledged` when each pending command was sent.
     writes: BTreeMap<ProposalId, LogIndex>,
     /// Effects of the commands in sessions.
-    ledger: SessionLedger,
+    ledger: SessionEffectChecker,
     /// Number of requests and effects of each command.
-    requests: RequestLedger,
+    requests: RequestEffectChecker,
     /// The last change of the configuration. It is checked after the step that made it, because
     /// that step can also commit entries.
     change: Option<ConfigurationChange>,
-    beginning: ObservationStart,
+    beginning: CheckerStartPoint,
     /// Servers that are programs. Their disks hold bytes of their own, so only their reports are known.
     programs: BTreeSet<NodeId>,
     /// True after the first violation. Later ones can follow from it.
@@ -104,16 +104,16 @@ impl Checker {
             servers: NodeMap::new(),
             leaders: BTreeMap::new(),
             votes: BTreeMap::new(),
-            archive: EntryArchive::default(),
+            archive: SeenEntryDigests::default(),
             committed: CommittedEntries::default(),
             states: BTreeMap::new(),
             acknowledged: LogIndex::GENESIS,
             reads: BTreeMap::new(),
             writes: BTreeMap::new(),
-            ledger: SessionLedger::default(),
-            requests: RequestLedger::default(),
+            ledger: SessionEffectChecker::default(),
+            requests: RequestEffectChecker::default(),
             change: None,
-            beginning: ObservationStart::WithCluster,
+            beginning: CheckerStartPoint::WithCluster,
             programs: BTreeSet::new(),
             has_reported: false,
             found: None,
@@ -164,7 +164,7 @@ impl Checker {
                 log,
             } => self.on_started(node, ballot, base, log),
             Fact::Found(found) => {
-                self.beginning = ObservationStart::Late;
+                self.beginning = CheckerStartPoint::Late;
                 self.on_found(&found);
             }
             Fact::Stopped { node } => self.server(node).leads = None,

@@ -13,7 +13,7 @@ use raft_play_screen::draw::text::{fit, width};
 use raft_play_screen::state::opening::Opening;
 use raft_simulator::playground::HostKind;
 
-use crate::cli::start::{RunStart, RunSubject};
+use crate::cli::start::{RunStartSpec, RunSubject};
 use crate::error::CliError;
 
 /// Columns of a slide's text in the list.
@@ -73,7 +73,7 @@ pub(super) struct SlideExport<'a> {
 }
 
 impl<'a> SlideExport<'a> {
-    pub(super) fn of(start: &RunStart, folder: &'a Path, page: &'a str) -> Result<Self, CliError> {
+    pub(super) fn of(start: &RunStartSpec, folder: &'a Path, page: &'a str) -> Result<Self, CliError> {
         let opening = match start.subject.clone() {
             _ if !start.is_plain() => None,
             RunSubject::Slides(name) | RunSubject::Save(name) => Some(Opening::Lecture(name, (1, 1))),

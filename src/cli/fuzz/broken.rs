@@ -7,9 +7,9 @@ use raft_play_files::__private::language::any_rule_named;
 /// The rules to break. `FuzzArgs::rules` declares the option, but its type can't name a part of a rule. So
 /// this reads the same words again.
 #[derive(Clone, Debug)]
-pub(crate) struct BrokenRules(pub(crate) Vec<AnyRule>);
+pub(crate) struct RulesToBreak(pub(crate) Vec<AnyRule>);
 
-impl Args for BrokenRules {
+impl Args for RulesToBreak {
     fn augment_args(command: Command) -> Command {
         command
     }
@@ -19,7 +19,7 @@ impl Args for BrokenRules {
     }
 }
 
-impl FromArgMatches for BrokenRules {
+impl FromArgMatches for RulesToBreak {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
         // The parser has refused all other names.
         let names = matches.get_raw("rules").into_iter().flatten();

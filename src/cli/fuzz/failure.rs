@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 
 use raft_consensus::RuleSet;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::JoinedCommands;
-use raft_play_files::__private::player::{CommandPlayer, PlayerStep, StopReason};
+use raft_play_files::__private::JoinedCommandPositions;
+use raft_play_files::__private::player::{CommandPlayer, PlayerStep, PlayerStopReason};
 use raft_play_files::save;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script};
 use raft_play_files::save::share::Begun;
@@ -63,7 +63,7 @@ pub(super) fn write_down<M: Workload>(
     }
 
     fs::create_dir_all(&args.out)?;
-    let files = FailureFiles::of(vtable, args, options, seed);
+    let files = FuzzFailureFiles::of(vtable, args, options, seed);
     let begun = Instant::now();
     let go_on = || begun.elapsed() < patience && !abandoned.load(Ordering::Relaxed);
     let small = (!patience.is_zero())
@@ -99,7 +99,7 @@ fn write_wrong_steps(steps: &[WrongStep], failure: &str, out: &mut impl Write) -
 }
 
 /// The paths of the files for a failure.
-struct FailureFiles {
+struct FuzzFailureFiles {
     machine_vtable: &'static MachineVtable,
     commands: PathBuf,
     save: PathBuf,
@@ -110,12 +110,12 @@ struct FailureFiles {
 }
 
 /// The command lines that repeat a run.
-struct RepeatCommands {
+struct ReproductionCommands {
     headless: String,
     screen: String,
 }
 
-impl FailureFiles {
+impl FuzzFailureFiles {
     fn of(vtable: &'static MachineVtable, args: &FuzzArgs, options: &Options, seed: u64) -> Self {
         let file = |ending: &str| args.out.join(format!("seed-{seed}{ending}.ron"));
         Self {
@@ -135,7 +135,7 @@ impl FailureFiles {
         failure: &Failure,
         out: &mut impl Write,
     ) -> Result<(), CliError> {
-        let RepeatCommands { headless, screen } = self.write_start::<M>(&run.plan)?;
+        let ReproductionCommands { headless, screen } = self.write_start::<M>(&run.plan)?;
         let line = format!("{headless} --for {}", length(VirtualTime::default(), run.end.at));
         write_script(&self.commands, &line, failure, (&run.plan.commands, run.end))?;
         writeln!(out, "  step by step: {line}")?;
@@ -147,12 +147,12 @@ impl FailureFiles {
     }
 
     /// Saves the start of a run, unless options can describe it.
-    fn write_start<M: Workload>(&self, plan: &Plan) -> Result<RepeatCommands, CliError> {
+    fn write_start<M: Workload>(&self, plan: &Plan) -> Result<ReproductionCommands, CliError> {
         let programs = self.programs.as_deref().unwrap_or_default();
         let rest = format!("--commands {}{programs}", shell_word(&self.commands));
         let Some(mut world) = unusual_start::<M>(plan, self.rules) else {
             let options = format!("--nodes {} --seed {} {rest}", plan.nodes, plan.seed);
-            return Ok(RepeatCommands {
+            return Ok(ReproductionCommands {
                 headless: format!("{} run {options}", self.machine_vtable.program),
                 screen: format!("raft-play {options}"),
             });
@@ -168,7 +168,7 @@ impl FailureFiles {
         save::write(&self.start, &save, Overwrite::Replace)?;
 
         let start = shell_word(&self.start);
-        Ok(RepeatCommands {
+        Ok(ReproductionCommands {
             headless: format!("raft-play run {start} {rest}"),
             screen: format!("raft-play --load {start} {rest}"),
         })
@@ -184,7 +184,7 @@ impl FailureFiles {
             plan, end, failure, ..
         } = small;
         let expect = expectation(failure);
-        let RepeatCommands { headless, screen } = self.write_start::<M>(plan)?;
+        let ReproductionCommands { headless, screen } = self.write_start::<M>(plan)?;
         let line = format!(
             "{headless} --for {}{expect}",
             length(VirtualTime::default(), end.at),
@@ -231,7 +231,7 @@ impl FailureFiles {
             true
         };
         // A shortened plan can have commands that are no longer possible.
-        while let StopReason::Refused(..) = player.play_while(&mut world, &mut note) {}
+        while let PlayerStopReason::Refused(..) = player.play_while(&mut world, &mut note) {}
         Ok((world, given))
     }
 
@@ -270,7 +270,7 @@ impl FailureFiles {
         start::save(
             &mut world,
             scene,
-            (Vec::new(), Some(past), JoinedCommands::new()),
+            (Vec::new(), Some(past), JoinedCommandPositions::new()),
             (&self.save, &store),
         )?;
 

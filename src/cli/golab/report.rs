@@ -6,11 +6,11 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_labs::__private::golab::run::{TestEnd, TestRun};
+use raft_play_labs::__private::golab::run::{GoTestOutcome, TestRun};
 use raft_play_labs::__private::golab::{failure, finding, folders};
 use serde_json::json;
 
-use super::{SolutionHints, show_command};
+use super::{GoFieldNameHints, show_command};
 use crate::words::counted;
 
 /// After this many runs that were stopped at a limit, a test gets no more seeds. Each takes long.
@@ -20,13 +20,13 @@ const LISTED_MAX: usize = 10;
 
 /// The runs of a test.
 #[derive(Default)]
-pub(super) struct TestTally {
+pub(super) struct GoTestTally {
     pub(super) runs: usize,
     pub(super) stopped: usize,
     pub(super) simulated: Duration,
-    failures: FindingsByKind,
+    failures: GoTestFindingsByKind,
     /// The broken rules that explain no failure of their runs.
-    warnings: FindingsByKind,
+    warnings: GoTestFindingsByKind,
     /// The checks that some run has lost, each with the reason.
     unchecked: BTreeSet<String>,
     /// A file that a failed run has written.
@@ -35,9 +35,9 @@ pub(super) struct TestTally {
 
 /// The finding of each seed, for each kind.
 #[derive(Default)]
-struct FindingsByKind(BTreeMap<String, BTreeMap<u64, SeedFinding>>);
+struct GoTestFindingsByKind(BTreeMap<String, BTreeMap<u64, GoTestSeedFinding>>);
 
-struct SeedFinding {
+struct GoTestSeedFinding {
     sentence: String,
     details: Vec<String>,
     /// The rules that it tells of.
@@ -45,34 +45,34 @@ struct SeedFinding {
 }
 
 /// The findings of one kind.
-struct FindingGroup<'a> {
+struct GoTestFindingGroup<'a> {
     name: &'a str,
     /// The first seed with the fullest explanation, and its finding.
     seed: u64,
-    shown: &'a SeedFinding,
+    shown: &'a GoTestSeedFinding,
     seeds: Vec<u64>,
 }
 
 pub(super) struct GoLabReport<'a> {
     pub(super) folder: &'a Path,
-    pub(super) hints: &'a SolutionHints,
+    pub(super) hints: &'a GoFieldNameHints,
     /// The checks that are off in all runs.
     pub(super) unchecked: Vec<String>,
-    pub(super) tests: Vec<(&'a String, &'a TestTally)>,
+    pub(super) tests: Vec<(&'a String, &'a GoTestTally)>,
 }
 
-impl FindingsByKind {
-    fn add(&mut self, kind: String, seed: u64, finding: SeedFinding) {
+impl GoTestFindingsByKind {
+    fn add(&mut self, kind: String, seed: u64, finding: GoTestSeedFinding) {
         self.0.entry(kind).or_default().insert(seed, finding);
     }
 
     /// Returns the most frequent kind first.
-    fn groups(&self) -> Vec<FindingGroup<'_>> {
+    fn groups(&self) -> Vec<GoTestFindingGroup<'_>> {
         let groups = self.0.iter().filter_map(|(name, seeds)| {
             let (&seed, shown) = seeds
                 .iter()
                 .min_by_key(|(_, own)| (own.rules.len() < 2, own.details.is_empty()))?;
-            Some(FindingGroup {
+            Some(GoTestFindingGroup {
                 name,
                 seed,
                 shown,
@@ -85,7 +85,7 @@ impl FindingsByKind {
     }
 }
 
-impl TestTally {
+impl GoTestTally {
     pub(super) fn add(&mut self, seed: u64, run: &TestRun) {
         self.runs += 1;
         self.stopped += usize::from(run.end.is_stopped());
@@ -96,7 +96,7 @@ impl TestTally {
         let explained: BTreeSet<String> = explanation
             .harm
             .iter()
-            .flat_map(finding::BrokenRule::rules)
+            .flat_map(finding::GoLabViolation::rules)
             .collect();
         for broken in run.output.broken() {
             if !broken.is_doubtful && !explained.contains(&broken.rule) {
@@ -105,7 +105,7 @@ impl TestTally {
                 if let Some(first) = details.first_mut() {
                     *first = first.trim_start().to_owned();
                 }
-                let finding = SeedFinding {
+                let finding = GoTestSeedFinding {
                     sentence,
                     details,
                     rules: broken.rules().collect(),
@@ -113,14 +113,14 @@ impl TestTally {
                 self.warnings.add(broken.rule, seed, finding);
             }
         }
-        if run.end == TestEnd::Passed {
+        if run.end == GoTestOutcome::Passed {
             return;
         }
 
         // Two mistakes can give the same message, and each needs its own repair.
         let sentence = failure::sentence(run);
         let kind = format!("{} {}", failure::kind(&sentence), explanation.root());
-        let finding = SeedFinding {
+        let finding = GoTestSeedFinding {
             sentence,
             details: explanation.lines,
             rules: explained,
@@ -130,7 +130,7 @@ impl TestTally {
         let written = run
             .changed
             .iter()
-            .flat_map(folders::RunFolders::written)
+            .flat_map(folders::TestRunFolders::written)
             .map(|(name, _)| name);
         self.written = written.chain(self.written.take()).min();
     }
@@ -141,7 +141,7 @@ impl TestTally {
 }
 
 impl GoLabReport<'_> {
-    fn unchecked<'t>(&'t self, tally: &'t TestTally) -> Vec<&'t str> {
+    fn unchecked<'t>(&'t self, tally: &'t GoTestTally) -> Vec<&'t str> {
         self.unchecked
             .iter()
             .chain(&tally.unchecked)
@@ -242,8 +242,8 @@ impl GoLabReport<'_> {
         Ok(())
     }
 
-    fn write_kind(&self, test: &str, group: &FindingGroup<'_>, out: &mut impl Write) -> io::Result<()> {
-        let FindingGroup {
+    fn write_kind(&self, test: &str, group: &GoTestFindingGroup<'_>, out: &mut impl Write) -> io::Result<()> {
+        let GoTestFindingGroup {
             seed, shown, seeds, ..
         } = group;
         writeln!(out, "      {}", shown.sentence)?;
@@ -268,14 +268,15 @@ impl GoLabReport<'_> {
 
     pub(super) fn write_json(&self, out: &mut impl Write) -> io::Result<()> {
         for (name, tally) in &self.tests {
-            let object = |FindingGroup {
+            let object = |GoTestFindingGroup {
                               seed, shown, seeds, ..
-                          }: FindingGroup<'_>| {
+                          }: GoTestFindingGroup<'_>| {
                 let show = show_command(self.folder, name, seed, self.hints);
                 json!({"message": shown.sentence, "details": shown.details, "seeds": seeds, "show": show})
             };
-            let list =
-                |findings: &FindingsByKind| findings.groups().into_iter().map(object).collect::<Vec<_>>();
+            let list = |findings: &GoTestFindingsByKind| {
+                findings.groups().into_iter().map(object).collect::<Vec<_>>()
+            };
             let line = json!({
                 "test": name,
                 "passed": tally.failed() == 0,

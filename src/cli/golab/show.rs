@@ -8,18 +8,18 @@ use std::process::ExitCode;
 use clap::Args;
 use raft_consensus::types::NodeId;
 use raft_play_labs::__private::golab::finding::FailureExplanation;
-use raft_play_labs::__private::golab::output::Note;
-use raft_play_labs::__private::golab::run::{TestEnd, TestRun};
-use raft_play_labs::__private::golab::{BuiltLab, failure, finding};
+use raft_play_labs::__private::golab::output::GoHookObservation;
+use raft_play_labs::__private::golab::run::{GoTestOutcome, TestRun};
+use raft_play_labs::__private::golab::{CompiledGoLab, failure, finding};
 use raft_play_labs::__private::replay::{ParsedLogs, parse_all};
 use raft_play_labs::replay::ReplayError;
-use raft_simulator::__private::{LoggedMistake, with_network};
+use raft_simulator::__private::{RecordedRaftMistake, with_network};
 use raft_simulator::playground::{RecordedPrint, node_names};
 
 use super::super::Format;
 use super::super::progress::timed;
 use super::super::replay::{ReplayArgs, present};
-use super::{SolutionHints, show_command, tests};
+use super::{GoFieldNameHints, show_command, tests};
 use crate::error::CliError;
 
 #[derive(Clone, Debug, Args)]
@@ -33,7 +33,7 @@ pub(crate) struct ShowArgs {
     #[arg(long, value_name = "N", default_value_t = 1)]
     seed: u64,
     #[command(flatten)]
-    hints: SolutionHints,
+    hints: GoFieldNameHints,
     /// Print the events as text, or one JSON object at the end. Without it, the screen opens
     #[arg(long, value_enum)]
     format: Option<Format>,
@@ -42,7 +42,11 @@ pub(crate) struct ShowArgs {
     all: bool,
 }
 
-pub(super) fn show(lab: BuiltLab<'_>, args: &ShowArgs, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn show(
+    lab: CompiledGoLab<'_>,
+    args: &ShowArgs,
+    out: &mut impl Write,
+) -> Result<ExitCode, CliError> {
     let test = match &tests(&lab, &args.run)?[..] {
         [only] => only.clone(),
         several if several.contains(&args.run) => args.run.clone(),
@@ -66,7 +70,7 @@ pub(super) fn show(lab: BuiltLab<'_>, args: &ShowArgs, out: &mut impl Write) -> 
 
     let files = keep_files(&run)?;
     drop(lab);
-    if run.end == TestEnd::Interrupted {
+    if run.end == GoTestOutcome::Interrupted {
         return Err(CliError::Interrupted);
     }
     let verdict = format!("{test} with seed {}: {}", args.seed, failure::sentence(&run));
@@ -82,7 +86,7 @@ pub(super) fn show(lab: BuiltLab<'_>, args: &ShowArgs, out: &mut impl Write) -> 
         Err(problem) => notes.push(format!("Only prints and crashes are shown: {problem}")),
     }
     notes.push("S1 is your server 0, S2 is your server 1, and so on".to_owned());
-    if run.end == TestEnd::Passed && run.output.broken().iter().any(|broken| !broken.is_doubtful) {
+    if run.end == GoTestOutcome::Passed && run.output.broken().iter().any(|broken| !broken.is_doubtful) {
         notes[0] += ". A broken rule is still a mistake, which another run can turn into a failure";
     }
     let mut logs = logs_of(&test, &run, &explanation, &mut notes)
@@ -112,7 +116,7 @@ pub(super) fn show(lab: BuiltLab<'_>, args: &ShowArgs, out: &mut impl Write) -> 
     } else if let (None, Some(files)) = (args.format, files) {
         writeln!(out, "{files}")?;
     }
-    Ok(if args.format.is_some() && run.end != TestEnd::Passed {
+    Ok(if args.format.is_some() && run.end != GoTestOutcome::Passed {
         ExitCode::FAILURE
     } else {
         code
@@ -145,8 +149,8 @@ fn show_prints(
     }
 
     match run.end {
-        TestEnd::Passed => Ok(ExitCode::SUCCESS),
-        TestEnd::Interrupted => Err(CliError::Interrupted),
+        GoTestOutcome::Passed => Ok(ExitCode::SUCCESS),
+        GoTestOutcome::Interrupted => Err(CliError::Interrupted),
         _ => Ok(ExitCode::FAILURE),
     }
 }
@@ -162,29 +166,33 @@ fn keep_files(run: &TestRun) -> Result<Option<String>, CliError> {
 
 /// Returns the notes of our hooks as lines of the Story. The explanation of a failure is at its end.
 fn observations(run: &TestRun, explanation: &FailureExplanation) -> impl Iterator<Item = RecordedPrint> {
-    let notes = run.output.notes().into_iter().filter_map(|(at, after, note)| {
-        let print = |node, text| RecordedPrint::new(at, after, node, text);
-        match note {
-            Note::Seen(text) => Some(print(None, text)),
-            Note::Unchecked(what) => Some(print(None, format!("Not checked: {what}"))),
-            Note::Network(reached) => {
-                let reached = reached
-                    .into_iter()
-                    .map(|(id, group)| (NodeId::new(id), group))
-                    .collect();
-                Some(with_network(print(None, connections(&reached)), reached))
-            }
-            Note::Broken(broken) if !broken.is_doubtful => {
-                let mistake = broken.step_rule().map(LoggedMistake::WrongStep);
-                let mistake = mistake.or(broken.on_channel().map(LoggedMistake::Violation))?;
-                Some(mistake.of(print(Some(NodeId::new(broken.server)), broken.sentence)))
-            }
-            _ => None,
-        }
-    });
+    let go_hook_observations =
+        run.output
+            .go_hook_observations()
+            .into_iter()
+            .filter_map(|(at, after, go_hook_observation)| {
+                let print = |node, text| RecordedPrint::new(at, after, node, text);
+                match go_hook_observation {
+                    GoHookObservation::Seen(text) => Some(print(None, text)),
+                    GoHookObservation::Unchecked(what) => Some(print(None, format!("Not checked: {what}"))),
+                    GoHookObservation::Network(reached) => {
+                        let reached = reached
+                            .into_iter()
+                            .map(|(id, group)| (NodeId::new(id), group))
+                            .collect();
+                        Some(with_network(print(None, connections(&reached)), reached))
+                    }
+                    GoHookObservation::Broken(broken) if !broken.is_doubtful => {
+                        let mistake = broken.step_rule().map(RecordedRaftMistake::WrongStep);
+                        let mistake = mistake.or(broken.on_channel().map(RecordedRaftMistake::Violation))?;
+                        Some(mistake.of(print(Some(NodeId::new(broken.server)), broken.sentence)))
+                    }
+                    _ => None,
+                }
+            });
 
     let at_end = |line: &String| RecordedPrint::new(run.output.now, usize::MAX, None, line.trim().to_owned());
-    notes.chain(explanation.lines.iter().map(at_end))
+    go_hook_observations.chain(explanation.lines.iter().map(at_end))
 }
 
 fn connections(reached: &BTreeMap<NodeId, BTreeSet<NodeId>>) -> String {
@@ -223,11 +231,11 @@ fn logs_of(
         .extend(observations(test_run, explanation).chain(prints));
     run.prints.sort_by_key(|print| (print.after, print.at));
     run.goes_on = true;
-    run.fails_at = (test_run.end != TestEnd::Passed).then(|| {
+    run.fails_at = (test_run.end != GoTestOutcome::Passed).then(|| {
         explanation
             .harm
             .as_ref()
-            .map_or(test_run.output.now, finding::BrokenRule::at)
+            .map_or(test_run.output.now, finding::GoLabViolation::at)
     });
     Some(logs)
 }

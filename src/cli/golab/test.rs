@@ -14,14 +14,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-use raft_play_labs::__private::golab::run::TestEnd;
-use raft_play_labs::__private::golab::{BuiltLab, GoLabError};
+use raft_play_labs::__private::golab::run::GoTestOutcome;
+use raft_play_labs::__private::golab::{CompiledGoLab, GoLabError};
 
 use super::super::Format;
 use super::super::progress::ProgressLine;
 use super::super::values::{self, Seeds};
-use super::report::{GoLabReport, STOPPED_MAX, TestTally};
-use super::{SolutionHints, tests};
+use super::report::{GoLabReport, GoTestTally, STOPPED_MAX};
+use super::{GoFieldNameHints, tests};
 use crate::error::CliError;
 use crate::words::counted;
 
@@ -39,28 +39,28 @@ pub(crate) struct TestArgs {
     #[arg(long, value_name = "N", conflicts_with = "seeds", value_parser = clap::value_parser!(u64).range(..u64::MAX))]
     seed: Option<u64>,
     #[command(flatten)]
-    hints: SolutionHints,
+    hints: GoFieldNameHints,
     /// Text, or one JSON object for each test
     #[arg(long, value_enum, default_value = "text")]
     format: Format,
 }
 
 /// The state that the threads share.
-struct SharedWork<Jobs> {
+struct SharedGoTestWork<Jobs> {
     /// Seeds, and positions of tests.
     jobs: Jobs,
-    tallies: Vec<TestTally>,
+    tallies: Vec<GoTestTally>,
     progress: ProgressLine,
 }
 
-impl<Jobs> SharedWork<Jobs> {
-    fn total(&self, count: impl Fn(&TestTally) -> usize) -> usize {
+impl<Jobs> SharedGoTestWork<Jobs> {
+    fn total(&self, count: impl Fn(&GoTestTally) -> usize) -> usize {
         self.tallies.iter().map(count).sum()
     }
 }
 
 pub(super) fn test(
-    lab: &BuiltLab<'_>,
+    lab: &CompiledGoLab<'_>,
     args: &TestArgs,
     interrupted: &AtomicBool,
     out: &mut impl Write,
@@ -74,15 +74,15 @@ pub(super) fn test(
     let (first, end) = args
         .seed
         .map_or((args.seeds.first, args.seeds.end), |seed| (seed, Some(seed + 1)));
-    let work = Mutex::new(SharedWork {
+    let work = Mutex::new(SharedGoTestWork {
         jobs: (first..end.unwrap_or(u64::MAX))
             .flat_map(|seed| (0..names.len()).map(move |test| (seed, test))),
-        tallies: names.iter().map(|_| TestTally::default()).collect(),
+        tallies: names.iter().map(|_| GoTestTally::default()).collect(),
         progress: ProgressLine::new(true),
     });
     let next = || {
-        let SharedWork { jobs, tallies, .. } = &mut *work.lock().expect(LOCK);
-        let is_open = |tally: &TestTally| tally.stopped < STOPPED_MAX;
+        let SharedGoTestWork { jobs, tallies, .. } = &mut *work.lock().expect(LOCK);
+        let is_open = |tally: &GoTestTally| tally.stopped < STOPPED_MAX;
         let is_found = end.is_none() && tallies.iter().any(|tally| tally.failed() > 0);
         let goes_on = !is_found && tallies.iter().any(is_open) && !interrupted.load(Ordering::Relaxed);
         goes_on
@@ -93,12 +93,12 @@ pub(super) fn test(
         while let Some((seed, test)) = next() {
             let run = lab.test(&names[test], seed, probe.as_ref())?;
             // Ctrl-C also ends the process, which looks like a failure. The flag is set soon after.
-            if run.end == TestEnd::Interrupted || interrupted.load(Ordering::Relaxed) {
+            if run.end == GoTestOutcome::Interrupted || interrupted.load(Ordering::Relaxed) {
                 break;
             }
             let mut work = work.lock().expect(LOCK);
             work.tallies[test].add(seed, &run);
-            let (runs, failed) = (work.total(|tally| tally.runs), work.total(TestTally::failed));
+            let (runs, failed) = (work.total(|tally| tally.runs), work.total(GoTestTally::failed));
             work.progress
                 .show(|| format!("seed {seed}: {runs} runs, {failed} failed"));
         }
@@ -114,7 +114,7 @@ pub(super) fn test(
     let work = work.into_inner().expect(LOCK);
     let (runs, failed, real) = (
         work.total(|tally| tally.runs),
-        work.total(TestTally::failed),
+        work.total(GoTestTally::failed),
         work.progress.elapsed(),
     );
     drop(work.progress);

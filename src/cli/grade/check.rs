@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::{GradingScale, PointScore};
+use raft_play_files::__private::{PointScore, TaskPointAllocation};
 use raft_play_files::homework;
 use raft_play_files::homework::{Grade, Task};
 use raft_play_files::lesson::Fact;
@@ -23,7 +23,11 @@ const COMMANDS_MAX: u64 = 5;
 const PAUSES_MS: [u64; 6] = [0, 0, 10, 400, 1_000, 2_500];
 
 /// Fails if the empty solution meets all goals.
-pub(super) fn check(task: &Task, scale: &GradingScale, out: &mut impl Write) -> Result<ExitCode, CliError> {
+pub(super) fn check(
+    task: &Task,
+    scale: &TaskPointAllocation,
+    out: &mut impl Write,
+) -> Result<ExitCode, CliError> {
     let waiting = homework::grade(task, &Script::default())?;
     let tries: Vec<(Script, Grade)> = (0..TRIES)
         .into_par_iter()

@@ -4,15 +4,15 @@ use std::io::{self, Write};
 
 use raft_play_files::__private::PointScore;
 use raft_play_files::homework::Grade;
-use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionRow};
+use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionGradeRow};
 use raft_play_grading::__private::grade::marks::PointTotals;
 use serde::Serialize;
 use serde_json::json;
 
 use crate::cli::report::hash_text;
 
-pub(super) fn print(rows: &[SubmissionRow], out: &mut impl Write) -> io::Result<()> {
-    for SubmissionRow { file, result, .. } in rows {
+pub(super) fn print(rows: &[SubmissionGradeRow], out: &mut impl Write) -> io::Result<()> {
+    for SubmissionGradeRow { file, result, .. } in rows {
         match result {
             Ok(graded) => {
                 serde_json::to_writer(&mut *out, &GradeReport::of(graded, &graded.decided(), file))?;
@@ -34,8 +34,8 @@ struct GradeReport<'a> {
     remarks: &'a [String],
     faults: &'a [String],
     duplicates: &'a [String],
-    goals: Vec<GoalReport<'a>>,
-    questions: Vec<QuestionReport<'a>>,
+    goals: Vec<GoalGradeReport<'a>>,
+    questions: Vec<QuestionGradeReport<'a>>,
     commands: usize,
     end_s: f64,
     trace_hash: String,
@@ -44,7 +44,7 @@ struct GradeReport<'a> {
 }
 
 #[derive(Serialize)]
-struct GoalReport<'a> {
+struct GoalGradeReport<'a> {
     goal: &'a str,
     aim: &'a str,
     condition: &'a str,
@@ -54,7 +54,7 @@ struct GoalReport<'a> {
 }
 
 #[derive(Serialize)]
-struct QuestionReport<'a> {
+struct QuestionGradeReport<'a> {
     question: &'a str,
     answer: &'a str,
     expected: Option<&'a str>,
@@ -77,7 +77,7 @@ impl<'a> GradeReport<'a> {
             .goals
             .iter()
             .zip(&graded.scale.goals)
-            .map(|(goal, points)| GoalReport {
+            .map(|(goal, points)| GoalGradeReport {
                 goal: &goal.goal,
                 aim: goal.aim,
                 condition: &goal.condition,
@@ -89,7 +89,7 @@ impl<'a> GradeReport<'a> {
             .questions
             .iter()
             .zip(&graded.scale.questions)
-            .map(|(question, points)| QuestionReport {
+            .map(|(question, points)| QuestionGradeReport {
                 question: &question.question,
                 answer: &question.answer,
                 expected: question.expected.as_deref(),

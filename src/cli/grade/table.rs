@@ -1,7 +1,7 @@
 //! Grades as a table, with a row for each submission.
 
 use raft_play_files::homework::Task;
-use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionRow};
+use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionGradeRow};
 use raft_play_grading::__private::grade::marks::{ItemMark, PointTotals};
 
 use super::unanswered;
@@ -22,7 +22,7 @@ const COLUMNS: [&str; 11] = [
 ];
 
 /// Returns the head and the rows. A file that can't be read has only an error.
-pub(super) fn of(rows: &[SubmissionRow], task: &Task) -> Vec<Vec<String>> {
+pub(super) fn of(rows: &[SubmissionGradeRow], task: &Task) -> Vec<Vec<String>> {
     let numbered =
         |name: &'static str, count: usize| (1..=count).map(move |number| format!("{name}_{number}"));
     let head = COLUMNS
@@ -33,7 +33,7 @@ pub(super) fn of(rows: &[SubmissionRow], task: &Task) -> Vec<Vec<String>> {
         .chain(PointTotals::COLUMNS.map(str::to_owned))
         .chain(numbered("goal", task.goals.len()));
     let head: Vec<String> = head.collect();
-    let rows = rows.iter().map(|SubmissionRow { file, result, .. }| {
+    let rows = rows.iter().map(|SubmissionGradeRow { file, result, .. }| {
         let mut cells = match result {
             Ok(graded) => cells_of(file, graded, task.questions.len()),
             Err(error) => [

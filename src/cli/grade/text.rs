@@ -5,13 +5,13 @@ use std::io::{self, Write};
 use raft_play_files::__private::labels_of_task;
 use raft_play_files::__private::language::condition_with_names;
 use raft_play_files::homework::Grade;
-use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionRow};
+use raft_play_grading::__private::grade::graded::{GradedSolution, SubmissionGradeRow};
 use raft_play_grading::__private::grade::line_of;
 
 use super::unanswered;
 use crate::cli::report::hash_text;
 
-pub(super) fn print(rows: &[SubmissionRow], out: &mut impl Write) -> io::Result<()> {
+pub(super) fn print(rows: &[SubmissionGradeRow], out: &mut impl Write) -> io::Result<()> {
     for (place, row) in rows.iter().enumerate() {
         if place > 0 {
             writeln!(out)?;

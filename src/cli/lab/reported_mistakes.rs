@@ -6,7 +6,7 @@ use raft_simulator::playground::{StepRule, WrongStep};
 
 /// The feature that all failures of one mistake share.
 #[derive(PartialEq)]
-enum MistakeKey {
+enum MistakeDedupKey {
     Step(StepRule),
     /// The program has crashed, hung or given a wrong answer. This is the message, without its numbers.
     Protocol(String),
@@ -15,7 +15,7 @@ enum MistakeKey {
 /// The told mistakes, each with the stage that has told it.
 #[derive(Default)]
 pub(super) struct ReportedMistakes {
-    failures: Vec<(MistakeKey, usize)>,
+    failures: Vec<(MistakeDedupKey, usize)>,
     warnings: Vec<StepRule>,
 }
 
@@ -29,13 +29,13 @@ pub(super) enum FailureNovelty {
 }
 
 impl ReportedMistakes {
-    fn stage_of(&self, key: &MistakeKey) -> Option<usize> {
+    fn stage_of(&self, key: &MistakeDedupKey) -> Option<usize> {
         let told = self.failures.iter().find(|(own, _)| own == key);
         told.map(|(_, stage)| *stage)
     }
 
     pub(super) fn add_protocol(&mut self, message: &str, stage: usize) -> FailureNovelty {
-        let key = MistakeKey::Protocol(message.replace(char::is_numeric, ""));
+        let key = MistakeDedupKey::Protocol(message.replace(char::is_numeric, ""));
         let novelty = self
             .stage_of(&key)
             .map_or(FailureNovelty::All, FailureNovelty::Nothing);
@@ -45,7 +45,7 @@ impl ReportedMistakes {
 
     /// Adds a failure with the wrong steps that its explanation has.
     pub(super) fn add_steps(&mut self, steps: &[WrongStep], stage: usize) -> FailureNovelty {
-        let stage_of = |step: &WrongStep| self.stage_of(&MistakeKey::Step(step.rule));
+        let stage_of = |step: &WrongStep| self.stage_of(&MistakeDedupKey::Step(step.rule));
         let new = steps.iter().find(|step| stage_of(step).is_none());
 
         let (novelty, told) = match (steps.first().and_then(stage_of), new) {
@@ -54,13 +54,13 @@ impl ReportedMistakes {
             (Some(earlier), None) => return FailureNovelty::Nothing(earlier),
         };
         self.failures
-            .extend(told.iter().map(|step| (MistakeKey::Step(step.rule), stage)));
+            .extend(told.iter().map(|step| (MistakeDedupKey::Step(step.rule), stage)));
         novelty
     }
 
     /// Adds a wrong step of a test that passes. Returns true if it is new.
     pub(super) fn add_warning(&mut self, rule: StepRule) -> bool {
-        let is_new = !self.warnings.contains(&rule) && self.stage_of(&MistakeKey::Step(rule)).is_none();
+        let is_new = !self.warnings.contains(&rule) && self.stage_of(&MistakeDedupKey::Step(rule)).is_none();
         self.warnings.extend(is_new.then_some(rule));
         is_new
     }

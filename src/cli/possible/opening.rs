@@ -7,20 +7,20 @@ use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::share::Code;
 use raft_play_files::save::{SavedRun, Shelf, shipped};
 
-use crate::cli::start::{RunStart, RunSubject, StartArgs};
+use crate::cli::start::{RunStartSpec, RunSubject, StartArgs};
 use crate::cli::warn;
 use crate::error::CliError;
 use crate::words::shell_word;
 
 /// The cluster that a question is about.
-pub(super) enum AskedCluster {
+pub(super) enum PossibilityQueryCluster {
     Logs(State),
     Saved(Box<SavedRun>),
 }
 
 /// Opens a save, a scene, a share code or a file with typed logs.
-pub(super) fn open_cluster(shelf: &Shelf, name: &str) -> Result<AskedCluster, CliError> {
-    let load = |name: &str| Ok(AskedCluster::Saved(Box::new(shelf.load_run(name)?)));
+pub(super) fn open_cluster(shelf: &Shelf, name: &str) -> Result<PossibilityQueryCluster, CliError> {
+    let load = |name: &str| Ok(PossibilityQueryCluster::Saved(Box::new(shelf.load_run(name)?)));
 
     // No question is about a lecture or a task, so a save with such a name hides nothing here.
     let has_file = shelf.file_of(name).is_some();
@@ -35,21 +35,21 @@ pub(super) fn open_cluster(shelf: &Shelf, name: &str) -> Result<AskedCluster, Cl
         file: Some(name),
         ..StartArgs::default()
     };
-    let start = RunStart::read(shelf, options)??;
+    let start = RunStartSpec::read(shelf, options)??;
     if !start.is_plain() {
         return Err(refuse_run(name));
     }
 
     match start.subject {
-        RunSubject::Logs(state) => Ok(AskedCluster::Logs(state)),
+        RunSubject::Logs(state) => Ok(PossibilityQueryCluster::Logs(state)),
         RunSubject::Save(name) => load(&name),
         RunSubject::Scene(name) => {
             let scene = shipped(&name).expect("the reader of the script has found it")?;
-            Ok(AskedCluster::Saved(Box::new(scene.into())))
+            Ok(PossibilityQueryCluster::Saved(Box::new(scene.into())))
         }
-        RunSubject::Loaded(run) => Ok(AskedCluster::Saved(run)),
+        RunSubject::Loaded(run) => Ok(PossibilityQueryCluster::Saved(run)),
         RunSubject::Code(code) => match Code::parse(&code) {
-            Ok(Code::Run(run)) => Ok(AskedCluster::Saved(run)),
+            Ok(Code::Run(run)) => Ok(PossibilityQueryCluster::Saved(run)),
             Ok(_) | Err(_) => Err(refuse_run(name)),
         },
         RunSubject::Task(_) => Err(refuse_task(name)),

@@ -2,7 +2,7 @@
 
 use html_escape::{encode_double_quoted_attribute, encode_text};
 use raft_consensus::Rule;
-use raft_play_files::__private::drill::{self, CardField, DrillCard, DrillExercise};
+use raft_play_files::__private::drill::{self, DrillCard, DrillCardField, DrillExercise};
 use raft_play_files::possible::{Server, State};
 use raft_play_files::quiz::{Item, Plan};
 
@@ -125,7 +125,7 @@ fn page(title: &str, introduction: &str, exercises: &[Item], below: impl Fn(&Ite
 }
 
 fn card(DrillCard { title, fields }: &DrillCard) -> String {
-    let row = |CardField { name, value }: &CardField| {
+    let row = |DrillCardField { name, value }: &DrillCardField| {
         format!("<tr><th scope=\"row\">{name}</th><td>{value}</td></tr>")
     };
     let rows: Vec<String> = fields.iter().map(row).collect();

@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use raft_play_files::__private::slides::StatusForm;
+use raft_play_files::__private::slides::StatusOutputFormat;
 use raft_server::machine::Inspect;
 use raft_simulator::__private::explain::{credit_to_script, tell_with_meanings};
 use raft_simulator::__private::request_ids;
@@ -16,7 +16,7 @@ use crate::cli::report::json_of;
 use crate::cli::start::SceneTexts;
 use crate::cli::{Format, RunArgs};
 
-pub(super) struct RunOutput<'a, O> {
+pub(super) struct RunOutputWriter<'a, O> {
     out: &'a mut O,
     printer: EventPrinter,
     /// Tells the Story and the diagram.
@@ -33,7 +33,7 @@ enum EventPrinter {
     Story(StoryPrinter),
 }
 
-impl<'a, O: Write> RunOutput<'a, O> {
+impl<'a, O: Write> RunOutputWriter<'a, O> {
     pub(super) fn new(
         args: &RunArgs,
         added: &AddedRunArgs,
@@ -116,19 +116,19 @@ impl<'a, O: Write> RunOutput<'a, O> {
     pub(super) fn print_status<M: Inspect + Default>(
         &mut self,
         world: &mut World<M>,
-        form: StatusForm,
+        form: StatusOutputFormat,
         scene: &SceneTexts,
     ) -> io::Result<()> {
         self.finish()?;
         match form {
-            StatusForm::Json => writeln!(self.out, "{}", json_of(world, &scene.names())),
+            StatusOutputFormat::Json => writeln!(self.out, "{}", json_of(world, &scene.names())),
             #[cfg(feature = "tui")]
-            StatusForm::Table => {
+            StatusOutputFormat::Table => {
                 let status = raft_play_screen::__private::status_of(world, scene.labels.as_ref());
                 write!(self.out, "{}", status.text(self.columns, false))
             }
             #[cfg(not(feature = "tui"))]
-            StatusForm::Table => unreachable!("this build reads no plain scripts"),
+            StatusOutputFormat::Table => unreachable!("this build reads no plain scripts"),
         }
     }
 

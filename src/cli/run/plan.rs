@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::slides::StatusPrint;
+use raft_play_files::__private::slides::ScriptStatusRequest;
 use raft_play_files::save::Shelf;
 use raft_play_labs::programs::{Programs, TimeTravel, interrupt_on_signals};
 use raft_server::machine::Inspect;
@@ -14,7 +14,7 @@ use raft_simulator::playground::TimedCommand;
 
 use super::{AddedRunArgs, RunArgs};
 use crate::cli::Format;
-use crate::cli::start::{ExplicitOptions, PreparedCluster, ScriptCommands, ScriptForm, StartArgs};
+use crate::cli::start::{ExplicitRunOptions, PreparedCluster, ScriptCommands, ScriptForm, StartArgs};
 use crate::error::CliError;
 
 /// The run of one cluster.
@@ -23,7 +23,7 @@ pub(super) struct RunPlan {
     /// All commands in order, also those after the end.
     pub(super) commands: Vec<TimedCommand>,
     /// The moments at which the cluster is printed.
-    pub(super) statuses: Vec<StatusPrint>,
+    pub(super) statuses: Vec<ScriptStatusRequest>,
     pub(super) end: VirtualTime,
     /// The number of events that are executed at `end`.
     pub(super) events: u32,
@@ -43,7 +43,7 @@ impl RunPlan {
         mut cluster: PreparedCluster,
         shelf: &Shelf,
         args: &RunArgs,
-        explicit: ExplicitOptions,
+        explicit: ExplicitRunOptions,
         complaints: &mut impl Write,
     ) -> Result<Self, CliError> {
         let script = cluster.commands.as_ref();
@@ -115,7 +115,7 @@ impl RunPlan {
 pub(super) fn options<'a>(
     args: &'a RunArgs,
     added: &AddedRunArgs,
-    explicit: ExplicitOptions,
+    explicit: ExplicitRunOptions,
 ) -> StartArgs<'a> {
     StartArgs {
         file: args.save_to_load.as_deref(),

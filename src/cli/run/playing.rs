@@ -7,14 +7,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{CommandPlayer, PlayerStep, StopReason};
-use raft_play_files::__private::slides::StatusPrint;
+use raft_play_files::__private::player::{CommandPlayer, PlayerStep, PlayerStopReason};
+use raft_play_files::__private::slides::ScriptStatusRequest;
 use raft_play_labs::__private::programs::check_starts;
 use raft_play_labs::programs::Programs;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::{Rewind, TimedCommand, World};
 
-use super::output::RunOutput;
+use super::output::RunOutputWriter;
 use crate::cli::progress::ProgressLine;
 use crate::cli::start::SceneTexts;
 use crate::error::CliError;
@@ -24,7 +24,7 @@ const EVENTS_AT_ONCE: u32 = 1024;
 
 /// The state of the run.
 pub(super) struct HeadlessRun<'a, O> {
-    pub(super) output: RunOutput<'a, O>,
+    pub(super) output: RunOutputWriter<'a, O>,
     /// The commands of the save that are still to come. The others are the user's own.
     pub(super) scripted: VecDeque<TimedCommand>,
     /// The times at which commands were executed early, because manual mode stopped time.
@@ -69,7 +69,7 @@ impl<O: Write> HeadlessRun<'_, O> {
     pub(super) fn print_statuses<M: Inspect + Default>(
         &mut self,
         world: &mut World<M>,
-        statuses: &[StatusPrint],
+        statuses: &[ScriptStatusRequest],
         commands: &[TimedCommand],
         scene: &SceneTexts,
         path: &Path,
@@ -124,14 +124,15 @@ impl<O: Write> HeadlessRun<'_, O> {
         self.tell(world)?;
 
         match stop {
-            StopReason::Refused(TimedCommand { at, .. }, source) => Err(CliError::Command {
+            PlayerStopReason::Refused(TimedCommand { at, .. }, source) => Err(CliError::Command {
                 path: path.to_owned(),
                 at,
                 source,
             }),
-            StopReason::Goal | StopReason::Limit | StopReason::Interrupted | StopReason::Violation => {
-                Ok(player.commands_left() == 0)
-            }
+            PlayerStopReason::Goal
+            | PlayerStopReason::Limit
+            | PlayerStopReason::Interrupted
+            | PlayerStopReason::Violation => Ok(player.commands_left() == 0),
         }
     }
 

@@ -1,13 +1,13 @@
-//! From a [`RunStart`] to the first thing on the screen.
+//! From a [`RunStartSpec`] to the first thing on the screen.
 
 use std::path::Path;
 
 use raft_play_files::__private::slides::{SlideAddress, included_text};
-use raft_play_files::__private::{TaskReferee, labelled, played_by, with_machine};
+use raft_play_files::__private::{TaskLimitEnforcer, labelled, played_by, with_machine};
 use raft_play_files::possible::State;
 use raft_play_files::save::script::Script;
 use raft_play_files::save::{SavedRun, Shelf};
-use raft_play_screen::__private::DataFolder;
+use raft_play_screen::__private::ClusterDataFolder;
 use raft_play_screen::hosts::disk::drawn_seed;
 use raft_play_screen::state::opening::Opening;
 use raft_server::machine::Inspect;
@@ -15,13 +15,13 @@ use raft_simulator::playground::TimedCommand;
 
 use super::programs_of;
 use crate::cli::ScreenArgs;
-use crate::cli::start::{PreparedCluster, RunStart, RunSubject, WorldSource, labels};
+use crate::cli::start::{PreparedCluster, RunStartSpec, RunSubject, WorldSource, labels};
 use crate::error::CliError;
 
 /// The first cluster or activity of a screen.
-pub(super) struct FirstScreen {
+pub(super) struct ScreenStartupPlan {
     pub(super) opening: Opening,
-    pub(super) folder: Option<DataFolder>,
+    pub(super) folder: Option<ClusterDataFolder>,
     /// The cluster of `opening`, if commands follow. They are played only when there is a terminal.
     pub(super) scripted: Option<PreparedCluster>,
     /// The typed logs that `opening` is, with another seed or other rules.
@@ -37,7 +37,7 @@ pub(super) struct FirstScreen {
     pub(super) is_prompt: bool,
 }
 
-impl From<Opening> for FirstScreen {
+impl From<Opening> for ScreenStartupPlan {
     fn from(opening: Opening) -> Self {
         Self {
             opening,
@@ -53,10 +53,10 @@ impl From<Opening> for FirstScreen {
     }
 }
 
-impl FirstScreen {
+impl ScreenStartupPlan {
     /// `usual_nodes` is the number of servers in the user's configuration.
     pub(super) fn of<M: Inspect + Default>(
-        mut start: RunStart,
+        mut start: RunStartSpec,
         shelf: &Shelf,
         args: &ScreenArgs,
         usual_nodes: Option<u64>,
@@ -73,7 +73,7 @@ impl FirstScreen {
             start.nodes = start.nodes.or(usual_nodes.filter(|_| args.data_dir.is_none()));
         }
 
-        let mut folder = args.data_dir.clone().map(DataFolder::from);
+        let mut folder = args.data_dir.clone().map(ClusterDataFolder::from);
         if let Some(opening) = as_it_is(&start, args) {
             return Ok(Self {
                 folder,
@@ -153,7 +153,7 @@ impl FirstScreen {
 
         // Unlike `run`, the screen goes on with the task of a save.
         if let (None, WorldSource::Save(save, _)) = (&cluster.referee, &cluster.source) {
-            cluster.referee = TaskReferee::of_save(save);
+            cluster.referee = TaskLimitEnforcer::of_save(save);
         }
 
         let programs = programs_of(&args.programs).into_source();
@@ -202,7 +202,7 @@ fn continue_run(run: &mut SavedRun, script: &mut Script, commands: Vec<TimedComm
 
 /// Returns the opening for a subject to which the command line adds nothing. The screen then knows where it is
 /// from, as if the user had opened it there.
-fn as_it_is(start: &RunStart, args: &ScreenArgs) -> Option<Opening> {
+fn as_it_is(start: &RunStartSpec, args: &ScreenArgs) -> Option<Opening> {
     Some(match start.subject.clone() {
         _ if !start.is_plain() => return None,
         RunSubject::New | RunSubject::Scene(_) | RunSubject::Recording(_) => return None,

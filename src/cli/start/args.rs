@@ -88,12 +88,12 @@ pub(crate) struct StartArgs<'a> {
 
 /// Which options of `run` the user has written. `RunArgs` has defaults for them, so it can't tell.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct ExplicitOptions {
+pub(crate) struct ExplicitRunOptions {
     pub(crate) has_seed: bool,
     pub(crate) has_duration: bool,
 }
 
-impl Args for ExplicitOptions {
+impl Args for ExplicitRunOptions {
     fn augment_args(command: Command) -> Command {
         command
     }
@@ -103,7 +103,7 @@ impl Args for ExplicitOptions {
     }
 }
 
-impl FromArgMatches for ExplicitOptions {
+impl FromArgMatches for ExplicitRunOptions {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
         let is_written = |id| matches.value_source(id) == Some(ValueSource::CommandLine);
         Ok(Self {

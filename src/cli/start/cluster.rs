@@ -1,4 +1,4 @@
-//! From a [`RunStart`] to the state with which its run begins.
+//! From a [`RunStartSpec`] to the state with which its run begins.
 
 use std::path::PathBuf;
 
@@ -6,10 +6,10 @@ use raft_consensus::__private::with_plain_figure_2;
 use raft_consensus::RuleSet;
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::{Rehearsal, StoredCommandError};
-use raft_play_files::__private::slides::{ClusterOrigin, ContentLoss, RunRecipe, unpack_lesson};
+use raft_play_files::__private::slides::{ClusterOrigin, RunRecipe, SlideContentProblem, unpack_lesson};
 use raft_play_files::__private::typed::remarks_on;
 use raft_play_files::__private::{
-    JoinedCommands, TaskReferee, joined_in, labelled, labels_in, labels_of_task, played_by,
+    JoinedCommandPositions, TaskLimitEnforcer, joined_in, labelled, labels_in, labels_of_task, played_by,
 };
 use raft_play_files::homework::TaskText;
 use raft_play_files::save;
@@ -21,7 +21,7 @@ use raft_simulator::__private::{MachineVtable, has_figure_2, restore_world, stor
 use raft_simulator::playground::{HostKind, ProgramSource, Settings, TimedCommand};
 
 use super::script::{RunSchedule, ScriptCommands, ScriptForm};
-use super::{NODES, RunStart, RunSubject, SEED, StartedCluster, WorldSource, begin, slides};
+use super::{NODES, RunStartSpec, RunSubject, SEED, StartedCluster, WorldSource, begin, slides};
 use crate::error::CliError;
 
 /// A cluster that is ready to begin.
@@ -34,9 +34,9 @@ pub(crate) struct PreparedCluster {
     /// The past of its save.
     pub(crate) past: Option<Past>,
     /// The commands of that past that continue a line.
-    pub(crate) joined: JoinedCommands,
+    pub(crate) joined: JoinedCommandPositions,
     /// The task that limits its commands.
-    pub(crate) referee: Option<TaskReferee>,
+    pub(crate) referee: Option<TaskLimitEnforcer>,
 }
 
 impl From<WorldSource> for PreparedCluster {
@@ -47,13 +47,13 @@ impl From<WorldSource> for PreparedCluster {
             data_dir: None,
             name: String::new(),
             past: None,
-            joined: JoinedCommands::new(),
+            joined: JoinedCommandPositions::new(),
             referee: None,
         }
     }
 }
 
-impl RunStart {
+impl RunStartSpec {
     /// Returns the clusters of the run, in order. Only a lesson or a lecture has several, and the last one
     /// gets the data folder.
     pub(crate) fn clusters<M: Inspect + Default>(
@@ -83,7 +83,7 @@ impl RunStart {
                     let about_files = lecture
                         .findings
                         .iter()
-                        .filter(|it| it.loss == Some(ContentLoss::OtherFile));
+                        .filter(|it| it.loss == Some(SlideContentProblem::OtherFile));
                     self.remarks.extend(about_files.map(|it| it.text.clone()));
                     clusters.extend(slides::clusters_of(lecture, &name)?);
                 }
@@ -252,7 +252,7 @@ impl RunStart {
         };
         let source = WorldSource::Save(Box::new(save), labels_of_task(&task).for_run());
         Ok(PreparedCluster {
-            referee: Some(TaskReferee::new(task)),
+            referee: Some(TaskLimitEnforcer::new(task)),
             ..source.into()
         })
     }

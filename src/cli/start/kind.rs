@@ -1,7 +1,7 @@
 //! Tells our files apart by their content.
 
 use linearizability::syntax::skip_blank;
-use raft_play_files::__private::slides::{PlainScript, is_lesson};
+use raft_play_files::__private::slides::{ParsedCommandScript, is_lesson};
 use raft_play_files::__private::typed::{has_clashing_names, has_numbered_rows, is_logs};
 use raft_play_files::save::{Shelf, place_of};
 
@@ -67,8 +67,12 @@ impl FileKind {
         }
 
         // A script can have a link in a comment.
-        let is_script =
-            || around(shelf, name, |around| PlainScript::has_command(text, around)).unwrap_or(false);
+        let is_script = || {
+            around(shelf, name, |around| {
+                ParsedCommandScript::has_command(text, around)
+            })
+            .unwrap_or(false)
+        };
         let has_bare_code = text.lines().map(without_comment).any(is_code);
 
         // `crash 2` is also the log of a server called `crash`, so commands come before logs.

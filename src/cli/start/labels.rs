@@ -4,7 +4,7 @@
 
 use std::path::Path;
 
-use raft_play_files::__private::LogLabels;
+use raft_play_files::__private::LogTableLabels;
 use raft_play_files::save;
 use raft_play_files::save::Overwrite;
 use raft_play_files::save::text::read_text;
@@ -16,7 +16,7 @@ const FILE: &str = "labels.ron";
 const BYTES_MAX: u64 = 64 << 10;
 
 /// Returns the labels in a folder, or `None` if it has none.
-pub(crate) fn read(folder: &Path) -> Result<Option<LogLabels>, CliError> {
+pub(crate) fn read(folder: &Path) -> Result<Option<LogTableLabels>, CliError> {
     let path = folder.join(FILE);
     if !path.exists() {
         return Ok(None);
@@ -36,9 +36,9 @@ pub(crate) fn read(folder: &Path) -> Result<Option<LogLabels>, CliError> {
 }
 
 /// Writes the labels of the cluster that has just begun in a folder.
-pub(crate) fn write(folder: &Path, labels: Option<&LogLabels>) -> Result<(), CliError> {
+pub(crate) fn write(folder: &Path, labels: Option<&LogTableLabels>) -> Result<(), CliError> {
     let path = folder.join(FILE);
-    if let Some(labels) = labels.filter(|labels| **labels != LogLabels::default() && !path.exists()) {
+    if let Some(labels) = labels.filter(|labels| **labels != LogTableLabels::default() && !path.exists()) {
         let text = save::ron_options()
             .to_string(labels)
             .expect("names and a number can be written");

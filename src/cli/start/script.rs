@@ -4,7 +4,9 @@ use std::path::{Path, PathBuf};
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::language::{Rehearsal, RunSegment, WrittenScript};
-use raft_play_files::__private::slides::{AuthorFinding, PlainScript, PlayedScript, StatusPrint, has_block};
+use raft_play_files::__private::slides::{
+    AuthorFinding, ParsedCommandScript, PlayedScript, ScriptStatusRequest, has_block,
+};
 use raft_play_files::save::Shelf;
 use raft_play_files::save::scalar::neutralised;
 use raft_play_files::save::script::{SCRIPT_BYTES_MAX, Script, ScriptError};
@@ -36,7 +38,7 @@ pub(crate) enum ScriptForm {
     Recorded(WrittenScript),
     /// The commands of a lesson or a share code, which have their moments and their end already.
     Exact(Script),
-    Plain(PlainScript),
+    Plain(ParsedCommandScript),
 }
 
 /// The commands of a run.
@@ -56,7 +58,7 @@ pub(crate) struct RunSchedule {
     pub(crate) unread: usize,
     /// The commands for the view.
     pub(crate) view: Vec<String>,
-    pub(crate) statuses: Vec<StatusPrint>,
+    pub(crate) statuses: Vec<ScriptStatusRequest>,
     pub(crate) remarks: Vec<String>,
 }
 
@@ -94,7 +96,7 @@ impl ScriptText {
 
         let has_command = || {
             around(saves, &name, |around| {
-                PlainScript::has_command(&self.text, around)
+                ParsedCommandScript::has_command(&self.text, around)
             })
         };
 
@@ -102,7 +104,7 @@ impl ScriptText {
             ScriptForm::Timed(self.timed()?)
         } else {
             ScriptForm::Plain(around(saves, &name, |around| {
-                PlainScript::read(&self.text, around)
+                ParsedCommandScript::read(&self.text, around)
             })?)
         };
         Ok(ScriptCommands {
@@ -216,7 +218,7 @@ pub(super) fn remarks_in(findings: &[AuthorFinding], name: &str) -> Result<Vec<S
         let chosen = findings.iter().filter(|finding| finding.is_mistake == is_mistake);
         chosen
             .map(|finding| match finding.line {
-                PlainScript::ADDED_LINE => format!("--do {}", finding.text),
+                ParsedCommandScript::ADDED_LINE => format!("--do {}", finding.text),
                 _ => format!("{}: {finding}", neutralised(name)),
             })
             .collect()

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use raft_play_files::__private::labelled;
-use raft_play_files::__private::slides::{CompiledLecture, SlideSetup};
+use raft_play_files::__private::slides::{CompiledLecture, SlideClusterSetup};
 use raft_play_files::save::SavedRun;
 
 #[cfg(feature = "tui")]
@@ -21,7 +21,7 @@ pub(super) fn clusters_of(lecture: CompiledLecture, name: &str) -> Result<Vec<Pr
     // The remarks are for its author, who gets them from `check`.
     remarks_in(&lecture.findings, name)?;
 
-    let mut stages: Vec<(String, SlideSetup)> = Vec::new();
+    let mut stages: Vec<(String, SlideClusterSetup)> = Vec::new();
     for part in lecture.parts {
         let steps = part.slides.into_iter().map(|slide| (slide.setup, slide.run));
         for (setup, run) in [(part.setup, None)].into_iter().chain(steps) {
@@ -43,16 +43,16 @@ pub(super) fn clusters_of(lecture: CompiledLecture, name: &str) -> Result<Vec<Pr
     stages.dedup();
 
     // Slides that only talk, such as an introduction, show a cluster on which nothing happens.
-    let plays = |(_, it): &(String, SlideSetup)| {
+    let plays = |(_, it): &(String, SlideClusterSetup)| {
         !it.run.commands.is_empty() || it.run.until > it.start.save.image.now
     };
     if stages.iter().any(plays) {
         stages.retain(plays);
     }
 
-    let cluster = |stage: (String, SlideSetup)| {
+    let cluster = |stage: (String, SlideClusterSetup)| {
         let has_run = plays(&stage);
-        let (title, SlideSetup { start, run, .. }) = stage;
+        let (title, SlideClusterSetup { start, run, .. }) = stage;
         let mut saved = labelled(SavedRun::from(start.save.clone()), start.labels.clone());
         saved.save.title = Some(title);
         PreparedCluster {
@@ -71,7 +71,7 @@ mod with_screen {
     use raft_play_files::__private::labels_in;
     use raft_play_files::__private::lookup::check_scene_files;
     use raft_play_files::__private::slides::{
-        CompileEnvironment, CompiledLecture, FirstSlideMoment, WrittenLesson, has_marks, write_lesson,
+        CompiledLecture, ExportedLecture, FirstSlideMoment, LectureCompileHost, has_marks, write_lesson,
     };
     use raft_play_files::lecture::Lecture;
     use raft_play_files::save::Shelf;
@@ -84,7 +84,7 @@ mod with_screen {
     pub(crate) fn around<T>(
         shelf: &Shelf,
         name: &str,
-        work: impl FnOnce(&dyn CompileEnvironment) -> T,
+        work: impl FnOnce(&dyn LectureCompileHost) -> T,
     ) -> Result<T, CliError> {
         Ok(lesson::around_file(shelf, name, work))
     }
@@ -123,7 +123,7 @@ mod with_screen {
         let written = match run.past.as_ref().filter(|past| has_marks(past)) {
             Some(past) => write_lesson(past, labels_in(&run), name, FirstSlideMoment::Start)
                 .map_err(|error| wrong(error.to_string()))?,
-            None => WrittenLesson {
+            None => ExportedLecture {
                 text: "## Scene\n```raft\nopen scene.ron\n```\n".to_owned(),
                 start: Some((String::new(), run)),
             },
@@ -138,7 +138,7 @@ mod with_screen {
 
 #[cfg(not(feature = "tui"))]
 mod without_screen {
-    use raft_play_files::__private::slides::{CompileEnvironment, CompiledLecture};
+    use raft_play_files::__private::slides::{CompiledLecture, LectureCompileHost};
     use raft_play_files::save::Shelf;
 
     use crate::error::CliError;
@@ -150,7 +150,7 @@ mod without_screen {
     pub(crate) fn around<T>(
         _: &Shelf,
         _: &str,
-        _: impl FnOnce(&dyn CompileEnvironment) -> T,
+        _: impl FnOnce(&dyn LectureCompileHost) -> T,
     ) -> Result<T, CliError> {
         Err(missing())
     }

@@ -42,7 +42,7 @@ pub(crate) enum RunSubject {
 }
 
 /// The meaning of a name.
-pub(super) enum NameMeaning {
+pub(super) enum ResolvedFileArgument {
     Subject(RunSubject),
     Script(ScriptText),
     /// A script that begins with its task.
@@ -71,7 +71,7 @@ impl From<SuggestedCommand> for CliError {
 }
 
 /// Returns the meaning of a path, of the name of a save or of something included, or of a share code.
-pub(super) fn named(shelf: &Shelf, name: &str) -> Result<NameMeaning, CliError> {
+pub(super) fn named(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
     let path = Path::new(name);
     if name == STDIN || path.exists() && !path.is_file() && !path.is_dir() {
         return piped(shelf, name);
@@ -90,27 +90,31 @@ pub(super) fn named(shelf: &Shelf, name: &str) -> Result<NameMeaning, CliError> 
         &found
     };
     if recording::is_recording(path) {
-        return Ok(NameMeaning::Subject(RunSubject::Recording(path.to_owned())));
+        return Ok(ResolvedFileArgument::Subject(RunSubject::Recording(
+            path.to_owned(),
+        )));
     }
 
     // Only a save is larger than this limit, and its reader says why a file can't be read.
     let (file, save) = (path.display().to_string(), RunSubject::Save(name.to_owned()));
     let Ok(text) = read_text(path, SCRIPT_BYTES_MAX) else {
-        return Ok(NameMeaning::Subject(save));
+        return Ok(ResolvedFileArgument::Subject(save));
     };
     match FileKind::of(shelf, &file, &text) {
         // A solution often has the name of its task.
         FileKind::Solution if TaskText::included(name).is_some() => without_file(shelf, name),
-        FileKind::Task => Ok(NameMeaning::Subject(RunSubject::Task(TaskText::named(&file)?))),
-        FileKind::Lesson | FileKind::Lecture => Ok(NameMeaning::Subject(RunSubject::Slides(file))),
-        kind => Ok(of_text(kind, file, text)?.unwrap_or(NameMeaning::Subject(save))),
+        FileKind::Task => Ok(ResolvedFileArgument::Subject(RunSubject::Task(TaskText::named(
+            &file,
+        )?))),
+        FileKind::Lesson | FileKind::Lecture => Ok(ResolvedFileArgument::Subject(RunSubject::Slides(file))),
+        kind => Ok(of_text(kind, file, text)?.unwrap_or(ResolvedFileArgument::Subject(save))),
     }
 }
 
 /// Returns a warning if a name, whose meaning is `found`, may not open what the user expects.
-pub(super) fn warning_about(shelf: &Shelf, name: &str, found: &NameMeaning) -> Option<String> {
+pub(super) fn warning_about(shelf: &Shelf, name: &str, found: &ResolvedFileArgument) -> Option<String> {
     let is_included_task =
-        matches!(found, NameMeaning::Subject(RunSubject::Task(task)) if task.own_text().is_none());
+        matches!(found, ResolvedFileArgument::Subject(RunSubject::Task(task)) if task.own_text().is_none());
 
     // A solution with the name of its task hides nothing.
     if is_included_task && !means_included(shelf, name) {
@@ -126,7 +130,7 @@ pub(super) fn warning_about_lecture(shelf: &Shelf, name: &str) -> Option<String>
     Lecture::in_file(name).is_some().then_some(warning)
 }
 
-fn piped(shelf: &Shelf, name: &str) -> Result<NameMeaning, CliError> {
+fn piped(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
     let text = read_piped(shelf, name)?;
     let subject = match FileKind::of(shelf, name, &text) {
         FileKind::Task => RunSubject::Task(TaskText::of(text, name)),
@@ -139,7 +143,7 @@ fn piped(shelf: &Shelf, name: &str) -> Result<NameMeaning, CliError> {
         }
         kind => return Ok(of_text(kind, name.to_owned(), text)?.expect("only a save has no meaning yet")),
     };
-    Ok(NameMeaning::Subject(subject))
+    Ok(ResolvedFileArgument::Subject(subject))
 }
 
 /// Returns the error of the reader of typed logs, if most words of the text are numbers that can be terms.
@@ -153,7 +157,7 @@ fn find_mistake_in_logs(text: &str) -> Option<String> {
 }
 
 /// Returns the meaning of a text, or `None` if it depends on the place of its file.
-fn of_text(kind: FileKind, file: String, text: String) -> Result<Option<NameMeaning>, CliError> {
+fn of_text(kind: FileKind, file: String, text: String) -> Result<Option<ResolvedFileArgument>, CliError> {
     let (command, what) = match kind {
         FileKind::Save | FileKind::Task | FileKind::Lesson | FileKind::Lecture => return Ok(None),
         // The reader of saves names the line of the mistake.
@@ -162,12 +166,12 @@ fn of_text(kind: FileKind, file: String, text: String) -> Result<Option<NameMean
         {
             return Ok(None);
         }
-        FileKind::Script => return Ok(Some(NameMeaning::Script(ScriptText::new(file, text)))),
-        FileKind::Solution => return Ok(Some(NameMeaning::Solution(ScriptText::new(file, text)))),
-        FileKind::Code => return Ok(Some(NameMeaning::Subject(RunSubject::Code(text)))),
+        FileKind::Script => return Ok(Some(ResolvedFileArgument::Script(ScriptText::new(file, text)))),
+        FileKind::Solution => return Ok(Some(ResolvedFileArgument::Solution(ScriptText::new(file, text)))),
+        FileKind::Code => return Ok(Some(ResolvedFileArgument::Subject(RunSubject::Code(text)))),
         FileKind::Logs => {
             let state = text.parse().map_err(CliError::Usage)?;
-            return Ok(Some(NameMeaning::Subject(RunSubject::Logs(state))));
+            return Ok(Some(ResolvedFileArgument::Subject(RunSubject::Logs(state))));
         }
         FileKind::Experiment => ("experiment", "an experiment"),
         FileKind::History => ("check-history", "a history of clients"),
@@ -190,10 +194,14 @@ fn of_text(kind: FileKind, file: String, text: String) -> Result<Option<NameMean
             )));
         }
     };
-    Ok(Some(NameMeaning::Other(SuggestedCommand { file, command, what })))
+    Ok(Some(ResolvedFileArgument::Other(SuggestedCommand {
+        file,
+        command,
+        what,
+    })))
 }
 
-fn without_file(shelf: &Shelf, name: &str) -> Result<NameMeaning, CliError> {
+fn without_file(shelf: &Shelf, name: &str) -> Result<ResolvedFileArgument, CliError> {
     let task = find_included_task(name);
     let slides: Vec<&str> = lecture_names().collect();
 
@@ -220,5 +228,5 @@ fn without_file(shelf: &Shelf, name: &str) -> Result<NameMeaning, CliError> {
         })?;
         RunSubject::Save(name.to_owned())
     };
-    Ok(NameMeaning::Subject(subject))
+    Ok(ResolvedFileArgument::Subject(subject))
 }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use raft_consensus::RuleSet;
 use raft_play_files::__private::{
-    JoinedCommands, LogLabels, labelled, labels_in, playing, with_joined, with_machine,
+    JoinedCommandPositions, LogTableLabels, labelled, labels_in, playing, with_joined, with_machine,
 };
 use raft_play_files::lesson::Step;
 use raft_play_files::save::{Overwrite, Past, Save, SavedRun, Shelf};
@@ -34,7 +34,7 @@ pub(crate) enum WorldSource {
         rules: RuleSet,
     },
     /// A save, with the labels of the typed logs that it began with.
-    Save(Box<Save>, Option<LogLabels>),
+    Save(Box<Save>, Option<LogTableLabels>),
 }
 
 impl WorldSource {
@@ -80,7 +80,7 @@ pub(crate) struct SceneTexts {
     /// The notes, in order.
     pub(crate) notes: Vec<Step>,
     /// The names of the servers and the first index, if the run began with typed logs.
-    pub(crate) labels: Option<LogLabels>,
+    pub(crate) labels: Option<LogTableLabels>,
 }
 
 impl SceneTexts {
@@ -88,7 +88,7 @@ impl SceneTexts {
     pub(crate) fn names(&self) -> ServerNames {
         self.labels
             .as_ref()
-            .map(LogLabels::shown_names)
+            .map(LogTableLabels::shown_names)
             .unwrap_or_default()
     }
 }
@@ -162,7 +162,7 @@ pub(crate) fn begin<M: Inspect + Default>(
 pub(crate) fn save<M: Inspect + Default>(
     world: &mut World<M>,
     scene: SceneTexts,
-    (then, past, joined): (Vec<TimedCommand>, Option<Past>, JoinedCommands),
+    (then, past, joined): (Vec<TimedCommand>, Option<Past>, JoinedCommandPositions),
     (path, shelf): (&Path, &Shelf),
 ) -> Result<(), CliError> {
     let SceneTexts { title, notes, labels } = scene;

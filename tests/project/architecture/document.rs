@@ -79,7 +79,7 @@ fn find_wrong_names(text: &str) -> Vec<String> {
         let path = segments.join("::");
         match link {
             Some(link) if !is_in_linked_file(&segments, link) => {
-                findings.push(format!("{path} is not in {link}"))
+                findings.push(format!("{path} is not in {link}"));
             }
             None if !is_in_workspace(&segments) => findings.push(format!("{path} does not exist")),
             _ => {}

@@ -34,7 +34,7 @@ const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(100);
 const ROUNDS: u64 = 1_000;
 
 pub(super) fn measure(work: &Workload) -> Result<Report, BenchError> {
-    let mut cluster = InlineCluster::new(work.nodes);
+    let mut cluster = SingleThreadCluster::new(work.nodes);
     cluster.run_windows(work, LatencyMeter::warm_up(work))?;
     let (elapsed, latencies) = cluster.run_windows(work, LatencyMeter::of(work))?.finish();
     cluster.check()?;
@@ -43,7 +43,7 @@ pub(super) fn measure(work: &Workload) -> Result<Report, BenchError> {
 
 /// Measures a cluster without clients for at least `duration`.
 pub(super) fn measure_idle(nodes: u64, duration: Duration) -> Result<IdleReport, BenchError> {
-    let mut cluster = InlineCluster::new(nodes);
+    let mut cluster = SingleThreadCluster::new(nodes);
     let (started, from) = (Instant::now(), cluster.now);
     while started.elapsed() < duration {
         for _ in 0..ROUNDS {
@@ -60,7 +60,7 @@ pub(super) fn measure_idle(nodes: u64, duration: Duration) -> Result<IdleReport,
 }
 
 /// A node with a log store in memory, whose syncs finish at once.
-struct InlineNode {
+struct SingleThreadNode {
     raft: Raft,
     driver: Driver<MemoryStore>,
     machine: Digest,
@@ -74,16 +74,16 @@ struct InlineNode {
     heartbeat: Option<LocalTime>,
 }
 
-struct InlineCluster {
+struct SingleThreadCluster {
     now: LocalTime,
-    members: Vec<InlineNode>,
+    members: Vec<SingleThreadNode>,
     /// Number of proposed commands.
     proposed: u64,
     /// Number of proposals that the leader answered.
     appended: u64,
 }
 
-impl InlineCluster {
+impl SingleThreadCluster {
     /// Creates a cluster that is led by the first node.
     fn new(nodes: u64) -> Self {
         let now = LocalTime::default();
@@ -91,7 +91,7 @@ impl InlineCluster {
         let mut cluster = Self {
             now,
             members: ids()
-                .map(|id| InlineNode::new(id, Configuration::of_voters(ids())))
+                .map(|id| SingleThreadNode::new(id, Configuration::of_voters(ids())))
                 .collect(),
             proposed: 0,
             appended: 0,
@@ -199,7 +199,7 @@ impl InlineCluster {
 
     /// Advances the time to the next timer that expires, and processes the consequences.
     fn pass_time(&mut self) -> Result<(), BenchError> {
-        let next = self.members.iter().filter_map(InlineNode::next_timer).min();
+        let next = self.members.iter().filter_map(SingleThreadNode::next_timer).min();
         self.now = next.ok_or(BenchError::LeaderLost)?;
         for member in &mut self.members {
             member.handle_expired_timers(self.now);
@@ -220,7 +220,7 @@ impl InlineCluster {
     }
 }
 
-impl InlineNode {
+impl SingleThreadNode {
     fn new(id: NodeId, configuration: Configuration) -> Self {
         let settings = Settings {
             id,
@@ -325,7 +325,7 @@ mod tests {
     #[test]
     fn an_idle_cluster_sends_only_heartbeats() {
         for nodes in [1, 3, 5] {
-            let mut cluster = InlineCluster::new(nodes);
+            let mut cluster = SingleThreadCluster::new(nodes);
             let from = cluster.now;
             // 50 heartbeats, ten per second.
             for _ in 0..50 {

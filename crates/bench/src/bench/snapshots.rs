@@ -36,14 +36,14 @@ const MARGIN: Duration = Duration::from_secs(3);
 
 /// A state machine whose state consists of blocks. A snapshot shares the blocks with the state.
 #[derive(Clone, Debug, Default)]
-struct BlockMachine {
+struct BlockStateMachine {
     state: Vec<Bytes>,
     snapshot: Option<(LogIndex, Vec<Bytes>)>,
     /// True if the state was restored from a snapshot.
     is_restored: Arc<AtomicBool>,
 }
 
-impl BlockMachine {
+impl BlockStateMachine {
     fn new(state_bytes: u64) -> Self {
         let count = usize::try_from(state_bytes).unwrap_or(usize::MAX) / BLOCK;
         let blocks = (0_u64..).take(count.max(1)).map(|number| command(number, BLOCK));
@@ -55,7 +55,7 @@ impl BlockMachine {
     }
 }
 
-impl StateMachine for BlockMachine {
+impl StateMachine for BlockStateMachine {
     fn apply(&mut self, command: &[u8]) -> Bytes {
         let number = command
             .first_chunk()
@@ -137,7 +137,7 @@ pub(super) fn measure(work: &SnapshotWork) -> Result<SnapshotReport, BenchError>
     let network = LocalNetwork::new();
     let is_restored = Arc::new(AtomicBool::new(false));
     let start = |node| {
-        let mut machine = BlockMachine::new(work.state_bytes);
+        let mut machine = BlockStateMachine::new(work.state_bytes);
         if node == 3 {
             machine.is_restored = Arc::clone(&is_restored);
         }
@@ -239,7 +239,7 @@ fn start(
     work: &SnapshotWork,
     network: &LocalNetwork,
     directory: &Path,
-    machine: BlockMachine,
+    machine: BlockStateMachine,
 ) -> Result<Server, BenchError> {
     let ids = || (1..=3).map(NodeId::new);
     let address_of = |node: NodeId| {

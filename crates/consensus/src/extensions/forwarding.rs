@@ -47,7 +47,7 @@ use crate::types::{
 const MAX_REMEMBERED: usize = 1024;
 
 /// Next step for a forwarded request without an answer.
-enum ForwardingStep {
+enum NextForwardingStep {
     Wait,
     ForwardTo(NodeId),
     /// This server is the leader now.
@@ -189,15 +189,15 @@ impl Raft {
         observer: &mut impl Observer,
     ) -> Option<ForwardedRequest> {
         match self.next_step(&request, on_the_way) {
-            ForwardingStep::Wait => Some(request),
-            ForwardingStep::WaitForEarlierLeader => {
+            NextForwardingStep::Wait => Some(request),
+            NextForwardingStep::WaitForEarlierLeader => {
                 let superseded = request.superseded.or(Some(self.batch.now));
                 Some(ForwardedRequest {
                     superseded,
                     ..request
                 })
             }
-            ForwardingStep::ForwardTo(leader) => {
+            NextForwardingStep::ForwardTo(leader) => {
                 self.note_repetition(&request);
                 let request = ForwardedRequest {
                     to: leader,
@@ -210,24 +210,24 @@ impl Raft {
                 self.forward_to_leader(&request, observer);
                 Some(request)
             }
-            ForwardingStep::Handle => {
+            NextForwardingStep::Handle => {
                 self.note_repetition(&request);
                 self.handle(Caller::Here(request.id), request.request, observer);
                 None
             }
-            ForwardingStep::Fail => {
+            NextForwardingStep::Fail => {
                 self.fail_forwarded(&request, observer);
                 None
             }
         }
     }
 
-    fn next_step(&self, request: &ForwardedRequest, on_the_way: Duration) -> ForwardingStep {
+    fn next_step(&self, request: &ForwardedRequest, on_the_way: Duration) -> NextForwardingStep {
         let now = self.batch.now;
         let is_refused_for_long =
             request.refusal.is_some() && now.since(request.since) >= self.election_timeouts(NO_CONTACT_LIMIT);
         if now >= self.longer_wait_end(request.since, on_the_way) || is_refused_for_long {
-            return ForwardingStep::Fail;
+            return NextForwardingStep::Fail;
         }
         let leader = self.state.role.leader();
         let leader = leader.filter(|_| self.disconnected_leader != leader);
@@ -235,10 +235,10 @@ impl Raft {
             let may_repeat = request.refusal.is_some() || is_idempotent(&request.request);
             let limit = self.settings.election_timeout / 4;
             return match leader {
-                None if may_repeat => ForwardingStep::Handle,
-                Some(leader) if may_repeat && self.settings.reroute => ForwardingStep::ForwardTo(leader),
-                _ if request.superseded.is_some_and(|at| now.since(at) >= limit) => ForwardingStep::Fail,
-                _ => ForwardingStep::WaitForEarlierLeader,
+                None if may_repeat => NextForwardingStep::Handle,
+                Some(leader) if may_repeat && self.settings.reroute => NextForwardingStep::ForwardTo(leader),
+                _ if request.superseded.is_some_and(|at| now.since(at) >= limit) => NextForwardingStep::Fail,
+                _ => NextForwardingStep::WaitForEarlierLeader,
             };
         }
         match leader {
@@ -247,9 +247,9 @@ impl Raft {
                     && leader == request.to
                     && now.since(request.sent) >= self.settings.election_timeout + on_the_way =>
             {
-                ForwardingStep::ForwardTo(leader)
+                NextForwardingStep::ForwardTo(leader)
             }
-            Some(_) | None => ForwardingStep::Wait,
+            Some(_) | None => NextForwardingStep::Wait,
         }
     }
 
@@ -393,18 +393,18 @@ impl Raft {
         let refusal = self.reason_to_refuse_forwarded(from);
         match &mut self.state.role {
             Role::Leader(leader) => match leader.served.record_arrival(remote) {
-                RequestNovelty::New => match refusal {
+                RequestDedupStatus::New => match refusal {
                     Some(reason) => {
                         let outcome = Self::refuse_request(id, &request, reason, observer);
                         self.answer(Caller::At(remote), outcome);
                     }
                     None => self.handle(Caller::At(remote), request, observer),
                 },
-                RequestNovelty::Answered(outcome) => {
+                RequestDedupStatus::Answered(outcome) => {
                     ignore(IgnoreReason::OutOfDate);
                     self.reply_to(remote, outcome);
                 }
-                RequestNovelty::Open | RequestNovelty::Forgotten => ignore(IgnoreReason::OutOfDate),
+                RequestDedupStatus::Open | RequestDedupStatus::Forgotten => ignore(IgnoreReason::OutOfDate),
             },
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) if may_have_appended => {
                 ignore(IgnoreReason::WrongRole { role });
@@ -429,7 +429,7 @@ impl Raft {
         request: &ClientRequest,
         observer: &mut impl Observer,
     ) {
-        let is_new = self.state.volatile.served.record_arrival(remote) == RequestNovelty::New;
+        let is_new = self.state.volatile.served.record_arrival(remote) == RequestDedupStatus::New;
         if !is_new && self.rules().keeps(Rule::RefuseOnlyWithoutEffect) {
             let reason = IgnoreReason::OutOfDate;
             return Self::ignore_message(remote.node, MessageKind::Forward, reason, observer);
@@ -477,19 +477,19 @@ impl Raft {
 /// each request only once.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct SeenRequests {
-    forwarders: BTreeMap<NodeId, ForwarderRequests>,
+    forwarders: BTreeMap<NodeId, SeenForwardedRequests>,
 }
 
 /// Requests that one incarnation of a server forwarded.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-struct ForwarderRequests {
+struct SeenForwardedRequests {
     incarnation: Incarnation,
     /// Outcome of each request, or `None` if it is not known yet. Only the last [`MAX_REMEMBERED`]
     /// requests are kept.
     outcomes: BTreeMap<ProposalId, Option<ProposalOutcome>>,
 }
 
-impl ForwarderRequests {
+impl SeenForwardedRequests {
     /// True if this request may have arrived before and is no longer remembered.
     fn may_have_forgotten(&self, id: ProposalId) -> bool {
         let is_full = self.outcomes.len() >= MAX_REMEMBERED;
@@ -500,7 +500,7 @@ impl ForwarderRequests {
 
 /// Whether a forwarded request is new.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum RequestNovelty {
+enum RequestDedupStatus {
     /// It is new, and is remembered from now on.
     New,
     /// It arrived before and had this outcome.
@@ -548,7 +548,7 @@ impl SeenRequests {
     pub fn of(requests: impl IntoIterator<Item = (RemoteCaller, Option<ProposalOutcome>)>) -> Self {
         let mut served = Self::default();
         for (caller, outcome) in requests {
-            if served.record_arrival(caller) == RequestNovelty::New
+            if served.record_arrival(caller) == RequestDedupStatus::New
                 && let Some(outcome) = outcome
             {
                 served.record_outcome(caller, outcome);
@@ -557,7 +557,7 @@ impl SeenRequests {
         served
     }
 
-    fn record_arrival(&mut self, caller: RemoteCaller) -> RequestNovelty {
+    fn record_arrival(&mut self, caller: RemoteCaller) -> RequestDedupStatus {
         let RemoteCaller {
             node,
             incarnation,
@@ -565,25 +565,25 @@ impl SeenRequests {
         } = caller;
         let forwarder = self.forwarders.entry(node).or_default();
         if incarnation > forwarder.incarnation {
-            *forwarder = ForwarderRequests {
+            *forwarder = SeenForwardedRequests {
                 incarnation,
-                ..ForwarderRequests::default()
+                ..SeenForwardedRequests::default()
             };
         }
         if incarnation < forwarder.incarnation {
-            return RequestNovelty::Forgotten;
+            return RequestDedupStatus::Forgotten;
         }
         match forwarder.outcomes.get(&id) {
-            Some(Some(outcome)) => return RequestNovelty::Answered(*outcome),
-            Some(None) => return RequestNovelty::Open,
-            None if forwarder.may_have_forgotten(id) => return RequestNovelty::Forgotten,
+            Some(Some(outcome)) => return RequestDedupStatus::Answered(*outcome),
+            Some(None) => return RequestDedupStatus::Open,
+            None if forwarder.may_have_forgotten(id) => return RequestDedupStatus::Forgotten,
             None => {}
         }
         forwarder.outcomes.insert(id, None);
         if forwarder.outcomes.len() > MAX_REMEMBERED {
             forwarder.outcomes.pop_first();
         }
-        RequestNovelty::New
+        RequestDedupStatus::New
     }
 
     fn record_outcome(&mut self, caller: RemoteCaller, outcome: ProposalOutcome) {
@@ -610,16 +610,16 @@ mod tests {
     #[test]
     fn a_request_that_arrives_twice_is_accepted_once() {
         let mut served = SeenRequests::default();
-        assert_eq!(served.record_arrival(caller(1, 7)), RequestNovelty::New);
-        assert_eq!(served.record_arrival(caller(1, 7)), RequestNovelty::Open);
+        assert_eq!(served.record_arrival(caller(1, 7)), RequestDedupStatus::New);
+        assert_eq!(served.record_arrival(caller(1, 7)), RequestDedupStatus::Open);
         served.record_outcome(caller(1, 7), ProposalOutcome::TransferStarted);
         assert_eq!(
             served.record_arrival(caller(1, 7)),
-            RequestNovelty::Answered(ProposalOutcome::TransferStarted)
+            RequestDedupStatus::Answered(ProposalOutcome::TransferStarted)
         );
         assert_eq!(
             served.record_arrival(caller(1, 5)),
-            RequestNovelty::New,
+            RequestDedupStatus::New,
             "a request that was overtaken by a later one is still new"
         );
         assert_eq!(SeenRequests::of(served.iter()), served);
@@ -628,22 +628,25 @@ mod tests {
     #[test]
     fn requests_of_an_earlier_incarnation_are_ignored() {
         let mut served = SeenRequests::default();
-        assert_eq!(served.record_arrival(caller(1, 7)), RequestNovelty::New);
-        assert_eq!(served.record_arrival(caller(2, 1)), RequestNovelty::New);
-        assert_eq!(served.record_arrival(caller(1, 7)), RequestNovelty::Forgotten);
-        assert_eq!(served.record_arrival(caller(1, 8)), RequestNovelty::Forgotten);
+        assert_eq!(served.record_arrival(caller(1, 7)), RequestDedupStatus::New);
+        assert_eq!(served.record_arrival(caller(2, 1)), RequestDedupStatus::New);
+        assert_eq!(served.record_arrival(caller(1, 7)), RequestDedupStatus::Forgotten);
+        assert_eq!(served.record_arrival(caller(1, 8)), RequestDedupStatus::Forgotten);
     }
 
     #[test]
     fn a_forgotten_request_is_never_new() {
         let mut served = SeenRequests::default();
         for id in 1..=MAX_REMEMBERED as u64 + 10 {
-            assert_eq!(served.record_arrival(caller(1, id)), RequestNovelty::New);
+            assert_eq!(served.record_arrival(caller(1, id)), RequestDedupStatus::New);
         }
         assert_eq!(served.forwarders[&NodeId::new(2)].outcomes.len(), MAX_REMEMBERED);
         for id in 1..=10 {
-            assert_eq!(served.record_arrival(caller(1, id)), RequestNovelty::Forgotten);
+            assert_eq!(
+                served.record_arrival(caller(1, id)),
+                RequestDedupStatus::Forgotten
+            );
         }
-        assert_eq!(served.record_arrival(caller(1, 11)), RequestNovelty::Open);
+        assert_eq!(served.record_arrival(caller(1, 11)), RequestDedupStatus::Open);
     }
 }

@@ -18,21 +18,21 @@ mod voters;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::extensions::setbacks::SnapshotSetbacks;
-use crate::extensions::throttle::FollowerThrottle;
+use crate::extensions::setbacks::SnapshotSendBackoffs;
+use crate::extensions::throttle::FullLogThrottle;
 use crate::io::Input;
 use crate::raft::Raft;
 use crate::types::{LocalTime, LogIndex, NodeId, ProposalRefusal, Round};
 
 /// State of the precautions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Safeguards {
+pub(crate) struct OperationalSafeguards {
     /// Servers whose connections have closed since their last messages.
     disconnected: BTreeSet<NodeId>,
     /// The servers that lack entries of this leader: the last one that each has stored, and since when.
     stalls: BTreeMap<NodeId, (LogIndex, LocalTime)>,
-    pub(super) throttle: FollowerThrottle,
-    pub(super) setbacks: SnapshotSetbacks,
+    pub(super) throttle: FullLogThrottle,
+    pub(super) setbacks: SnapshotSendBackoffs,
     /// Maximum weight of the entries that stay behind a snapshot because a follower needs them, in bytes.
     kept_weight: u64,
     /// True if no other entries stay there.
@@ -45,7 +45,7 @@ pub(crate) struct Safeguards {
     contradicting_leader: Option<NodeId>,
 }
 
-impl Safeguards {
+impl OperationalSafeguards {
     pub(crate) fn note(&mut self, input: &Input) {
         if let Input::Receive(message) = input {
             // A message proves that the server has a connection again.

@@ -16,14 +16,14 @@ const PAUSE_MAX: u32 = 30;
 
 /// The setbacks of a leader's followers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct SnapshotSetbacks {
-    followers: BTreeMap<NodeId, SnapshotSetback>,
+pub(crate) struct SnapshotSendBackoffs {
+    followers: BTreeMap<NodeId, SnapshotSendBackoff>,
     /// The followers that the host must still warn of.
     untold: Vec<NodeId>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct SnapshotSetback {
+struct SnapshotSendBackoff {
     /// The follower's match index. A higher one shows that the trouble has ended.
     matched: LogIndex,
     /// The length of the last pause, in election timeouts.
@@ -49,7 +49,7 @@ impl Raft {
             return;
         }
 
-        let SnapshotSetbacks { followers, untold } = &mut safeguards.setbacks;
+        let SnapshotSendBackoffs { followers, untold } = &mut safeguards.setbacks;
         let last = followers.get(&follower).filter(|last| last.matched == matched);
         let pause = match last.map(|last| last.pause) {
             // One setback is usual after a restart of the follower.
@@ -60,7 +60,7 @@ impl Raft {
             }
             Some(pause) => (2 * pause).min(PAUSE_MAX),
         };
-        let setback = SnapshotSetback {
+        let setback = SnapshotSendBackoff {
             matched,
             pause,
             until: now.after(timeout * pause),

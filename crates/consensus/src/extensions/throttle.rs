@@ -22,7 +22,7 @@ pub enum LogRoom {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct FollowerThrottle {
+pub(crate) struct FullLogThrottle {
     room: LogRoom,
     /// The last entry that the follower acknowledges. `None` while it has enough room.
     acknowledged_max: Option<LogIndex>,
@@ -32,7 +32,7 @@ pub(crate) struct FollowerThrottle {
     has_leader_committed: bool,
 }
 
-impl FollowerThrottle {
+impl FullLogThrottle {
     pub(crate) fn is_full(&self) -> bool {
         self.room != LogRoom::Enough
     }

@@ -7,10 +7,10 @@ const STRETCH_WEIGHT: u64 = 1 << 20;
 
 /// The terms and weights of evicted entries. That is enough for all decisions of the algorithm.
 #[derive(Clone, Debug, Default)]
-pub(super) struct EvictedEntries {
+pub(super) struct EvictedEntryMetadata {
     /// Consecutive. The first can begin with compacted entries, but never ends with one.
-    stretches: Vec<TermRange>,
-    /// Weight of the compacted entries that `TermRange::before` includes, in bytes.
+    stretches: Vec<SameTermEntryRange>,
+    /// Weight of the compacted entries that `SameTermEntryRange::before` includes, in bytes.
     dropped: u64,
     /// Entries that were read back, for a follower or for the state machine.
     loaded: Vec<Entries>,
@@ -18,7 +18,7 @@ pub(super) struct EvictedEntries {
 
 /// Consecutive entries of one term.
 #[derive(Clone, Copy, Debug)]
-struct TermRange {
+struct SameTermEntryRange {
     /// The index before the first entry.
     after: LogIndex,
     last: LogPosition,
@@ -27,7 +27,7 @@ struct TermRange {
     weight: u64,
 }
 
-impl TermRange {
+impl SameTermEntryRange {
     /// Returns the weight up to and including `index`, as if all entries were equally heavy.
     fn weight_through(&self, index: LogIndex) -> u64 {
         let all = self.last.index.since(self.after);
@@ -37,7 +37,7 @@ impl TermRange {
     }
 }
 
-impl EvictedEntries {
+impl EvictedEntryMetadata {
     pub(super) fn last_index(&self) -> Option<LogIndex> {
         self.stretches.last().map(|range| range.last.index)
     }
@@ -76,7 +76,7 @@ impl EvictedEntries {
                     open.last = last;
                     open.weight += entry.weight();
                 }
-                Some(_) | None => self.stretches.push(TermRange {
+                Some(_) | None => self.stretches.push(SameTermEntryRange {
                     after: index.previous(),
                     last,
                     before,

@@ -12,8 +12,8 @@ const LONG: usize = 64;
 /// the number of runs low, so that cloning the log and finding an entry are fast. It copies each
 /// entry about once, without its command.
 #[derive(Clone, Debug, Default)]
-pub(super) struct EntryRuns {
-    sealed: Vec<EntryRun>,
+pub(super) struct SealedLogChunks {
+    sealed: Vec<SealedLogChunk>,
     /// Number of short runs at the end.
     short: usize,
     /// Total weight of all entries that were ever compacted, in bytes.
@@ -21,13 +21,13 @@ pub(super) struct EntryRuns {
 }
 
 #[derive(Clone, Debug)]
-struct EntryRun {
+struct SealedLogChunk {
     entries: Entries,
     /// Weight of these entries and all earlier ones, including compacted ones.
     through: u64,
 }
 
-impl EntryRuns {
+impl SealedLogChunks {
     /// Returns the index of the last entry.
     pub(super) fn last_index(&self) -> Option<LogIndex> {
         self.sealed.last().map(|run| run.entries.last_index())
@@ -140,7 +140,7 @@ impl EntryRuns {
 
     fn push(&mut self, entries: Entries) {
         let through = self.end() + entries.weight();
-        self.sealed.push(EntryRun { entries, through });
+        self.sealed.push(SealedLogChunk { entries, through });
     }
 
     fn end(&self) -> u64 {
@@ -188,7 +188,7 @@ impl EntryRuns {
     }
 
     fn count_short(&mut self) {
-        let is_short = |run: &&EntryRun| run.entries.len() < LONG;
+        let is_short = |run: &&SealedLogChunk| run.entries.len() < LONG;
         self.short = self.sealed.iter().rev().take_while(is_short).count();
     }
 }

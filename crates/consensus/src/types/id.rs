@@ -64,7 +64,7 @@ number_type! {
     #[cfg_attr(
         feature = "serde",
         derive(Serialize, Deserialize),
-        serde(from = "Server", into = "Server")
+        serde(from = "SerializedServerRef", into = "SerializedServerRef")
     )]
     NodeId, "S"
 }
@@ -118,33 +118,35 @@ impl NodeId {
 #[cfg(feature = "serde")]
 #[derive(Serialize, Deserialize)]
 #[serde(untagged, expecting = "expected a server: its number, or `leader`")]
-enum Server {
+#[serde(rename = "Server")]
+enum SerializedServerRef {
     Id(u64),
-    Leader(Leader),
+    Leader(LeaderKeyword),
 }
 
 #[cfg(feature = "serde")]
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-enum Leader {
+#[serde(rename = "Leader")]
+enum LeaderKeyword {
     Leader,
 }
 
 #[cfg(feature = "serde")]
-impl From<Server> for NodeId {
-    fn from(server: Server) -> Self {
+impl From<SerializedServerRef> for NodeId {
+    fn from(server: SerializedServerRef) -> Self {
         match server {
-            Server::Id(number) => Self(number),
-            Server::Leader(Leader::Leader) => Self::LEADER,
+            SerializedServerRef::Id(number) => Self(number),
+            SerializedServerRef::Leader(LeaderKeyword::Leader) => Self::LEADER,
         }
     }
 }
 
 #[cfg(feature = "serde")]
-impl From<NodeId> for Server {
+impl From<NodeId> for SerializedServerRef {
     fn from(id: NodeId) -> Self {
         if id == NodeId::LEADER {
-            Self::Leader(Leader::Leader)
+            Self::Leader(LeaderKeyword::Leader)
         } else {
             Self::Id(id.0)
         }

@@ -9,7 +9,7 @@ use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{ClusterView, CommandError, LinkSettings, Span};
 
 use super::faults::DiskOverrides;
-use super::names::NameResolver;
+use super::names::ServerNameResolver;
 
 /// The name of the leader with the highest term.
 pub const LEADER: &str = "leader";
@@ -24,7 +24,7 @@ pub struct ParseContext<'a> {
     /// The disks with their own settings.
     pub disks: &'a DiskOverrides,
     /// The names of its servers.
-    pub names: NameResolver<'a>,
+    pub names: ServerNameResolver<'a>,
     /// The state machine, which checks proposals.
     pub machine_vtable: &'static MachineVtable,
 }

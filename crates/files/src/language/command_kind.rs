@@ -6,7 +6,7 @@ use std::str::FromStr;
 use raft_play_syntax::nearest::nearest;
 use raft_simulator::playground::Command;
 
-use crate::language::{ClusterVerb, verb_called, verbs};
+use crate::language::{ClusterCommandSpec, verb_called, verbs};
 
 macro_rules! deeds {
     ($($(#[$doc:meta])* $name:ident = $word:literal,)*) => {
@@ -167,7 +167,10 @@ impl FromStr for CommandKind {
             let text: String = text.chars().take(24).filter(|c| !c.is_control()).collect();
             let near = nearest(
                 &text,
-                words.iter().copied().chain(verbs().flat_map(ClusterVerb::names)),
+                words
+                    .iter()
+                    .copied()
+                    .chain(verbs().flat_map(ClusterCommandSpec::names)),
             );
             let hint = near.map_or_else(String::new, |near| format!(" Did you mean `{near}`?"));
             format!("Unknown action `{text}`.{hint} Actions: {}", words.join(", "))

@@ -23,7 +23,7 @@ pub use self::fact::{Claim, EntryPlace, Fact};
 pub use self::parse::ConditionError;
 pub(crate) use self::parse::WrittenCondition;
 use self::parse::index_in;
-use self::predicate::Predicate;
+use self::predicate::ClusterPredicate;
 pub use self::servers::condition_with_names;
 pub use self::watch::Watch;
 pub(crate) use self::watch::{has_entry, latest_leader};
@@ -34,7 +34,7 @@ pub struct Condition {
     /// The condition is met if all claims of an alternative are true.
     alternatives: Vec<Vec<Claim>>,
     /// The further claims of each alternative, which a [`Fact`] can't express.
-    signs: Vec<Vec<PredicateClaim>>,
+    signs: Vec<Vec<ConditionClaim>>,
     timing: Option<ConditionTiming>,
 }
 
@@ -51,8 +51,8 @@ pub enum ChangeLevel {
 
 /// A sign, or its opposite.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct PredicateClaim {
-    predicate: Predicate,
+struct ConditionClaim {
+    predicate: ClusterPredicate,
     tense: ClaimTense,
     is_negated: bool,
 }
@@ -100,7 +100,7 @@ impl Condition {
         self.alternatives.iter().flatten().map(|claim| claim.fact.plain())
     }
 
-    fn predicates(&self) -> impl Iterator<Item = &Predicate> {
+    fn predicates(&self) -> impl Iterator<Item = &ClusterPredicate> {
         self.signs.iter().flatten().map(|claim| &claim.predicate)
     }
 
@@ -111,8 +111,8 @@ impl Condition {
 
     /// Returns the condition that a message is on its way on this link.
     pub(crate) fn message(from: NodeId, to: NodeId) -> Self {
-        let claim = PredicateClaim {
-            predicate: Predicate::Message(from, to),
+        let claim = ConditionClaim {
+            predicate: ClusterPredicate::Message(from, to),
             tense: ClaimTense::Now,
             is_negated: false,
         };
@@ -150,7 +150,7 @@ impl Condition {
         let mut named = deposer
             .into_iter()
             .chain(self.facts().flat_map(Fact::servers))
-            .chain(self.predicates().flat_map(Predicate::servers));
+            .chain(self.predicates().flat_map(ClusterPredicate::servers));
         if let Some(id) = named.find(|id| id.number() > *nodes.end()) {
             return Some(match nodes.end() {
                 1 => format!("there is no {id}. The only server is S1"),
@@ -213,7 +213,7 @@ pub fn ambiguities_in(condition: &Condition) -> impl Iterator<Item = String> {
 
 /// Returns the server for whose answer to a request a condition waits.
 pub fn decider_of(condition: &Condition) -> Option<NodeId> {
-    condition.predicates().find_map(Predicate::decider)
+    condition.predicates().find_map(ClusterPredicate::decider)
 }
 
 impl fmt::Display for Condition {

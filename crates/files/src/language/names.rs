@@ -17,7 +17,7 @@ const KEYWORDS: [&str; 8] = [LEADER, "all", "at", "by", "force", "of", "to", "vi
 
 /// The names of the servers, and where a command was typed.
 #[derive(Clone, Copy, Debug)]
-pub struct NameResolver<'a> {
+pub struct ServerNameResolver<'a> {
     names: &'a ServerNames,
     source: CommandSource,
 }
@@ -30,7 +30,7 @@ enum CommandSource {
     Screen,
 }
 
-impl<'a> NameResolver<'a> {
+impl<'a> ServerNameResolver<'a> {
     /// For servers without own names.
     pub fn usual() -> Self {
         Self::on_screen(ServerNames::usual())

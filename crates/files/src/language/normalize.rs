@@ -10,7 +10,7 @@ use raft_consensus::types::NodeId;
 
 use self::words::{ArgumentWord, words_of};
 use super::arguments::ParseContext;
-use super::verbs::ClusterVerb;
+use super::verbs::ClusterCommandSpec;
 
 /// The shape of a verb's arguments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,7 +37,7 @@ pub(super) enum ArgumentForm {
 
 /// Returns the name and the arguments of our line for these arguments.
 pub(super) fn reworded(
-    verb: &ClusterVerb,
+    verb: &ClusterCommandSpec,
     text: &str,
     context: &ParseContext<'_>,
 ) -> Result<(&'static str, String), String> {

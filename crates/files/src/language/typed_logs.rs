@@ -24,7 +24,7 @@ use raft_simulator::playground::NODES_MAX;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use self::names::{number_in, shown_names};
-pub(crate) use self::row::{RowEntry, RowError, TypedRow};
+pub(crate) use self::row::{LogRowParseError, TypedLogEntry, TypedLogRow};
 
 /// Maximum number of entries in a typed log.
 pub const ENTRIES_MAX: u64 = 200;
@@ -39,17 +39,17 @@ const EXAMPLE: &str = "Example: 1 1 2 / 1 / 1 3. `-` is an empty log, `?` an unk
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct TypedLogs {
     /// The servers in the order of their IDs. Their logs begin at index 1, and each leader has a term.
-    pub(crate) rows: Vec<TypedRow>,
-    pub(crate) labels: LogLabels,
+    pub(crate) rows: Vec<TypedLogRow>,
+    pub(crate) labels: LogTableLabels,
     pub(crate) is_figure_2: bool,
-    pub(crate) ambiguities: Vec<LogAmbiguity>,
+    pub(crate) ambiguities: Vec<LogNotationAmbiguity>,
 }
 
 /// How a lecturer has labelled the rows and the columns. It has no effect on a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 #[serde(rename = "Labels")]
-pub struct LogLabels {
+pub struct LogTableLabels {
     /// The names of the servers.
     #[serde(skip_serializing_if = "ServerNames::is_empty")]
     pub names: ServerNames,
@@ -59,7 +59,7 @@ pub struct LogLabels {
 
 /// A reading that the user may not have meant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum LogAmbiguity {
+pub(crate) enum LogNotationAmbiguity {
     ReadAsIndices,
     ReadAsLog,
     ReadAsIndexAndTerm,
@@ -67,7 +67,7 @@ pub(crate) enum LogAmbiguity {
     LeaderIsOnlyAName,
 }
 
-impl fmt::Display for LogAmbiguity {
+impl fmt::Display for LogNotationAmbiguity {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self {
             Self::ReadAsIndices => {
@@ -93,7 +93,10 @@ pub(crate) enum TypedLogsError {
     #[error("These are {0} logs, but a cluster has up to {NODES_MAX} servers")]
     TooManyLogs(usize),
     #[error("{server}: {problem}. {EXAMPLE}")]
-    Row { server: String, problem: RowError },
+    Row {
+        server: String,
+        problem: LogRowParseError,
+    },
     #[error("The first row can be the indices or a log. Write `index:` or `S1:` before it")]
     TwoReadings,
     #[error(
@@ -119,7 +122,7 @@ pub(crate) enum TypedLogsError {
 }
 
 impl TypedLogsError {
-    fn in_row(text: &str, id: u64, problem: RowError) -> Self {
+    fn in_row(text: &str, id: u64, problem: LogRowParseError) -> Self {
         let server = label::name_in(text).unwrap_or_else(|| format!("S{id}"));
         Self::Row { server, problem }
     }
@@ -138,12 +141,12 @@ impl FromStr for TypedLogs {
         }
         let header = indexed::take(&mut texts, header)?;
 
-        let limits = row::RowLimits {
+        let limits = row::LogRowLimits {
             term: TERM_MAX,
             entries: ENTRIES_MAX - header.unwritten,
         };
         let read = |(text, id): (&String, u64)| {
-            TypedRow::read(text, limits).map_err(|problem| TypedLogsError::in_row(text, id, problem))
+            TypedLogRow::read(text, limits).map_err(|problem| TypedLogsError::in_row(text, id, problem))
         };
         let mut rows = texts.iter().zip(1..).map(read).collect::<Result<Vec<_>, _>>()?;
         check_commands(&rows)?;
@@ -151,10 +154,11 @@ impl FromStr for TypedLogs {
             return Err(TypedLogsError::NoSpaces);
         }
 
-        let is_named_leader = |row: &TypedRow| row.name.as_ref().is_some_and(|name| label::is_leader(name));
+        let is_named_leader =
+            |row: &TypedLogRow| row.name.as_ref().is_some_and(|name| label::is_leader(name));
         let has_no_leader = !rows.iter().any(|row| row.leads);
-        let only_a_name =
-            (has_no_leader && rows.iter().any(is_named_leader)).then_some(LogAmbiguity::LeaderIsOnlyAName);
+        let only_a_name = (has_no_leader && rows.iter().any(is_named_leader))
+            .then_some(LogNotationAmbiguity::LeaderIsOnlyAName);
 
         name_unnamed_rows(&mut rows)?;
         let names = settle_names(&mut rows)?;
@@ -166,7 +170,7 @@ impl FromStr for TypedLogs {
 
         Ok(Self {
             rows,
-            labels: LogLabels {
+            labels: LogTableLabels {
                 names,
                 unwritten: header.unwritten,
             },
@@ -200,29 +204,29 @@ pub(crate) fn terms_of_log(text: &str) -> Option<Vec<u64>> {
         None => (0, text),
     };
     let mut texts = [text.to_owned()];
-    let header = indices::IndexHeader {
+    let header = indices::LogTableIndexHeader {
         unwritten,
         ambiguity: None,
     };
     let unwritten = indexed::take(&mut texts, header).ok()?.unwritten;
 
-    let row = TypedRow::read(&texts[0], row::RowLimits::NONE)
+    let row = TypedLogRow::read(&texts[0], row::LogRowLimits::NONE)
         .ok()
-        .filter(TypedRow::is_only_a_log)?;
+        .filter(TypedLogRow::is_only_a_log)?;
     let entries = unwritten_entries(unwritten).chain(row.entries);
     Some(entries.map(|entry| entry.term).collect())
 }
 
 /// Returns the entries before the first column. With the lowest term, they fit before any log.
-fn unwritten_entries(count: u64) -> impl Iterator<Item = RowEntry> {
-    (0..count).map(|_| RowEntry {
+fn unwritten_entries(count: u64) -> impl Iterator<Item = TypedLogEntry> {
+    (0..count).map(|_| TypedLogEntry {
         term: 1,
         command: None,
     })
 }
 
 /// Refuses a word after a term, unless all entries have one. It is more likely a typo than a command.
-fn check_commands(rows: &[TypedRow]) -> Result<(), TypedLogsError> {
+fn check_commands(rows: &[TypedLogRow]) -> Result<(), TypedLogsError> {
     let mut entries = rows.iter().flat_map(|row| &row.entries);
     if entries.all(|entry| entry.command.is_some()) {
         return Ok(());
@@ -232,7 +236,7 @@ fn check_commands(rows: &[TypedRow]) -> Result<(), TypedLogsError> {
         if let Some(word) = &row.bare_command {
             return Err(TypedLogsError::Row {
                 server: row.name.clone().unwrap_or_else(|| format!("S{id}")),
-                problem: RowError::LoneCommand(word.clone()),
+                problem: LogRowParseError::LoneCommand(word.clone()),
             });
         }
     }
@@ -240,15 +244,15 @@ fn check_commands(rows: &[TypedRow]) -> Result<(), TypedLogsError> {
 }
 
 /// True for `112 / 11 / 1`.
-fn lacks_spaces(rows: &[TypedRow]) -> bool {
-    let is_one_number = |row: &TypedRow| row.entries.len() <= 1 && row.term.is_none();
+fn lacks_spaces(rows: &[TypedLogRow]) -> bool {
+    let is_one_number = |row: &TypedLogRow| row.entries.len() <= 1 && row.term.is_none();
     rows.iter().all(is_one_number) && rows.iter().any(|row| row.last().0 > 9)
 }
 
 /// Handles a row without a name whose position is the number in another row's label.
 ///
 /// In `Leader Log: 1 2 / Follower 1: 1`, both rows would be S1. The first one is then called `Leader`.
-fn name_unnamed_rows(rows: &mut [TypedRow]) -> Result<(), TypedLogsError> {
+fn name_unnamed_rows(rows: &mut [TypedLogRow]) -> Result<(), TypedLogsError> {
     let has_one_leader = rows.iter().filter(|row| row.leads).count() == 1;
     let taken: BTreeSet<String> = rows
         .iter()
@@ -269,8 +273,8 @@ fn name_unnamed_rows(rows: &mut [TypedRow]) -> Result<(), TypedLogsError> {
 }
 
 /// Sorts servers that are numbered from 1, and returns the names that differ from the usual ones.
-fn settle_names(rows: &mut Vec<TypedRow>) -> Result<ServerNames, TypedLogsError> {
-    let name_of = |(row, id): (&TypedRow, u64)| row.name.clone().unwrap_or_else(|| format!("S{id}"));
+fn settle_names(rows: &mut Vec<TypedLogRow>) -> Result<ServerNames, TypedLogsError> {
+    let name_of = |(row, id): (&TypedLogRow, u64)| row.name.clone().unwrap_or_else(|| format!("S{id}"));
     let all: Vec<String> = rows.iter().zip(1..).map(name_of).collect();
     let mut seen = BTreeSet::new();
     for name in &all {
@@ -299,8 +303,8 @@ fn settle_names(rows: &mut Vec<TypedRow>) -> Result<ServerNames, TypedLogsError>
 }
 
 /// Gives each leader a term.
-fn settle_leaders(rows: &mut [TypedRow]) {
-    let newest = rows.iter().map(TypedRow::last).max().unwrap_or_default();
+fn settle_leaders(rows: &mut [TypedLogRow]) {
+    let newest = rows.iter().map(TypedLogRow::last).max().unwrap_or_default();
     let has_one_leader = rows.iter().filter(|row| row.leads).count() == 1;
 
     for leader in rows.iter_mut().filter(|row| row.leads && row.term.is_none()) {
@@ -315,7 +319,7 @@ fn settle_leaders(rows: &mut [TypedRow]) {
 }
 
 /// Gives an entry without a command the one that another log has at the same index and term (§5.3).
-fn share_commands(rows: &mut [TypedRow]) {
+fn share_commands(rows: &mut [TypedLogRow]) {
     let mut known = BTreeMap::new();
     for (place, entry) in rows.iter().flat_map(|row| row.entries.iter().enumerate()) {
         if let Some(command) = &entry.command {

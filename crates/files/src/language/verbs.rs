@@ -12,7 +12,7 @@ use raft_simulator::playground::Command;
 
 use super::arguments::ParseContext;
 use super::normalize::{ArgumentForm, reworded};
-use super::vocabulary::{CommandLookupError, CommandName, CommandVocabulary};
+use super::vocabulary::{CommandLookupEntry, CommandLookupError, CommandVocabulary};
 use crate::language::command_kind::CommandKind;
 
 type ParseFn<T> = fn(&str, &ParseContext<'_>) -> Result<T, String>;
@@ -26,7 +26,7 @@ enum VerbParser {
 
 /// The first word of a command for a cluster.
 #[derive(Debug)]
-pub struct ClusterVerb {
+pub struct ClusterCommandSpec {
     /// The name.
     pub name: &'static str,
     /// Other words for it.
@@ -48,7 +48,7 @@ pub struct ClusterVerb {
 
 /// The meaning of a verb's arguments.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ParsedArguments {
+pub struct ParsedCommands {
     /// The commands.
     pub commands: Vec<Command>,
     /// The whole line in our own words, if the arguments were in others.
@@ -61,8 +61,8 @@ const fn verb(
     what: &'static str,
     kind: CommandKind,
     parse: ParseFn<Command>,
-) -> ClusterVerb {
-    ClusterVerb::new([name, usage, what], kind, VerbParser::One(parse))
+) -> ClusterCommandSpec {
+    ClusterCommandSpec::new([name, usage, what], kind, VerbParser::One(parse))
 }
 
 /// Like [`verb`], for one that can mean several commands.
@@ -72,11 +72,11 @@ const fn several(
     what: &'static str,
     kind: CommandKind,
     parse: ParseFn<Vec<Command>>,
-) -> ClusterVerb {
-    ClusterVerb::new([name, usage, what], kind, VerbParser::Several(parse))
+) -> ClusterCommandSpec {
+    ClusterCommandSpec::new([name, usage, what], kind, VerbParser::Several(parse))
 }
 
-impl ClusterVerb {
+impl ClusterCommandSpec {
     const fn new([name, usage, what]: [&'static str; 3], kind: CommandKind, parser: VerbParser) -> Self {
         Self {
             name,
@@ -108,8 +108,8 @@ impl ClusterVerb {
     }
 
     /// Returns what the lookup must know about it.
-    pub fn command_name(&self) -> CommandName {
-        CommandName {
+    pub fn lookup_entry(&self) -> CommandLookupEntry {
+        CommandLookupEntry {
             name: self.name,
             aliases: self.aliases,
             takes_text: self.form == ArgumentForm::Text,
@@ -128,11 +128,11 @@ impl ClusterVerb {
     }
 
     /// Like [`parse`](Self::parse), and also tells our own words.
-    pub fn read(&self, text: &str, context: &ParseContext<'_>) -> Result<ParsedArguments, String> {
+    pub fn read(&self, text: &str, context: &ParseContext<'_>) -> Result<ParsedCommands, String> {
         let error = match self.parse_exactly(text, context) {
             Ok(commands) => {
                 let reworded = None;
-                return Ok(ParsedArguments { commands, reworded });
+                return Ok(ParsedCommands { commands, reworded });
             }
             Err(error) => error,
         };
@@ -140,7 +140,7 @@ impl ClusterVerb {
         let (name, arguments) = reworded(self, text, context)?;
         let verb = verb_called(name).expect("arguments are reworded only for verbs that exist");
         match verb.parse_exactly(&arguments, context) {
-            Ok(commands) => Ok(ParsedArguments {
+            Ok(commands) => Ok(ParsedCommands {
                 commands,
                 reworded: Some(format!("{name} {arguments}").trim_end().to_owned()),
             }),
@@ -159,7 +159,7 @@ impl ClusterVerb {
 }
 
 /// Returns all verbs.
-pub fn verbs() -> impl Iterator<Item = &'static ClusterVerb> {
+pub fn verbs() -> impl Iterator<Item = &'static ClusterCommandSpec> {
     let topics = [
         node::VERBS,
         client::VERBS,
@@ -171,7 +171,7 @@ pub fn verbs() -> impl Iterator<Item = &'static ClusterVerb> {
 }
 
 /// Returns the verb with this name or alias.
-pub fn verb_called(name: &str) -> Option<&'static ClusterVerb> {
+pub fn verb_called(name: &str) -> Option<&'static ClusterCommandSpec> {
     verbs().find(|verb| verb.names().any(|own| is_same_name(own, name)))
 }
 
@@ -179,7 +179,7 @@ pub fn verb_called(name: &str) -> Option<&'static ClusterVerb> {
 pub fn verb_in(
     line: &str,
     vtable: &'static MachineVtable,
-) -> Result<(&'static ClusterVerb, String), CommandLookupError> {
+) -> Result<(&'static ClusterCommandSpec, String), CommandLookupError> {
     let line = CommandVocabulary::of_verbs(vtable).read(line)?;
     let verb = verb_called(line.name).expect("this vocabulary has only verbs");
     Ok((verb, line.arguments))

@@ -18,7 +18,7 @@ const PREAMBLES: [&str; 6] = [":", "cfg.", "etcdctl ", "redis-cli ", "nemesis ",
 
 /// A command, as far as the lookup knows it.
 #[derive(Clone, Copy, Debug)]
-pub struct CommandName {
+pub struct CommandLookupEntry {
     /// The name.
     pub name: &'static str,
     /// Other words for it, which help shows.
@@ -29,7 +29,7 @@ pub struct CommandName {
     pub has_prefixes: bool,
 }
 
-impl CommandName {
+impl CommandLookupEntry {
     fn names(&self) -> impl Iterator<Item = &'static str> + use<> {
         [self.name].into_iter().chain(self.aliases.iter().copied())
     }
@@ -39,7 +39,7 @@ impl CommandName {
 #[derive(Clone, Debug)]
 pub struct CommandVocabulary {
     /// The commands.
-    pub command_names: Vec<CommandName>,
+    pub lookup_entries: Vec<CommandLookupEntry>,
     /// Synonyms that only this place has. They come before those of the language.
     pub synonyms: &'static [CommandSynonym],
     /// Names that mean a command elsewhere, so they are no prefix here.
@@ -106,7 +106,7 @@ impl CommandVocabulary {
     /// Returns the commands for a cluster.
     pub fn of_verbs(vtable: &'static MachineVtable) -> Self {
         Self {
-            command_names: verbs().map(super::ClusterVerb::command_name).collect(),
+            lookup_entries: verbs().map(super::ClusterCommandSpec::lookup_entry).collect(),
             synonyms: &[],
             // On the screen, this opens a save. It must not mean `open-session` in a file.
             reserved: &["open"],
@@ -115,25 +115,26 @@ impl CommandVocabulary {
     }
 
     /// Returns the command with this name or alias.
-    pub fn called(&self, word: &str) -> Option<&CommandName> {
-        let is_called = |command_name: &&CommandName| command_name.names().any(|own| is_same_name(own, word));
-        self.command_names.iter().find(is_called)
+    pub fn called(&self, word: &str) -> Option<&CommandLookupEntry> {
+        let is_called =
+            |lookup_entry: &&CommandLookupEntry| lookup_entry.names().any(|own| is_same_name(own, word));
+        self.lookup_entries.iter().find(is_called)
     }
 
     /// Returns the command with this name, alias or unique prefix.
-    pub fn find(&self, word: &str) -> Result<&CommandName, CommandLookupError> {
-        if let Some(command_name) = self.called(word) {
-            return Ok(command_name);
+    pub fn find(&self, word: &str) -> Result<&CommandLookupEntry, CommandLookupError> {
+        if let Some(lookup_entry) = self.called(word) {
+            return Ok(lookup_entry);
         }
 
         let prefix = plain(word);
         let may_begin = !prefix.is_empty() && !self.reserved.contains(&prefix.as_str());
-        let begins = |command_name: &&CommandName| {
+        let begins = |lookup_entry: &&CommandLookupEntry| {
             may_begin
-                && command_name.has_prefixes
-                && command_name.names().any(|own| name_begins_with(own, word))
+                && lookup_entry.has_prefixes
+                && lookup_entry.names().any(|own| name_begins_with(own, word))
         };
-        let begun: Vec<&CommandName> = self.command_names.iter().filter(begins).collect();
+        let begun: Vec<&CommandLookupEntry> = self.lookup_entries.iter().filter(begins).collect();
         match begun[..] {
             [only] => Ok(only),
             [] => Err(CommandLookupError::Unknown {
@@ -142,7 +143,7 @@ impl CommandVocabulary {
             }),
             [..] => Err(CommandLookupError::Ambiguous {
                 word: word.to_owned(),
-                names: begun.iter().map(|command_name| command_name.name).collect(),
+                names: begun.iter().map(|lookup_entry| lookup_entry.name).collect(),
             }),
         }
     }
@@ -152,7 +153,10 @@ impl CommandVocabulary {
         let word = word.to_lowercase();
         let by_synonym = |near: &str| self.meant_by(near).first().copied();
         let by_name = || {
-            let near = nearest(&word, self.command_names.iter().flat_map(CommandName::names))?;
+            let near = nearest(
+                &word,
+                self.lookup_entries.iter().flat_map(CommandLookupEntry::names),
+            )?;
             Some(self.called(near)?.name)
         };
 
@@ -189,20 +193,20 @@ impl CommandVocabulary {
     /// Returns a line in our own words.
     pub fn read(&self, typed: &str) -> Result<CanonicalLine, CommandLookupError> {
         let typed = without_preamble(typed.trim());
-        let line = |command_name: &CommandName, arguments: &str, is_translated| CanonicalLine {
-            name: command_name.name,
+        let line = |lookup_entry: &CommandLookupEntry, arguments: &str, is_translated| CanonicalLine {
+            name: lookup_entry.name,
             arguments: arguments.trim().to_owned(),
             is_translated,
         };
 
         // No synonym may take a line in which each word can be the user's own, as in `save to disk`.
         let (word, arguments) = command_in(typed);
-        if let Some(command_name) = self
+        if let Some(lookup_entry) = self
             .find(word)
             .ok()
-            .filter(|command_name| command_name.takes_text)
+            .filter(|lookup_entry| lookup_entry.takes_text)
         {
-            return Ok(line(command_name, arguments, false));
+            return Ok(line(lookup_entry, arguments, false));
         }
 
         let tidy = without_punctuation(typed);
@@ -217,8 +221,8 @@ impl CommandVocabulary {
                 }
             };
             let (name, arguments) = command_in(&ours);
-            if let Some(command_name) = self.called(name) {
-                return Ok(line(command_name, arguments, true));
+            if let Some(lookup_entry) = self.called(name) {
+                return Ok(line(lookup_entry, arguments, true));
             }
         }
 

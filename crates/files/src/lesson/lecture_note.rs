@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use super::step::Step;
 use crate::language::condition::{Condition, Fact, WrittenCondition};
-use crate::language::{NameResolver, StoredCommand, StoredCommands};
+use crate::language::{ServerNameResolver, StoredCommand, StoredCommands};
 
 /// Presentation of a note in a lecture: the text for the audience, points for the lecturer, and the
 /// commands that `PgDn` executes. In a save:
@@ -105,7 +105,7 @@ impl TryFrom<LectureNoteFile> for LectureNote {
     fn try_from(file: LectureNoteFile) -> Result<Self, String> {
         if let Some(until) = &file.until {
             until
-                .named(NameResolver::usual())
+                .named(ServerNameResolver::usual())
                 .map_err(|error| error.to_string())?;
         }
 

@@ -14,7 +14,7 @@ pub(crate) fn text_or_fields<'de, T, F: Deserialize<'de>, D: Deserializer<'de>>(
     of_text: impl FnOnce(&str) -> Result<T, String>,
     of_fields: impl FnOnce(F) -> Result<T, &'static str>,
 ) -> Result<T, D::Error> {
-    deserializer.deserialize_any(TextOrFields {
+    deserializer.deserialize_any(TextOrFieldsVisitor {
         expected,
         of_text,
         of_fields,
@@ -22,14 +22,14 @@ pub(crate) fn text_or_fields<'de, T, F: Deserialize<'de>, D: Deserializer<'de>>(
     })
 }
 
-struct TextOrFields<A, B, F> {
+struct TextOrFieldsVisitor<A, B, F> {
     expected: &'static str,
     of_text: A,
     of_fields: B,
     fields: PhantomData<F>,
 }
 
-impl<'de, T, A, B, F> Visitor<'de> for TextOrFields<A, B, F>
+impl<'de, T, A, B, F> Visitor<'de> for TextOrFieldsVisitor<A, B, F>
 where
     A: FnOnce(&str) -> Result<T, String>,
     B: FnOnce(F) -> Result<T, &'static str>,

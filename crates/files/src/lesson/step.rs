@@ -7,7 +7,7 @@ use super::CommandKind;
 use super::lecture_note::{LectureNote, LectureNoteFile, NEEDS_SCENE};
 use super::short_form::text_or_fields;
 use crate::language::condition::{Condition, ConditionError, WrittenCondition};
-use crate::language::{NameResolver, StoredCommand};
+use crate::language::{ServerNameResolver, StoredCommand};
 
 /// A step of guided notes. It can have an answer or wait for a condition, but not both.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -137,7 +137,7 @@ impl Serialize for Step {
 impl<'de> Deserialize<'de> for Step {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut file = StepFile::deserialize(deserializer)?;
-        file.name_servers(NameResolver::usual())
+        file.name_servers(ServerNameResolver::usual())
             .map_err(serde::de::Error::custom)?;
         if file.is_typed() {
             return Err(serde::de::Error::custom(NEEDS_SCENE));
@@ -161,7 +161,7 @@ pub(crate) struct StepFile {
 
 impl StepFile {
     /// Gives the step its conditions, for servers with these names.
-    pub(crate) fn name_servers(&mut self, names: NameResolver<'_>) -> Result<(), ConditionError> {
+    pub(crate) fn name_servers(&mut self, names: ServerNameResolver<'_>) -> Result<(), ConditionError> {
         let [on_screen, in_lecture] = &self.conditions;
         if let Some(until) = on_screen {
             self.step.until = Some(until.named(names)?);

@@ -271,9 +271,9 @@ pub fn brief(text: &str) -> String {
 
 /// A command. It is written as text, or as a byte string if it is not valid UTF-8.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct CommandText(pub(crate) Bytes);
+pub(crate) struct TextOrBytes(pub(crate) Bytes);
 
-impl Serialize for CommandText {
+impl Serialize for TextOrBytes {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match std::str::from_utf8(&self.0) {
             Ok(text) => serializer.serialize_str(text),
@@ -282,27 +282,27 @@ impl Serialize for CommandText {
     }
 }
 
-impl<'de> Deserialize<'de> for CommandText {
+impl<'de> Deserialize<'de> for TextOrBytes {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        deserializer.deserialize_any(CommandTextVisitor)
+        deserializer.deserialize_any(TextOrBytesVisitor)
     }
 }
 
-struct CommandTextVisitor;
+struct TextOrBytesVisitor;
 
-impl Visitor<'_> for CommandTextVisitor {
-    type Value = CommandText;
+impl Visitor<'_> for TextOrBytesVisitor {
+    type Value = TextOrBytes;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str("a command: \"text\", or b\"bytes\" if it is not text")
     }
 
-    fn visit_str<E>(self, text: &str) -> Result<CommandText, E> {
-        Ok(CommandText(Bytes::copy_from_slice(text.as_bytes())))
+    fn visit_str<E>(self, text: &str) -> Result<TextOrBytes, E> {
+        Ok(TextOrBytes(Bytes::copy_from_slice(text.as_bytes())))
     }
 
-    fn visit_bytes<E>(self, bytes: &[u8]) -> Result<CommandText, E> {
-        Ok(CommandText(Bytes::copy_from_slice(bytes)))
+    fn visit_bytes<E>(self, bytes: &[u8]) -> Result<TextOrBytes, E> {
+        Ok(TextOrBytes(Bytes::copy_from_slice(bytes)))
     }
 }
 

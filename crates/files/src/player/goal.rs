@@ -2,12 +2,12 @@
 
 use raft_consensus::types::VirtualTime;
 
-use super::PlayerCluster;
+use super::PlayableCluster;
 use crate::language::condition::{ChangeLevel, Condition, Watch};
 use crate::language::time_of;
 
 #[derive(Clone, Debug)]
-pub(super) enum PlayerGoal {
+pub(super) enum PlaybackGoal {
     /// A time, and the number of events at that time.
     Moment(VirtualTime, u32),
     /// The number of events that are still to be executed.
@@ -31,7 +31,7 @@ pub(super) struct AwaitedCondition {
     is_checked: bool,
 }
 
-impl PlayerGoal {
+impl PlaybackGoal {
     pub(super) fn condition(watch: Option<Watch>, earliest: VirtualTime, skipped: usize) -> Self {
         let condition = watch.as_ref().map(Watch::condition);
         Self::Condition(Box::new(AwaitedCondition {
@@ -87,7 +87,7 @@ impl PlayerGoal {
         true
     }
 
-    pub(super) fn is_reached(&mut self, cluster: &mut impl PlayerCluster) -> bool {
+    pub(super) fn is_reached(&mut self, cluster: &mut impl PlayableCluster) -> bool {
         let is_reached = match self {
             Self::Moment(time, events) => cluster.now() >= *time && !cluster.is_due_before(*time, *events),
             Self::Events(left) => *left == 0,
@@ -102,7 +102,7 @@ impl PlayerGoal {
 }
 
 impl AwaitedCondition {
-    fn is_met(&mut self, cluster: &mut impl PlayerCluster) -> bool {
+    fn is_met(&mut self, cluster: &mut impl PlayableCluster) -> bool {
         if self.is_checked || cluster.now() < self.earliest {
             return false;
         }

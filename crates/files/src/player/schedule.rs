@@ -6,7 +6,7 @@ use raft_consensus::types::VirtualTime;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::{TimedCommand, World};
 
-use super::PlayerCluster;
+use super::PlayableCluster;
 
 /// The scheduled commands of a world.
 #[derive(Clone, Debug, Default)]
@@ -65,7 +65,7 @@ impl CommandSchedule {
     /// If a command comes before the next event, moves time there and returns it. The caller must give it.
     pub fn take_due<M: Inspect + Default>(&mut self, world: &mut World<M>) -> Option<TimedCommand> {
         let next = self.next(world)?;
-        if world.is_halted() || PlayerCluster::is_due_before(world, next.at, next.after) {
+        if world.is_halted() || PlayableCluster::is_due_before(world, next.at, next.after) {
             return None;
         }
 

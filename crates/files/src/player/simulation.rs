@@ -7,7 +7,7 @@ use raft_simulator::playground::{ClusterView, Command, CommandError, TimedComman
 use crate::language::ChangeLevel;
 
 /// A cluster that can be played: a bare world, a rehearsal, or the session of the screen.
-pub trait PlayerCluster {
+pub trait PlayableCluster {
     /// Returns the virtual time.
     fn now(&self) -> VirtualTime;
 
@@ -53,7 +53,7 @@ pub trait PlayerCluster {
     }
 }
 
-impl<M: Inspect + Default> PlayerCluster for World<M> {
+impl<M: Inspect + Default> PlayableCluster for World<M> {
     fn now(&self) -> VirtualTime {
         self.now()
     }

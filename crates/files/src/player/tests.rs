@@ -39,9 +39,11 @@ fn reports_a_refused_command_and_goes_on() {
     let commands = [timed(100, Command::Restart(S1)), timed(700, Command::Crash(S1))];
     let mut player = CommandPlayer::through(at(1_000)).after(commands.clone());
     let mut cluster = world();
-    assert!(matches!(player.play(&mut cluster), StopReason::Refused(command, _) if command == commands[0]));
+    assert!(
+        matches!(player.play(&mut cluster), PlayerStopReason::Refused(command, _) if command == commands[0])
+    );
     assert_eq!((cluster.now(), player.commands_left()), (at(100), 1));
-    assert_eq!(player.play(&mut cluster), StopReason::Goal);
+    assert_eq!(player.play(&mut cluster), PlayerStopReason::Goal);
 
     let mut expected = world();
     expected.run_into(at(700), 0);
@@ -64,14 +66,14 @@ fn frames_and_interruptions_do_not_move_the_goal() {
         "time 333 ms",
     ] {
         let mut whole = world();
-        assert_eq!(until(text).play(&mut whole), StopReason::Goal, "{text}");
+        assert_eq!(until(text).play(&mut whole), PlayerStopReason::Goal, "{text}");
 
         let mut framed = world();
         let mut player = until(text);
         let mut frame = 0;
         while !player.is_done() {
             player = player.up_to(at(frame));
-            if player.play_while(&mut framed, |_, _| false) == StopReason::Limit {
+            if player.play_while(&mut framed, |_, _| false) == PlayerStopReason::Limit {
                 framed.run_until(at(frame));
                 frame += 7;
             }
@@ -86,7 +88,7 @@ fn stays_at_the_last_event_before_the_limit() {
     let mut played = world();
     assert_eq!(
         until("term 9").up_to(at(900)).play(&mut played),
-        StopReason::Limit
+        PlayerStopReason::Limit
     );
     assert!(played.now() <= at(900) && played.next_event_at() > Some(at(900)));
 }
@@ -110,11 +112,11 @@ fn stops_at_a_violation_only_if_asked() {
 
     let mut stopped = begin();
     let stop = player.clone().stopping_at_violations(true).play(&mut stopped);
-    assert_eq!(stop, StopReason::Violation);
+    assert_eq!(stop, PlayerStopReason::Violation);
     assert!(stopped.is_halted() && stopped.now() < at(2_000));
 
     let mut continued = begin();
-    assert_eq!(player.clone().play(&mut continued), StopReason::Goal);
+    assert_eq!(player.clone().play(&mut continued), PlayerStopReason::Goal);
     assert!(!continued.violations().is_empty() && continued.now() == at(2_000));
 }
 
@@ -127,9 +129,9 @@ fn in_manual_mode_commands_come_at_once_and_a_time_never_comes() {
     ];
     assert_eq!(
         CommandPlayer::through(at(900)).after(commands).play(&mut played),
-        StopReason::Goal
+        PlayerStopReason::Goal
     );
     assert_eq!(played.now(), at(10));
     assert!(!played.snapshot().nodes[0].is_up());
-    assert_eq!(until("time 20 ms").play(&mut played), StopReason::Limit);
+    assert_eq!(until("time 20 ms").play(&mut played), PlayerStopReason::Limit);
 }

@@ -7,9 +7,9 @@ use raft_server::machine::Inspect;
 use raft_simulator::playground::{ClusterView, Command, Condition, NodeView, Requests, RoleView};
 
 use super::{Rehearsal, RehearsalError};
-use crate::language::{ClusterVerb, ParseContext, WaitCommand, empty_link};
+use crate::language::{ClusterCommandSpec, ParseContext, WaitCommand, empty_link};
 use crate::lesson::{self, CommandKind};
-use crate::player::{CommandPlayer, PlayerCluster};
+use crate::player::{CommandPlayer, PlayableCluster};
 
 /// Nothing more follows if nothing has changed for this number of election timeouts. A split vote needs two.
 const QUIET_TIMEOUTS: u32 = 4;
@@ -18,7 +18,7 @@ const BUSY_TIMES: u32 = 4;
 
 /// The part of a server's state that an audience follows.
 #[derive(PartialEq, Eq)]
-struct VisibleState {
+struct VisibleServerState {
     condition: Condition,
     led: Option<Term>,
     /// Its term, and the number of servers that have answered its campaign.
@@ -31,7 +31,7 @@ struct VisibleState {
     snapshot: Option<LogPosition>,
 }
 
-impl VisibleState {
+impl VisibleServerState {
     fn of(node: &NodeView, follows_votes: bool) -> Self {
         let answers = match &node.role {
             RoleView::Candidate { granted, refused } | RoleView::PreCandidate { granted, refused } => {
@@ -104,7 +104,7 @@ pub enum CommandPrerequisite {
 
 impl CommandPrerequisite {
     /// Returns the message that a command is about, if none is on its link yet.
-    pub fn message(verb: &ClusterVerb, arguments: &str, context: &ParseContext<'_>) -> Option<Self> {
+    pub fn message(verb: &ClusterCommandSpec, arguments: &str, context: &ParseContext<'_>) -> Option<Self> {
         use CommandKind::{Deliver, Drop, Duplicate, Hold};
 
         if !matches!(verb.kind, Drop | Hold | Deliver | Duplicate) || verb.name == "release" {
@@ -137,7 +137,7 @@ pub fn usual_effect(cluster: &ClusterView) -> Duration {
 /// includes elections after a timeout. Otherwise it is before the first timeout.
 ///
 /// Only the future tells which change is the last one, so `step` takes the cluster beyond that moment.
-pub fn end_of_effect<S: PlayerCluster, E>(
+pub fn end_of_effect<S: PlayableCluster, E>(
     cluster: &mut S,
     awaits_elections: bool,
     requests: impl Fn(&mut S) -> Requests,
@@ -153,7 +153,7 @@ pub fn end_of_effect<S: PlayerCluster, E>(
         let nodes = cluster_view
             .nodes
             .iter()
-            .map(|node| VisibleState::of(node, !awaits_elections));
+            .map(|node| VisibleServerState::of(node, !awaits_elections));
         (nodes.collect::<Vec<_>>(), requests(cluster))
     };
 

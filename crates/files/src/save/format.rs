@@ -32,7 +32,7 @@ pub(super) use self::snapshot::{IncomingSnapshotFile, SnapshotFile};
 use super::scalar::{List, Seconds, TraceHash};
 use super::script::{Script, ScriptLineFile};
 use crate::language::StoredCommand;
-use crate::language::typed_logs::LogLabels;
+use crate::language::typed_logs::LogTableLabels;
 use crate::lesson::StepFile;
 
 pub(super) const NODES_MOST: usize = 25;
@@ -68,7 +68,7 @@ pub(super) struct SaveFile {
     /// Notes, which the screen shows step by step.
     pub(super) notes: List<StepFile, NOTES_MOST>,
     /// The names of the servers on the screen, and the number of entries that it leaves out.
-    pub(super) labels: Option<LogLabels>,
+    pub(super) labels: Option<LogTableLabels>,
     /// Seed of all random values.
     pub(super) seed: u64,
     /// The current time.
@@ -78,7 +78,7 @@ pub(super) struct SaveFile {
     /// Groups of the partition. A node that is in no group is alone.
     pub(super) partition: List<List<NodeId, NODES_MOST>, NODES_MOST>,
     /// Numbers for an exact continuation.
-    pub(super) counters: CountersFile,
+    pub(super) counters: WorldCountersFile,
     /// Hash of all events so far.
     pub(super) trace_hash: TraceHash,
     /// Memory of the clients between their requests.
@@ -109,7 +109,7 @@ pub(super) struct SaveFile {
 /// Counters of the world. By default each continues after the largest number in the save.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Counters", deny_unknown_fields, default)]
-pub(super) struct CountersFile {
+pub(super) struct WorldCountersFile {
     /// Records in the trace.
     pub(super) records: u64,
     /// Messages delivered.

@@ -24,10 +24,10 @@ use raft_simulator::playground::{
 
 pub(super) use self::entry::{configuration_of, entries_of, highest_id};
 use super::format::{
-    CountersFile, DiskSettingsFile, LimitsFile, LinkFile, LinkSettingsFile, NodeFile, NodesFile, SaveFile,
-    SettingsFile,
+    DiskSettingsFile, LimitsFile, LinkFile, LinkSettingsFile, NodeFile, NodesFile, SaveFile, SettingsFile,
+    WorldCountersFile,
 };
-use super::locate::SaveLocation;
+use super::locate::SaveProblemLocation;
 use super::scalar::{List, Milliseconds, neutralised};
 
 /// Description of a mistake, in a sentence.
@@ -36,12 +36,12 @@ pub(super) struct SaveProblem(pub(super) String);
 
 /// A mistake with the part of the save that contains it.
 #[derive(Debug)]
-pub(super) struct LocatedProblem {
-    pub(super) location: Option<SaveLocation>,
+pub(super) struct LocatedSaveProblem {
+    pub(super) location: Option<SaveProblemLocation>,
     pub(super) problem: SaveProblem,
 }
 
-impl From<SaveProblem> for LocatedProblem {
+impl From<SaveProblem> for LocatedSaveProblem {
     fn from(problem: SaveProblem) -> Self {
         Self {
             location: None,
@@ -52,8 +52,8 @@ impl From<SaveProblem> for LocatedProblem {
 
 impl SaveProblem {
     /// Adds the part of the save.
-    fn at(self, location: SaveLocation) -> LocatedProblem {
-        LocatedProblem {
+    fn at(self, location: SaveProblemLocation) -> LocatedSaveProblem {
+        LocatedSaveProblem {
             location: Some(location),
             problem: self,
         }
@@ -123,8 +123,8 @@ pub(super) fn check_size(file: &SaveFile) -> Result<(), String> {
 }
 
 /// Creates the image of a world from a save.
-pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, LocatedProblem> {
-    let at = |field| move |problem: SaveProblem| problem.at(SaveLocation::Field(field));
+pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, LocatedSaveProblem> {
+    let at = |field| move |problem: SaveProblem| problem.at(SaveProblemLocation::Field(field));
     let SaveFile {
         version: _,
         trace: _,
@@ -202,7 +202,7 @@ pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, LocatedProblem> {
     disk::check_size(nodes.values())?;
     let mut orders = EventOrderCounter::after(&counters, next, &messages, &nodes);
     image.asking.next = client::next_of(next, &image, &mut orders).map_err(at("clients"))?;
-    let context = message::MessageContext {
+    let context = message::MessageRestoreContext {
         image: &image,
         members,
         terms: nodes
@@ -214,9 +214,11 @@ pub(super) fn image_of(file: SaveFile) -> Result<WorldImage, LocatedProblem> {
     let messages = message::in_flight(messages, &context, &mut orders)?;
     let nodes = nodes.into_iter().map(|(id, node)| {
         let read = node::node_of(id, node, &image, members, &mut orders);
-        read.map_err(|SaveProblem(what)| SaveProblem(format!("{id}: {what}")).at(SaveLocation::Node(id)))
+        read.map_err(|SaveProblem(what)| {
+            SaveProblem(format!("{id}: {what}")).at(SaveProblemLocation::Node(id))
+        })
     });
-    let nodes = nodes.collect::<Result<_, LocatedProblem>>()?;
+    let nodes = nodes.collect::<Result<_, LocatedSaveProblem>>()?;
     (image.messages, image.nodes) = (messages, nodes);
     count_on(&mut image, &counters, &orders);
     Ok(image)
@@ -266,7 +268,7 @@ struct EventOrderCounter {
 
 impl EventOrderCounter {
     fn after(
-        counters: &CountersFile,
+        counters: &WorldCountersFile,
         of_clients: Option<(VirtualTime, u64)>,
         messages: &[super::format::MessageFile],
         nodes: &BTreeMap<NodeId, NodeFile>,
@@ -296,7 +298,7 @@ impl EventOrderCounter {
 }
 
 /// Sets every counter to continue after the largest number in the save.
-fn count_on(image: &mut WorldImage, counters: &CountersFile, orders: &EventOrderCounter) {
+fn count_on(image: &mut WorldImage, counters: &WorldCountersFile, orders: &EventOrderCounter) {
     image.next_order = orders.next;
     let messages = image.messages.iter().map(|message| message.id.0 + 1);
     image.next_message = MessageId(messages.fold(counters.message, u64::max));

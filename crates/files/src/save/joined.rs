@@ -6,16 +6,16 @@ use super::past::{Past, Pose};
 
 /// The commands that continue the line of the one before. Each is named by the branch in which it was given,
 /// and by the number of commands before it since the start of the run.
-pub type JoinedCommands = BTreeSet<(usize, usize)>;
+pub type JoinedCommandPositions = BTreeSet<(usize, usize)>;
 
 /// Returns the commands that continue a line.
-pub const fn joined_in(pose: &Pose) -> &JoinedCommands {
+pub const fn joined_in(pose: &Pose) -> &JoinedCommandPositions {
     &pose.joined
 }
 
 /// Returns a pose in which these commands continue a line.
 #[must_use]
-pub fn with_joined(pose: Pose, joined: JoinedCommands) -> Pose {
+pub fn with_joined(pose: Pose, joined: JoinedCommandPositions) -> Pose {
     Pose { joined, ..pose }
 }
 

@@ -11,7 +11,7 @@ use raft_play_syntax::{past, position, skip_blank};
 
 /// A part of a save.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum SaveLocation {
+pub(crate) enum SaveProblemLocation {
     /// A top-level field.
     Field(&'static str),
     /// A node.
@@ -21,16 +21,16 @@ pub(crate) enum SaveLocation {
 }
 
 /// Returns the line and column where a part begins, from 1.
-pub(crate) fn locate(text: &str, location: SaveLocation) -> Option<(usize, usize)> {
+pub(crate) fn locate(text: &str, location: SaveProblemLocation) -> Option<(usize, usize)> {
     let whole = inside(text, 0..text.len())?;
     let field = |name: &str| match field_of(text, whole.clone(), name) {
         None if name == "nodes" => field_of(text, whole.clone(), "servers"),
         found => found,
     };
     let part = match location {
-        SaveLocation::Field(name) => field(name)?,
-        SaveLocation::Element(list, place) => elements(text, field(list)?)?.into_iter().nth(place)?,
-        SaveLocation::Node(id) => node(text, field("nodes")?, id)?,
+        SaveProblemLocation::Field(name) => field(name)?,
+        SaveProblemLocation::Element(list, place) => elements(text, field(list)?)?.into_iter().nth(place)?,
+        SaveProblemLocation::Node(id) => node(text, field("nodes")?, id)?,
     };
     Some(position(text, part.start))
 }
@@ -123,22 +123,25 @@ Save(
     #[test]
     fn parts_are_located() {
         let expected = [
-            (SaveLocation::Field("title"), Some((3, 12))),
-            (SaveLocation::Field("notes"), Some((3, 59))),
-            (SaveLocation::Field("partition"), Some((4, 16))),
-            (SaveLocation::Field("seed"), None),
-            (SaveLocation::Element("messages", 0), Some((5, 16))),
-            (SaveLocation::Element("messages", 1), Some((5, 27))),
-            (SaveLocation::Element("messages", 2), None),
-            (SaveLocation::Node(NodeId::new(1)), Some((7, 9))),
-            (SaveLocation::Node(NodeId::new(3)), Some((8, 9))),
-            (SaveLocation::Node(NodeId::new(2)), Some((9, 24))),
-            (SaveLocation::Node(NodeId::new(4)), None),
+            (SaveProblemLocation::Field("title"), Some((3, 12))),
+            (SaveProblemLocation::Field("notes"), Some((3, 59))),
+            (SaveProblemLocation::Field("partition"), Some((4, 16))),
+            (SaveProblemLocation::Field("seed"), None),
+            (SaveProblemLocation::Element("messages", 0), Some((5, 16))),
+            (SaveProblemLocation::Element("messages", 1), Some((5, 27))),
+            (SaveProblemLocation::Element("messages", 2), None),
+            (SaveProblemLocation::Node(NodeId::new(1)), Some((7, 9))),
+            (SaveProblemLocation::Node(NodeId::new(3)), Some((8, 9))),
+            (SaveProblemLocation::Node(NodeId::new(2)), Some((9, 24))),
+            (SaveProblemLocation::Node(NodeId::new(4)), None),
         ];
         for (location, at) in expected {
             assert_eq!(locate(TEXT, location), at, "{location:?}");
         }
-        assert_eq!(locate("(nodes: 3)", SaveLocation::Node(NodeId::new(2))), None);
+        assert_eq!(
+            locate("(nodes: 3)", SaveProblemLocation::Node(NodeId::new(2))),
+            None
+        );
     }
 
     #[test]
@@ -146,9 +149,9 @@ Save(
         let mut text = TEXT.to_owned();
         while text.pop().is_some() {
             for location in [
-                SaveLocation::Field("nodes"),
-                SaveLocation::Element("notes", 0),
-                SaveLocation::Node(NodeId::new(2)),
+                SaveProblemLocation::Field("nodes"),
+                SaveProblemLocation::Element("notes", 0),
+                SaveProblemLocation::Node(NodeId::new(2)),
             ] {
                 locate(&text, location);
             }
@@ -163,7 +166,7 @@ Save(
             "(nodes: [/*",
             "(ü: [é], nodes: [ß])",
         ] {
-            locate(odd, SaveLocation::Node(NodeId::new(1)));
+            locate(odd, SaveProblemLocation::Node(NodeId::new(1)));
         }
     }
 }

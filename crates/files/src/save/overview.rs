@@ -10,12 +10,12 @@ use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::{Command, Condition, LinkSettings, TimedCommand};
 
 use super::format::{NodeFile, NodesFile, SaveFile};
-use super::joined::JoinedCommands;
+use super::joined::JoinedCommandPositions;
 use super::past::{Begun, Past, Position};
 use super::scalar::neutralised;
 use super::{Save, SaveError, file_of, shipped, take_past};
-use crate::language::RunUnparser;
-use crate::language::typed_logs::LogLabels;
+use crate::language::RunCommandFormatter;
+use crate::language::typed_logs::LogTableLabels;
 
 /// Maximum number of lines in a list of commands. The latest ones are shown.
 const LINES_MAX: usize = 200;
@@ -33,7 +33,7 @@ type CommandsOfLine<'a> = Vec<&'a TimedCommand>;
 pub(super) struct SaveOverview<'a> {
     file: &'a SaveFile,
     past: Option<&'a Past>,
-    labels: LogLabels,
+    labels: LogTableLabels,
     /// The lines of the shown branch.
     lines: Vec<CommandsOfLine<'a>>,
     /// The number of these that lead to the saved moment.
@@ -63,7 +63,7 @@ pub fn description_of(text: &str, name: &str, vtable: &MachineVtable) -> Result<
 }
 
 impl<'a> SaveOverview<'a> {
-    pub(super) fn new(file: &'a SaveFile, past: Option<(&'a Past, &JoinedCommands)>) -> Self {
+    pub(super) fn new(file: &'a SaveFile, past: Option<(&'a Past, &JoinedCommandPositions)>) -> Self {
         let of_solution = || {
             let commands = file.solution.iter().flat_map(|solution| &solution.commands);
             let lines: Vec<CommandsOfLine<'_>> = commands.map(|timed| vec![timed]).collect();
@@ -130,7 +130,7 @@ impl<'a> SaveOverview<'a> {
             &mut self.unparser(),
             &self.lines[..self.done],
             BRIEF_MAX,
-            RunUnparser::line,
+            RunCommandFormatter::line,
         );
         if latest.is_empty() {
             return title.unwrap_or_else(|| format!("{servers}{}", self.leader()));
@@ -198,8 +198,8 @@ impl<'a> SaveOverview<'a> {
     }
 
     /// Returns an unparser at the start of the past.
-    fn unparser(&self) -> RunUnparser {
-        let unparser = RunUnparser::new(&self.labels.names, self.count() as u64);
+    fn unparser(&self) -> RunCommandFormatter {
+        let unparser = RunCommandFormatter::new(&self.labels.names, self.count() as u64);
         let sets_link = |timed: &&TimedCommand| matches!(timed.command, Command::Link { .. });
 
         match self.past.and_then(|past| past.start.as_ref()) {
@@ -216,7 +216,7 @@ impl<'a> SaveOverview<'a> {
 }
 
 /// Returns the lines of the shown branch, and the number of those up to the shown moment.
-fn lines_of<'a>(past: &'a Past, joined: &JoinedCommands) -> (Vec<CommandsOfLine<'a>>, usize) {
+fn lines_of<'a>(past: &'a Past, joined: &JoinedCommandPositions) -> (Vec<CommandsOfLine<'a>>, usize) {
     let from = |place: &Position| {
         past.branches
             .get(place.branch)?
@@ -256,10 +256,10 @@ fn lines_of<'a>(past: &'a Past, joined: &JoinedCommands) -> (Vec<CommandsOfLine<
 
 /// Spells up to `most` of the last lines. Also returns the number of the others.
 fn spelled(
-    unparser: &mut RunUnparser,
+    unparser: &mut RunCommandFormatter,
     lines: &[CommandsOfLine<'_>],
     most: usize,
-    spell: fn(&RunUnparser, &[&Command]) -> String,
+    spell: fn(&RunCommandFormatter, &[&Command]) -> String,
 ) -> (usize, Vec<String>) {
     let skipped = lines.len().saturating_sub(most);
     let mut texts = Vec::new();
@@ -276,8 +276,13 @@ fn spelled(
 }
 
 /// Returns a row for each of the last lines, with its time.
-fn timetable(unparser: &mut RunUnparser, lines: &[CommandsOfLine<'_>]) -> String {
-    let (skipped, texts) = spelled(unparser, lines, LINES_MAX, RunUnparser::line_with_receiver);
+fn timetable(unparser: &mut RunCommandFormatter, lines: &[CommandsOfLine<'_>]) -> String {
+    let (skipped, texts) = spelled(
+        unparser,
+        lines,
+        LINES_MAX,
+        RunCommandFormatter::line_with_receiver,
+    );
     let times = lines[skipped..].iter().map(|line| format!("{} s", line[0].at));
     let earlier = (skipped > 0).then(|| ["…".to_owned(), format!("{skipped} earlier")]);
 

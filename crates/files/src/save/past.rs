@@ -6,10 +6,10 @@
 use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{Moment, TimedCommand};
 
-use super::joined::JoinedCommands;
+use super::joined::JoinedCommandPositions;
 use super::script::Script;
 use super::{Fingerprint, Save, shipped};
-use crate::language::typed_logs::LogLabels;
+use crate::language::typed_logs::LogTableLabels;
 
 /// The content of saves, share codes and unfinished homework: a state, and the way to it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,7 +22,7 @@ pub struct SavedRun {
     /// How the user left the screen. It is stored only together with a past.
     pub pose: Pose,
     /// The labels of typed logs.
-    pub(crate) labels: Option<LogLabels>,
+    pub(crate) labels: Option<LogTableLabels>,
     /// The state machine of `save` and of the start of `past`.
     pub(crate) machine_vtable: &'static MachineVtable,
 }
@@ -36,7 +36,7 @@ pub struct Pose {
     /// The positions that redo returns to, newest last.
     pub redo: Vec<Position>,
     /// The commands that undo takes back together with the one before.
-    pub(crate) joined: JoinedCommands,
+    pub(crate) joined: JoinedCommandPositions,
 }
 
 /// Starting point of a run.
@@ -123,7 +123,7 @@ impl SavedRun {
         let pose = Pose {
             is_running: false,
             redo: Vec::new(),
-            joined: JoinedCommands::new(),
+            joined: JoinedCommandPositions::new(),
         };
         Self {
             save,

@@ -7,7 +7,7 @@
 use raft_simulator::__private::MachineVtable;
 
 use super::{BYTES_MAX, SaveError, SavedRun, Shelf, check_length};
-use crate::language::typed_logs::LogLabels;
+use crate::language::typed_logs::LogTableLabels;
 
 /// Like [`SavedRun::parse`], for a save of this state machine.
 pub fn parse_run(text: &str, name: &str, vtable: &'static MachineVtable) -> Result<SavedRun, SaveError> {
@@ -31,12 +31,12 @@ pub const fn machine_of(run: &SavedRun) -> &'static MachineVtable {
 
 /// Returns a run with the labels of typed logs, or without any.
 #[must_use]
-pub fn labelled(run: SavedRun, labels: Option<LogLabels>) -> SavedRun {
+pub fn labelled(run: SavedRun, labels: Option<LogTableLabels>) -> SavedRun {
     SavedRun { labels, ..run }
 }
 
 /// Returns the labels of a run that began with typed logs.
-pub const fn labels_in(run: &SavedRun) -> Option<&LogLabels> {
+pub const fn labels_in(run: &SavedRun) -> Option<&LogTableLabels> {
     run.labels.as_ref()
 }
 

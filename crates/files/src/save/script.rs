@@ -193,14 +193,14 @@ struct ScriptFile {
     #[serde(default)]
     result: Option<(Fingerprint, Fingerprint)>,
     #[serde(default)]
-    basis: Option<TaskBasis>,
+    basis: Option<SolvedTaskFingerprints>,
 }
 
 /// The content of a task when a student solved it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 #[serde(rename = "Basis")]
-pub(crate) struct TaskBasis {
+pub(crate) struct SolvedTaskFingerprints {
     /// The version of the program.
     pub(crate) program: String,
     /// The student's seed.
@@ -229,7 +229,8 @@ pub(super) struct ScriptLineFile<C = Command> {
 
 /// The version, which is checked before the rest.
 #[derive(Deserialize)]
-struct VersionFile {
+#[serde(rename = "VersionFile")]
+struct ScriptVersionHeader {
     #[serde(default)]
     version: Option<u32>,
 }
@@ -315,13 +316,13 @@ impl Script {
         self.text_with(None, comment)
     }
 
-    pub(crate) fn text_with(&self, basis: Option<&TaskBasis>, comment: &str) -> String {
+    pub(crate) fn text_with(&self, basis: Option<&SolvedTaskFingerprints>, comment: &str) -> String {
         let comment: Vec<String> = comment.lines().map(|line| format!("// {line}\n")).collect();
         comment.concat() + &self.ron(basis, &options())
     }
 
     /// Returns the text without a comment, for a reader with these options.
-    pub(super) fn ron(&self, basis: Option<&TaskBasis>, options: &Options) -> String {
+    pub(super) fn ron(&self, basis: Option<&SolvedTaskFingerprints>, options: &Options) -> String {
         let ron_of = |text: &String| ron_with(options, text);
         let commands = self.commands.iter().cloned();
         let commands: String = commands

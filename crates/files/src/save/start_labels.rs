@@ -4,15 +4,15 @@ use raft_simulator::__private::ServerNames;
 use serde::Deserialize;
 
 use super::Template;
-use crate::language::NameResolver;
+use crate::language::ServerNameResolver;
 use crate::language::condition::{Condition, ConditionError, WrittenCondition};
-use crate::language::typed_logs::LogLabels;
+use crate::language::typed_logs::LogTableLabels;
 
 /// The labels of a start, as its author wrote them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct StartLabels(LogLabels);
+pub struct StartStateLabels(LogTableLabels);
 
-impl StartLabels {
+impl StartStateLabels {
     /// Returns the labels of a start.
     pub fn of(start: &Template) -> Self {
         let labels = start.file.labels.clone().or_else(|| start.file.nodes.labels());
@@ -31,16 +31,16 @@ impl StartLabels {
 
     /// Returns the names for sentences.
     pub fn shown_names(&self) -> ServerNames {
-        NameResolver::in_file(self.names()).shown()
+        ServerNameResolver::in_file(self.names()).shown()
     }
 
     /// Returns the labels for a run, or `None` if it needs none.
-    pub fn for_run(&self) -> Option<LogLabels> {
-        let labels = LogLabels {
+    pub fn for_run(&self) -> Option<LogTableLabels> {
+        let labels = LogTableLabels {
             names: self.names().clone(),
             unwritten: self.0.unwritten,
         };
-        (labels != LogLabels::default()).then_some(labels)
+        (labels != LogTableLabels::default()).then_some(labels)
     }
 
     /// Tells the author if the servers do not have the names that she has written.
@@ -57,12 +57,12 @@ impl StartLabels {
 /// A condition in a file with a start. It can use the names of that start.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(transparent)]
-pub struct StartCondition(WrittenCondition);
+pub struct ConditionWithServerNames(WrittenCondition);
 
-impl StartCondition {
+impl ConditionWithServerNames {
     /// Returns its meaning for a start.
-    pub fn for_start(&self, labels: &StartLabels) -> Result<Condition, ConditionError> {
-        self.0.named(NameResolver::in_file(labels.names()))
+    pub fn for_start(&self, labels: &StartStateLabels) -> Result<Condition, ConditionError> {
+        self.0.named(ServerNameResolver::in_file(labels.names()))
     }
 
     /// True if it means nothing without own names.

@@ -14,20 +14,20 @@ use raft_simulator::playground::{
 
 use super::Save;
 use super::format::{
-    ClientsFile, ConfigurationFile, CountersFile, DiskSettingsFile, EntryFile, FollowerProgressFile,
-    HeldMessageFile, IncomingSnapshotFile, LastCommandFile, LimitsFile, LinkFile, LinkSettingsFile,
-    MessageFile, NodeCountersFile, NodeFile, NodesFile, ProposalFile, ReplicationStateFile, SaveFile,
-    SessionCommandFile, SettingsFile, SnapshotFile,
+    ClientsFile, ConfigurationFile, DiskSettingsFile, EntryFile, FollowerProgressFile, HeldMessageFile,
+    IncomingSnapshotFile, LastCommandFile, LimitsFile, LinkFile, LinkSettingsFile, MessageFile,
+    NodeCountersFile, NodeFile, NodesFile, ProposalFile, ReplicationStateFile, SaveFile, SessionCommandFile,
+    SettingsFile, SnapshotFile, WorldCountersFile,
 };
 use super::from_file::highest_id;
-use super::scalar::{CommandText, Milliseconds, Seconds, TraceHash};
+use super::scalar::{Milliseconds, Seconds, TextOrBytes, TraceHash};
 use super::script::ScriptLineFile;
 use crate::lesson;
 
 /// Converts a save.
 pub(super) fn file_of(save: &Save, vtable: &MachineVtable) -> SaveFile {
     let image = &save.image;
-    let counters = CountersFile {
+    let counters = WorldCountersFile {
         records: image.next_ordinal,
         delivered: image.delivered,
         message: image.next_message.0,
@@ -66,7 +66,7 @@ pub(super) fn file_of(save: &Save, vtable: &MachineVtable) -> SaveFile {
 fn clients_of(clients: &Clients, asking: &AskingImage) -> ClientsFile {
     ClientsFile {
         last: clients.last.as_ref().map(|last| LastCommandFile {
-            command: CommandText(last.command.clone()),
+            command: TextOrBytes(last.command.clone()),
             place: last.place,
         }),
         sessions: clients.sessions.clone(),
@@ -171,7 +171,7 @@ impl From<&SessionCommand> for SessionCommandFile {
             session: guarded.session,
             serial: guarded.serial,
             acknowledged: Some(guarded.acknowledged),
-            command: CommandText(guarded.command.clone()),
+            command: TextOrBytes(guarded.command.clone()),
         }
     }
 }
@@ -244,7 +244,7 @@ fn describe_persistent(file: &mut NodeFile, persistent: &Persistent) {
     file.snapshot = snapshot.as_ref().map(|snapshot| SnapshotFile {
         last: snapshot.last,
         members: Some((&*snapshot.configuration).into()),
-        data: snapshot.data.read_all().ok().map(CommandText),
+        data: snapshot.data.read_all().ok().map(TextOrBytes),
         state: None,
     });
     let last = snapshot
@@ -347,7 +347,7 @@ fn incoming_of(incoming: &Incoming) -> IncomingSnapshotFile {
         last: incoming.last,
         members: (&*incoming.configuration).into(),
         total: incoming.total,
-        data: CommandText(incoming.data.clone().into()),
+        data: TextOrBytes(incoming.data.clone().into()),
     }
 }
 

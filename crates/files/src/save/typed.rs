@@ -8,7 +8,9 @@ use ron::error::SpannedError;
 use super::format::SaveFile;
 use super::scalar::neutralised;
 use super::{Save, SaveError, from_ron};
-use crate::language::{NameResolver, StoredCommandError, TimedStoredCommand, command_in, locate_orders};
+use crate::language::{
+    ServerNameResolver, StoredCommandError, TimedStoredCommand, command_in, locate_orders,
+};
 use crate::lesson::{ConditionError, Step, StepFile};
 use crate::rehearsal::Rehearsal;
 
@@ -30,13 +32,13 @@ pub(super) fn read(text: &str) -> Result<SaveFile, SpannedError> {
 }
 
 /// The parts of a save that can have typed commands.
-pub(super) struct TypedSaveParts {
+pub(super) struct UnresolvedSaveParts {
     notes: Vec<StepFile>,
     then: Vec<TimedStoredCommand>,
     names: ServerNames,
 }
 
-impl TypedSaveParts {
+impl UnresolvedSaveParts {
     pub(super) fn of(file: &SaveFile) -> Self {
         let mut then: Vec<TimedStoredCommand> =
             file.then.iter().cloned().map(TimedStoredCommand::from).collect();
@@ -53,7 +55,7 @@ impl TypedSaveParts {
 
     /// Reads the conditions that have own names. An error comes with the position of its note, from 0.
     pub(super) fn name_servers(&mut self) -> Result<(), (usize, ConditionError)> {
-        let names = NameResolver::in_file(&self.names);
+        let names = ServerNameResolver::in_file(&self.names);
         let mut notes = self.notes.iter_mut().enumerate();
         notes.try_for_each(|(place, note)| note.name_servers(names).map_err(|error| (place, error)))
     }

@@ -7,9 +7,9 @@ use std::path::Path;
 
 use super::homework::TaskText;
 use super::lecture::Lecture;
-use super::slides::{AuthorFinding, ContentLoss, LESSON_BYTES_MAX, lecture_names};
+use super::slides::{AuthorFinding, LESSON_BYTES_MAX, SlideContentProblem, lecture_names};
 use crate::save::document::path_named;
-use crate::save::locate::{SaveLocation, locate};
+use crate::save::locate::{SaveProblemLocation, locate};
 use crate::save::run::played_by;
 use crate::save::scalar::neutralised;
 use crate::save::shelf::is_path;
@@ -125,8 +125,10 @@ pub fn check_scene_files(shelf: &Shelf, lecture: &Lecture) -> Vec<AuthorFinding>
             _ => warning_about_save(shelf, &source),
         };
 
-        let line = locate(&text, SaveLocation::Element("scenes", index)).map_or(1, |(line, _)| line);
-        findings.extend(warning.map(|warning| AuthorFinding::of_loss(ContentLoss::OtherFile, line, warning)));
+        let line = locate(&text, SaveProblemLocation::Element("scenes", index)).map_or(1, |(line, _)| line);
+        findings.extend(
+            warning.map(|warning| AuthorFinding::of_loss(SlideContentProblem::OtherFile, line, warning)),
+        );
     }
     findings
 }

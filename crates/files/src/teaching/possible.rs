@@ -37,19 +37,19 @@ use raft_server::machine::KeyValue;
 use raft_simulator::playground::{ClusterView, Command, HostKind, World};
 use serde::Serialize;
 
-use self::happens::AskedMoment;
+use self::happens::QueriedClusterMoment;
 pub use self::log::{Entry, Log};
 pub(crate) use self::obstacle::malformed;
 pub use self::obstacle::wrong_alone;
 pub use self::play::Run;
-use self::present::PresentState;
+use self::present::SearchStartState;
 pub use self::question::{Outlook, Question};
 use self::repair::StateSyntax;
-use self::state::TermRound;
+use self::state::TermTransition;
 pub(crate) use self::state::supporters;
 pub use self::state::{Server, State, TITLE};
-use self::survey::LogSurvey;
-pub(crate) use self::survey::SurveyedFate;
+pub(crate) use self::survey::EntryCommitFate;
+use self::survey::LogOutcomeReport;
 pub use crate::language::typed_logs::{ENTRIES_MAX, TERM_MAX};
 use crate::save::Save;
 
@@ -96,7 +96,7 @@ pub struct Answer {
     #[serde(skip)]
     is_later: bool,
     #[serde(flatten)]
-    survey: Option<LogSurvey>,
+    survey: Option<LogOutcomeReport>,
 }
 
 impl Answer {
@@ -289,7 +289,7 @@ pub fn ask(save: &Save, question: Question, goes_on: &mut dyn FnMut() -> bool) -
             .command(Command::CutPower(node.id))
             .map_err(|error| error.to_string())?;
     }
-    let present = match PresentState::of(&seen, &world.snapshot(), question != question.plain()) {
+    let present = match SearchStartState::of(&seen, &world.snapshot(), question != question.plain()) {
         Ok(present) => present,
         Err(reason) => return Ok(Answer::without_run(Verdict::Unknown, reason)),
     };
@@ -302,7 +302,7 @@ pub fn ask(save: &Save, question: Question, goes_on: &mut dyn FnMut() -> bool) -
     if let Some(reason) = malformed.or_else(|| present::differing(&seen)).or(violation) {
         return Ok(unreachable_state(&reason, ""));
     }
-    let moment = AskedMoment {
+    let moment = QueriedClusterMoment {
         save,
         seen: &seen,
         present: &present,
@@ -332,20 +332,21 @@ fn world_of(save: &Save) -> Result<World<KeyValue>, String> {
     World::restore(save.image.clone(), HostKind::Inline, None).map_err(|error| error.to_string())
 }
 
-fn elections(rounds: &[TermRound]) -> usize {
+fn elections(rounds: &[TermTransition]) -> usize {
     rounds.iter().filter(|round| !round.voters.is_empty()).count()
 }
 
 /// Names the leaders of a run.
-fn leaders(state: &State, rounds: &[TermRound]) -> String {
-    let name = |round: &TermRound| format!("{} in term {}", state.servers[round.leader].id, round.term);
-    let sentence = |round: &TermRound| match (state.servers[round.leader].id, round.term, &round.voters[..]) {
-        (id, term, []) => format!("{id} leads term {term} and sends entries."),
-        (id, term, voters) => format!(
-            "{id} wins term {term} with the votes of {}.",
-            state.names(voters.iter().copied())
-        ),
-    };
+fn leaders(state: &State, rounds: &[TermTransition]) -> String {
+    let name = |round: &TermTransition| format!("{} in term {}", state.servers[round.leader].id, round.term);
+    let sentence =
+        |round: &TermTransition| match (state.servers[round.leader].id, round.term, &round.voters[..]) {
+            (id, term, []) => format!("{id} leads term {term} and sends entries."),
+            (id, term, voters) => format!(
+                "{id} wins term {term} with the votes of {}.",
+                state.names(voters.iter().copied())
+            ),
+        };
     match rounds.len() {
         ..=2 => rounds.iter().map(sentence).collect::<Vec<_>>().join(" "),
         3..=9 => format!(
@@ -357,7 +358,7 @@ fn leaders(state: &State, rounds: &[TermRound]) -> String {
 }
 
 /// Returns a yes if the simulator has played the rounds.
-fn shown(rounds: &[TermRound], reason: String, run: Option<(Box<Save>, Run)>) -> Answer {
+fn shown(rounds: &[TermTransition], reason: String, run: Option<(Box<Save>, Run)>) -> Answer {
     if run.is_none() {
         return Answer::without_run(
             Verdict::Unknown,

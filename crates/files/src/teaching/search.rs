@@ -21,7 +21,7 @@ mod terms;
 pub use self::glossary::{GlossaryEntry, glossary};
 pub use self::material::{SearchTarget, material};
 pub use self::ranking::{SearchHit, best};
-use self::terms::{TermCounts, term_of};
+use self::terms::{SearchTermCounts, term_of};
 
 /// The passages about one subject. They give at most one answer.
 #[derive(Debug)]
@@ -34,13 +34,13 @@ pub struct SearchArticle {
     /// A command or an entry of the glossary can have several names.
     names: Vec<ArticleName>,
     /// The terms of texts that help to find it, but are never shown.
-    mentioned: TermCounts,
+    mentioned: SearchTermCounts,
 }
 
 /// One name of an article.
 #[derive(Debug)]
 struct ArticleName {
-    terms: TermCounts,
+    terms: SearchTermCounts,
     /// Its term, if it is written as one word.
     whole: String,
 }
@@ -48,7 +48,7 @@ struct ArticleName {
 impl ArticleName {
     fn new(text: &str) -> Self {
         Self {
-            terms: TermCounts::of(text),
+            terms: SearchTermCounts::of(text),
             whole: term_of(text),
         }
     }
@@ -72,7 +72,7 @@ pub struct ArticlePassage {
     pub sentences: Vec<String>,
     /// The place that plays them.
     pub target: Option<SearchTarget>,
-    terms: TermCounts,
+    terms: SearchTermCounts,
     /// The length of the sentences that name no server, in bytes. The others say little without their picture.
     general_bytes: usize,
 }
@@ -96,7 +96,7 @@ impl SearchArticle {
             passages: Vec::new(),
             kind,
             names: title.split(", ").map(ArticleName::new).collect(),
-            mentioned: TermCounts::default(),
+            mentioned: SearchTermCounts::default(),
         }
     }
 
@@ -104,7 +104,7 @@ impl SearchArticle {
     fn say(&mut self, sentences: Vec<String>, target: Option<SearchTarget>) {
         let general = sentences.iter().filter(|sentence| !names_a_server(sentence));
         self.passages.push(ArticlePassage {
-            terms: TermCounts::of(&sentences.join(" ")),
+            terms: SearchTermCounts::of(&sentences.join(" ")),
             general_bytes: general.map(String::len).sum(),
             sentences,
             target,
@@ -122,7 +122,7 @@ impl SearchArticle {
     }
 
     /// Returns the terms of each of its texts.
-    fn terms(&self) -> impl Iterator<Item = &TermCounts> {
+    fn terms(&self) -> impl Iterator<Item = &SearchTermCounts> {
         let of_passages = self.passages.iter().map(|passage| &passage.terms);
         let of_names = self.names.iter().map(|name| &name.terms);
         of_passages.chain(of_names).chain([&self.mentioned])

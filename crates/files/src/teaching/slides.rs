@@ -34,19 +34,23 @@ use raft_play_syntax::skip_blank;
 use raft_simulator::playground::ClusterView;
 
 pub use self::check::{check_scene, check_script, line_of_note};
-pub use self::compile::{ClusterSetup, PlainScript, PlayedScript, StatusForm, StatusPrint};
+pub use self::compile::{
+    ClusterSetup, ParsedCommandScript, PlayedScript, ScriptStatusRequest, StatusOutputFormat,
+};
 pub use self::content::{
     CHOICE_GAP, ChoiceVerdict, ColumnAlignment, ListItem, QuestionChoice, RichText, TextBlock, TextSpan,
     TextStyle, blocks_of_note,
 };
-pub use self::finding::{AuthorFinding, ContentLoss};
+pub use self::finding::{AuthorFinding, SlideContentProblem};
 pub use self::link::{SlideAddress, pack_lesson, unpack_lesson};
 pub use self::markdown::command_of;
-pub use self::picture::{PICTURE_BYTES_MAX, PictureError, PictureFile, SlidePicture, data_in, within_folder};
+pub use self::picture::{PICTURE_BYTES_MAX, PictureData, PictureError, SlidePicture, data_in, within_folder};
 pub use self::recipe::{ClusterOrigin, RunRecipe, reseeded};
-pub use self::slide::{ClusterStart, ClusterVisibility, LecturePart, LectureSlide, PartHeading, SlideSetup};
+pub use self::slide::{
+    ClusterVisibility, InitialClusterState, LecturePart, LectureSlide, PartHeading, SlideClusterSetup,
+};
 pub(crate) use self::transcript::transcript;
-pub use self::write::{FirstSlideMoment, LessonWriteError, WrittenLesson, has_marks, write_lesson};
+pub use self::write::{ExportedLecture, FirstSlideMoment, LectureExportError, has_marks, write_lesson};
 use crate::save::SavedRun;
 use crate::teaching::lecture;
 use crate::teaching::lecture::Lecture;
@@ -88,7 +92,7 @@ pub struct CompiledLecture {
 }
 
 /// The screen's part in reading a lesson.
-pub trait CompileEnvironment {
+pub trait LectureCompileHost {
     /// Returns a line with the main name of the palette's command.
     fn line_of(&self, typed: &str) -> Result<crate::language::CanonicalLine, String>;
 
@@ -111,7 +115,7 @@ pub trait CompileEnvironment {
 
 impl CompiledLecture {
     /// Reads and rehearses a text. Without a heading, the title is `name`.
-    pub fn read(text: &str, name: &str, surroundings: &dyn CompileEnvironment) -> Self {
+    pub fn read(text: &str, name: &str, surroundings: &dyn LectureCompileHost) -> Self {
         compile::compile(text, name, surroundings)
     }
 

@@ -22,7 +22,7 @@ use crate::included;
 use crate::language::WaitCommand;
 pub use crate::language::rule_named;
 use crate::lesson::{Condition, Step};
-use crate::player::PlayerCluster as _;
+use crate::player::PlayableCluster as _;
 use crate::rehearsal::Rehearsal;
 use crate::save::past::{Begun, PastBranch, Position};
 use crate::save::{self, Past, Save, SavedRun};
@@ -108,7 +108,7 @@ pub struct Story {
     /// The description of the cluster after them.
     #[serde(default)]
     start: Option<String>,
-    actions: Vec<StoryAction>,
+    actions: Vec<CounterexampleAction>,
     /// True if the rule prevents the harm by letting the client wait.
     #[serde(default)]
     waits: bool,
@@ -119,7 +119,7 @@ pub struct Story {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 #[serde(rename = "Action")]
-struct StoryAction {
+struct CounterexampleAction {
     text: String,
     #[serde(rename = "do")]
     commands: Vec<Command>,
@@ -137,7 +137,7 @@ struct StoryAction {
 }
 
 /// Plays the actions of a story.
-struct StoryRecorder {
+struct CounterexampleRecorder {
     rehearsal: Rehearsal,
     /// The delayed message.
     held: Option<MessageId>,
@@ -212,7 +212,7 @@ impl Story {
     pub fn scene(&self) -> Result<SavedRun, String> {
         let mut start = self.prepared()?;
         let begin = start.image.now;
-        let mut recorder = StoryRecorder::new(&start)?;
+        let mut recorder = CounterexampleRecorder::new(&start)?;
         // The first two notes have no action.
         let mut ends = vec![recorder.pass(GAP)?, recorder.pass(GAP)?];
         let mut sound_until = begin;
@@ -289,7 +289,7 @@ impl Story {
             breaking = None;
         }
 
-        let mut recorder = StoryRecorder::new(&start)?;
+        let mut recorder = CounterexampleRecorder::new(&start)?;
         for command in self.setup.iter().chain(&breaking) {
             recorder.pass(SETTLING)?;
             recorder.give(command.clone())?;
@@ -302,7 +302,7 @@ impl Story {
     }
 }
 
-impl StoryRecorder {
+impl CounterexampleRecorder {
     fn new(start: &Save) -> Result<Self, String> {
         let mut rehearsal = Rehearsal::of(start).map_err(|error| error.to_string())?;
         rehearsal.world_mut().keep_no_records();
@@ -327,7 +327,7 @@ impl StoryRecorder {
         self.rehearsal.give(command).map_err(|error| error.to_string())
     }
 
-    fn play(&mut self, action: &StoryAction) -> Result<(), String> {
+    fn play(&mut self, action: &CounterexampleAction) -> Result<(), String> {
         self.pass(GAP)?;
         action
             .commands

@@ -7,13 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::{PointScore, ScoreError, is_exact};
+use raft_play_files::__private::{PointScore, PointScoreParseError, is_exact};
 use raft_play_files::digest::digest;
 use raft_play_files::homework::plain_name;
 use raft_play_files::save;
 use raft_play_files::save::Overwrite;
 
-use super::graded::{GradedSolution, SubmissionRow, TeacherMark};
+use super::graded::{GradedSolution, SubmissionGradeRow, TeacherMark};
 use super::line_of;
 use super::spreadsheet::{Spreadsheet, SpreadsheetError};
 use crate::grade::GradeError;
@@ -24,13 +24,13 @@ const COLUMNS: [&str; 6] = ["question", "answer", "out_of", "points", "comment",
 const KEY_LENGTH: usize = 17;
 
 #[derive(Debug, thiserror::Error)]
-pub enum AnswersError {
+pub enum MarkingTableError {
     #[error(transparent)]
     File(#[from] SpreadsheetError),
     #[error("the column `{0}` is missing. Restore it, or name a new file for a new table")]
     Column(&'static str),
     #[error("row {0} has the points `{1}`, but {2}")]
-    Points(usize, String, ScoreError),
+    Points(usize, String, PointScoreParseError),
     #[error("row {0} has {1} points, but its question has only {2}")]
     TooMany(usize, PointScore, PointScore),
     #[error("the key of row {0} is damaged. Restore it, or delete the row to have it written again")]
@@ -61,13 +61,13 @@ impl MarkingTable {
         Self::read(path).map_err(|error| problem_in(path, error))
     }
 
-    fn read(path: &Path) -> Result<Self, AnswersError> {
+    fn read(path: &Path) -> Result<Self, MarkingTableError> {
         let sheet = if path.exists() {
             Spreadsheet::read(path)?
         } else {
             Spreadsheet::new(&COLUMNS)
         };
-        let column = |name| sheet.column(name).ok_or(AnswersError::Column(name));
+        let column = |name| sheet.column(name).ok_or(MarkingTableError::Column(name));
         let columns = [column("key")?, column("points")?, column("comment")?];
 
         let mut keys = BTreeSet::new();
@@ -80,18 +80,18 @@ impl MarkingTable {
                 continue;
             }
             if key.len() != KEY_LENGTH {
-                return Err(AnswersError::Key(number));
+                return Err(MarkingTableError::Key(number));
             }
 
             let marked = TeacherMark {
                 points: points
                     .parse()
-                    .map_err(|error| AnswersError::Points(number, line_of(points), error))?,
+                    .map_err(|error| MarkingTableError::Points(number, line_of(points), error))?,
                 comment: comment.to_owned(),
             };
             let (first, known) = marks.entry(key).or_insert_with(|| (number, marked.clone()));
             if *known != marked {
-                return Err(AnswersError::Twice(*first, number));
+                return Err(MarkingTableError::Twice(*first, number));
             }
         }
         Ok(Self {
@@ -106,7 +106,7 @@ impl MarkingTable {
     }
 
     /// Gives the solutions their marks, and adds the answers that the file does not have yet.
-    pub fn exchange(&mut self, rows: &mut [SubmissionRow]) -> Result<(), GradeError> {
+    pub fn exchange(&mut self, rows: &mut [SubmissionGradeRow]) -> Result<(), GradeError> {
         let graded = rows.iter_mut().filter_map(|row| row.result.as_mut().ok());
         for graded in graded.filter(|graded| !graded.is_of_other_task) {
             for question in 0..graded.grade.questions.len() {
@@ -115,7 +115,7 @@ impl MarkingTable {
             }
         }
         if let Some(row) = self.mixed_row() {
-            return Err(problem_in(&self.path, AnswersError::Mixed(row)));
+            return Err(problem_in(&self.path, MarkingTableError::Mixed(row)));
         }
         if self.new.is_empty() && self.path.exists() {
             return Ok(());
@@ -149,7 +149,7 @@ impl MarkingTable {
         mixed.min()
     }
 
-    fn mark(&mut self, graded: &mut GradedSolution, place: usize) -> Result<(), AnswersError> {
+    fn mark(&mut self, graded: &mut GradedSolution, place: usize) -> Result<(), MarkingTableError> {
         let given = &graded.grade.questions[place];
         let is_settled = given.is_right.is_some() && is_exact(&graded.task.questions[place], &given.answer);
         if is_settled || !given.is_answered() {
@@ -169,7 +169,7 @@ impl MarkingTable {
 
         if let Some((row, marked)) = self.marks.get(&key) {
             if marked.points > most {
-                return Err(AnswersError::TooMany(*row, marked.points, most));
+                return Err(MarkingTableError::TooMany(*row, marked.points, most));
             }
             graded.marked.insert(place, marked.clone());
             return Ok(());
@@ -226,7 +226,7 @@ impl fmt::Display for MarkingTable {
     }
 }
 
-fn problem_in(path: &Path, source: AnswersError) -> GradeError {
+fn problem_in(path: &Path, source: MarkingTableError) -> GradeError {
     GradeError::Answers {
         path: path.to_owned(),
         source,

@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use raft_play_files::homework::plain_name;
 
-use super::graded::{GradedSolution, SubmissionRow};
+use super::graded::{GradedSolution, SubmissionGradeRow};
 use super::roster::Roster;
 
 /// Number of other files that a row names as possible copies.
 const NAMED_COPIES: usize = 3;
 
 /// Notes which solutions could be copies. That never changes a grade.
-pub fn note(rows: &mut [SubmissionRow], roster: &Roster) {
+pub fn note(rows: &mut [SubmissionGradeRow], roster: &Roster) {
     note_equal(rows, roster, "is of the same student", |graded| {
         graded.task.variant.student.as_deref().map(plain_name)
     });
@@ -33,7 +33,7 @@ pub fn note(rows: &mut [SubmissionRow], roster: &Roster) {
 }
 
 fn note_equal<K: Ord>(
-    rows: &mut [SubmissionRow],
+    rows: &mut [SubmissionGradeRow],
     roster: &Roster,
     what: &str,
     key: impl Fn(&GradedSolution) -> Option<K>,

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use raft_play_files::save::{DocumentError, SaveError};
 use raft_simulator::playground::ImageError;
 
-use super::answers::AnswersError;
+use super::answers::MarkingTableError;
 use super::gradebook::GradebookError;
 
 /// Why a solution or a class can't be graded.
@@ -23,7 +23,10 @@ pub enum GradeError {
     Gradebook { path: PathBuf, source: GradebookError },
     /// The table of open answers can't be used.
     #[error("{}: {source}", path.display())]
-    Answers { path: PathBuf, source: AnswersError },
+    Answers {
+        path: PathBuf,
+        source: MarkingTableError,
+    },
     /// The table of open answers can't be saved.
     #[error(transparent)]
     Save(#[from] SaveError),

@@ -56,11 +56,11 @@ struct GradebookColumns {
     grade: usize,
     feedback: Option<usize>,
     lock: Option<usize>,
-    maximum: MaximumLocation,
+    maximum: MaxGradeSource,
 }
 
 /// Canvas has the maximum in a row of its own, and Moodle beside each grade.
-enum MaximumLocation {
+enum MaxGradeSource {
     ForAll(String),
     InColumn(usize),
 }
@@ -116,7 +116,7 @@ impl Gradebook {
                 .iter()
                 .rposition(|own| own.to_lowercase().contains("feedback")),
             lock: sheet.column("Grade can be changed"),
-            maximum: MaximumLocation::InColumn(maximum),
+            maximum: MaxGradeSource::InColumn(maximum),
         };
         Ok(Self {
             sheet,
@@ -136,7 +136,7 @@ impl Gradebook {
         let assignments: Vec<usize> = (section + 1..head.len()).filter(is_assignment).collect();
         let grade = column(head, &assignments, name.unwrap_or_default())?;
         let possible = sheet.rows.iter().find(|row| row[0].trim() == "Points Possible");
-        let maximum = MaximumLocation::ForAll(possible.ok_or(GradebookError::NoMaximumRow)?[grade].clone());
+        let maximum = MaxGradeSource::ForAll(possible.ok_or(GradebookError::NoMaximumRow)?[grade].clone());
 
         // The name has one or two columns before the number.
         let roster = Roster::new(

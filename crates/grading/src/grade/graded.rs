@@ -3,32 +3,32 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use raft_play_files::__private::{GradingScale, PointScore};
+use raft_play_files::__private::{PointScore, TaskPointAllocation};
 use raft_play_files::digest::digest;
 use raft_play_files::homework;
 use raft_play_files::homework::{Grade, Solution, Task, TaskText, plain_name};
 use raft_play_files::save::script::Script;
 
 use super::line_of;
-use super::roster::NameMatch;
+use super::roster::AuthorNameMatch;
 use super::students::SubmissionOwner;
 use crate::grade::GradeError;
 use crate::grade::marks::{ItemMark, MarkOutcome, MarkSheet, PointTotals};
 
 /// A submission with its grade, or with the reason why it has none.
-pub struct SubmissionRow {
+pub struct SubmissionGradeRow {
     pub file: String,
     pub result: Result<GradedSolution, String>,
     pub owner: Option<SubmissionOwner>,
     /// The plain name in the solution.
     pub author: Option<String>,
-    pub name_match: NameMatch,
+    pub name_match: AuthorNameMatch,
     pub doubts: Vec<String>,
 }
 
-impl SubmissionRow {
+impl SubmissionGradeRow {
     /// `scale` is for a file that can't be read.
-    pub fn sheet(&self, scale: &GradingScale) -> MarkSheet {
+    pub fn sheet(&self, scale: &TaskPointAllocation) -> MarkSheet {
         let unreadable = |error: &String| {
             let mut points = PointScore::default();
             for part in scale.goals.iter().chain(&scale.questions) {
@@ -75,7 +75,7 @@ pub(crate) struct TeacherMark {
 #[derive(Clone)]
 pub struct GradedSolution {
     pub task: Task,
-    pub scale: GradingScale,
+    pub scale: TaskPointAllocation,
     /// What the program has found, without the teacher's marks.
     pub grade: Grade,
     /// The teacher's marks, by the position of the question.
@@ -220,7 +220,7 @@ pub fn grade_one(
         is_of_other_task: script.task.as_ref().is_some_and(|named| *named != task.name)
             && !grade.faults.is_empty()
             && grade.unrepeatable.is_none(),
-        scale: GradingScale::of(&task, text),
+        scale: TaskPointAllocation::of(&task, text),
         marked: BTreeMap::new(),
         task,
         grade,

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::TaskFit;
+use raft_play_files::__private::SolutionTaskFit;
 use raft_play_files::homework::plain_name;
 
 use super::submissions::Submission;
 
 /// True if the file is a solution that may belong to this task.
 pub(super) fn may_fit(file: &Submission) -> bool {
-    file.script.is_ok() && file.fit != Some(TaskFit::Other)
+    file.script.is_ok() && file.fit != Some(SolutionTaskFit::Other)
 }
 
 /// Returns the positions of the solutions that fit the task worse than another file of the same student.
@@ -21,13 +21,13 @@ pub(super) fn find_worse_fits(files: &[&Submission]) -> Vec<usize> {
     let own_files = files.iter().filter(|file| !file.is_foreign());
     let own_fit = own_files.filter_map(|file| file.fit).max();
     let best_fit = match own_fit {
-        Some(fit) if fit >= TaskFit::SameName => own_fit,
+        Some(fit) if fit >= SolutionTaskFit::SameName => own_fit,
         Some(_) | None => files.iter().filter_map(|file| file.fit).max(),
     };
     let has_candidate = files.iter().any(|file| may_fit(file));
 
     let is_worse = |file: &Submission| match file.fit {
-        Some(TaskFit::Other) => has_candidate,
+        Some(SolutionTaskFit::Other) => has_candidate,
         Some(fit) => Some(fit) < best_fit,
         None => false,
     };
@@ -38,7 +38,7 @@ pub(super) fn find_worse_fits(files: &[&Submission]) -> Vec<usize> {
 
 /// Returns the line that tells the teacher why a file has no row.
 pub(super) fn describe_skipped(file: &Submission) -> String {
-    let reason = if file.fit == Some(TaskFit::Other) {
+    let reason = if file.fit == Some(SolutionTaskFit::Other) {
         "it is a solution of another task"
     } else {
         "another solution of its student fits the task better"
@@ -62,7 +62,7 @@ pub(super) fn skip_in_plain_folders(submissions: &mut Vec<Submission>, skipped: 
         let files: Vec<&Submission> = positions.iter().map(|position| &submissions[*position]).collect();
         for worse in find_worse_fits(&files) {
             // A solution that could be another attempt at this task keeps its row.
-            is_skipped[positions[worse]] = files[worse].fit < Some(TaskFit::SameContent);
+            is_skipped[positions[worse]] = files[worse].fit < Some(SolutionTaskFit::SameContent);
         }
     }
 

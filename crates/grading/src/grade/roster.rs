@@ -75,7 +75,7 @@ impl RosterPerson {
 
 /// How the name in a solution fits the people who have handed it in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum NameMatch {
+pub enum AuthorNameMatch {
     /// It is theirs, or there is no name.
     Own,
     /// It says nothing about them or their classmates, such as a nickname.
@@ -222,7 +222,7 @@ impl Roster {
     }
 
     /// Compares the name in a solution with the people who have handed it in.
-    pub fn signature(&self, owner: &SubmissionOwner, signed: &str) -> NameMatch {
+    pub fn signature(&self, owner: &SubmissionOwner, signed: &str) -> AuthorNameMatch {
         let signed = NormalizedName::of(signed.split_once('@').map_or(signed, |(login, _)| login));
         let known = self.find(Some(owner)).ok().filter(|_| !owner.is_anonymous);
         let Some(mut people) = known else {
@@ -230,9 +230,9 @@ impl Roster {
             let letters = NormalizedName::of(&owner.name).0.concat();
             let is_own = signed.0.iter().all(|word| letters.contains(word));
             return if is_own {
-                NameMatch::Own
+                AuthorNameMatch::Own
             } else {
-                NameMatch::Unknown
+                AuthorNameMatch::Unknown
             };
         };
         if let Some(group) = people[0].group_of(owner) {
@@ -249,7 +249,7 @@ impl Roster {
         };
         let is_called = |person: &&RosterPerson| person.is_called(&signed);
         if people.iter().any(is_called) {
-            return NameMatch::Own;
+            return AuthorNameMatch::Own;
         }
 
         let words: BTreeSet<String> = signed.0.iter().cloned().chain([signed.0.concat()]).collect();
@@ -259,10 +259,10 @@ impl Roster {
             .collect();
         // Li Wei may sign as Wei Li, unless that is a classmate.
         if people.iter().any(is_exactly) && !namesakes.iter().any(is_called) {
-            return NameMatch::Own;
+            return AuthorNameMatch::Own;
         }
         if namesakes.iter().any(is_exactly) {
-            return NameMatch::Classmate;
+            return AuthorNameMatch::Classmate;
         }
 
         // A student can leave out a part of the name, or add a middle name or a partner.
@@ -271,13 +271,13 @@ impl Roster {
             signed.is_part_of(&name) || name.is_part_of(&signed)
         };
         if people.iter().any(overlaps) {
-            NameMatch::Own
+            AuthorNameMatch::Own
         } else if namesakes.iter().any(overlaps) {
-            NameMatch::Classmate
+            AuthorNameMatch::Classmate
         } else if signed.0.len() > 1 {
-            NameMatch::Stranger
+            AuthorNameMatch::Stranger
         } else {
-            NameMatch::Unknown
+            AuthorNameMatch::Unknown
         }
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::LazyLock;
 
-use raft_play_files::__private::TaskFit;
+use raft_play_files::__private::SolutionTaskFit;
 use regex::Regex;
 
 use super::other_tasks::{describe_skipped, find_worse_fits, may_fit};
@@ -134,7 +134,7 @@ pub fn choose(files: Vec<Submission>, skipped: &mut Vec<String>) -> Option<Submi
     for (is_worse_fit, other) in files {
         match (&chosen.script, &other.script) {
             (_, Ok(_)) if other.is_foreign() && !chosen.is_foreign() => chosen.doubts.push(named(&other)),
-            (_, Ok(_)) if is_worse_fit && other.fit >= Some(TaskFit::SameContent) => {
+            (_, Ok(_)) if is_worse_fit && other.fit >= Some(SolutionTaskFit::SameContent) => {
                 let doubt = format!("{} may be a solution of this task, too", other.file);
                 chosen.doubts.push(doubt);
             }

@@ -5,13 +5,13 @@ use std::fs;
 use std::io::{Cursor, Read, Seek};
 use std::path::{Path, PathBuf};
 
-use raft_play_files::__private::{TaskFit, compare_with_task};
+use raft_play_files::__private::{SolutionTaskFit, compare_with_task};
 use raft_play_files::homework::{SUBMISSION_BYTES_MAX, Solution, TaskText, is_task};
 use raft_play_files::save::text::{bytes_of, read_bytes, text_of};
 use zip::ZipArchive;
 
 use super::other_tasks;
-use super::roster::{NameMatch, Roster};
+use super::roster::{AuthorNameMatch, Roster};
 use super::students::{self, SubmissionOwner};
 
 /// Maximum number of zip archives inside each other.
@@ -30,13 +30,13 @@ pub struct Submission {
     pub script: Result<Solution, String>,
     /// The student, if the file comes from Moodle or Canvas.
     pub owner: Option<SubmissionOwner>,
-    pub name_match: NameMatch,
+    pub name_match: AuthorNameMatch,
     /// Remarks that a teacher should read.
     pub doubts: Vec<String>,
     /// True if it has the fields of a solution, even if it can't be read.
     has_fields: bool,
     /// `None` if the file can't be read, or does not say which task it solves.
-    pub(crate) fit: Option<TaskFit>,
+    pub(crate) fit: Option<SolutionTaskFit>,
     /// Position of the command line argument in which it was found.
     argument: usize,
 }
@@ -49,7 +49,8 @@ impl Submission {
 
     /// True if the name in the solution is not that of the student who handed it in.
     pub(crate) fn is_foreign(&self) -> bool {
-        self.name_match != NameMatch::Own && !self.owner.as_ref().is_some_and(|owner| owner.is_anonymous)
+        self.name_match != AuthorNameMatch::Own
+            && !self.owner.as_ref().is_some_and(|owner| owner.is_anonymous)
     }
 
     /// In anonymous marking, removes the name of the file.
@@ -68,7 +69,7 @@ impl Submission {
     }
 }
 
-pub struct FoundSubmissions<'a> {
+pub struct SubmissionCollector<'a> {
     roster: &'a Roster,
     pub submissions: Vec<Submission>,
     /// The files without a row, each with the reason.
@@ -80,8 +81,8 @@ pub struct FoundSubmissions<'a> {
 }
 
 /// Returns the submissions in the order of the arguments, and in each of them by name.
-pub fn find<'a>(named: &[PathBuf], task: &TaskText, roster: &'a Roster) -> FoundSubmissions<'a> {
-    let mut found = FoundSubmissions {
+pub fn find<'a>(named: &[PathBuf], task: &TaskText, roster: &'a Roster) -> SubmissionCollector<'a> {
+    let mut found = SubmissionCollector {
         roster,
         submissions: Vec::new(),
         skipped: Vec::new(),
@@ -147,7 +148,7 @@ fn is_litter(path: &Path) -> bool {
         })
 }
 
-impl FoundSubmissions<'_> {
+impl SubmissionCollector<'_> {
     fn refuse(&mut self, path: &Path, reason: impl std::fmt::Display) {
         self.push(path, Err(format!("{}: {reason}", path.display())));
     }
@@ -170,7 +171,7 @@ impl FoundSubmissions<'_> {
             file: path.display().to_string(),
             script,
             owner,
-            name_match: name_match.unwrap_or(NameMatch::Own),
+            name_match: name_match.unwrap_or(AuthorNameMatch::Own),
             doubts: Vec::new(),
             has_fields: false,
             fit: None,

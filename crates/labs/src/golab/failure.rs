@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use super::run::{LENGTH_MAX, LOGGED_MAX, MEMORY_MAX, PRINTED_MAX, STANDSTILL_MAX, TestEnd, TestRun};
+use super::run::{GoTestOutcome, LENGTH_MAX, LOGGED_MAX, MEMORY_MAX, PRINTED_MAX, STANDSTILL_MAX, TestRun};
 
 /// A line of `t.Fatalf`, a line of a stack, and a number.
 static PATTERNS: LazyLock<[Regex; 3]> = LazyLock::new(|| {
@@ -22,8 +22,8 @@ const SENTENCE_MAX: usize = 300;
 
 pub fn sentence(run: &TestRun) -> String {
     match run.end {
-        TestEnd::Passed => "passed".to_owned(),
-        TestEnd::Failed => {
+        GoTestOutcome::Passed => "passed".to_owned(),
+        GoTestOutcome::Failed => {
             let lines: Vec<String> = run.output.lines().into_iter().map(|line| line.text).collect();
             cause(&lines)
                 .chars()
@@ -31,18 +31,18 @@ pub fn sentence(run: &TestRun) -> String {
                 .take(SENTENCE_MAX)
                 .collect()
         }
-        TestEnd::Hung => format!(
+        GoTestOutcome::Hung => format!(
             "stopped: the clock stood still for {} s. A loop never waits",
             STANDSTILL_MAX.as_secs()
         ),
-        TestEnd::TooSlow => format!(
+        GoTestOutcome::TooSlow => format!(
             "stopped after {} s of real time. Does a loop hardly wait?",
             LENGTH_MAX.as_secs()
         ),
-        TestEnd::Flooded => format!("stopped: it printed more than {} MiB", PRINTED_MAX >> 20),
-        TestEnd::LogTooLong => format!("stopped: its log has more than {} MiB", LOGGED_MAX >> 20),
-        TestEnd::TooLarge => format!("stopped: it needs more than {} GiB of memory", MEMORY_MAX >> 30),
-        TestEnd::Interrupted => "interrupted".to_owned(),
+        GoTestOutcome::Flooded => format!("stopped: it printed more than {} MiB", PRINTED_MAX >> 20),
+        GoTestOutcome::LogTooLong => format!("stopped: its log has more than {} MiB", LOGGED_MAX >> 20),
+        GoTestOutcome::TooLarge => format!("stopped: it needs more than {} GiB of memory", MEMORY_MAX >> 30),
+        GoTestOutcome::Interrupted => "interrupted".to_owned(),
     }
 }
 

@@ -8,7 +8,7 @@ use raft_simulator::playground::StepRule;
 use serde::Deserialize;
 
 use super::output::TestOutput;
-use super::run::{TestEnd, TestRun};
+use super::run::{GoTestOutcome, TestRun};
 
 /// A tester that notices a harm fails within this time.
 const RECENT: Duration = Duration::from_secs(2);
@@ -23,7 +23,7 @@ const COMMANDS: &str = "SameCommands";
 /// A step against Figure 2, or a harm.
 #[derive(Clone, Deserialize)]
 #[serde(rename = "Broken")]
-pub struct BrokenRule {
+pub struct GoLabViolation {
     /// The name of a [`StepRule`], of a [`Property`], or of a harm on `applyCh`.
     pub rule: String,
     pub server: u64,
@@ -31,7 +31,7 @@ pub struct BrokenRule {
     nanos: u64,
     /// The wrong steps that have led to a harm, the earliest first.
     #[serde(default)]
-    pub causes: Vec<BrokenRule>,
+    pub causes: Vec<GoLabViolation>,
     /// True if some testers allow it.
     pub is_doubtful: bool,
 }
@@ -39,7 +39,7 @@ pub struct BrokenRule {
 /// Why a run has failed.
 #[derive(Default)]
 pub struct FailureExplanation {
-    pub harm: Option<BrokenRule>,
+    pub harm: Option<GoLabViolation>,
     pub lines: Vec<String>,
     has_hang: bool,
 }
@@ -55,7 +55,7 @@ impl FailureExplanation {
     }
 }
 
-impl BrokenRule {
+impl GoLabViolation {
     pub fn at(&self) -> VirtualTime {
         VirtualTime::from_nanos(self.nanos)
     }
@@ -113,7 +113,7 @@ impl BrokenRule {
 /// Returns only what has to do with the failure. Other broken rules may be unrelated.
 pub fn explain(run: &TestRun) -> FailureExplanation {
     let output = &run.output;
-    if run.end == TestEnd::Passed {
+    if run.end == GoTestOutcome::Passed {
         return FailureExplanation::default();
     }
 
@@ -132,7 +132,7 @@ pub fn explain(run: &TestRun) -> FailureExplanation {
 
     let mut harms = output.broken();
     harms.retain(|broken| broken.step_rule().is_none());
-    let is_recent = |harm: &&BrokenRule| output.now.since(harm.at()) <= RECENT;
+    let is_recent = |harm: &&GoLabViolation| output.now.since(harm.at()) <= RECENT;
     let noticed = harms
         .iter()
         .find(|harm| harm.on_channel().is_some() && !harm.is_doubtful);
@@ -157,7 +157,7 @@ pub fn explain(run: &TestRun) -> FailureExplanation {
     let stall = output.stall();
     let harm = noticed.or_else(recent).cloned();
     let harm = harm.or_else(|| commit_without_majority(output).filter(|_| stall.is_empty()));
-    let lines = harm.as_ref().map_or(stall, BrokenRule::lines);
+    let lines = harm.as_ref().map_or(stall, GoLabViolation::lines);
     FailureExplanation {
         harm,
         lines,
@@ -166,7 +166,7 @@ pub fn explain(run: &TestRun) -> FailureExplanation {
 }
 
 /// Testers notice this wrong step by itself, before it has done any harm.
-fn commit_without_majority(output: &TestOutput) -> Option<BrokenRule> {
+fn commit_without_majority(output: &TestOutput) -> Option<GoLabViolation> {
     let mut steps = output.broken().into_iter();
     steps.find(|step| {
         step.step_rule() == Some(StepRule::CommitMajority) && output.now.since(step.at()) <= AWAITED

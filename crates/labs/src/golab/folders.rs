@@ -17,22 +17,22 @@ const BYTES_MAX: u64 = 64 << 20;
 /// The size and the time of each file. A folder has `None`.
 type FileListing = BTreeMap<PathBuf, Option<(u64, Option<SystemTime>)>>;
 
-pub(super) struct LabFolders {
+pub(super) struct GoLabFolderPool {
     home: PathBuf,
     /// The tested package, and the entries to copy, from `home`. A folder comes before its entries.
     package: PathBuf,
     entries: Vec<PathBuf>,
     /// The copies that no run has changed.
-    unused: (Sender<RunFolders>, Receiver<RunFolders>),
+    unused: (Sender<TestRunFolders>, Receiver<TestRunFolders>),
 }
 
 /// The folders of one run.
-pub struct RunFolders {
+pub struct TestRunFolders {
     root: TempDir,
     before: FileListing,
 }
 
-impl LabFolders {
+impl GoLabFolderPool {
     /// `package` must be `home`, or below it.
     pub(super) fn of(home: &Path, package: &Path) -> Self {
         let relative = |path: &Path| path.strip_prefix(home).unwrap_or(path).to_owned();
@@ -67,12 +67,12 @@ impl LabFolders {
     }
 
     /// Returns a copy that is as the student's folders are. A new one is made in `parent`.
-    pub(super) fn take(&self, parent: &Path) -> io::Result<RunFolders> {
+    pub(super) fn take(&self, parent: &Path) -> io::Result<TestRunFolders> {
         if let Ok(folders) = self.unused.1.try_recv() {
             return Ok(folders);
         }
 
-        let mut folders = RunFolders {
+        let mut folders = TestRunFolders {
             root: tempfile::tempdir_in(parent)?,
             before: FileListing::new(),
         };
@@ -92,12 +92,12 @@ impl LabFolders {
         Ok(folders)
     }
 
-    pub(super) fn package_in(&self, folders: &RunFolders) -> PathBuf {
+    pub(super) fn package_in(&self, folders: &TestRunFolders) -> PathBuf {
         folders.home().join(&self.package)
     }
 
     /// Takes a copy back for the next run. Returns it instead if the run has changed it.
-    pub(super) fn give_back(&self, folders: RunFolders) -> Option<RunFolders> {
+    pub(super) fn give_back(&self, folders: TestRunFolders) -> Option<TestRunFolders> {
         if listing(folders.root.path()) != folders.before {
             return Some(folders);
         }
@@ -109,7 +109,7 @@ impl LabFolders {
     }
 }
 
-impl RunFolders {
+impl TestRunFolders {
     /// The tester of 2026 looks for `src` in its folder's path.
     fn home(&self) -> PathBuf {
         self.root.path().join("src")

@@ -9,7 +9,7 @@ use raft_simulator::playground::RecordedPrint;
 use regex::Regex;
 use serde::Deserialize;
 
-use super::finding::BrokenRule;
+use super::finding::GoLabViolation;
 
 /// Sources of frames, as in `watch.go`. The others are servers, and 0 for the test.
 const NOTE: u8 = 252;
@@ -22,10 +22,11 @@ static CLOCK: LazyLock<Regex> =
 
 /// An observation of our hooks.
 #[derive(Deserialize)]
-pub enum Note {
+#[serde(rename = "Note")]
+pub enum GoHookObservation {
     /// A line for the Story.
     Seen(String),
-    Broken(BrokenRule),
+    Broken(GoLabViolation),
     /// The goroutines that have waited for long at this moment.
     Hang(Vec<String>),
     /// The facts of a stall in the seconds before this moment.
@@ -108,39 +109,42 @@ impl TestOutput {
     }
 
     /// Returns each note with its time, and the number of lines of JSON before it.
-    pub fn notes(&self) -> Vec<(VirtualTime, usize, Note)> {
+    pub fn go_hook_observations(&self) -> Vec<(VirtualTime, usize, GoHookObservation)> {
         let mut steps = 0;
-        let mut notes = Vec::new();
+        let mut go_hook_observations = Vec::new();
         for line in &self.lines {
             steps += usize::from(line.source == JSON);
             if line.source == NOTE {
                 // The last frame of a killed process can be incomplete.
-                notes.extend(serde_json::from_slice(&line.text).map(|note| (line.at, steps, note)));
+                go_hook_observations.extend(
+                    serde_json::from_slice(&line.text)
+                        .map(|go_hook_observation| (line.at, steps, go_hook_observation)),
+                );
             }
         }
-        notes
+        go_hook_observations
     }
 
     /// Returns what `pick` takes from the notes, in order.
-    fn picked<T>(&self, pick: impl Fn(VirtualTime, Note) -> Option<T>) -> Vec<T> {
-        self.notes()
+    fn picked<T>(&self, pick: impl Fn(VirtualTime, GoHookObservation) -> Option<T>) -> Vec<T> {
+        self.go_hook_observations()
             .into_iter()
-            .filter_map(|(at, _, note)| pick(at, note))
+            .filter_map(|(at, _, go_hook_observation)| pick(at, go_hook_observation))
             .collect()
     }
 
     /// Returns the first step against each rule, and the first harm of each kind, in order.
-    pub fn broken(&self) -> Vec<BrokenRule> {
-        self.picked(|_, note| match note {
-            Note::Broken(broken) => Some(broken),
+    pub fn broken(&self) -> Vec<GoLabViolation> {
+        self.picked(|_, go_hook_observation| match go_hook_observation {
+            GoHookObservation::Broken(broken) => Some(broken),
             _ => None,
         })
     }
 
     /// Describes the goroutines that had waited for long at the end.
     pub(crate) fn hang(&self) -> Vec<String> {
-        let mut all = self.picked(|_, note| match note {
-            Note::Hang(lines) => Some(lines),
+        let mut all = self.picked(|_, go_hook_observation| match go_hook_observation {
+            GoHookObservation::Hang(lines) => Some(lines),
             _ => None,
         });
         all.pop().unwrap_or_default()
@@ -148,8 +152,8 @@ impl TestOutput {
 
     /// Describes what had not moved at the end.
     pub(crate) fn stall(&self) -> Vec<String> {
-        let mut all = self.picked(|_, note| match note {
-            Note::Stall(lines) => Some(lines),
+        let mut all = self.picked(|_, go_hook_observation| match go_hook_observation {
+            GoHookObservation::Stall(lines) => Some(lines),
             _ => None,
         });
         all.pop().unwrap_or_default()
@@ -157,22 +161,25 @@ impl TestOutput {
 
     /// Returns the lines of the loops that have run since the clock last moved.
     pub(crate) fn loops(&self) -> Vec<String> {
-        let mut all = self.picked(|at, note| match note {
-            Note::Loops(lines) if at == self.now => Some(lines),
+        let mut all = self.picked(|at, go_hook_observation| match go_hook_observation {
+            GoHookObservation::Loops(lines) if at == self.now => Some(lines),
             _ => None,
         });
         all.pop().unwrap_or_default()
     }
 
     pub fn unchecked(&self) -> Vec<String> {
-        self.picked(|_, note| match note {
-            Note::Unchecked(what) => Some(what),
+        self.picked(|_, go_hook_observation| match go_hook_observation {
+            GoHookObservation::Unchecked(what) => Some(what),
             _ => None,
         })
     }
 
     pub(super) fn has_unknown_snapshot(&self) -> bool {
-        matches!(self.notes().last(), Some((.., Note::UnknownSnapshot)))
+        matches!(
+            self.go_hook_observations().last(),
+            Some((.., GoHookObservation::UnknownSnapshot))
+        )
     }
 
     /// Returns the printed lines. A line can be printed in pieces.

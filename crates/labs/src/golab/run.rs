@@ -15,9 +15,9 @@ use std::time::{Duration, Instant};
 use crossbeam_channel::{RecvTimeoutError, bounded};
 use raft_play_system::process::memory_of;
 
-use super::folders::RunFolders;
+use super::folders::TestRunFolders;
 use super::output::TestOutput;
-use super::{BuiltLab, GoLabError};
+use super::{CompiledGoLab, GoLabError};
 
 /// Real time for which the virtual clock may stand still.
 pub(super) const STANDSTILL_MAX: Duration = Duration::from_secs(10);
@@ -32,7 +32,7 @@ const CHECK: Duration = Duration::from_millis(100);
 
 /// How a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TestEnd {
+pub enum GoTestOutcome {
     Passed,
     Failed,
     Hung,
@@ -43,7 +43,7 @@ pub enum TestEnd {
     Interrupted,
 }
 
-impl TestEnd {
+impl GoTestOutcome {
     /// True if the run was stopped at a limit.
     pub fn is_stopped(self) -> bool {
         !matches!(self, Self::Passed | Self::Failed)
@@ -51,13 +51,13 @@ impl TestEnd {
 }
 
 pub struct TestRun {
-    pub end: TestEnd,
+    pub end: GoTestOutcome,
     pub output: TestOutput,
     /// Its folders, if it has changed them.
-    pub changed: Option<RunFolders>,
+    pub changed: Option<TestRunFolders>,
 }
 
-impl BuiltLab<'_> {
+impl CompiledGoLab<'_> {
     pub(super) fn execute(
         &self,
         option: &str,
@@ -89,7 +89,7 @@ impl BuiltLab<'_> {
     }
 
     /// Reads the output until the process ends, or passes a limit.
-    fn watch(&self, child: &mut Child) -> io::Result<(TestEnd, TestOutput)> {
+    fn watch(&self, child: &mut Child) -> io::Result<(GoTestOutcome, TestOutput)> {
         const LOCK: &str = "neither thread panics with it";
         let mut pipe = BufReader::with_capacity(1 << 16, child.stdout.take().expect("it is piped"));
         let (output, (reading, ended)) = (Mutex::new(TestOutput::default()), bounded::<()>(0));
@@ -108,12 +108,15 @@ impl BuiltLab<'_> {
                     moved = (Some(output.now), Instant::now());
                 }
                 let limits = [
-                    (self.interrupted.load(Ordering::Relaxed), TestEnd::Interrupted),
-                    (output.printed > PRINTED_MAX, TestEnd::Flooded),
-                    (output.logged > LOGGED_MAX, TestEnd::LogTooLong),
-                    (memory > MEMORY_MAX, TestEnd::TooLarge),
-                    (moved.1.elapsed() > STANDSTILL_MAX, TestEnd::Hung),
-                    (begun.elapsed() > LENGTH_MAX, TestEnd::TooSlow),
+                    (
+                        self.interrupted.load(Ordering::Relaxed),
+                        GoTestOutcome::Interrupted,
+                    ),
+                    (output.printed > PRINTED_MAX, GoTestOutcome::Flooded),
+                    (output.logged > LOGGED_MAX, GoTestOutcome::LogTooLong),
+                    (memory > MEMORY_MAX, GoTestOutcome::TooLarge),
+                    (moved.1.elapsed() > STANDSTILL_MAX, GoTestOutcome::Hung),
+                    (begun.elapsed() > LENGTH_MAX, GoTestOutcome::TooSlow),
                 ];
                 if let Some((_, end)) = limits.into_iter().find(|(is_passed, _)| *is_passed) {
                     // An error means that it has just ended.
@@ -124,9 +127,9 @@ impl BuiltLab<'_> {
             None
         });
         let own = if child.wait()?.success() {
-            TestEnd::Passed
+            GoTestOutcome::Passed
         } else {
-            TestEnd::Failed
+            GoTestOutcome::Failed
         };
         let output = output.into_inner().expect(LOCK);
         Ok((stopped.unwrap_or(own), output))

@@ -45,7 +45,7 @@ pub(super) struct GoSolution {
 }
 
 /// The copy of a solution.
-pub(super) struct CopiedSolution {
+pub(super) struct InstrumentedSolution {
     /// The folder of the tested package.
     pub(super) package: PathBuf,
     /// The import path of our own package.
@@ -259,7 +259,7 @@ impl GoSolution {
     }
 
     /// Writes the copy.
-    pub(super) fn copy_to(mut self, root: &Path) -> Result<CopiedSolution, GoLabError> {
+    pub(super) fn copy_to(mut self, root: &Path) -> Result<InstrumentedSolution, GoLabError> {
         let in_stacks = |(package, file): (String, String)| {
             Path::new(&self.module)
                 .join(package)
@@ -267,7 +267,7 @@ impl GoSolution {
                 .display()
                 .to_string()
         };
-        let copied = CopiedSolution {
+        let copied = InstrumentedSolution {
             package: root.join(&self.tested),
             hooks: format!("{}/raftplay", self.module),
             own_files: self

@@ -22,15 +22,15 @@ const ADDED: [(&str, &str); 6] = [
 
 #[derive(Deserialize)]
 #[serde(rename = "Table")]
-struct PatchTable {
+struct GoRuntimePatchTable {
     oldest: u32,
     newest: u32,
-    patches: Vec<RuntimePatch>,
+    patches: Vec<GoRuntimePatch>,
 }
 
 #[derive(Deserialize)]
 #[serde(rename = "Patch")]
-struct RuntimePatch {
+struct GoRuntimePatch {
     reason: String,
     /// The first version that needs it.
     #[serde(default)]
@@ -71,7 +71,7 @@ fn unusable(problem: GoLabError, supported: &str) -> GoLabError {
 impl GoToolchain {
     /// Writes the overlay to a folder, for the Go that the student gets in the folder of the lab.
     pub(super) fn patched(folder: &Path, lab: &Path) -> Result<Self, GoLabError> {
-        let PatchTable {
+        let GoRuntimePatchTable {
             oldest,
             newest,
             patches,

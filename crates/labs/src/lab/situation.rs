@@ -1,7 +1,7 @@
 //! Runs a program in a situation, and finds its first mistake.
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{CommandPlayer, StopReason};
+use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason};
 use raft_play_files::lesson::{Condition, Watch};
 use raft_play_files::save::script::Script;
 use raft_server::machine::KeyValue;
@@ -10,7 +10,7 @@ use raft_simulator::playground::{
     Command, HostKind, ProgramSource, Settings, TimedCommand, World, WorldError, WorldOptions, WrongStep,
 };
 
-use super::stages::{LabSituation, stage_of};
+use super::stages::{LabTestSituation, stage_of};
 use crate::programs::Programs;
 use crate::programs::observed::has_clock;
 
@@ -39,7 +39,7 @@ pub struct FailedRun {
     pub script: Script,
 }
 
-impl LabSituation {
+impl LabTestSituation {
     /// Runs the situation. Returns the first mistake of the program, if it makes one. Adds the steps
     /// that break a rule of a later stage to `wrong_steps`.
     pub fn mistake(
@@ -71,7 +71,7 @@ impl LabSituation {
                 }
             }
         }
-        let SituationAttempt {
+        let LabSituationRun {
             world,
             executed,
             wrong,
@@ -133,7 +133,7 @@ impl LabSituation {
         programs: &Programs,
         seed: u64,
         commands: &[TimedCommand],
-    ) -> Result<SituationAttempt, LabStartError> {
+    ) -> Result<LabSituationRun, LabStartError> {
         let options = WorldOptions {
             nodes: self.nodes,
             seed,
@@ -145,7 +145,7 @@ impl LabSituation {
         let mut world = World::with_programs(options, started)?;
         let mut executed = 0;
         let wrong = self.play(&mut world, commands, &mut executed, self.is_staged(programs));
-        Ok(SituationAttempt {
+        Ok(LabSituationRun {
             world,
             executed,
             wrong,
@@ -169,7 +169,7 @@ impl LabSituation {
                 .stopping_at_violations(true);
 
             let planned = *executed + player.commands_left();
-            while let StopReason::Refused(_, error) = player.play(world) {
+            while let PlayerStopReason::Refused(_, error) = player.play(world) {
                 if is_staged {
                     *executed = planned - player.commands_left() - 1;
                     // For example, there is no leader.
@@ -200,7 +200,7 @@ fn wrong_step(world: &World<KeyValue>, stage: usize) -> Option<&WrongStep> {
 }
 
 /// A cluster after the commands of a situation.
-struct SituationAttempt {
+struct LabSituationRun {
     world: World<KeyValue>,
     /// Number of commands up to the first mistake.
     executed: usize,
@@ -208,7 +208,7 @@ struct SituationAttempt {
     wrong: Option<String>,
 }
 
-impl SituationAttempt {
+impl LabSituationRun {
     fn violated(&self) -> Option<Property> {
         self.world.violation().map(|violation| violation.property)
     }

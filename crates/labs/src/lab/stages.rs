@@ -14,13 +14,13 @@ pub struct LabStage {
     pub title: &'static str,
     /// Abilities that the program needs.
     pub task: &'static str,
-    pub situations: &'static [LabSituation],
+    pub situations: &'static [LabTestSituation],
     /// Number of additional runs with random faults.
     pub random_runs: u64,
 }
 
 /// Commands, and what must be true afterwards.
-pub struct LabSituation {
+pub struct LabTestSituation {
     /// Behaviour of a correct program.
     pub expected: &'static str,
     /// The first revision of the lab that has this situation.

@@ -12,7 +12,7 @@ use strsim::osa_distance;
 
 /// A struct from an object whose field names were checked. A name is an error if it is similar to
 /// that of a missing field.
-pub(crate) struct CheckedObject<T> {
+pub(crate) struct TypoCheckedObject<T> {
     pub(crate) value: T,
     /// The other unknown names, and the known ones. Some objects can have further fields.
     unknown: Option<UnknownFields>,
@@ -20,7 +20,7 @@ pub(crate) struct CheckedObject<T> {
 
 type UnknownFields = (Vec<String>, &'static [&'static str]);
 
-impl<T> CheckedObject<T> {
+impl<T> TypoCheckedObject<T> {
     /// Returns the names of the fields that the struct does not have.
     pub(crate) fn unknown(&self) -> &[String] {
         self.unknown.as_ref().map_or(&[], |(names, _)| names)
@@ -42,7 +42,7 @@ impl<T> CheckedObject<T> {
     }
 }
 
-impl<'de, T: Deserialize<'de>> Deserialize<'de> for CheckedObject<T> {
+impl<'de, T: Deserialize<'de>> Deserialize<'de> for TypoCheckedObject<T> {
     fn deserialize<D: Deserializer<'de>>(object: D) -> Result<Self, D::Error> {
         let mut unknown = None;
         let value = T::deserialize(ObjectDeserializer {
@@ -108,7 +108,7 @@ impl<'de, V: Visitor<'de>> Visitor<'de> for StructVisitor<'_, V> {
             unknown: Vec::new(),
             is_complete: false,
         };
-        let fields = ObjectFields {
+        let fields = FieldTrackingMapAccess {
             map,
             names: &mut names,
         };
@@ -155,12 +155,12 @@ fn is_misspelled(written: &str, known: &str) -> bool {
 }
 
 /// The fields of an object. Notes their names.
-struct ObjectFields<'a, 'de, A> {
+struct FieldTrackingMapAccess<'a, 'de, A> {
     map: A,
     names: &'a mut ObjectFieldNames<'de>,
 }
 
-impl<'de, A: MapAccess<'de>> MapAccess<'de> for ObjectFields<'_, 'de, A> {
+impl<'de, A: MapAccess<'de>> MapAccess<'de> for FieldTrackingMapAccess<'_, 'de, A> {
     type Error = A::Error;
 
     fn next_key_seed<K: DeserializeSeed<'de>>(&mut self, key: K) -> Result<Option<K::Value>, A::Error> {
@@ -216,7 +216,7 @@ mod tests {
             term: u64,
             granted: Option<bool>,
         }
-        let read = |text| serde_json::from_str::<CheckedObject<Vote>>(text);
+        let read = |text| serde_json::from_str::<TypoCheckedObject<Vote>>(text);
         let wrong = |text| read(text).err().expect(text).to_string();
         let error = wrong(r#"{"term": 1, "grantd": true}"#);
         assert!(

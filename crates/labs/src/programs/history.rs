@@ -113,14 +113,14 @@ impl LiveProgram {
 }
 
 /// A program in a run that only moves forward.
-pub(super) struct ForwardProgram {
+pub(super) struct ForwardOnlyProgram {
     launcher: ProgramLauncher,
     live: Option<LiveProgram>,
     last: u32,
     has_clock: bool,
 }
 
-impl ForwardProgram {
+impl ForwardOnlyProgram {
     /// Starts the program.
     ///
     /// # Errors
@@ -137,7 +137,7 @@ impl ForwardProgram {
     }
 }
 
-impl Program for ForwardProgram {
+impl Program for ForwardOnlyProgram {
     fn handle(
         &mut self,
         after: Option<EventId>,
@@ -170,7 +170,7 @@ impl Program for ForwardProgram {
 }
 
 /// An event with its answer.
-struct KnownAnswer {
+struct CachedProgramAnswer {
     after: Option<EventId>,
     event: ProgramEvent,
     /// The time of the event, and the clock after it, if the program has one.
@@ -204,7 +204,7 @@ pub(super) struct RewindableProgram {
     launcher: ProgramLauncher,
     live: Option<LiveProgram>,
     /// All events so far. An [`EventId`] is a position in this list.
-    known: Vec<KnownAnswer>,
+    known: Vec<CachedProgramAnswer>,
     /// The first events of all processes.
     first: Vec<EventId>,
     /// Events with a remembered answer, oldest first, and the approximate size of each answer in
@@ -241,11 +241,11 @@ impl RewindableProgram {
         })
     }
 
-    fn known(&self, id: EventId) -> &KnownAnswer {
+    fn known(&self, id: EventId) -> &CachedProgramAnswer {
         &self.known[id.0 as usize]
     }
 
-    fn known_mut(&mut self, id: EventId) -> &mut KnownAnswer {
+    fn known_mut(&mut self, id: EventId) -> &mut CachedProgramAnswer {
         &mut self.known[id.0 as usize]
     }
 
@@ -335,7 +335,7 @@ impl RewindableProgram {
             let sent = live.process.send(self.known(*first).event.name(), &lines);
             sent.map_err(|what| live.failure(&self.launcher, &what))?;
             for id in batch {
-                let KnownAnswer {
+                let CachedProgramAnswer {
                     event,
                     now,
                     clock,
@@ -466,7 +466,7 @@ impl RewindableProgram {
             Some(_) => 0,
             None => before.since_dump,
         });
-        self.known.push(KnownAnswer {
+        self.known.push(CachedProgramAnswer {
             after,
             event: event.clone(),
             now,

@@ -13,7 +13,7 @@ use raft_simulator::playground::{
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use super::fields::CheckedObject;
+use super::fields::TypoCheckedObject;
 use super::json::{JsonLineError, Number, null_or, quoted, read};
 use super::message::{LogEntry, list_or_null, message_of, text_of_rpc};
 
@@ -105,8 +105,8 @@ fn text_of(message: &MessageBody) -> Cow<'_, str> {
 #[derive(Deserialize)]
 struct AnswerLine<'a> {
     #[serde(borrow)]
-    send: Option<Vec<CheckedObject<SentLine<'a>>>>,
-    timers: Option<CheckedObject<Timers>>,
+    send: Option<Vec<TypoCheckedObject<SentLine<'a>>>>,
+    timers: Option<TypoCheckedObject<Timers>>,
     #[serde(borrow)]
     save: Option<&'a RawValue>,
     #[serde(borrow)]
@@ -119,7 +119,7 @@ struct AnswerLine<'a> {
 
 /// An answer, with the parts of the protocol that [`ProgramAnswer`] does not have.
 #[derive(Debug)]
-pub(super) struct ParsedAnswer {
+pub(super) struct ParsedProgramAnswer {
     pub(super) answer: ProgramAnswer,
     pub(super) clock: Option<ProgramClock>,
     /// True if the program was written for the network of the Go lab.
@@ -155,7 +155,8 @@ pub(super) fn dump_of(line: &str) -> Result<Arc<str>, String> {
         #[serde(borrow)]
         dump: &'a RawValue,
     }
-    let answer: CheckedObject<DumpLine<'_>> = read(line, "").map_err(|error| error.explain("dump", line))?;
+    let answer: TypoCheckedObject<DumpLine<'_>> =
+        read(line, "").map_err(|error| error.explain("dump", line))?;
     Ok(Arc::from(answer.value.dump.get()))
 }
 
@@ -219,7 +220,7 @@ struct State {
     #[serde(rename = "log_from")]
     log_from: Option<Number>,
     #[serde(deserialize_with = "list_or_null")]
-    log: Vec<CheckedObject<LogEntry>>,
+    log: Vec<TypoCheckedObject<LogEntry>>,
     commit_index: Number,
     next_index: Option<BTreeMap<u64, Number>>,
     match_index: Option<BTreeMap<u64, Number>>,
@@ -265,13 +266,13 @@ pub(super) fn answer_at(
     (event, now): (&ProgramEvent, Option<Duration>),
     line: &str,
     log: &mut ReportedLog,
-) -> Result<ParsedAnswer, String> {
+) -> Result<ParsedProgramAnswer, String> {
     let explain = |error: JsonLineError| error.explain(name_of(event, now), line);
-    let answer: CheckedObject<AnswerLine<'_>> = read(line, "").map_err(explain)?;
+    let answer: TypoCheckedObject<AnswerLine<'_>> = read(line, "").map_err(explain)?;
     let state = answer.value.state;
     let state = state.ok_or_else(|| explain(JsonLineError::wrong("there is no `state`")))?;
     // A state can have more fields, for example the program's other variables.
-    let state: CheckedObject<State> = read(state.get(), " in `state`").map_err(explain)?;
+    let state: TypoCheckedObject<State> = read(state.get(), " in `state`").map_err(explain)?;
     let answer = only_known(answer).map_err(explain)?;
     let messages = answer.send.unwrap_or_default().into_iter().map(|sent| {
         let sent = only_known(sent)?;
@@ -311,7 +312,7 @@ pub(super) fn answer_at(
         can_dump: supports.contains(&Feature::Dump),
         printed: Vec::new(),
     };
-    Ok(ParsedAnswer {
+    Ok(ParsedProgramAnswer {
         answer,
         clock: has_clock.then_some(clock),
         is_for_labrpc: supports.contains(&Feature::Labrpc),
@@ -319,7 +320,7 @@ pub(super) fn answer_at(
 }
 
 /// Returns a part of an answer that has no unknown fields. They would have no effect.
-fn only_known<T>(part: CheckedObject<T>) -> Result<T, JsonLineError> {
+fn only_known<T>(part: TypoCheckedObject<T>) -> Result<T, JsonLineError> {
     let field = part.unknown().first().map(|name| format!("\"{name}\""));
     part.only_known()
         .map_err(|what| JsonLineError::Wrong(what, field))

@@ -9,7 +9,7 @@ use raft_simulator::playground::Rpc;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};
 
-use super::fields::CheckedObject;
+use super::fields::TypoCheckedObject;
 use super::json::{JsonLineError, Number, null_or, quoted, read};
 
 pub(super) fn text_of_rpc(rpc: &Rpc) -> String {
@@ -92,14 +92,15 @@ pub(crate) fn read_message(text: &str) -> Result<Rpc, String> {
 ///
 /// Says what is wrong with them.
 pub(crate) fn read_log(text: &str) -> Result<Vec<Entry>, String> {
-    let entries: Vec<CheckedObject<LogEntry>> = read(text, " in `log`").map_err(JsonLineError::into_text)?;
+    let entries: Vec<TypoCheckedObject<LogEntry>> =
+        read(text, " in `log`").map_err(JsonLineError::into_text)?;
     Ok(entries.into_iter().map(Entry::from).collect())
 }
 
 /// Reads a message. Programs can add fields for each other.
 pub(super) fn message_of(text: &str) -> Result<Rpc, JsonLineError> {
     fn fields<'a, T: Deserialize<'a>>(text: &'a str) -> Result<T, JsonLineError> {
-        read(text, " in `message`").map(|message: CheckedObject<T>| message.value)
+        read(text, " in `message`").map(|message: TypoCheckedObject<T>| message.value)
     }
     let MessageType { r#type } = fields(text)?;
     Ok(match r#type {
@@ -195,7 +196,7 @@ struct AppendEntries {
     prev_log_index: Number,
     prev_log_term: Number,
     #[serde(deserialize_with = "list_or_null")]
-    entries: Vec<CheckedObject<LogEntry>>,
+    entries: Vec<TypoCheckedObject<LogEntry>>,
     leader_commit: Number,
 }
 
@@ -233,8 +234,8 @@ pub(super) struct LogEntry {
     command: Option<String>,
 }
 
-impl From<CheckedObject<LogEntry>> for Entry {
-    fn from(entry: CheckedObject<LogEntry>) -> Self {
+impl From<TypoCheckedObject<LogEntry>> for Entry {
+    fn from(entry: TypoCheckedObject<LogEntry>) -> Self {
         let LogEntry { term, command } = entry.value;
         Self {
             term: term.into(),
@@ -249,6 +250,6 @@ impl From<CheckedObject<LogEntry>> for Entry {
 /// Reads a list. Some languages, such as Go, write an empty one as `null`.
 pub(super) fn list_or_null<'de, D: Deserializer<'de>>(
     value: D,
-) -> Result<Vec<CheckedObject<LogEntry>>, D::Error> {
+) -> Result<Vec<TypoCheckedObject<LogEntry>>, D::Error> {
     Ok(Option::deserialize(value)?.unwrap_or_default())
 }

@@ -7,7 +7,7 @@ use super::Programs;
 /// A process could not start. The text says why.
 #[derive(Debug, thiserror::Error)]
 #[error("{0}")]
-pub struct FailedStartFlag(String);
+pub struct ProgramSpawnError(String);
 
 /// Returns what the first program that failed had printed, for example a traceback.
 pub fn last_words(programs: &Programs) -> &[String] {
@@ -26,9 +26,9 @@ pub fn is_for_labrpc(programs: &Programs) -> bool {
 
 /// Returns the reason if a process could not start. The simulator reports that as a failed
 /// server, but it says nothing about the program. So callers must check this before a verdict.
-pub fn check_starts(programs: &Programs) -> Result<(), FailedStartFlag> {
+pub fn check_starts(programs: &Programs) -> Result<(), ProgramSpawnError> {
     programs
         .failed_start
         .get()
-        .map_or(Ok(()), |reason| Err(FailedStartFlag(reason.clone())))
+        .map_or(Ok(()), |reason| Err(ProgramSpawnError(reason.clone())))
 }

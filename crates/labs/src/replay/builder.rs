@@ -14,7 +14,7 @@ use raft_simulator::playground::{
 
 use super::logs::LoggedRun;
 use super::names::LoggedServerNames;
-use super::suspicion::LineSource;
+use super::suspicion::LogLineProvenance;
 
 /// Later times are counted from 1970.
 const FIRST_MAX: f64 = 1e6;
@@ -33,16 +33,16 @@ pub(super) struct LoggedEvent {
     pub(super) outgoing: Vec<u64>,
     pub(super) kind: LoggedEventKind,
     pub(super) sent: Vec<LoggedMessage>,
-    pub(super) state: KnownState,
-    pub(super) details: Option<LineDetails>,
+    pub(super) state: PartialServerState,
+    pub(super) details: Option<LogLineDescription>,
     /// The Raft group, if the program has several.
     pub(super) group: Option<String>,
     /// `None` unless the line is from the text log of a library.
-    pub(super) source: Option<Box<LineSource>>,
+    pub(super) source: Option<Box<LogLineProvenance>>,
 }
 
 /// The news of a line besides the state.
-pub(super) struct LineDetails {
+pub(super) struct LogLineDescription {
     /// A sentence without its subject. `@` is replaced by the other server.
     pub(super) words: String,
     pub(super) other: Option<u64>,
@@ -71,7 +71,7 @@ pub(super) struct LoggedMessage {
 
 /// The part of a state that a line contains.
 #[derive(Default)]
-pub(super) struct KnownState {
+pub(super) struct PartialServerState {
     pub(super) role: Option<RoleName>,
     pub(super) term: Option<u64>,
     /// The inner option is `None` if there is no vote.
@@ -81,14 +81,14 @@ pub(super) struct KnownState {
     pub(super) snapshot: Option<LogIndex>,
     /// `lastIncludedTerm`.
     pub(super) snapshot_term: Option<Term>,
-    pub(super) log: Option<LogEnd>,
+    pub(super) log: Option<LoggedEntrySuffix>,
     pub(super) commit: Option<u64>,
     /// `nextIndex` and `matchIndex`.
     pub(super) progress: BTreeMap<u64, (u64, u64)>,
 }
 
 /// The end of a log. The entries before it are the same as before.
-pub(super) struct LogEnd {
+pub(super) struct LoggedEntrySuffix {
     /// `None` means the beginning of the log.
     pub(super) from: Option<LogIndex>,
     pub(super) entries: Vec<Entry>,
@@ -105,10 +105,10 @@ pub(super) struct LocatedEvent {
 }
 
 /// A wrong line: its number, and what is wrong.
-pub(super) type WrongLine = (usize, String);
+pub(super) type LogLineError = (usize, String);
 
 /// Known state of a server.
-struct KnownServer {
+struct ReconstructedServer {
     is_stopped: bool,
     configuration: Option<Arc<Configuration>>,
     unknown: Unknown,
@@ -129,7 +129,7 @@ pub(super) fn build(
     name: &str,
     events: Vec<LocatedEvent>,
     names: &LoggedServerNames,
-) -> Result<LoggedRun, (usize, WrongLine)> {
+) -> Result<LoggedRun, (usize, LogLineError)> {
     let numbers = events
         .iter()
         .flat_map(|located| located.event.numbers())
@@ -138,7 +138,7 @@ pub(super) fn build(
     let has_one_clock = events
         .iter()
         .all(|located| (located.file, located.part) == (events[0].file, events[0].part));
-    let mut builder = StepBuilder::new(ids, &events);
+    let mut builder = RecordingBuilder::new(ids, &events);
     let begin = events
         .first()
         .map(|first| first.seconds)
@@ -172,7 +172,8 @@ pub(super) fn build(
         if is_text {
             sources.push(builder.source(file, &mut event));
         }
-        if let Some(LineDetails { words, other }) = event.details.take().or_else(|| builder.following(&event))
+        if let Some(LogLineDescription { words, other }) =
+            event.details.take().or_else(|| builder.following(&event))
         {
             let other = other.map(|other| {
                 builder
@@ -259,10 +260,10 @@ impl LoggedEvent {
 }
 
 /// The state while the steps are made.
-struct StepBuilder {
+struct RecordingBuilder {
     /// The ID on the screen for each number in the log.
     ids: BTreeMap<u64, NodeId>,
-    servers: BTreeMap<u64, KnownServer>,
+    servers: BTreeMap<u64, ReconstructedServer>,
     /// The configuration of servers that have not named one. It is the latest that any server has.
     configuration: Option<Arc<Configuration>>,
     /// The messages without a receipt, for each sender, receiver and content so far.
@@ -275,7 +276,7 @@ struct StepBuilder {
     unknown: Unknown,
 }
 
-impl StepBuilder {
+impl RecordingBuilder {
     fn new(ids: BTreeMap<u64, NodeId>, events: &[LocatedEvent]) -> Self {
         Self {
             configuration: events
@@ -296,8 +297,8 @@ impl StepBuilder {
     }
 
     /// Takes the source of an event. If its line begins a term without naming it, the term becomes unknown.
-    fn source(&mut self, file: usize, event: &mut LoggedEvent) -> LineSource {
-        let KnownState { role, term, .. } = event.state;
+    fn source(&mut self, file: usize, event: &mut LoggedEvent) -> LogLineProvenance {
+        let PartialServerState { role, term, .. } = event.state;
         if let Some(server) = self.servers.get_mut(&event.server) {
             let was_follower = server.role == RoleName::Follower && !server.unknown.role;
             server.unknown.term |=
@@ -305,7 +306,7 @@ impl StepBuilder {
         }
 
         let other = event.details.as_ref().and_then(|details| details.other);
-        LineSource {
+        LogLineProvenance {
             file,
             seconds: event.seconds,
             has_state: role.is_some() || term.is_some(),
@@ -315,7 +316,7 @@ impl StepBuilder {
     }
 
     /// Tells that a server becomes a follower, or that its log begins in a role. No message explains that.
-    fn following(&self, event: &LoggedEvent) -> Option<LineDetails> {
+    fn following(&self, event: &LoggedEvent) -> Option<LogLineDescription> {
         let before = self
             .servers
             .get(&event.server)
@@ -346,7 +347,7 @@ impl StepBuilder {
             _ => return None,
         };
         let term = term.map(|term| format!(" in term {term}")).unwrap_or_default();
-        Some(LineDetails {
+        Some(LogLineDescription {
             words: format!("{words}{term}"),
             other: None,
         })
@@ -447,11 +448,14 @@ impl StepBuilder {
         &mut self,
         number: u64,
         cause: &Cause,
-        known: KnownState,
+        known: PartialServerState,
     ) -> Result<(ReportedState, Unknown), String> {
         let id_of = |number: u64| self.ids.get(&number).copied();
         let is_new = !self.servers.contains_key(&number);
-        let server = self.servers.entry(number).or_insert_with(KnownServer::new);
+        let server = self
+            .servers
+            .entry(number)
+            .or_insert_with(ReconstructedServer::new);
         let is_start = matches!(cause, Cause::Start) || server.is_stopped;
         server.is_stopped = matches!(cause, Cause::Stop);
         if is_start && !is_new {
@@ -508,7 +512,7 @@ impl StepBuilder {
     }
 }
 
-impl KnownServer {
+impl ReconstructedServer {
     fn new() -> Self {
         Self {
             is_stopped: false,
@@ -549,7 +553,10 @@ impl KnownServer {
     }
 
     /// Replaces the end of the log. Returns the part that has changed.
-    fn replace(&mut self, LogEnd { from, mut entries }: LogEnd) -> Result<Entries, String> {
+    fn replace(
+        &mut self,
+        LoggedEntrySuffix { from, mut entries }: LoggedEntrySuffix,
+    ) -> Result<Entries, String> {
         let first = self.base.index.next();
         let from = from.unwrap_or(first);
         let known = from.number().checked_sub(first.number()).ok_or_else(|| {

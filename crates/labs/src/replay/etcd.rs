@@ -12,14 +12,15 @@ use raft_play_files::digest::digest;
 use raft_simulator::playground::Rpc;
 use serde::Deserialize;
 
-use super::builder::{KnownState, LogEnd, LoggedEvent, LoggedEventKind, LoggedMessage};
+use super::builder::{LoggedEntrySuffix, LoggedEvent, LoggedEventKind, LoggedMessage, PartialServerState};
 
 /// Lines of one server belong to the same step if they follow each other within this time, in
 /// seconds.
 const STEP_MAX: f64 = 0.005;
 
 #[derive(Deserialize)]
-struct Line {
+#[serde(rename = "Line")]
+struct EtcdTraceLine {
     ts: Option<f64>,
     event: Option<TracingEvent>,
 }
@@ -74,12 +75,12 @@ struct TracingMessage {
 /// Collects the lines of a trace.
 #[derive(Default)]
 pub(super) struct EtcdTraceReader {
-    steps: Vec<EtcdStep>,
+    steps: Vec<EtcdTraceStep>,
     nodes: BTreeMap<u64, EtcdNode>,
 }
 
 /// A step of a server.
-struct EtcdStep {
+struct EtcdTraceStep {
     line: usize,
     ts: Option<f64>,
     node: u64,
@@ -105,7 +106,7 @@ struct EtcdNode {
 impl EtcdTraceReader {
     /// Reads a line. Returns false if it has no event.
     pub(super) fn read(&mut self, number: usize, line: &str) -> Result<bool, String> {
-        let Line { ts, event } = serde_json::from_str(line).map_err(|error| error.to_string())?;
+        let EtcdTraceLine { ts, event } = serde_json::from_str(line).map_err(|error| error.to_string())?;
         event.map_or(Ok(false), |event| {
             self.add(number, &TracingEvent { ts, ..event }).map(|()| true)
         })
@@ -163,12 +164,12 @@ impl EtcdTraceReader {
             servers.map(|server| number(server)).collect()
         };
         let (voters, outgoing) = (numbers(0)?, numbers(1)?);
-        let is_late = |step: &EtcdStep| match (step.ts, event.ts) {
+        let is_late = |step: &EtcdTraceStep| match (step.ts, event.ts) {
             (Some(begun), Some(now)) => now - begun > STEP_MAX,
             _ => false,
         };
         let open = self.nodes.get(&node).and_then(|node| node.step);
-        let has_other_voters = |step: &EtcdStep| (&step.voters, &step.outgoing) != (&voters, &outgoing);
+        let has_other_voters = |step: &EtcdTraceStep| (&step.voters, &step.outgoing) != (&voters, &outgoing);
         let open = open.filter(|place| {
             let step = &self.steps[*place];
             kind.is_none() && !is_late(step) && !has_other_voters(step)
@@ -176,7 +177,7 @@ impl EtcdTraceReader {
         let place = open.unwrap_or(self.steps.len());
         if open.is_none() {
             self.node(node).step = Some(place);
-            self.steps.push(EtcdStep {
+            self.steps.push(EtcdTraceStep {
                 line,
                 ts: event.ts,
                 node,
@@ -213,16 +214,16 @@ impl EtcdTraceReader {
                 outgoing: step.outgoing,
                 kind: step.kind,
                 sent: step.sent,
-                state: KnownState {
+                state: PartialServerState {
                     role: Some(step.role),
                     term: Some(term),
                     vote: Some(Some(vote).filter(|vote| *vote > 0)),
-                    log: Some(LogEnd {
+                    log: Some(LoggedEntrySuffix {
                         from: Some(LogIndex::new(step.log.0 as u64 + 1)),
                         entries: step.log.1,
                     }),
                     commit: Some(commit),
-                    ..KnownState::default()
+                    ..PartialServerState::default()
                 },
             };
             (step.line, event)

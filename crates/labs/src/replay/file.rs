@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::builder::{LoggedEvent, WrongLine};
+use super::builder::{LogLineError, LoggedEvent};
 use super::names::LoggedServerNames;
 use super::{Mapping, beginning, etcd, libraries, words};
 
@@ -35,21 +35,21 @@ pub(super) struct TestSection {
     pub(super) events: Vec<(usize, LoggedEvent)>,
 }
 
-pub(super) struct LogFile {
+pub(super) struct ParsedTestLogFile {
     /// A section can be without events.
     pub(super) sections: Vec<TestSection>,
     /// Numbers of the lines without an event.
     pub(super) skipped: Vec<usize>,
 }
 
-impl LogFile {
+impl ParsedTestLogFile {
     /// `own` is the server of lines that name none.
     pub(super) fn read(
         own: Option<u64>,
         text: &str,
         mapping: Option<&Mapping>,
         (names, unknown_fields): (&mut LoggedServerNames, &mut BTreeSet<String>),
-    ) -> Result<Self, WrongLine> {
+    ) -> Result<Self, LogLineError> {
         let mut file = Self {
             sections: Vec::new(),
             skipped: Vec::new(),

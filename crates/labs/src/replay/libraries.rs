@@ -8,10 +8,10 @@ use raft_play_files::digest::digest;
 use regex::{Captures, Regex};
 use serde_json::Value;
 
-use super::builder::{KnownState, LineDetails, LoggedEvent, LoggedEventKind};
+use super::builder::{LogLineDescription, LoggedEvent, LoggedEventKind, PartialServerState};
 use super::names::LoggedServerNames;
 use super::order::STEP_BACK_MAX;
-use super::suspicion::LineSource;
+use super::suspicion::LogLineProvenance;
 use super::{beginning, time};
 
 /// Patterns, and what their lines say besides a state. `$name` is a group, and `@` the server `other`.
@@ -228,7 +228,7 @@ impl<'a> MatchedLine<'a> {
     }
 
     /// Returns what the whole text of this line says besides its event.
-    fn source(&self, text: &str) -> LineSource {
+    fn source(&self, text: &str) -> LogLineProvenance {
         // The server, the term, the level and the place in the library's code differ within one cluster, too.
         static KNOWN: LazyLock<Regex> = LazyLock::new(|| {
             regex(
@@ -242,13 +242,13 @@ impl<'a> MatchedLine<'a> {
             .split(|sign: char| !sign.is_alphanumeric())
             .filter(|word| !word.is_empty())
             .collect();
-        LineSource {
+        LogLineProvenance {
             text: beginning(text),
             frame: digest(&words.join(" ")),
             origin: origin(text).map(str::to_owned),
             names_server: self.server.is_some(),
             names_group: self.group.is_some(),
-            ..LineSource::default()
+            ..LogLineProvenance::default()
         }
     }
 
@@ -391,7 +391,7 @@ fn event_of(line: &MatchedLine<'_>, server: u64, names: &mut LoggedServerNames) 
     let details = (!line.words.is_empty()).then(|| {
         let mut words = String::new();
         found.expand(line.words, &mut words);
-        LineDetails {
+        LogLineDescription {
             words,
             other: found
                 .name("other")
@@ -424,7 +424,7 @@ fn event_of(line: &MatchedLine<'_>, server: u64, names: &mut LoggedServerNames) 
             None => LoggedEventKind::Unknown,
         },
         sent: Vec::new(),
-        state: KnownState {
+        state: PartialServerState {
             role,
             term: found.name("term").and_then(|term| term.as_str().parse().ok()),
             vote: found
@@ -432,7 +432,7 @@ fn event_of(line: &MatchedLine<'_>, server: u64, names: &mut LoggedServerNames) 
                 .map(|vote| line.number(vote.as_str(), names))
                 .or(own_vote)
                 .map(Some),
-            ..KnownState::default()
+            ..PartialServerState::default()
         },
     }
 }

@@ -7,11 +7,11 @@ use std::path::PathBuf;
 use raft_simulator::playground::{RecordedPrint, Recording};
 
 use super::builder::LocatedEvent;
-use super::file::LogFile;
+use super::file::ParsedTestLogFile;
 use super::names::LoggedServerNames;
 use super::outline::outline_files;
 use super::pairing::pair_runs;
-use super::suspicion::{LineSource, RunDispute};
+use super::suspicion::{LogLineProvenance, RunBoundaryAmbiguity};
 use super::{Mapping, ReplayError, beginning, builder};
 use crate::output;
 
@@ -41,11 +41,11 @@ pub struct LoggedRun {
     /// True if some line is from the text log of a library.
     pub is_text: bool,
     /// Why the files leave open which events belong to this run.
-    pub dispute: Option<RunDispute>,
+    pub dispute: Option<RunBoundaryAmbiguity>,
     /// Number of steps at the beginning that certainly belong to one run.
     pub(super) undisputed_steps: usize,
     /// The source of each step. Empty unless `is_text` is true or there is a dispute.
-    pub(super) sources: Vec<LineSource>,
+    pub(super) sources: Vec<LogLineProvenance>,
     /// Lines for the Story.
     pub prints: Vec<RecordedPrint>,
     /// True if the text goes on after a violation, because the prints say how the run ended.
@@ -80,7 +80,7 @@ pub fn read_all(paths: &[PathBuf], mapping: Option<&Mapping>) -> Result<ParsedLo
 
 /// Like [`read_all`], for the name and the text of each log.
 pub fn parse_all(texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Result<ParsedLogs, ReplayError> {
-    let wrong = |file: usize, (line, problem): builder::WrongLine| {
+    let wrong = |file: usize, (line, problem): builder::LogLineError| {
         let (path, text) = (texts[file].0.to_owned(), texts[file].1);
         match line.checked_sub(1).and_then(|before| text.lines().nth(before)) {
             Some(text) => ReplayError::Line {
@@ -97,7 +97,7 @@ pub fn parse_all(texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Result<Pa
     for (place, (name, text)) in texts.iter().enumerate() {
         // If each server has a file, its lines need not name it.
         let own = (texts.len() > 1).then(|| names.number(name));
-        let file = LogFile::read(own, text, mapping, (&mut names, &mut unknown_fields));
+        let file = ParsedTestLogFile::read(own, text, mapping, (&mut names, &mut unknown_fields));
         files.push(file.map_err(|line| wrong(place, line))?);
     }
 
@@ -122,8 +122,8 @@ pub fn parse_all(texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Result<Pa
         for (group, events) in groups {
             let undisputed_steps = match &paired.dispute {
                 None => events.len(),
-                Some(RunDispute::Boundaries { .. }) => 0,
-                Some(RunDispute::StrayTitle { seconds, .. }) => {
+                Some(RunBoundaryAmbiguity::Boundaries { .. }) => 0,
+                Some(RunBoundaryAmbiguity::StrayTitle { seconds, .. }) => {
                     events.partition_point(|located| located.seconds < *seconds)
                 }
             };
@@ -164,11 +164,11 @@ pub fn parse_all(texts: &[(&str, &str)], mapping: Option<&Mapping>) -> Result<Pa
 }
 
 /// Returns the line of each event, so that a suspicion can quote it.
-fn quote_lines(events: &[LocatedEvent], lines_by_file: &[Vec<&str>]) -> Vec<LineSource> {
-    let quote_line = |located: &LocatedEvent| LineSource {
+fn quote_lines(events: &[LocatedEvent], lines_by_file: &[Vec<&str>]) -> Vec<LogLineProvenance> {
+    let quote_line = |located: &LocatedEvent| LogLineProvenance {
         text: beginning(lines_by_file[located.file][located.line - 1]),
         has_state: true,
-        ..LineSource::default()
+        ..LogLineProvenance::default()
     };
     events.iter().map(quote_line).collect()
 }

@@ -27,13 +27,14 @@ pub struct Mapping {
 #[serde(deny_unknown_fields)]
 struct MappingFile {
     unit_us: Option<f64>,
-    lines: Vec<RuleFile>,
+    lines: Vec<LogMappingRule>,
 }
 
 /// A pattern, and the line of the protocol that replaces its matches.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct RuleFile {
+#[serde(rename = "RuleFile")]
+struct LogMappingRule {
     find: String,
     line: String,
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::builder::LocatedEvent;
-use super::file::{LogFile, TestSection, TestTitle};
+use super::file::{ParsedTestLogFile, TestSection, TestTitle};
 use super::order::split_by_time;
 
 /// Identifies a test across files.
@@ -16,7 +16,7 @@ pub(super) enum TestId {
 }
 
 /// The events that one file has for one run.
-pub(super) struct FileRun {
+pub(super) struct SingleFileRun {
     pub(super) test: TestId,
     /// Position among the runs of its test. A test has several if the time goes back.
     pub(super) number: usize,
@@ -28,7 +28,7 @@ pub(super) struct FileRun {
     pub(super) events: Vec<LocatedEvent>,
 }
 
-impl FileRun {
+impl SingleFileRun {
     pub(super) fn start_seconds(&self) -> f64 {
         self.events[0].seconds
     }
@@ -39,7 +39,7 @@ impl FileRun {
 }
 
 /// The tests and the runs of a file that has events.
-pub(super) struct FileOutline {
+pub(super) struct LogFileOutline {
     /// Position of the file among all files.
     pub(super) file: usize,
     /// In the order of the file, including the tests without events. The first is `Untitled`.
@@ -48,15 +48,16 @@ pub(super) struct FileOutline {
     pub(super) run_counts: BTreeMap<TestId, usize>,
     /// Number of lines with each title.
     pub(super) title_counts: BTreeMap<String, usize>,
-    pub(super) runs: Vec<FileRun>,
+    pub(super) runs: Vec<SingleFileRun>,
 }
 
 /// Takes the sections out of the files, and returns an outline for each file that has events.
 ///
 /// A title is *stray* if it is informal, and the files don't all have it equally often. It begins no test,
 /// and is added to the skipped lines.
-pub(super) fn outline_files(files: &mut [LogFile], unit_us: Option<f64>) -> Vec<FileOutline> {
-    let has_events = |file: &LogFile| file.sections.iter().any(|section| !section.events.is_empty());
+pub(super) fn outline_files(files: &mut [ParsedTestLogFile], unit_us: Option<f64>) -> Vec<LogFileOutline> {
+    let has_events =
+        |file: &ParsedTestLogFile| file.sections.iter().any(|section| !section.events.is_empty());
     let title_counts: Vec<_> = files
         .iter()
         .filter(|file| has_events(file))
@@ -92,7 +93,7 @@ pub(super) fn outline_files(files: &mut [LogFile], unit_us: Option<f64>) -> Vec<
             }
         }
 
-        let mut outline = FileOutline::from_sections(position, sections, unit_us);
+        let mut outline = LogFileOutline::from_sections(position, sections, unit_us);
         for run in &mut outline.runs {
             let lines = || run.events.iter().map(|located| located.line);
             let first_line = lines().min().unwrap_or_default();
@@ -117,11 +118,11 @@ pub(super) fn outline_files(files: &mut [LogFile], unit_us: Option<f64>) -> Vec<
     outlines
 }
 
-fn titles_in(file: &LogFile) -> impl Iterator<Item = &TestTitle> {
+fn titles_in(file: &ParsedTestLogFile) -> impl Iterator<Item = &TestTitle> {
     file.sections.iter().filter_map(|section| section.title.as_ref())
 }
 
-fn count_titles(file: &LogFile) -> BTreeMap<String, usize> {
+fn count_titles(file: &ParsedTestLogFile) -> BTreeMap<String, usize> {
     let mut counts = BTreeMap::new();
     for title in titles_in(file) {
         *counts.entry(title.text.clone()).or_default() += 1;
@@ -129,7 +130,7 @@ fn count_titles(file: &LogFile) -> BTreeMap<String, usize> {
     counts
 }
 
-impl FileOutline {
+impl LogFileOutline {
     fn from_sections(file: usize, sections: Vec<TestSection>, unit_us: Option<f64>) -> Self {
         let mut outline = Self {
             file,
@@ -152,7 +153,7 @@ impl FileOutline {
             let runs = split_by_time(file, section.events, unit_us);
             outline.run_counts.insert(test.clone(), runs.len());
             for (number, events) in runs.into_iter().enumerate() {
-                outline.runs.push(FileRun {
+                outline.runs.push(SingleFileRun {
                     test: test.clone(),
                     number,
                     title: None,

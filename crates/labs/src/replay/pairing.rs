@@ -8,42 +8,44 @@ use std::collections::BTreeMap;
 use super::builder::LocatedEvent;
 use super::file::TestTitle;
 use super::order::{STEP_BACK_MAX, merge_by_time};
-use super::outline::{FileOutline, FileRun, TestId};
-use super::suspicion::RunDispute;
+use super::outline::{LogFileOutline, SingleFileRun, TestId};
+use super::suspicion::RunBoundaryAmbiguity;
 
 /// The events of all files for one run.
-pub(super) struct PairedRun {
+pub(super) struct MergedLogRun {
     pub(super) title: Option<String>,
     pub(super) events: Vec<LocatedEvent>,
-    pub(super) dispute: Option<RunDispute>,
+    pub(super) dispute: Option<RunBoundaryAmbiguity>,
 }
 
 /// Identifies a run of a file: `outlines[outline].runs[run]`.
 #[derive(Clone, Copy)]
-struct FileRunId {
+struct SingleFileRunId {
     outline: usize,
     run: usize,
 }
 
 /// The runs of different files that belong together.
-struct RunPairing {
-    members: Vec<FileRunId>,
+struct CrossFileRunGroup {
+    members: Vec<SingleFileRunId>,
     /// The positions of two files that disagree about this run.
     disagreeing_files: Option<[usize; 2]>,
 }
 
 /// Returns the runs of the cluster. `names` has the name of each file.
-pub(super) fn pair_runs(mut outlines: Vec<FileOutline>, names: &[&str]) -> Vec<PairedRun> {
+pub(super) fn pair_runs(mut outlines: Vec<LogFileOutline>, names: &[&str]) -> Vec<MergedLogRun> {
     let mut pairings = pair_by_position(&outlines).unwrap_or_else(|| pair_by_title(&outlines));
     dispute_overlapping_runs(&outlines, &mut pairings);
 
-    let mut paired_runs = Vec::new();
+    let mut merged_log_runs = Vec::new();
     for pairing in pairings {
         let mut title = None;
         let mut events_by_file = Vec::new();
-        let mut dispute = pairing.disagreeing_files.map(|files| RunDispute::Boundaries {
-            files: files.map(|file| names[file].to_owned()),
-        });
+        let mut dispute = pairing
+            .disagreeing_files
+            .map(|files| RunBoundaryAmbiguity::Boundaries {
+                files: files.map(|file| names[file].to_owned()),
+            });
         let mut strays = Vec::new();
 
         for member in pairing.members {
@@ -58,13 +60,13 @@ pub(super) fn pair_runs(mut outlines: Vec<FileOutline>, names: &[&str]) -> Vec<P
         if dispute.is_none() {
             dispute = dispute_first_stray(&events, &strays, names);
         }
-        paired_runs.push(PairedRun {
+        merged_log_runs.push(MergedLogRun {
             title: title.map(|title| title.text),
             events,
             dispute,
         });
     }
-    paired_runs
+    merged_log_runs
 }
 
 /// Returns a dispute about the stray title that comes first in a run. Each stray is a file and a line.
@@ -72,12 +74,12 @@ fn dispute_first_stray(
     events: &[LocatedEvent],
     strays: &[(usize, usize)],
     names: &[&str],
-) -> Option<RunDispute> {
+) -> Option<RunBoundaryAmbiguity> {
     events.iter().find_map(|located| {
         let (file, line) = *strays
             .iter()
             .find(|(file, line)| located.file == *file && located.line > *line)?;
-        Some(RunDispute::StrayTitle {
+        Some(RunBoundaryAmbiguity::StrayTitle {
             file: names[file].to_owned(),
             line,
             seconds: located.seconds,
@@ -88,11 +90,11 @@ fn dispute_first_stray(
 /// Pairs the first runs of all files, then the second ones, and so on. This is for files that lack titles.
 ///
 /// Returns `None` if the files have different numbers of runs, or if a title contradicts that pairing.
-fn pair_by_position(outlines: &[FileOutline]) -> Option<Vec<RunPairing>> {
+fn pair_by_position(outlines: &[LogFileOutline]) -> Option<Vec<CrossFileRunGroup>> {
     let run_count = outlines.first()?.runs.len();
     let has_equal_counts = outlines.iter().all(|outline| outline.runs.len() == run_count);
     // A run without a title could belong to the test in which another server was silent.
-    if !has_equal_counts || outlines.iter().any(FileOutline::has_silent_test) {
+    if !has_equal_counts || outlines.iter().any(LogFileOutline::has_silent_test) {
         return None;
     }
 
@@ -107,9 +109,9 @@ fn pair_by_position(outlines: &[FileOutline]) -> Option<Vec<RunPairing>> {
             return None;
         }
 
-        pairings.push(RunPairing {
+        pairings.push(CrossFileRunGroup {
             members: (0..outlines.len())
-                .map(|outline| FileRunId { outline, run })
+                .map(|outline| SingleFileRunId { outline, run })
                 .collect(),
             disagreeing_files: None,
         });
@@ -118,7 +120,7 @@ fn pair_by_position(outlines: &[FileOutline]) -> Option<Vec<RunPairing>> {
 }
 
 /// Pairs the runs that have the same title.
-fn pair_by_title(outlines: &[FileOutline]) -> Vec<RunPairing> {
+fn pair_by_title(outlines: &[LogFileOutline]) -> Vec<CrossFileRunGroup> {
     let mut disputed_tests = BTreeMap::new();
     for outline in outlines {
         for other in outlines.iter().filter(|other| other.file != outline.file) {
@@ -130,18 +132,18 @@ fn pair_by_title(outlines: &[FileOutline]) -> Vec<RunPairing> {
     }
 
     let mut order = Vec::new();
-    let mut members = BTreeMap::<_, Vec<FileRunId>>::new();
+    let mut members = BTreeMap::<_, Vec<SingleFileRunId>>::new();
     for (position, outline) in outlines.iter().enumerate() {
         // A run that the earlier files lack goes before the next run that they have.
         let mut new_keys = Vec::new();
-        for (run, FileRun { test, number, .. }) in outline.runs.iter().enumerate() {
+        for (run, SingleFileRun { test, number, .. }) in outline.runs.iter().enumerate() {
             let key = (test, *number);
             if !members.contains_key(&key) {
                 new_keys.push(key);
             } else if let Some(next) = order.iter().position(|known| *known == key) {
                 order.splice(next..next, new_keys.drain(..));
             }
-            members.entry(key).or_default().push(FileRunId {
+            members.entry(key).or_default().push(SingleFileRunId {
                 outline: position,
                 run,
             });
@@ -149,7 +151,7 @@ fn pair_by_title(outlines: &[FileOutline]) -> Vec<RunPairing> {
         order.append(&mut new_keys);
     }
 
-    let to_pairing = |key: (&TestId, usize)| RunPairing {
+    let to_pairing = |key: (&TestId, usize)| CrossFileRunGroup {
         members: members[&key].clone(),
         disagreeing_files: disputed_tests.get(key.0).copied(),
     };
@@ -158,9 +160,9 @@ fn pair_by_title(outlines: &[FileOutline]) -> Vec<RunPairing> {
 
 /// Returns the tests of `outline` for which the titles don't show which events of `other` belong to them.
 fn find_disputed_tests<'a>(
-    outline: &'a FileOutline,
-    other: &FileOutline,
-    all: &[FileOutline],
+    outline: &'a LogFileOutline,
+    other: &LogFileOutline,
+    all: &[LogFileOutline],
 ) -> Vec<&'a TestId> {
     let shares_title = outline
         .title_counts
@@ -198,7 +200,8 @@ fn find_disputed_tests<'a>(
             }
 
             // Two titles in the same place can name one test, unless some file has both.
-            let has_both = |file: &FileOutline, rival: &TestId| file.has_test(test) && file.has_test(rival);
+            let has_both =
+                |file: &LogFileOutline, rival: &TestId| file.has_test(test) && file.has_test(rival);
             let mut rivals = unshared_tests_after(other, last_shared, outline);
             if rivals.any(|rival| !all.iter().any(|file| has_both(file, rival))) {
                 disputed.push(test);
@@ -210,9 +213,9 @@ fn find_disputed_tests<'a>(
 
 /// Returns the tests with events that `outline` has between `shared` and the next test that `other` has too.
 fn unshared_tests_after<'a>(
-    outline: &'a FileOutline,
+    outline: &'a LogFileOutline,
     shared: &'a TestId,
-    other: &'a FileOutline,
+    other: &'a LogFileOutline,
 ) -> impl Iterator<Item = &'a TestId> {
     let later_tests = outline
         .tests
@@ -225,9 +228,9 @@ fn unshared_tests_after<'a>(
 }
 
 /// Disputes two runs if one file is still in the first, while another file has begun the second.
-fn dispute_overlapping_runs(outlines: &[FileOutline], pairings: &mut [RunPairing]) {
+fn dispute_overlapping_runs(outlines: &[LogFileOutline], pairings: &mut [CrossFileRunGroup]) {
     // If the clocks restart, the times of different runs can't be compared.
-    let has_steady_clock = |outline: &FileOutline| {
+    let has_steady_clock = |outline: &LogFileOutline| {
         let mut neighbours = outline.runs.windows(2);
         neighbours.all(|runs| runs[0].end_seconds() < runs[1].start_seconds())
     };
@@ -249,7 +252,7 @@ fn dispute_overlapping_runs(outlines: &[FileOutline], pairings: &mut [RunPairing
 
         // A test runner's title outweighs a small difference between the clocks, if both files have it.
         let is_informal = next_run.title.as_ref().is_some_and(TestTitle::is_informal);
-        let is_late = |member: &&FileRunId| {
+        let is_late = |member: &&SingleFileRunId| {
             let file = &outlines[member.outline];
             let trusts_title = !is_informal && file.has_test(&next_run.test);
             let tolerance = if trusts_title { STEP_BACK_MAX } else { 0.0 };

@@ -24,7 +24,7 @@ use super::logs::LoggedRun;
 
 /// What a line of a library says besides its event.
 #[derive(Default)]
-pub struct LineSource {
+pub struct LogLineProvenance {
     /// Position of its file among all files.
     pub(super) file: usize,
     /// The beginning of the line.
@@ -44,7 +44,7 @@ pub struct LineSource {
 
 #[derive(Clone, Copy, Debug, Serialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
-pub enum SuspicionReason {
+pub enum ViolationDoubtReason {
     #[error("the order of these lines is not certain")]
     Order,
     #[error("these lines may come from different clusters")]
@@ -53,7 +53,7 @@ pub enum SuspicionReason {
 
 /// Why it is not certain which events belong to a run.
 #[derive(Clone, Debug, thiserror::Error)]
-pub enum RunDispute {
+pub enum RunBoundaryAmbiguity {
     /// The run may have events of another run, and may lack some of its own.
     #[error(
         "{} and {} disagree about where runs begin. Begin each run with the same title in all files, such as \
@@ -72,7 +72,7 @@ pub enum RunDispute {
 pub struct DoubtfulViolation {
     pub(crate) property: Property,
     pub detail: String,
-    pub doubt: SuspicionReason,
+    pub doubt: ViolationDoubtReason,
     pub lines: [QuotedLine; 2],
     /// Position of the step that would violate the property.
     #[serde(skip)]
@@ -86,16 +86,16 @@ pub struct QuotedLine {
 }
 
 /// The steps of a run, each with its source.
-struct RunEvidence<'a> {
+struct StepsWithProvenance<'a> {
     steps: &'a [RecordedStep],
-    sources: &'a [LineSource],
+    sources: &'a [LogLineProvenance],
 }
 
 impl LoggedRun {
     /// Returns `None` if the violation, which was found at this time, is certain.
     pub fn find_suspicion(&self, violation: &Violation, at: VirtualTime) -> Option<DoubtfulViolation> {
         let steps = &self.recording.steps;
-        let evidence = RunEvidence {
+        let evidence = StepsWithProvenance {
             steps,
             sources: &self.sources,
         };
@@ -111,15 +111,15 @@ impl LoggedRun {
     }
 }
 
-impl RunEvidence<'_> {
+impl StepsWithProvenance<'_> {
     /// Returns `None` if the violation, which was found at this time, is certain.
     fn suspicion(&self, violation: &Violation, at: VirtualTime) -> Option<DoubtfulViolation> {
         let pair = self.pair(violation);
         let found = self.steps.iter().position(|step| step.at == at)?;
         let reason = match pair {
-            Some(pair) if !self.is_ordered(pair) => SuspicionReason::Order,
+            Some(pair) if !self.is_ordered(pair) => ViolationDoubtReason::Order,
             Some(pair) if self.is_one_cluster(pair) => return None,
-            Some(_) | None => SuspicionReason::Cluster,
+            Some(_) | None => ViolationDoubtReason::Cluster,
         };
 
         let pair = pair.unwrap_or([found.saturating_sub(1), found]);
@@ -143,7 +143,7 @@ impl RunEvidence<'_> {
         DoubtfulViolation {
             property: violation.property,
             detail: violation.detail.clone(),
-            doubt: SuspicionReason::Cluster,
+            doubt: ViolationDoubtReason::Cluster,
             lines: pair.map(|place| self.quote(place)),
             step: first_step.max(1),
         }

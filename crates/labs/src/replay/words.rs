@@ -10,10 +10,10 @@ use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 use serde_json::value::RawValue;
 
-use super::builder::{KnownState, LogEnd, LoggedEvent, LoggedEventKind, LoggedMessage};
+use super::builder::{LoggedEntrySuffix, LoggedEvent, LoggedEventKind, LoggedMessage, PartialServerState};
 use super::names::LoggedServerNames;
 use super::time;
-use crate::programs::{CheckedObject, read_log, read_message};
+use crate::programs::{TypoCheckedObject, read_log, read_message};
 
 /// A number, or a text that contains one.
 #[derive(Clone, Copy, Debug)]
@@ -68,9 +68,9 @@ struct Line<'a> {
     #[serde(borrow)]
     message: Option<&'a RawValue>,
     #[serde(borrow)]
-    send: Option<Vec<CheckedObject<SentLine<'a>>>>,
+    send: Option<Vec<TypoCheckedObject<SentLine<'a>>>>,
     #[serde(borrow)]
-    state: Option<CheckedObject<State<'a>>>,
+    state: Option<TypoCheckedObject<State<'a>>>,
     /// Programs answer with it. It is no misspelling of `time_ms`.
     #[serde(rename = "timers")]
     _timers: Option<IgnoredAny>,
@@ -188,7 +188,7 @@ fn make_plain(value: &mut Value, names: &mut LoggedServerNames) {
 
 fn read_plain(text: &str, own: Option<u64>, unknown: &mut BTreeSet<String>) -> Result<LoggedEvent, String> {
     // A log can have more fields than those of the protocol.
-    let line: CheckedObject<Line<'_>> = serde_json::from_str(text).map_err(|error| {
+    let line: TypoCheckedObject<Line<'_>> = serde_json::from_str(text).map_err(|error| {
         let what = error.to_string();
         let position = format!(" at line {} column {}", error.line(), error.column());
         let what = what.strip_suffix(&position).unwrap_or(&what);
@@ -198,7 +198,7 @@ fn read_plain(text: &str, own: Option<u64>, unknown: &mut BTreeSet<String>) -> R
             format!("this is not JSON: {what}. --mapping translates other lines")
         }
     })?;
-    let in_state = line.value.state.iter().flat_map(CheckedObject::unknown);
+    let in_state = line.value.state.iter().flat_map(TypoCheckedObject::unknown);
     unknown.extend(line.unknown().iter().chain(in_state).cloned());
     let line = line.value;
     let server = line.server.or(line.id).map_or(
@@ -232,9 +232,10 @@ fn read_plain(text: &str, own: Option<u64>, unknown: &mut BTreeSet<String>) -> R
         outgoing: Vec::new(),
         kind: what,
         sent: sent.collect::<Result<_, String>>()?,
-        state: line
-            .state
-            .map_or_else(|| Ok(KnownState::default()), |state| state_of(state.value))?,
+        state: line.state.map_or_else(
+            || Ok(PartialServerState::default()),
+            |state| state_of(state.value),
+        )?,
     })
 }
 
@@ -275,7 +276,7 @@ fn key_of(message: &RawValue) -> Result<u128, String> {
     Ok(digest(&value.to_string()))
 }
 
-fn state_of(state: State<'_>) -> Result<KnownState, String> {
+fn state_of(state: State<'_>) -> Result<PartialServerState, String> {
     let role = match state.role.as_deref().map(str::to_ascii_lowercase).as_deref() {
         None => None,
         Some("follower") => Some(RoleName::Follower),
@@ -297,7 +298,7 @@ fn state_of(state: State<'_>) -> Result<KnownState, String> {
         if from == Some(LogIndex::GENESIS) {
             return Err("`log_from` is 0, but log indices start at 1".to_owned());
         }
-        Ok(LogEnd {
+        Ok(LoggedEntrySuffix {
             from,
             entries: read_log(log.get())?,
         })
@@ -313,7 +314,7 @@ fn state_of(state: State<'_>) -> Result<KnownState, String> {
         };
         Ok((id, (index(&next, 1)?, index(&matched, 0)?)))
     });
-    Ok(KnownState {
+    Ok(PartialServerState {
         role,
         term: whole(state.current_term)?,
         vote: vote.transpose()?,

@@ -20,41 +20,45 @@ const EXAMPLE: &str = "(history: 1, operations: [])";
 
 /// The part that all versions have in common.
 #[derive(Deserialize)]
-struct Head {
+#[serde(rename = "Head")]
+struct HistoryVersionHeader {
     history: u64,
 }
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Whole {
+#[serde(rename = "Whole")]
+struct StoredHistory {
     history: u64,
     #[serde(default)]
     unwritten: Option<String>,
     #[serde(default, deserialize_with = "each_once")]
     initial: BTreeMap<String, String>,
-    operations: Vec<Checked>,
+    operations: Vec<ValidatedOperation>,
 }
 
 /// A valid operation. `None` if it had no effect.
 #[derive(Deserialize)]
-#[serde(try_from = "Line")]
-struct Checked(Option<Operation>);
+#[serde(try_from = "StoredOperation")]
+struct ValidatedOperation(Option<Operation>);
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-struct Line {
+#[serde(rename = "Line")]
+struct StoredOperation {
     client: u64,
     at: u64,
     #[serde(rename = "do")]
-    action: Do,
+    action: StoredOperationAction,
     #[serde(default)]
     until: Option<u64>,
     #[serde(default)]
-    answer: Option<Said>,
+    answer: Option<StoredOperationAnswer>,
 }
 
 #[derive(Deserialize)]
-enum Do {
+#[serde(rename = "Do")]
+enum StoredOperationAction {
     Get(String),
     Set(String, String),
     Append(String, String),
@@ -63,33 +67,34 @@ enum Do {
 }
 
 #[derive(Deserialize)]
-enum Said {
+#[serde(rename = "Said")]
+enum StoredOperationAnswer {
     Done,
     Value(Option<String>),
     Mismatch,
     Failed,
 }
 
-impl TryFrom<Line> for Checked {
+impl TryFrom<StoredOperation> for ValidatedOperation {
     type Error = String;
 
-    fn try_from(line: Line) -> Result<Self, String> {
-        let (key, action) = match line.action {
-            Do::Get(key) => (key, Action::Get),
-            Do::Set(key, value) => (key, Action::Set(value)),
-            Do::Append(key, piece) => (key, Action::Append(piece)),
-            Do::Cas(key, expected, new) => (key, Action::CompareAndSet { expected, new }),
-            Do::Delete(key) => (key, Action::Delete),
+    fn try_from(stored_operation: StoredOperation) -> Result<Self, String> {
+        let (key, action) = match stored_operation.action {
+            StoredOperationAction::Get(key) => (key, Action::Get),
+            StoredOperationAction::Set(key, value) => (key, Action::Set(value)),
+            StoredOperationAction::Append(key, piece) => (key, Action::Append(piece)),
+            StoredOperationAction::Cas(key, expected, new) => (key, Action::CompareAndSet { expected, new }),
+            StoredOperationAction::Delete(key) => (key, Action::Delete),
         };
-        let operation = Operation::of(line.client, key, action).called(line.at);
-        let answer = match line.answer {
-            Some(Said::Failed) => return Ok(Self(None)),
-            Some(Said::Done) => Some(Answer::Done),
-            Some(Said::Value(value)) => Some(Answer::Value(value)),
-            Some(Said::Mismatch) => Some(Answer::Mismatch),
+        let operation = Operation::of(stored_operation.client, key, action).called(stored_operation.at);
+        let answer = match stored_operation.answer {
+            Some(StoredOperationAnswer::Failed) => return Ok(Self(None)),
+            Some(StoredOperationAnswer::Done) => Some(Answer::Done),
+            Some(StoredOperationAnswer::Value(value)) => Some(Answer::Value(value)),
+            Some(StoredOperationAnswer::Mismatch) => Some(Answer::Mismatch),
             None => None,
         };
-        let operation = match (line.until, answer) {
+        let operation = match (stored_operation.until, answer) {
             (Some(until), Some(answer)) => operation.answered(until, answer),
             (None, None) => operation,
             (Some(_), None) => {
@@ -102,8 +107,8 @@ impl TryFrom<Line> for Checked {
     }
 }
 
-impl From<Whole> for History {
-    fn from(file: Whole) -> Self {
+impl From<StoredHistory> for History {
+    fn from(file: StoredHistory) -> Self {
         Self {
             unwritten: file.unwritten,
             initial: file.initial,
@@ -141,8 +146,8 @@ fn ron_options() -> ron::Options {
 }
 
 pub(super) fn read_ron(text: &str) -> Result<History, ReadError> {
-    let read = ron_options().from_str::<Whole>(text);
-    let head = || ron_options().from_str::<Head>(text).ok();
+    let read = ron_options().from_str::<StoredHistory>(text);
+    let head = || ron_options().from_str::<HistoryVersionHeader>(text).ok();
     checked(
         read.map_err(|error| at(Problem::in_ron(&error, text, EXAMPLE))),
         head,
@@ -151,19 +156,19 @@ pub(super) fn read_ron(text: &str) -> Result<History, ReadError> {
 
 #[cfg(feature = "json")]
 pub(super) fn read_json(text: &str) -> Result<History, ReadError> {
-    let read = serde_json::from_str::<Whole>(text);
-    let head = || serde_json::from_str::<Head>(text).ok();
+    let read = serde_json::from_str::<StoredHistory>(text);
+    let head = || serde_json::from_str::<HistoryVersionHeader>(text).ok();
     checked(read.map_err(|error| at(Problem::in_json(&error, text))), head)
 }
 
 /// Reports another version instead of the mistakes that result from it.
 fn checked(
-    read: Result<Whole, ReadError>,
-    head: impl FnOnce() -> Option<Head>,
+    read: Result<StoredHistory, ReadError>,
+    head: impl FnOnce() -> Option<HistoryVersionHeader>,
 ) -> Result<History, ReadError> {
     let found = match &read {
         Ok(file) => Some(file.history),
-        Err(_) => head().map(|head| head.history),
+        Err(_) => head().map(|history_version_header| history_version_header.history),
     };
     match found {
         Some(found) if found != HISTORY_VERSION => Err(ReadError::Version { found }),

@@ -15,12 +15,12 @@ enum EdnValue<'a> {
 }
 
 /// Reader of a line.
-struct PorcupineReader<'a> {
+struct PorcupineLineParser<'a> {
     line: &'a str,
     at: usize,
 }
 
-impl<'a> PorcupineReader<'a> {
+impl<'a> PorcupineLineParser<'a> {
     fn rest(&self) -> &'a str {
         &self.line[self.at..]
     }
@@ -206,7 +206,7 @@ pub(super) fn read(text: &str) -> Result<History, ReadError> {
         if line.trim().is_empty() {
             continue;
         }
-        let mut reader = PorcupineReader {
+        let mut reader = PorcupineLineParser {
             line: line.trim_start_matches('\u{feff}'),
             at: 0,
         };
@@ -226,7 +226,7 @@ pub(super) fn read(text: &str) -> Result<History, ReadError> {
 pub(super) fn is_whole(text: &str) -> bool {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     lines.all(|line| {
-        PorcupineReader { line, at: 0 }
+        PorcupineLineParser { line, at: 0 }
             .line()
             .and_then(PorcupineLine::event)
             .is_ok()

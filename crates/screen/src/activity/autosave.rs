@@ -10,8 +10,8 @@ use raft_simulator::playground::{ClusterView, NodeView};
 use super::context::ActivityContext;
 use crate::cluster::session::Playable;
 use crate::state::view::{Host, Pace};
-use crate::store::autosaver::{Autosaver, SavedProgress};
-use crate::store::files::OwnSave;
+use crate::store::autosaver::{AutosaveFingerprint, Autosaver};
+use crate::store::files::UserNamedSave;
 use crate::store::history::{RunToSave, SaveHash};
 
 /// The automatic saves, and the question before work is dropped.
@@ -23,7 +23,7 @@ pub(crate) struct AutosaveState {
     /// The note to save, while the screen shows the notes of another run.
     pub(crate) own_note: Option<(usize, bool)>,
     /// The save that the user has last written or opened for the current cluster.
-    pub(crate) own_save: Option<OwnSave>,
+    pub(crate) user_named_save: Option<UserNamedSave>,
 }
 
 /// A way in which work leaves the screen.
@@ -39,9 +39,9 @@ impl<W: Playable> ActivityContext<'_, W> {
         self.session.work_done() > 0 || self.autosave.saver.continues.is_some()
     }
 
-    fn progress(&self) -> SavedProgress {
+    fn progress(&self) -> AutosaveFingerprint {
         let shown = (self.view.notes.current, self.view.notes.is_answered);
-        SavedProgress {
+        AutosaveFingerprint {
             work: self.session.work_done(),
             extent: self.session.extent(),
             note: self.autosave.own_note.unwrap_or(shown),
@@ -58,7 +58,7 @@ impl<W: Playable> ActivityContext<'_, W> {
 
     /// Gives the files what they need besides the cluster. Returns the rest of the screen's state.
     pub(crate) fn prepare_save(&mut self) -> Pose {
-        let SavedProgress {
+        let AutosaveFingerprint {
             note: (note, is_answered),
             is_running,
             ..
@@ -207,37 +207,37 @@ impl<W: Playable> ActivityContext<'_, W> {
     }
 
     /// Returns the work that must become `previous`. The files must not have opened another cluster yet.
-    pub(crate) fn work_to_leave(&mut self) -> Option<DepartingWork> {
+    pub(crate) fn work_to_leave(&mut self) -> Option<WorkBeingClosed> {
         match (&self.autosave.saver.slots, self.autosave.saver.continues) {
             (Some(_), version) => version
                 .filter(|_| !self.has_unsaved_work())
-                .map(DepartingWork::Saved),
-            (None, _) if self.has_work() => self.current_run().map(|run| DepartingWork::Run(Box::new(run))),
+                .map(WorkBeingClosed::Saved),
+            (None, _) if self.has_work() => self.current_run().map(|run| WorkBeingClosed::Run(Box::new(run))),
             (None, _) => None,
         }
     }
 
     /// Makes work the save `previous`. This must follow the opening, because the user may open `previous`
     /// itself.
-    pub(crate) fn leave_work(&mut self, work: &DepartingWork) -> Result<(), String> {
+    pub(crate) fn leave_work(&mut self, work: &WorkBeingClosed) -> Result<(), String> {
         match (work, &self.autosave.saver.slots) {
-            (DepartingWork::Saved(version), Some(slots)) => {
+            (WorkBeingClosed::Saved(version), Some(slots)) => {
                 let promoted = slots.promote(*version);
                 promoted.map_err(|reason| {
                     format!("Your cluster is saved as `last`, but not as `previous`: {reason}")
                 })
             }
-            (DepartingWork::Run(run), _) => {
+            (WorkBeingClosed::Run(run), _) => {
                 let kept = self.files.save_previous(run);
                 kept.map_err(|reason| format!("The cluster that you left was not saved: {reason}"))
             }
-            (DepartingWork::Saved(_), None) => Ok(()),
+            (WorkBeingClosed::Saved(_), None) => Ok(()),
         }
     }
 }
 
 /// Work that leaves the screen.
-pub(crate) enum DepartingWork {
+pub(crate) enum WorkBeingClosed {
     Saved(SaveHash),
     /// It is in no save yet.
     Run(Box<SavedRun>),

@@ -7,7 +7,7 @@ use raft_simulator::playground::ClusterView;
 
 use super::autosave::AutosaveState;
 use super::notes::with_steps;
-use crate::cluster::session::{PastRecovery, Playable, Session};
+use crate::cluster::session::{Playable, Session, SessionHistoryRecovery};
 use crate::input::keymap::key_for;
 use crate::state::view::{Pace, Selection, Toast, View};
 use crate::store::files::{OpenedCluster, ScreenFiles};
@@ -25,7 +25,7 @@ pub(crate) struct ActivityContext<'a, W: Playable> {
     pub(crate) files: &'a mut dyn ScreenFiles<W>,
     pub(crate) toast_state: &'a mut ToastState,
     pub(crate) autosave: &'a mut AutosaveState,
-    pub(crate) recovery: &'a mut Option<Box<PastRecovery<W>>>,
+    pub(crate) recovery: &'a mut Option<Box<SessionHistoryRecovery<W>>>,
     /// The number in the user's last proposal of `x`.
     pub(crate) proposed: &'a mut u64,
 }
@@ -37,7 +37,7 @@ pub(crate) struct ToastState {
     /// Lines for the log file. `None` if logging is off.
     pub(crate) journal: Option<Vec<String>>,
     /// The parts of the toast, if it says what is possible.
-    pub(crate) verdict: Option<PossibilityVerdict>,
+    pub(crate) verdict: Option<CanThisHappenVerdict>,
     /// True if the toast says that there is no leader. It must not outlast an election.
     pub(crate) misses_leader: bool,
     /// True if the user can only type lines, and has no keys.
@@ -61,7 +61,7 @@ impl ToastState {
 /// An answer to "Can this happen?".
 #[derive(Clone, Debug, serde::Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct PossibilityVerdict {
+pub(crate) struct CanThisHappenVerdict {
     pub(crate) headline: String,
     pub(crate) reason: String,
     pub(crate) is_bad: bool,
@@ -151,7 +151,7 @@ impl<W: Playable> ActivityContext<'_, W> {
         self.session.sync_files();
         self.session.end_at(self.files.ends_at());
         (*self.proposed, *self.recovery) = (0, None);
-        self.autosave.own_save = None;
+        self.autosave.user_named_save = None;
         self.toast_state.openings += 1;
         let view = &mut *self.view;
         (view.title, view.notes, view.permitted) = (title, with_steps(notes), self.files.permitted());

@@ -45,7 +45,7 @@ use crate::state::view::{Pace, Selection};
 #[derive(Clone, Debug)]
 pub(crate) struct CourseActivity {
     pub(super) playback: ScenePlayback<Course>,
-    subject: CourseSubject,
+    subject: CourseActivityKind,
     /// The lecture that goes on after this story.
     pub(crate) lecture: Option<Box<LectureActivity>>,
     /// The chapter that a search has opened, by index. The learner's place in the course stays until they go
@@ -77,18 +77,18 @@ pub(crate) struct CourseActivity {
 }
 
 /// A request of the learner to the application.
-pub(crate) enum CourseRequest {
+pub(crate) enum CourseAppRequest {
     Pick(NodeId),
     Open(Opening),
     /// Show the main screen, with the current cluster.
     Leave,
 }
 
-type CourseResult = Result<Option<CourseRequest>, String>;
+type CourseResult = Result<Option<CourseAppRequest>, String>;
 
 /// The subject of the chapters.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum CourseSubject {
+pub(crate) enum CourseActivityKind {
     Course,
     Quiz(Plan),
     Story(AnyRule),
@@ -96,7 +96,7 @@ pub(crate) enum CourseSubject {
 
 /// The part of a step that the learner is in.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum StepPhase {
+enum CourseStepPhase {
     /// The learner reads, and then goes on.
     Reading,
     /// The learner must choose a prediction.
@@ -124,7 +124,7 @@ impl CourseActivity {
     /// Begins at a chapter and a step, by index. The screen must show the start of that chapter.
     pub(crate) fn begin<W: Playable>(
         cx: &mut ActivityContext<'_, W>,
-        subject: CourseSubject,
+        subject: CourseActivityKind,
         course: Course,
         at: (usize, usize),
         progress: Result<Progress, String>,
@@ -138,7 +138,7 @@ impl CourseActivity {
         }
         cx.view.presents = false;
         Self {
-            stores: matches!(subject, CourseSubject::Course) && progress.is_ok(),
+            stores: matches!(subject, CourseActivityKind::Course) && progress.is_ok(),
             playback: ScenePlayback::begin(cx, course, parts, at),
             subject,
             lecture: None,
@@ -171,9 +171,9 @@ impl CourseActivity {
 
     pub(super) fn position(&self) -> Opening {
         match self.subject {
-            CourseSubject::Story(rule) => Opening::Story(rule.to_string()),
-            CourseSubject::Quiz(plan) => Opening::Quiz(Some(plan), self.course().chapters.len()),
-            CourseSubject::Course => {
+            CourseActivityKind::Story(rule) => Opening::Story(rule.to_string()),
+            CourseActivityKind::Quiz(plan) => Opening::Quiz(Some(plan), self.course().chapters.len()),
+            CourseActivityKind::Course => {
                 Opening::Course(Some(format!("{}.{}", self.chapter().name, self.step().name)))
             }
         }
@@ -196,7 +196,7 @@ impl CourseActivity {
     }
 
     fn is_course(&self) -> bool {
-        matches!(self.subject, CourseSubject::Course)
+        matches!(self.subject, CourseActivityKind::Course)
     }
 
     /// True while the course waits for its first command. Its cluster runs meanwhile.
@@ -225,18 +225,20 @@ impl CourseActivity {
                 && (self.is_right() || self.exercise().is_some())
     }
 
-    fn phase(&self) -> StepPhase {
+    fn phase(&self) -> CourseStepPhase {
         let step = self.step();
         if self.playback.is_playing() {
-            StepPhase::Playing
+            CourseStepPhase::Playing
         } else if self.playback.at.is_played {
-            StepPhase::Done
+            CourseStepPhase::Done
         } else if !step.choices.is_empty() && self.prediction.is_none() {
-            StepPhase::Predicting
+            CourseStepPhase::Predicting
         } else if step.task.is_none() {
-            StepPhase::Reading
+            CourseStepPhase::Reading
         } else {
-            tool_of(step).map_or(StepPhase::Starting, |(tool, id)| StepPhase::Acting(tool, id))
+            tool_of(step).map_or(CourseStepPhase::Starting, |(tool, id)| {
+                CourseStepPhase::Acting(tool, id)
+            })
         }
     }
 
@@ -324,15 +326,17 @@ impl CourseActivity {
             return done.map(|()| None);
         }
         match (action, phase) {
-            (Learn::Show, StepPhase::Predicting) if self.exercise().is_some() => self.shows_hint = true,
+            (Learn::Show, CourseStepPhase::Predicting) if self.exercise().is_some() => self.shows_hint = true,
             (Learn::Next, _) if is_disturbed => self.playback.restore(cx, at)?,
             // A clicker has no digits.
-            (Learn::Next, StepPhase::Predicting) if self.lecture.is_some() => self.turn(cx, Step::Forward),
+            (Learn::Next, CourseStepPhase::Predicting) if self.lecture.is_some() => {
+                self.turn(cx, Step::Forward);
+            }
             (Learn::Next, _) if panel.next.is_none() => self.shows_hint = true,
-            (Learn::Next, StepPhase::Done | StepPhase::Reading) if self.is_at_end() => {
+            (Learn::Next, CourseStepPhase::Done | CourseStepPhase::Reading) if self.is_at_end() => {
                 return self.end_chapter(cx);
             }
-            (Learn::Show, StepPhase::Done) if panel.quiz.is_none() || panel.step.0 >= panel.step.1 => {
+            (Learn::Show, CourseStepPhase::Done) if panel.quiz.is_none() || panel.step.0 >= panel.step.1 => {
                 self.playback.restore(
                     cx,
                     SlidePosition {
@@ -346,15 +350,17 @@ impl CourseActivity {
             // The playback would only undo the time that has passed on this screen.
             (Learn::Back, _) if self.is_opening() && !is_disturbed => self.go_to_chapter(cx, 0)?,
             (Learn::Back, _)
-                if at == SlidePosition::default() && phase != StepPhase::Playing && !is_disturbed => {}
+                if at == SlidePosition::default() && phase != CourseStepPhase::Playing && !is_disturbed => {}
             (Learn::Back, _) => {
                 let takes_prediction_back = self.prediction.take().is_some()
-                    && matches!(phase, StepPhase::Acting(..) | StepPhase::Starting);
+                    && matches!(phase, CourseStepPhase::Acting(..) | CourseStepPhase::Starting);
                 if !takes_prediction_back || is_disturbed {
                     self.turn(cx, Step::Back);
                 }
             }
-            (Learn::Number(number), StepPhase::Predicting) if (1..=panel.choices.len()).contains(&number) => {
+            (Learn::Number(number), CourseStepPhase::Predicting)
+                if (1..=panel.choices.len()).contains(&number) =>
+            {
                 self.prediction = Some(number - 1);
                 let is_right = self.is_right();
                 self.score.entry(at.scene).or_insert(is_right);
@@ -362,17 +368,19 @@ impl CourseActivity {
                     self.turn(cx, Step::Forward);
                 }
             }
-            (Learn::Hint, _) | (Learn::Number(_), StepPhase::Predicting) => self.shows_hint = true,
-            (Learn::Number(number), _) => return Ok(Some(CourseRequest::Pick(NodeId::new(number as u64)))),
+            (Learn::Hint, _) | (Learn::Number(_), CourseStepPhase::Predicting) => self.shows_hint = true,
+            (Learn::Number(number), _) => {
+                return Ok(Some(CourseAppRequest::Pick(NodeId::new(number as u64))));
+            }
             (Learn::Use(tool), _) if !panel.tools.contains(&tool.button()) => self.shows_hint = true,
-            (Learn::Use(tool), StepPhase::Acting(wanted, id))
+            (Learn::Use(tool), CourseStepPhase::Acting(wanted, id))
                 if tool == wanted && id.is_none_or(|id| Some(id) == selected) =>
             {
                 self.turn(cx, Step::Forward);
             }
-            (Learn::Use(_), StepPhase::Predicting) => cx.tell("Choose your prediction first."),
+            (Learn::Use(_), CourseStepPhase::Predicting) => cx.tell("Choose your prediction first."),
             (Learn::Use(tool), _) => {
-                if phase == StepPhase::Playing {
+                if phase == CourseStepPhase::Playing {
                     self.playback.skip_to_end(cx);
                 }
                 selected.map_or(Ok(()), |id| tools::try_tool(cx, tool, id))?;
@@ -391,7 +399,7 @@ impl CourseActivity {
             (Learn::Leave | Learn::Close, _) if self.is_story() && panel.quiz.is_some() => {
                 return self.end_chapter(cx);
             }
-            (Learn::Leave, _) => return Ok(Some(CourseRequest::Leave)),
+            (Learn::Leave, _) => return Ok(Some(CourseAppRequest::Leave)),
             (
                 Learn::Chapters
                 | Learn::Rules
@@ -416,19 +424,21 @@ impl CourseActivity {
         let next = self.playback.at.scene + 1;
         let count = self.course().chapters.len();
         match self.subject {
-            CourseSubject::Story(_) if self.lecture.is_some() => return Ok(Some(CourseRequest::Leave)),
-            CourseSubject::Story(rule) => {
-                let scene = story_of(rule).scene()?;
-                return Ok(Some(CourseRequest::Open(Opening::Run(Box::new(scene)))));
+            CourseActivityKind::Story(_) if self.lecture.is_some() => {
+                return Ok(Some(CourseAppRequest::Leave));
             }
-            CourseSubject::Quiz(plan) if next == count => {
+            CourseActivityKind::Story(rule) => {
+                let scene = story_of(rule).scene()?;
+                return Ok(Some(CourseAppRequest::Open(Opening::Run(Box::new(scene)))));
+            }
+            CourseActivityKind::Quiz(plan) if next == count => {
                 let next = self
                     .next_drill(plan)
                     .unwrap_or(Opening::Quiz(Some(plan.next()), count));
-                return Ok(Some(CourseRequest::Open(next)));
+                return Ok(Some(CourseAppRequest::Open(next)));
             }
-            CourseSubject::Course if self.is_last_chapter() => self.open_map_at_next(),
-            CourseSubject::Course | CourseSubject::Quiz(_) => self.go_to_chapter(cx, next)?,
+            CourseActivityKind::Course if self.is_last_chapter() => self.open_map_at_next(),
+            CourseActivityKind::Course | CourseActivityKind::Quiz(_) => self.go_to_chapter(cx, next)?,
         }
         Ok(None)
     }
@@ -477,7 +487,7 @@ impl CourseActivity {
         if self.is_opening() && !is_disturbed {
             cx.view.pace = Pace::Running;
         }
-        if let StepPhase::Acting(_, Some(id)) = self.phase() {
+        if let CourseStepPhase::Acting(_, Some(id)) = self.phase() {
             let is_new = self.pointed.replace(self.playback.at) != Some(self.playback.at);
             if is_new || cx.view.selection == Selection::Leader {
                 cx.view.selection = Selection::Node(id);

@@ -5,7 +5,7 @@ mod showing;
 
 use std::time::Duration;
 
-use raft_play_files::__private::slides::{AuthorFinding, ContentLoss, SlideAddress};
+use raft_play_files::__private::slides::{AuthorFinding, SlideAddress, SlideContentProblem};
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
 
 use self::editing::WatchedLessonFile;
@@ -14,7 +14,7 @@ use super::context::ActivityContext;
 use super::playback::ScenePlayback;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
-use crate::state::opening::{Opening, PageAddress};
+use crate::state::opening::{Opening, UrlFragmentParams};
 use crate::state::slide::{ChosenAnswer, ShownSlide, SlidePosition};
 use crate::state::view::Host;
 use crate::store::error::FileError;
@@ -68,15 +68,19 @@ impl LectureActivity {
         let about_files = self
             .warnings
             .iter()
-            .filter(|it| it.loss == Some(ContentLoss::OtherFile));
+            .filter(|it| it.loss == Some(SlideContentProblem::OtherFile));
         cx.toast_state.file_warnings = about_files.map(|it| it.text.clone()).collect();
 
         let is_terminal = cx.view.host == Host::Terminal;
         let is_missed = |it: &&AuthorFinding| {
-            is_terminal || !matches!(it.loss, Some(ContentLoss::Picture | ContentLoss::TooLong))
+            is_terminal
+                || !matches!(
+                    it.loss,
+                    Some(SlideContentProblem::Picture | SlideContentProblem::TooLong)
+                )
         };
         let mut losses = self.warnings.iter().filter(is_missed);
-        let Some(summary) = ContentLoss::summary(&losses).filter(|_| !self.is_alone()) else {
+        let Some(summary) = SlideContentProblem::summary(&losses).filter(|_| !self.is_alone()) else {
             return;
         };
 
@@ -134,7 +138,7 @@ impl LectureActivity {
     }
 
     /// Returns the address of the current position.
-    pub(crate) fn address(&self) -> PageAddress {
+    pub(crate) fn address(&self) -> UrlFragmentParams {
         let mut address = self.position().address();
         address.retain(|(name, _)| *name != "from");
 

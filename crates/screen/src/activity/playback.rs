@@ -19,7 +19,7 @@ use crate::cluster::story::Step;
 pub(super) use crate::state::slide::SlidePosition;
 use crate::state::view::{Notes, Pace, View};
 use crate::store::lesson::change_view;
-use crate::store::open::LectureClusters;
+use crate::store::open::LectureClusterOpener;
 use crate::store::open::lecture::open_part;
 
 /// Scenes with their notes, and a position in them.
@@ -78,7 +78,7 @@ fn perform<W: Playable>(
     Ok(())
 }
 
-impl<S: LectureClusters> ScenePlayback<S> {
+impl<S: LectureClusterOpener> ScenePlayback<S> {
     /// Begins at a scene and a note, by index. The screen must show the start of that scene.
     pub(super) fn begin<W: Playable>(
         cx: &mut ActivityContext<'_, W>,

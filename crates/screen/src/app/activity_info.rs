@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use super::App;
-use crate::activity::context::PossibilityVerdict;
+use crate::activity::context::CanThisHappenVerdict;
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
@@ -19,7 +19,7 @@ pub(crate) struct ActivityInfo {
     /// True if the user may ask "Can this happen?", and edit the logs.
     may_ask: bool,
     /// The parts of the toast, if it says what is possible.
-    verdict: Option<PossibilityVerdict>,
+    verdict: Option<CanThisHappenVerdict>,
     /// True if the open dialog is the list of all keys.
     shows_keys: bool,
     /// True if the open dialog shows the earlier name of a save, which typing replaces.

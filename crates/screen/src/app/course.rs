@@ -5,7 +5,7 @@ use raft_play_files::quiz;
 
 use super::App;
 use crate::activity::UserActivity;
-use crate::activity::course::CourseRequest;
+use crate::activity::course::CourseAppRequest;
 use crate::cluster::session::Playable;
 use crate::state::course::Learn;
 use crate::state::opening::Opening;
@@ -14,15 +14,15 @@ impl<W: Playable> App<W> {
     pub(super) fn learn(&mut self, action: Learn) {
         let seed = self.session.snapshot().seed;
         let done = match (action, self.parts()) {
-            (Learn::Drill, _) => Ok(Some(CourseRequest::Open(Opening::quiz(drill_plan(
+            (Learn::Drill, _) => Ok(Some(CourseAppRequest::Open(Opening::quiz(drill_plan(
                 latest_plan(seed),
                 &[],
             ))))),
             (Learn::Begin(place), _) => {
                 let place = place.map(|(chapter, step)| format!("{chapter}.{step}"));
-                Ok(Some(CourseRequest::Open(Opening::Course(place))))
+                Ok(Some(CourseAppRequest::Open(Opening::Course(place))))
             }
-            (Learn::Quiz(seed), _) => Ok(Some(CourseRequest::Open(Opening::Quiz(
+            (Learn::Quiz(seed), _) => Ok(Some(CourseAppRequest::Open(Opening::Quiz(
                 seed.map(quiz::Plan::first),
                 quiz::EXERCISES,
             )))),
@@ -36,9 +36,9 @@ impl<W: Playable> App<W> {
             _ => Err("The course is not open. :learn opens it".to_owned()),
         };
         match done {
-            Ok(Some(CourseRequest::Pick(id))) => self.pick(id),
-            Ok(Some(CourseRequest::Open(opening))) => self.try_open(opening),
-            Ok(Some(CourseRequest::Leave)) => self.leave_course(),
+            Ok(Some(CourseAppRequest::Pick(id))) => self.pick(id),
+            Ok(Some(CourseAppRequest::Open(opening))) => self.try_open(opening),
+            Ok(Some(CourseAppRequest::Leave)) => self.leave_course(),
             Ok(None) => {}
             Err(sentence) => self.complain(sentence),
         }

@@ -11,12 +11,12 @@ use crate::activity::lecture::each_slide;
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::describe::request;
-use crate::export::handout::{LectureHandout, SlideLinks};
+use crate::export::handout::{LectureHandout, SlideLinkBase};
 use crate::state::frame::FrameInput;
 use crate::state::opening::Opening;
 use crate::state::view::ThemeName;
 use crate::store::open::lecture::PreparedLecture;
-use crate::store::open::{OpenError, OpeningPurpose, ResolvedOpening};
+use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
 use crate::store::simulated::{Desk, Store};
 
 /// Plays a lecture or a lesson without a screen. `page` is the address of the web page, for the links.
@@ -37,9 +37,9 @@ pub fn handout<S: Store + 'static>(
         showing(Opening::New(Some(1), Some(1)), desk, None, None, start)?;
 
     let mut cx = app.cx();
-    let ResolvedOpening {
+    let ResolvedOpenRequest {
         opened,
-        purpose: OpeningPurpose::Lecture(prepared),
+        purpose: ActivityAfterOpen::Lecture(prepared),
         ..
     } = cx.files.find(opening)?
     else {
@@ -72,7 +72,7 @@ pub fn lecture_on<W: Playable>(app: &App<W>) -> Option<Opening> {
 }
 
 /// A link can contain a lesson or name included scenes, but it can't reach the author's other files.
-fn links_of(prepared: &PreparedLecture, page: &str) -> SlideLinks {
+fn links_of(prepared: &PreparedLecture, page: &str) -> SlideLinkBase {
     let name = &prepared.lecture.name;
     let fragment = match &prepared.lesson {
         Some(lesson) if lesson.opens_file.is_some() => None,
@@ -90,7 +90,7 @@ fn links_of(prepared: &PreparedLecture, page: &str) -> SlideLinks {
     };
 
     match fragment {
-        Some(fragment) => SlideLinks::Page(format!("{page}#{fragment}")),
-        None => SlideLinks::Command(name.clone()),
+        Some(fragment) => SlideLinkBase::Page(format!("{page}#{fragment}")),
+        None => SlideLinkBase::Command(name.clone()),
     }
 }

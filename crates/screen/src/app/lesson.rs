@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use raft_play_files::__private::slides::{
-    FirstSlideMoment, SlideAddress, WrittenLesson, pack_lesson, write_lesson,
+    ExportedLecture, FirstSlideMoment, SlideAddress, pack_lesson, write_lesson,
 };
 use raft_play_files::save::scalar::brief;
 use raft_play_files::save::share::ShareError;
@@ -13,7 +13,7 @@ use crate::activity::UserActivity;
 use crate::activity::lecture::LectureActivity;
 use crate::cluster::session::Playable;
 use crate::state::view::{Host, Notes};
-use crate::store::error::{FileError, TaskError, UnsupportedError};
+use crate::store::error::{FileError, TaskActionError, UnsupportedError};
 use crate::store::host::Overwrite;
 use crate::store::lesson::{OpenLessonFile, read_written};
 
@@ -66,7 +66,7 @@ impl<W: Playable> App<W> {
         }
 
         let written = match self.shown_lesson() {
-            Some(lesson) => WrittenLesson {
+            Some(lesson) => ExportedLecture {
                 text: lesson.text.clone(),
                 start: None,
             },
@@ -75,9 +75,9 @@ impl<W: Playable> App<W> {
         self.files.get_mut().lesson(name, &written, overwrite)
     }
 
-    fn run_as_lesson(&mut self, name: &str) -> Result<WrittenLesson, FileError> {
+    fn run_as_lesson(&mut self, name: &str) -> Result<ExportedLecture, FileError> {
         if self.view.assignment.is_some() {
-            return Err(TaskError::NoLesson.into());
+            return Err(TaskActionError::NoLesson.into());
         }
 
         let past = self.cx().current_run().and_then(|run| run.past);

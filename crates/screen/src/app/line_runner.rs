@@ -16,7 +16,7 @@ use crate::cluster::session::{Playable, Session, WaitOutcome};
 use crate::input::keymap::command_for;
 use crate::input::palette::{self, CommandScope};
 use crate::state::action::Action;
-use crate::state::intent::TypedIntent;
+use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::view::Toast;
 
@@ -46,7 +46,7 @@ pub(super) struct ParsedLine {
     /// The user's words, without a comment.
     pub(super) text: String,
     pub(super) line: CanonicalLine,
-    pub(super) intent: TypedIntent,
+    pub(super) intent: PaletteIntent,
 }
 
 /// A moment of one of the clusters that an application has shown.
@@ -59,7 +59,7 @@ pub(super) struct RunPosition {
 
 /// The commands since time last ran.
 #[derive(Clone, Copy)]
-struct UnsettledCommands {
+struct CommandsSinceTimeRan {
     /// The index of the first one.
     first: usize,
     /// True if a server led before them.
@@ -73,7 +73,7 @@ pub(super) struct LineRunner<'a, W: Playable> {
     pub(super) app: &'a mut App<W>,
     /// The messages for the user. Errors among them are warnings, and not the fault of a line.
     pub(super) said: Vec<Toast>,
-    pending: Option<UnsettledCommands>,
+    pending: Option<CommandsSinceTimeRan>,
     /// The latest leader before a command.
     leader: Option<NodeId>,
     /// The number of lines of the run after the last command, and the place at which the cluster has then
@@ -166,7 +166,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         self.collect();
     }
 
-    fn pending(&self) -> Option<UnsettledCommands> {
+    fn pending(&self) -> Option<CommandsSinceTimeRan> {
         self.pending.filter(|pending| pending.position == self.position())
     }
 
@@ -229,11 +229,11 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
         let intent = match intent.map_err(mistake)? {
             // The screen would prefer the selected server to the newest leader.
-            TypedIntent::Action(Action::Propose { to, command }) => {
-                TypedIntent::Action(Action::Do(Command::Propose { to, command }))
+            PaletteIntent::Action(Action::Propose { to, command }) => {
+                PaletteIntent::Action(Action::Do(Command::Propose { to, command }))
             }
             // In a task, `submit` alone would spend a command on a value that the student never chose.
-            TypedIntent::Action(Action::ProposeNext)
+            PaletteIntent::Action(Action::ProposeNext)
                 if line.is_translated && self.app.view.assignment.is_some() =>
             {
                 return Err(mistake(
@@ -241,8 +241,8 @@ impl<'a, W: Playable> LineRunner<'a, W> {
                 ));
             }
             // The screen would draw another seed.
-            TypedIntent::Action(Action::NewCluster(nodes)) => {
-                TypedIntent::Open(Opening::New(Some(nodes), Some(self.app.session.snapshot().seed)))
+            PaletteIntent::Action(Action::NewCluster(nodes)) => {
+                PaletteIntent::Open(Opening::New(Some(nodes), Some(self.app.session.snapshot().seed)))
             }
             intent => intent,
         };
@@ -285,7 +285,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
     }
 
     fn attempt(&mut self, parsed: &ParsedLine) {
-        if let TypedIntent::Wait(wait) = &parsed.intent {
+        if let PaletteIntent::Wait(wait) = &parsed.intent {
             return self.wait(wait);
         }
 
@@ -298,7 +298,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
             .first()
             .map(|leader| leader.id);
         let before = self.position();
-        let pending = self.pending().unwrap_or(UnsettledCommands {
+        let pending = self.pending().unwrap_or(CommandsSinceTimeRan {
             first: self.app.session.commands().len(),
             was_led: leader.is_some(),
             position: before,
@@ -312,7 +312,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
 
         let position = self.position();
         if is_for_cluster && position != before && position.opening == before.opening {
-            self.pending = Some(UnsettledCommands { position, ..pending });
+            self.pending = Some(CommandsSinceTimeRan { position, ..pending });
             self.leader = leader.or(self.leader);
         }
     }
@@ -344,7 +344,7 @@ impl<'a, W: Playable> LineRunner<'a, W> {
         self.app.tell_of_branch();
 
         let position = self.position();
-        self.pending = pending.map(|pending| UnsettledCommands { position, ..pending });
+        self.pending = pending.map(|pending| CommandsSinceTimeRan { position, ..pending });
         outcome == WaitOutcome::Met
     }
 

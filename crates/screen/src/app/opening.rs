@@ -11,23 +11,23 @@ use raft_play_files::quiz::Plan;
 use raft_play_files::save::past::Pose;
 use raft_play_files::save::{BYTES_MAX, SavedRun};
 
-use self::look_up::{ResultVisit, ReturnPath};
+use self::look_up::{SearchResultReturnPath, SearchResultVisitStage};
 use super::App;
 use super::homework::ReplacedAnswer;
-use super::replay::PendingRepeat;
+use super::replay::PendingRunReplay;
 use crate::activity::UserActivity;
-use crate::activity::course::{CourseActivity, CourseSubject, make_ordinary};
+use crate::activity::course::{CourseActivity, CourseActivityKind, make_ordinary};
 use crate::activity::free::FreePlay;
 use crate::activity::lecture::LectureActivity;
-use crate::cluster::session::{MirrorTarget, Playable};
+use crate::cluster::session::{DataFolderSyncTarget, Playable};
 use crate::state::action::Action;
-use crate::state::opening::{Opening, PageAddress};
+use crate::state::opening::{Opening, UrlFragmentParams};
 use crate::state::overlay::Mode;
 use crate::state::view::{Host, Notes, Pace, Selection};
 use crate::store::error::FileError;
-use crate::store::files::{OwnSave, ScreenFiles};
+use crate::store::files::{ScreenFiles, UserNamedSave};
 use crate::store::history::{SaveHash, Slots};
-use crate::store::open::{OpeningPurpose, ResolvedOpening};
+use crate::store::open::{ActivityAfterOpen, ResolvedOpenRequest};
 
 /// Maximum number of edits in a series that `u` takes back.
 const EDITS_UNDONE: usize = 200;
@@ -44,17 +44,17 @@ pub struct Navigation {
 
 /// The current opening, and those that were left for it.
 #[derive(Default)]
-pub(super) struct OpeningHistory {
+pub(super) struct NavigationHistory {
     /// The address of what is open.
-    pub(super) address: PageAddress,
+    pub(super) address: UrlFragmentParams,
     /// The states that `u` returns to, newest last. Only a series of edits leaves more than one.
-    left: Vec<LeftScreen>,
+    left: Vec<SuspendedScreen>,
     /// `None` unless the user has come here from a search.
-    visit: Option<ResultVisit>,
+    visit: Option<SearchResultVisitStage>,
     /// The number of commands that a lecture had given before the user's first one.
     commands_of_slide: usize,
     /// The edits that `u` has taken back, the next one last.
-    undone: Vec<LeftScreen>,
+    undone: Vec<SuspendedScreen>,
     /// True while the first cluster, whose files are in the user's data folder, is on the screen.
     pub(super) is_in_data_folder: bool,
     /// The number of actions since the opening, besides typing and closing.
@@ -66,33 +66,33 @@ pub(super) struct OpeningHistory {
     pub(super) navigation: Option<Navigation>,
 }
 
-impl OpeningHistory {
+impl NavigationHistory {
     fn leads_to_data_folder(&self) -> bool {
         self.left.iter().any(|left| left.origin().is_in_data_folder)
     }
 }
 
 /// A screen that the user has left.
-struct LeftScreen {
+struct SuspendedScreen {
     run: SavedRun,
     activity: UserActivity,
-    address: PageAddress,
+    address: UrlFragmentParams,
     title: Option<String>,
     notes: (Notes, Option<(usize, bool)>),
     presents: bool,
     selection: Selection,
     has_work: bool,
     version: Option<SaveHash>,
-    own_save: Option<OwnSave>,
-    mirror_target: MirrorTarget,
+    user_named_save: Option<UserNamedSave>,
+    data_folder_sync_target: DataFolderSyncTarget,
     is_in_data_folder: bool,
     /// Its own way back, if it is a result of the search that the user has changed.
-    return_path: Option<ReturnPath>,
+    return_path: Option<SearchResultReturnPath>,
 }
 
 /// How an opening relates to the current cluster, if it is not simply another one.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum OpeningRelation {
+pub(crate) enum NavigationKind {
     /// It continues a series of edits.
     NextEdit,
     /// It is what the user has left before.
@@ -159,10 +159,10 @@ impl<W: Playable> App<W> {
 
     pub(crate) fn replace(
         &mut self,
-        find: impl FnOnce(&mut dyn ScreenFiles<W>) -> Result<ResolvedOpening<W>, FileError>,
-        relation: Option<OpeningRelation>,
+        find: impl FnOnce(&mut dyn ScreenFiles<W>) -> Result<ResolvedOpenRequest<W>, FileError>,
+        relation: Option<NavigationKind>,
     ) -> Result<(), String> {
-        let is_next_edit = relation == Some(OpeningRelation::NextEdit);
+        let is_next_edit = relation == Some(NavigationKind::NextEdit);
         let mut cx = self.cx();
         let work = if is_next_edit {
             cx.autosave.saver.wait();
@@ -172,14 +172,14 @@ impl<W: Playable> App<W> {
             cx.work_to_leave()
         };
         let run = cx.current_run();
-        let ResolvedOpening {
+        let ResolvedOpenRequest {
             mut opened,
             opening,
             purpose,
         } = find(cx.files)?;
         let pose = opened.pose.take();
         let continues = match (relation, &cx.autosave.saver.slots, &opening) {
-            (Some(OpeningRelation::NextEdit), ..) => cx.autosave.saver.continues,
+            (Some(NavigationKind::NextEdit), ..) => cx.autosave.saver.continues,
             (None, Some(slots), Opening::Name(name)) => slots.version(name),
             _ => None,
         };
@@ -198,7 +198,7 @@ impl<W: Playable> App<W> {
         if pose.as_ref().is_some_and(|pose| pose.is_running) {
             self.view.pace = Pace::Running;
         }
-        if matches!(purpose, OpeningPurpose::Play | OpeningPurpose::Repeat(_)) {
+        if matches!(purpose, ActivityAfterOpen::Play | ActivityAfterOpen::Repeat(_)) {
             self.tell_of_opening();
         }
         self.begin(opening, pose, purpose);
@@ -244,7 +244,7 @@ impl<W: Playable> App<W> {
 
     /// True if the opening is only another place in the course or another quiz.
     fn goes_on_with(&self, opening: &Opening) -> bool {
-        if self.openings.visit == Some(ResultVisit::Opening) {
+        if self.openings.visit == Some(SearchResultVisitStage::Opening) {
             return false;
         }
 
@@ -258,12 +258,14 @@ impl<W: Playable> App<W> {
     }
 
     /// Ends the activity, and remembers the screen for `u`.
-    fn leave_screen(&mut self, run: Option<SavedRun>, relation: Option<OpeningRelation>) {
+    fn leave_screen(&mut self, run: Option<SavedRun>, relation: Option<NavigationKind>) {
         self.activity.interrupt();
         self.openings.undone.clear();
-        self.openings.visit.take_if(|visit| *visit == ResultVisit::Shown);
+        self.openings
+            .visit
+            .take_if(|visit| *visit == SearchResultVisitStage::Shown);
         self.openings.commands_of_slide = 0;
-        let left = run.map(|run| LeftScreen {
+        let left = run.map(|run| SuspendedScreen {
             run,
             has_work: self.cx().has_work(),
             activity: std::mem::take(&mut self.activity),
@@ -273,20 +275,20 @@ impl<W: Playable> App<W> {
             presents: self.view.presents,
             selection: self.view.selection,
             version: self.autosave.saver.continues,
-            own_save: self.autosave.own_save.clone(),
-            mirror_target: self.session.mirrored_again(),
+            user_named_save: self.autosave.user_named_save.clone(),
+            data_folder_sync_target: self.session.mirrored_again(),
             is_in_data_folder: self.openings.is_in_data_folder,
             return_path: None,
         });
         match relation {
             None => self.openings.left = left.into_iter().collect(),
-            Some(OpeningRelation::NextEdit) if self.openings.left.len() < EDITS_UNDONE => {
+            Some(NavigationKind::NextEdit) if self.openings.left.len() < EDITS_UNDONE => {
                 self.openings.left.extend(left);
             }
-            Some(OpeningRelation::NextEdit | OpeningRelation::Return) => {}
+            Some(NavigationKind::NextEdit | NavigationKind::Return) => {}
         }
         (self.activity, self.openings.actions) = (UserActivity::default(), 0);
-        self.pending_repeat = PendingRepeat::default();
+        self.pending_run_replay = PendingRunReplay::default();
         self.openings.answers.clear();
         if let Some(background_save) = &mut self.background_save {
             background_save.work = None;
@@ -294,28 +296,30 @@ impl<W: Playable> App<W> {
     }
 
     /// Begins the activity for a cluster that has just been shown.
-    pub(super) fn begin(&mut self, opening: Opening, pose: Option<Pose>, purpose: OpeningPurpose) {
+    pub(super) fn begin(&mut self, opening: Opening, pose: Option<Pose>, purpose: ActivityAfterOpen) {
         if !matches!(opening, Opening::Student(_)) {
             self.openings.address = opening.address();
         }
         // A file without a past can be a scene that a person wrote, and saving would drop its comments.
-        if let (Opening::Name(name), OpeningPurpose::Play, Some(_)) = (&opening, &purpose, &pose) {
-            self.autosave.own_save = self.files.get().own_save(name);
+        if let (Opening::Name(name), ActivityAfterOpen::Play, Some(_)) = (&opening, &purpose, &pose) {
+            self.autosave.user_named_save = self.files.get().own_save(name);
         }
         match purpose {
-            OpeningPurpose::Play => self.begin_play(pose),
-            OpeningPurpose::Repeat(script) => {
+            ActivityAfterOpen::Play => self.begin_play(pose),
+            ActivityAfterOpen::Repeat(script) => {
                 self.begin_play(pose);
                 self.repeat_script(*script);
             }
-            OpeningPurpose::Lecture(prepared) => {
+            ActivityAfterOpen::Lecture(prepared) => {
                 self.activity =
                     UserActivity::Lecture(Box::new(LectureActivity::begin(&mut self.cx(), *prepared)));
             }
-            OpeningPurpose::Course(course, at, progress) => {
+            ActivityAfterOpen::Course(course, at, progress) => {
                 let subject = match opening {
-                    Opening::Quiz(plan, _) => CourseSubject::Quiz(plan.unwrap_or(Plan::new(0))),
-                    _ => opening.rule().map_or(CourseSubject::Course, CourseSubject::Story),
+                    Opening::Quiz(plan, _) => CourseActivityKind::Quiz(plan.unwrap_or(Plan::new(0))),
+                    _ => opening
+                        .rule()
+                        .map_or(CourseActivityKind::Course, CourseActivityKind::Story),
                 };
                 let mut course_activity = Box::new(CourseActivity::begin(
                     &mut self.cx(),
@@ -326,9 +330,9 @@ impl<W: Playable> App<W> {
                 ));
                 course_activity.looked_up = self.openings.visit.is_some().then_some(at.0);
                 self.activity = match subject {
-                    CourseSubject::Course => UserActivity::Course(course_activity),
-                    CourseSubject::Quiz(_) => UserActivity::Quiz(course_activity),
-                    CourseSubject::Story(_) => UserActivity::Story(course_activity),
+                    CourseActivityKind::Course => UserActivity::Course(course_activity),
+                    CourseActivityKind::Quiz(_) => UserActivity::Quiz(course_activity),
+                    CourseActivityKind::Story(_) => UserActivity::Story(course_activity),
                 };
             }
         }
@@ -351,7 +355,7 @@ impl<W: Playable> App<W> {
         if files.ends_at().is_some() || files.assignment(self.session.run_so_far()).is_some() {
             self.activity = UserActivity::Task(Box::default());
         }
-        self.pending_repeat.run = files.take_run();
+        self.pending_run_replay.run = files.take_run();
         self.warn_of_start();
         self.begin_recovery(pose.unwrap_or_default());
         self.refresh_view();
@@ -499,13 +503,17 @@ impl<W: Playable> App<W> {
     }
 
     /// Returns the screen that it replaces, within a series of edits. If it fails, it shows why.
-    fn show_again(&mut self, left: LeftScreen, is_edit: bool) -> Result<Option<LeftScreen>, Box<LeftScreen>> {
+    fn show_again(
+        &mut self,
+        left: SuspendedScreen,
+        is_edit: bool,
+    ) -> Result<Option<SuspendedScreen>, Box<SuspendedScreen>> {
         let resumed = self.changed_run();
         let opening = Opening::Run(Box::new(left.run.clone()));
         let relation = if is_edit {
-            OpeningRelation::NextEdit
+            NavigationKind::NextEdit
         } else {
-            OpeningRelation::Return
+            NavigationKind::Return
         };
         let (earlier, undone) = (
             std::mem::take(&mut self.openings.left),
@@ -530,7 +538,7 @@ impl<W: Playable> App<W> {
         if self.activity.is_scripted() {
             self.view.pace = Pace::Paused;
         }
-        self.session.mirror(left.mirror_target);
+        self.session.mirror(left.data_folder_sync_target);
         let version = if is_edit {
             self.autosave.saver.continues
         } else {
@@ -538,7 +546,7 @@ impl<W: Playable> App<W> {
         };
         self.cx().begin_keeping(version);
         self.autosave.own_note = left.notes.1;
-        self.autosave.own_save = left.own_save;
+        self.autosave.user_named_save = left.user_named_save;
         if left.has_work {
             self.session.note_work();
         }

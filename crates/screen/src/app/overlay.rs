@@ -300,7 +300,7 @@ impl<W: Playable> App<W> {
             Some(Overlay::Palette(palette)) if palette.selected.is_none() => {
                 palette::answer_to(palette.input.value(), &self.scope())
             }
-            _ => palette::LineFeedback::default(),
+            _ => palette::CommandFeedback::default(),
         };
         // That advice is to crash a server and restart it.
         if !(self.view.permits(CommandKind::Crash) && self.view.permits(CommandKind::Restart)) {
@@ -335,7 +335,7 @@ impl<W: Playable> App<W> {
     }
 
     /// Adds our own words for a typed line to the message that it has caused.
-    fn add_answer(&mut self, feedback: palette::LineFeedback) {
+    fn add_answer(&mut self, feedback: palette::CommandFeedback) {
         let toast = self.view.toast.as_ref();
         let is_refused = toast.is_some_and(|toast| toast.is_error);
         let Some(sentence) = (if is_refused {

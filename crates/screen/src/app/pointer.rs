@@ -19,7 +19,7 @@ use crate::state::sliders::Slider;
 use crate::state::view::{Overlay, Pane, Selection, Tab};
 
 /// What was under the mouse when the button was pressed.
-pub(super) enum PressedTarget {
+pub(super) enum MousePressTarget {
     /// A server.
     Node {
         /// The server.
@@ -81,12 +81,12 @@ impl<W: Playable> App<W> {
             Hit::Line(line) => self.why_line(line),
             Hit::Row(row) => self.handle_overlay_input(OverlayInput::Row(row)),
             Hit::Time(at) => {
-                self.pressed = Some(PressedTarget::Time);
+                self.pressed = Some(MousePressTarget::Time);
                 self.go_to_time(at);
             }
             Hit::Link(link) => self.press_link(link),
             Hit::Slider(slider, value) => {
-                self.pressed = Some(PressedTarget::Slider(slider));
+                self.pressed = Some(MousePressTarget::Slider(slider));
                 self.press_slider(slider, value);
             }
             Hit::Pane(_) | Hit::Nothing => {}
@@ -106,21 +106,21 @@ impl<W: Playable> App<W> {
         } else {
             let again = (self.view.selection == Selection::Node(id)).then_some(thing);
             self.pick(id);
-            self.pressed = Some(PressedTarget::Node { from: id, at, again });
+            self.pressed = Some(MousePressTarget::Node { from: id, at, again });
         }
     }
 
     /// Moves through time while the user drags along the timeline, even if the pointer leaves its
     /// row. Moves a slider while the user drags along it.
     pub(super) fn drag(&mut self, place: Place) {
-        if let Some(PressedTarget::Slider(pressed)) = self.pressed
+        if let Some(MousePressTarget::Slider(pressed)) = self.pressed
             && let Hit::Slider(slider, value) = self.hit(place)
             && slider == pressed
         {
             return self.press_slider(slider, value);
         }
         let layout = Layout::of_frame(self.area(), &self.frame());
-        if let (Some(PressedTarget::Time), Some(layout)) = (&self.pressed, layout) {
+        if let (Some(MousePressTarget::Time), Some(layout)) = (&self.pressed, layout) {
             let row = layout.timeline.y;
             if let Hit::Time(at) = self.hit(Place { row, ..place }) {
                 self.go_to_time(at);
@@ -129,7 +129,7 @@ impl<W: Playable> App<W> {
     }
 
     pub(super) fn release(&mut self, place: Place) {
-        let Some(PressedTarget::Node { from, at, again }) = self.pressed.take() else {
+        let Some(MousePressTarget::Node { from, at, again }) = self.pressed.take() else {
             return;
         };
         let hit = self.hit(place);

@@ -9,7 +9,7 @@ use raft_play_files::possible::{Answer, Question, State, Verdict};
 use raft_play_files::save::SavedRun;
 
 use super::App;
-use super::opening::OpeningRelation;
+use super::opening::NavigationKind;
 use crate::activity::free::FreePlay;
 use crate::activity::{UserActivity, context};
 use crate::cluster::session::Playable;
@@ -19,7 +19,7 @@ use crate::state::explanation::{Because, Cause};
 use crate::state::opening::Opening;
 use crate::state::view::{Host, Overlay, Pace, Selection};
 use crate::store::files::ClusterSource;
-use crate::store::open::ResolvedOpening;
+use crate::store::open::ResolvedOpenRequest;
 
 /// Wall time for a search on a page, which hears no `Esc` meanwhile.
 const PAGE_LIMIT: Duration = Duration::from_secs(3);
@@ -111,11 +111,15 @@ impl<W: Playable> App<W> {
 
     /// Gives a page the parts of the toast.
     fn give_verdict(&mut self, headline: &str, reason: &str) {
-        self.toast_state.verdict = self.view.toast.as_ref().map(|toast| context::PossibilityVerdict {
-            headline: headline.to_owned(),
-            reason: reason.to_owned(),
-            is_bad: toast.is_error,
-        });
+        self.toast_state.verdict = self
+            .view
+            .toast
+            .as_ref()
+            .map(|toast| context::CanThisHappenVerdict {
+                headline: headline.to_owned(),
+                reason: reason.to_owned(),
+                is_bad: toast.is_error,
+            });
     }
 
     pub(super) fn edit_logs(&mut self, edit: LogEdit) {
@@ -165,14 +169,14 @@ impl<W: Playable> App<W> {
         save.title.get_or_insert_with(|| possible::TITLE.to_owned());
 
         // A series of edits is one piece of work, and one entry in the browser's history.
-        let relation = self.is_editing_logs().then_some(OpeningRelation::NextEdit);
+        let relation = self.is_editing_logs().then_some(NavigationKind::NextEdit);
         let notes = self.view.notes.clone();
         let is_board = self.session.story().labels().is_some();
         self.replace(
             |files| {
                 let labels = is_board.then(|| typed::labels_of(&state));
                 let opened = files.open(ClusterSource::state(save, labels))?;
-                Ok(ResolvedOpening::plain(opened, Opening::Logs(state, None)))
+                Ok(ResolvedOpenRequest::plain(opened, Opening::Logs(state, None)))
             },
             relation,
         )?;

@@ -10,7 +10,7 @@ use raft_play_files::save::{Fingerprint, Past};
 use super::{App, Repeat};
 use crate::activity::UserActivity;
 use crate::cluster::details::label;
-use crate::cluster::session::{PastRecovery, Playable};
+use crate::cluster::session::{Playable, SessionHistoryRecovery};
 use crate::state::action::Action;
 use crate::state::view::{Pace, Toast};
 
@@ -32,7 +32,7 @@ impl<W: Playable> App<W> {
         match self.files.get().begin_past(&past) {
             Ok(mut start) => {
                 label(&mut start, self.session.story().labels().cloned());
-                self.recovery = Some(Box::new(PastRecovery::new(start, past, pose)));
+                self.recovery = Some(Box::new(SessionHistoryRecovery::new(start, past, pose)));
             }
             Err(error) => self.end_recovery(Err(error.to_string())),
         }
@@ -122,7 +122,7 @@ impl<W: Playable> App<W> {
         if past.is_err() {
             // This run lacks what its save has, so it must not replace that.
             self.autosave.saver.continues = None;
-            if let Some(own) = &mut self.autosave.own_save {
+            if let Some(own) = &mut self.autosave.user_named_save {
                 own.stamp = None;
             }
             if matches!(self.activity, UserActivity::Task(_)) {
@@ -158,7 +158,7 @@ impl<W: Playable> App<W> {
                 events: script.after.unwrap_or(u32::MAX),
                 back_to: None,
             });
-            self.pending_repeat.script = Some(Box::new(script));
+            self.pending_run_replay.script = Some(Box::new(script));
         }
     }
 

@@ -12,7 +12,7 @@ use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::Command;
 
 use self::printed::PrintedSoFar;
-use self::topic::{PrintedPane, ReplyTopic};
+use self::topic::{PrintedPane, ReplReplyKind};
 use super::App;
 use super::line_runner::{LineError, LineRunner, ParsedLine};
 use crate::cluster::session::{Playable, Session};
@@ -20,7 +20,7 @@ use crate::cluster::story::Step;
 use crate::draw::plain::{PlainPrintout, help, panes, status, story};
 use crate::input::palette;
 use crate::state::action::Action;
-use crate::state::intent::TypedIntent;
+use crate::state::intent::PaletteIntent;
 use crate::state::view::{Overlay, Pace, SaveDialog, Tab};
 use crate::store::host::Overwrite;
 
@@ -133,31 +133,31 @@ impl<'a, W: Playable> Repl<'a, W> {
             return Ok(());
         };
 
-        let topic = ReplyTopic::of(&parsed.intent);
-        if self.is_starting && matches!(topic, ReplyTopic::Sheet(_) | ReplyTopic::Save(_)) {
+        let topic = ReplReplyKind::of(&parsed.intent);
+        if self.is_starting && matches!(topic, ReplReplyKind::Sheet(_) | ReplReplyKind::Save(_)) {
             self.run_if_due(true);
             self.print_news();
         }
 
         match topic {
-            ReplyTopic::Change => self.change(&parsed)?,
-            ReplyTopic::Moment => self.travel(&parsed)?,
-            ReplyTopic::Sheet(pane) => self.show(&parsed, &pane)?,
-            ReplyTopic::Save(name) => self.save(&parsed, &name, refused_save.as_ref() == Some(&name))?,
-            ReplyTopic::Run => self.run(),
-            ReplyTopic::Pause => {
+            ReplReplyKind::Change => self.change(&parsed)?,
+            ReplReplyKind::Moment => self.travel(&parsed)?,
+            ReplReplyKind::Sheet(pane) => self.show(&parsed, &pane)?,
+            ReplReplyKind::Save(name) => self.save(&parsed, &name, refused_save.as_ref() == Some(&name))?,
+            ReplReplyKind::Run => self.run(),
+            ReplReplyKind::Pause => {
                 self.is_paused = true;
                 self.say(
                     "Paused. `wait 100ms`, `until a leader` and `next` let time pass. `run` ends the pause",
                 );
             }
-            ReplyTopic::NeedsScreen => {
+            ReplReplyKind::NeedsScreen => {
                 self.say(&format!(
                     "`{}` needs the full screen. For that, start without --repl",
                     parsed.text
                 ));
             }
-            ReplyTopic::Incomplete => {
+            ReplReplyKind::Incomplete => {
                 let problem = palette::missing_argument(parsed.line.name, &self.runner.scope());
                 return Err(LineError::new(&parsed.text, problem));
             }
@@ -173,8 +173,8 @@ impl<'a, W: Playable> Repl<'a, W> {
         let feedback = palette::answer_to(&parsed.text, &self.runner.scope());
         let remark = feedback.done.or_else(|| self.way_to_old_leader(parsed));
         let opening = self.runner.position().opening;
-        let is_wait = matches!(parsed.intent, TypedIntent::Wait(_));
-        let is_turn = matches!(parsed.intent, TypedIntent::Action(Action::TurnNotes(_)));
+        let is_wait = matches!(parsed.intent, PaletteIntent::Wait(_));
+        let is_turn = matches!(parsed.intent, PaletteIntent::Action(Action::TurnNotes(_)));
         self.runner.execute(parsed)?;
 
         // A note would play over many frames. A second turn goes to its end at once.
@@ -210,7 +210,7 @@ impl<'a, W: Playable> Repl<'a, W> {
 
     /// A write goes to the newest leader, but the user may want to see it fail at the old one.
     fn way_to_old_leader(&self, parsed: &ParsedLine) -> Option<String> {
-        let TypedIntent::Action(Action::Do(Command::Propose { to: None, command })) = &parsed.intent else {
+        let PaletteIntent::Action(Action::Do(Command::Propose { to: None, command })) = &parsed.intent else {
             return None;
         };
         let scope = self.runner.scope();
@@ -251,8 +251,8 @@ impl<'a, W: Playable> Repl<'a, W> {
     fn travel(&mut self, parsed: &ParsedLine) -> Result<(), LineError> {
         let is_step = matches!(
             parsed.intent,
-            TypedIntent::Row(_)
-                | TypedIntent::Action(Action::NextLine | Action::PreviousLine | Action::ToMark(_))
+            PaletteIntent::Row(_)
+                | PaletteIntent::Action(Action::NextLine | Action::PreviousLine | Action::ToMark(_))
         );
         self.print_news();
         let before = self.runner.app.session.here();

@@ -9,7 +9,7 @@ use crate::store::files::Repeat;
 
 /// A recorded run that must be repeated before the user can act.
 #[derive(Default)]
-pub(super) struct PendingRepeat {
+pub(super) struct PendingRunReplay {
     pub(super) run: Option<Repeat>,
     /// The script of the run, if it has one. It knows the state that the run must reach.
     pub(super) script: Option<Box<Script>>,
@@ -37,15 +37,15 @@ impl<W: Playable> App<W> {
     /// Schedules a recorded run for [`catch_up`](Self::catch_up), which can show its progress. It
     /// continues a run that is scheduled already.
     pub fn repeat_later(&mut self, run: Repeat) {
-        let mut commands = self.pending_repeat.run.take().unwrap_or_default().commands;
+        let mut commands = self.pending_run_replay.run.take().unwrap_or_default().commands;
         commands.extend(run.commands);
-        self.pending_repeat.run = Some(Repeat { commands, ..run });
+        self.pending_run_replay.run = Some(Repeat { commands, ..run });
     }
 
     /// Repeats the run that was scheduled by [`repeat_later`](Self::repeat_later). If this fails,
     /// the screen shows why. Also continues to recover the past of an opened save.
     pub fn catch_up(&mut self) {
-        let is_behind = self.recovery.is_some() || self.pending_repeat.run.is_some();
+        let is_behind = self.recovery.is_some() || self.pending_run_replay.run.is_some();
         self.recover_and_repeat();
 
         // A paused screen gets no tick, so the goals of a task would wait for the next key.
@@ -57,17 +57,17 @@ impl<W: Playable> App<W> {
     fn recover_and_repeat(&mut self) {
         self.recover_for_a_frame();
         // The recovered past replaces the session, so it must be complete before commands follow.
-        while self.recovery.is_some() && self.pending_repeat.run.is_some() {
+        while self.recovery.is_some() && self.pending_run_replay.run.is_some() {
             self.recover_for_a_frame();
         }
 
-        let script = self.pending_repeat.script.take();
+        let script = self.pending_run_replay.script.take();
         let Some(Repeat {
             commands,
             until,
             events,
             back_to,
-        }) = self.pending_repeat.run.take()
+        }) = self.pending_run_replay.run.take()
         else {
             return;
         };

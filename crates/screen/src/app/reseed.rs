@@ -12,7 +12,7 @@ use super::App;
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
 use crate::store::files::{ClusterSource, ScreenFiles};
-use crate::store::open::ResolvedOpening;
+use crate::store::open::ResolvedOpenRequest;
 
 impl<W: Playable> App<W> {
     pub(super) fn begin_again(&mut self, is_plain: bool) {
@@ -94,7 +94,7 @@ impl<W: Playable> App<W> {
                 Some((state, labels)) => Opening::Logs(with_labels(state, labels), None),
                 None => Opening::Run(Box::new(start.into())),
             };
-            Ok(ResolvedOpening::plain(opened, opening))
+            Ok(ResolvedOpenRequest::plain(opened, opening))
         };
         self.replace(find, None)
     }

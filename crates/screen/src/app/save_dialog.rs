@@ -54,7 +54,7 @@ impl SaveDialogState {
 impl<W: Playable> App<W> {
     /// Returns the prompt for a name. It offers that of the cluster's own save.
     pub(super) fn new_save_dialog(&mut self) -> SaveDialog {
-        let name = self.autosave.own_save.as_ref().map(|own| own.name.clone());
+        let name = self.autosave.user_named_save.as_ref().map(|own| own.name.clone());
         self.windows.save_dialog.is_name_offered = name.is_some();
         SaveDialog {
             name: name.unwrap_or_default().into(),

@@ -11,7 +11,7 @@ use crate::cluster::session::Playable;
 use crate::state::view::Overlay;
 use crate::store::autosaver::POLL;
 use crate::store::error::FileError;
-use crate::store::files::OwnSave;
+use crate::store::files::UserNamedSave;
 use crate::store::host::{Overwrite, Refusal};
 
 /// Time for which the screen waits for a save before it goes on.
@@ -36,7 +36,7 @@ impl<W: Playable> App<W> {
     /// True if this is the cluster's own save, and neither another window nor an editor has changed it.
     pub(super) fn is_own_save(&self, name: &str) -> bool {
         let stored = self.files.get().own_save(name);
-        stored.is_some() && stored == self.autosave.own_save
+        stored.is_some() && stored == self.autosave.user_named_save
     }
 
     /// Saves the cluster. If the file exists and must not be overwritten, asks the user first.
@@ -118,7 +118,7 @@ impl<W: Playable> App<W> {
                 if work.is_some() {
                     let name = name.to_owned();
                     let stored = self.files.get().own_save(&name);
-                    self.autosave.own_save = stored.or(Some(OwnSave { name, stamp: None }));
+                    self.autosave.user_named_save = stored.or(Some(UserNamedSave { name, stamp: None }));
                 }
                 let is_save_dialog = |overlay: &mut Overlay| matches!(overlay, Overlay::Save(_));
                 self.view.overlay.take_if(is_save_dialog);

@@ -15,7 +15,7 @@ use crate::input::keymap::{self, KeyHint};
 use crate::input::palette;
 use crate::state::overlay::Mode;
 use crate::state::prompt;
-use crate::state::search::{ResultLink, SearchResult, SearchSession};
+use crate::state::search::{SearchResult, SearchResultAction, SearchSession};
 use crate::state::view::{OpenDialog, OpenRow, Overlay};
 
 /// Returns the results for a field of the page, for its JSON.
@@ -79,7 +79,7 @@ impl<W: Playable> App<W> {
         let mut results = palette::found(input.value(), &keys, &self.scope());
 
         // The course has no palette.
-        results.retain(|result| !(is_course && matches!(result.link, Some(ResultLink::Types(_)))));
+        results.retain(|result| !(is_course && matches!(result.link, Some(SearchResultAction::Types(_)))));
         results.extend(draw::signs_with(input.value().trim()).map(|sign| SearchResult {
             title: sign.to_owned(),
             source: "sign".to_owned(),
@@ -215,11 +215,11 @@ impl<W: Playable> App<W> {
             .get(search.chosen)
             .and_then(|result| result.link.clone())
         {
-            Some(ResultLink::Opens(line)) => {
+            Some(SearchResultAction::Opens(line)) => {
                 self.view.overlay = None;
                 self.look_up(line);
             }
-            Some(ResultLink::Types(beginning)) => {
+            Some(SearchResultAction::Types(beginning)) => {
                 self.windows.behind_palette = None;
                 self.view.overlay = Some(Overlay::Palette(palette::begun_with(&beginning, &self.scope())));
             }
@@ -245,6 +245,6 @@ fn of_save(row: &OpenRow) -> SearchResult {
         source: source.to_owned(),
         text: text.to_owned(),
         details: Vec::new(),
-        link: Some(ResultLink::Opens(format!("open {}", row.name))),
+        link: Some(SearchResultAction::Opens(format!("open {}", row.name))),
     }
 }

@@ -8,7 +8,7 @@ use crate::activity::UserActivity;
 use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::draw::layout::plan_of;
-use crate::export::html::{self, PictureMode};
+use crate::export::html::{self, PictureExportMode};
 use crate::input::key::{KeyCode, KeyPress, Modifiers};
 use crate::state::slide::ShownSlide;
 
@@ -36,7 +36,7 @@ pub const fn lay_out_by_host<W: Playable>(app: &mut App<W>, is_by_host: bool) {
 /// Returns the text of the current slide as HTML, with its pictures.
 pub fn slide_html<W: Playable>(app: &App<W>) -> String {
     app.shown_slide()
-        .map(|slide| html::of_slide(slide, PictureMode::Included))
+        .map(|slide| html::of_slide(slide, PictureExportMode::Included))
         .unwrap_or_default()
 }
 

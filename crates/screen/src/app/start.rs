@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use raft_play_files::__private::{LogLabels, latest_plan};
+use raft_play_files::__private::{LogTableLabels, latest_plan};
 use raft_play_files::possible::State;
 use raft_server::machine::{Inspect, KeyValue};
 
@@ -13,11 +13,11 @@ use super::{App, Start};
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::NarratedWorld;
 use crate::state::opening::Opening;
-use crate::store::begin::DataFolder;
+use crate::store::begin::ClusterDataFolder;
 use crate::store::files::{OpenedCluster, Owner};
 use crate::store::history::Slots;
 use crate::store::lesson::change_view;
-use crate::store::open::{OpenError, OpeningPurpose, ResolvedOpening};
+use crate::store::open::{ActivityAfterOpen, OpenError, ResolvedOpenRequest};
 use crate::store::simulated::{Desk, Store};
 
 impl App<NarratedWorld<KeyValue>> {
@@ -34,7 +34,13 @@ impl App<NarratedWorld<KeyValue>> {
         data_dir: Option<PathBuf>,
         start: Start,
     ) -> Result<Self, OpenError> {
-        showing(opening, desk, history, data_dir.map(DataFolder::from), start)
+        showing(
+            opening,
+            desk,
+            history,
+            data_dir.map(ClusterDataFolder::from),
+            start,
+        )
     }
 
     /// Writes the servers' files to an empty folder that is deleted later.
@@ -62,13 +68,13 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
     opening: Opening,
     desk: Desk<S>,
     history: Option<Arc<dyn Slots>>,
-    data_dir: Option<DataFolder>,
+    data_dir: Option<ClusterDataFolder>,
     mut start: Start,
 ) -> Result<App<NarratedWorld<M>>, OpenError> {
     let continues = history.as_deref().and_then(|slots| version_of(&opening, slots));
     let is_in_data_folder = data_dir.is_some();
     let (mut files, resolved) = open_first(opening, desk, data_dir)?;
-    let ResolvedOpening {
+    let ResolvedOpenRequest {
         opened,
         opening,
         purpose,
@@ -111,13 +117,13 @@ pub fn showing<M: Inspect + Default, S: Store + 'static>(
     Ok(app)
 }
 
-type FirstCluster<W> = (Owner<W>, ResolvedOpening<W>);
+type FirstCluster<W> = (Owner<W>, ResolvedOpenRequest<W>);
 
 /// Opens the first cluster. Only that one can have a data folder.
 fn open_first<M: Inspect + Default, S: Store + 'static>(
     opening: Opening,
     mut desk: Desk<S>,
-    data_dir: Option<DataFolder>,
+    data_dir: Option<ClusterDataFolder>,
 ) -> Result<FirstCluster<NarratedWorld<M>>, OpenError> {
     // The folder may contain a cluster already, which then continues.
     if let (&Opening::New(nodes, seed), Some(folder)) = (&opening, &data_dir) {
@@ -125,7 +131,7 @@ fn open_first<M: Inspect + Default, S: Store + 'static>(
         let opened = desk.open_folder(folder.clone(), nodes, seed)?;
         return Ok((
             Owner::new(desk),
-            ResolvedOpening::plain(opened, Opening::New(nodes, Some(seed))),
+            ResolvedOpenRequest::plain(opened, Opening::New(nodes, Some(seed))),
         ));
     }
 
@@ -153,7 +159,7 @@ pub fn observing<S: Store + 'static>(
 
 /// Treats the first cluster as these typed logs, although it has another seed or other rules.
 pub fn show_as_typed<W: Playable>(app: &mut App<W>, state: State) {
-    app.begin(Opening::Logs(state, None), None, OpeningPurpose::Play);
+    app.begin(Opening::Logs(state, None), None, ActivityAfterOpen::Play);
 }
 
 /// Executes the lines of a script that are about the view. They can name servers that join in it, so the
@@ -168,7 +174,7 @@ pub fn arrange_view<W: Playable>(app: &mut App<W>, lines: &[String]) {
 }
 
 /// Returns the labels of the cluster on a screen.
-pub fn labels_on<W: Playable>(app: &App<W>) -> Option<&LogLabels> {
+pub fn labels_on<W: Playable>(app: &App<W>) -> Option<&LogTableLabels> {
     app.session.story().labels()
 }
 

@@ -20,7 +20,7 @@ pub fn visit<W: Playable>(app: &mut App<W>, line: usize) {
 }
 
 /// The place to which `↑` or `↓` leads.
-enum CursorTarget {
+enum StoryCursorTarget {
     Row(usize),
     Event(usize),
     /// The beginning or the end of the run.
@@ -28,13 +28,13 @@ enum CursorTarget {
 }
 
 /// Returns `None` if the key steps by one event.
-fn goal_of(input: &PaneInput<'_>, step: Step) -> Option<CursorTarget> {
+fn goal_of(input: &PaneInput<'_>, step: Step) -> Option<StoryCursorTarget> {
     let (story, journey) = (input.story, input.journey);
     let rows = story.rows().all();
     let passed = journey.passed(story.len());
     let row_or_edge = |row: Option<usize>| {
         row.filter(|row| *row < rows.len())
-            .map_or(CursorTarget::Edge, CursorTarget::Row)
+            .map_or(StoryCursorTarget::Edge, StoryCursorTarget::Row)
     };
 
     let open = journey.cursor.filter(|_| story.chosen_row().is_none());
@@ -44,21 +44,21 @@ fn goal_of(input: &PaneInput<'_>, step: Step) -> Option<CursorTarget> {
         Step::Back => {
             journey.here(story.len())?;
             if let Some(line) = events.iter().rfind(|line| Some(**line) < open) {
-                return Some(CursorTarget::Event(*line));
+                return Some(StoryCursorTarget::Event(*line));
             }
             let next = current.unwrap_or_else(|| story.history().begun(passed));
             Some(row_or_edge(next.checked_sub(1)))
         }
         Step::Forward => {
             if let Some(line) = events.iter().find(|line| Some(**line) > open) {
-                return Some(CursorTarget::Event(*line));
+                return Some(StoryCursorTarget::Event(*line));
             }
             let first_undecided = || (0..rows.len()).find(|row| subject::stop_of(story, *row) >= passed);
             let next = current.map(|row| row + 1).or_else(first_undecided);
             match row_or_edge(next) {
-                CursorTarget::Edge if journey.past.is_none() => None,
+                StoryCursorTarget::Edge if journey.past.is_none() => None,
                 // The user steps through what happens, and stays at the present.
-                CursorTarget::Row(_) if journey.past.is_none() && story.chosen_row().is_none() => None,
+                StoryCursorTarget::Row(_) if journey.past.is_none() && story.chosen_row().is_none() => None,
                 target => Some(target),
             }
         }
@@ -104,13 +104,13 @@ impl<W: Playable> App<W> {
             .filter(PaneInput::steps_by_rows)
             .and_then(|input| goal_of(&input, step));
         let has_arrived = match (target, step) {
-            (Some(CursorTarget::Row(row)), _) => {
+            (Some(StoryCursorTarget::Row(row)), _) => {
                 let line = subject::stop_of(self.session.story(), row);
                 self.session.go_to_row(row, line)
             }
-            (Some(CursorTarget::Event(line)), _) => self.session.go_to_line(line),
-            (Some(CursorTarget::Edge), Step::Back) => self.session.go_home(),
-            (Some(CursorTarget::Edge), Step::Forward) => self.session.go_to_end(),
+            (Some(StoryCursorTarget::Event(line)), _) => self.session.go_to_line(line),
+            (Some(StoryCursorTarget::Edge), Step::Back) => self.session.go_home(),
+            (Some(StoryCursorTarget::Edge), Step::Forward) => self.session.go_to_end(),
             (None, Step::Back) => return self.dispatch_if_supported(Action::PreviousLine),
             // The next row is not known before it has happened, so time runs to the next event.
             (None, Step::Forward) => return self.dispatch_if_supported(Action::NextLine),

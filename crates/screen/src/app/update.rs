@@ -8,7 +8,7 @@
 //!    a typed line, calls it directly.
 //! 3. `dispatch_action` calls the handler of the action.
 //!
-//! A typed line is parsed into a [`TypedIntent`], because `Action` is released and can't grow. The prompt
+//! A typed line is parsed into a [`PaletteIntent`], because `Action` is released and can't grow. The prompt
 //! passes that to `dispatch_intent`. The palette must return an action instead. For `:crash 2` that is
 //! `Action::Do`. A line without an action, such as `:crash 2,3`, becomes `Action::Words`, which
 //! `run_typed_line` parses again for `dispatch_intent`.
@@ -23,7 +23,7 @@ use crate::cluster::session::Playable;
 use crate::cluster::speed;
 use crate::describe::faults::left_by_healing;
 use crate::state::action::Action;
-use crate::state::intent::TypedIntent;
+use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
 use crate::state::servers::{ONLY_KEY_VALUE, Servers, needs_key_value};
@@ -233,12 +233,12 @@ impl<W: Playable> App<W> {
     }
 
     /// Calls the handler of a typed line, unless the kind of cluster rules it out.
-    pub(super) fn dispatch_intent(&mut self, intent: TypedIntent) {
+    pub(super) fn dispatch_intent(&mut self, intent: PaletteIntent) {
         match intent {
-            TypedIntent::Action(action) => self.dispatch_if_supported(action),
-            TypedIntent::Help(search) => self.open_help(Some(search)),
-            TypedIntent::Each(commands) => self.give_commands(commands),
-            TypedIntent::EndFaults => {
+            PaletteIntent::Action(action) => self.dispatch_if_supported(action),
+            PaletteIntent::Help(search) => self.open_help(Some(search)),
+            PaletteIntent::Each(commands) => self.give_commands(commands),
+            PaletteIntent::EndFaults => {
                 let commands = remedies(self.session.snapshot(), self.session.own_disks());
                 match left_by_healing(self.session.snapshot()) {
                     Some(left) => self.tell(left),
@@ -247,26 +247,27 @@ impl<W: Playable> App<W> {
                 }
                 self.give_commands(commands);
             }
-            TypedIntent::Open(_)
-            | TypedIntent::Figure2(_)
-            | TypedIntent::Possible(_)
-            | TypedIntent::Wait(_)
-            | TypedIntent::Seed(_)
-            | TypedIntent::Note(_)
+            PaletteIntent::Open(_)
+            | PaletteIntent::Figure2(_)
+            | PaletteIntent::Possible(_)
+            | PaletteIntent::Wait(_)
+            | PaletteIntent::Seed(_)
+            | PaletteIntent::Note(_)
                 if self.view.servers != Servers::Simulated =>
             {
                 self.complain(self.view.servers.refusal());
             }
-            TypedIntent::Open(opening) => self.try_open(opening),
-            TypedIntent::Figure2(is_plain) => self.begin_again(is_plain),
+            PaletteIntent::Open(opening) => self.try_open(opening),
+            PaletteIntent::Figure2(is_plain) => self.begin_again(is_plain),
             // These are about the whole run, so its past must be there.
-            TypedIntent::Wait(_) | TypedIntent::Note(_) | TypedIntent::Row(_) if !self.recover_past() => {}
-            TypedIntent::Wait(wait) => self.wait(&wait, self.view.last_leader),
-            TypedIntent::Row(step) => self.move_by_row(step),
-            TypedIntent::Seed(seed) => self.reseed(seed),
-            TypedIntent::Note(text) => self.note(text.as_deref()),
-            TypedIntent::Possible(text) => self.ask_in_words(&text),
-            TypedIntent::Report => self.complain("Only a script and the prompt of --repl print JSON"),
+            PaletteIntent::Wait(_) | PaletteIntent::Note(_) | PaletteIntent::Row(_)
+                if !self.recover_past() => {}
+            PaletteIntent::Wait(wait) => self.wait(&wait, self.view.last_leader),
+            PaletteIntent::Row(step) => self.move_by_row(step),
+            PaletteIntent::Seed(seed) => self.reseed(seed),
+            PaletteIntent::Note(text) => self.note(text.as_deref()),
+            PaletteIntent::Possible(text) => self.ask_in_words(&text),
+            PaletteIntent::Report => self.complain("Only a script and the prompt of --repl print JSON"),
         }
     }
 

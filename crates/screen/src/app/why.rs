@@ -7,22 +7,22 @@ use crate::cluster::session::Playable;
 use crate::cluster::story::Step;
 use crate::describe::request;
 use crate::describe::why::{RowExplanation, subject};
-use crate::state::explanation::{self, ArrivalPreview, AskedIn, Because, Explainable};
+use crate::state::explanation::{self, AskedIn, Because, Explainable, MessageArrivalPreview};
 use crate::state::prompt;
 use crate::state::view::Overlay;
 
 /// The content of the windows that answer "Why?".
 #[derive(Default)]
-pub(super) struct WhyState {
+pub(super) struct WhyWindowState {
     /// The chain of causes that goes with the latest [`Overlay::Why`], whose line is the chosen step.
     explanation: Option<RowExplanation>,
     /// The session's position when the user last chose a step. The explanation ends if that changes.
     asked_at: Option<(BranchId, Moment, Moment)>,
     /// The steps of Figure 2 that go with the latest [`Overlay::Because`].
-    arrival: Option<ArrivalPreview>,
+    arrival: Option<MessageArrivalPreview>,
 }
 
-impl WhyState {
+impl WhyWindowState {
     /// Returns the chain of causes, if this overlay shows one of its steps.
     pub(super) fn explanation_in(&self, overlay: Option<&Overlay>) -> Option<&RowExplanation> {
         let (Some(Overlay::Why(line)), Some(explanation)) = (overlay, &self.explanation) else {
@@ -37,7 +37,7 @@ impl WhyState {
     }
 
     /// Returns the steps that a message would take on arrival, if this overlay explains a message.
-    pub(super) fn arrival_in(&self, overlay: Option<&Overlay>) -> Option<&ArrivalPreview> {
+    pub(super) fn arrival_in(&self, overlay: Option<&Overlay>) -> Option<&MessageArrivalPreview> {
         match overlay {
             Some(Overlay::Because(_)) => self.arrival.as_ref(),
             _ => None,
@@ -149,7 +149,7 @@ impl<W: Playable> App<W> {
             &story[..self.passed()],
         ) {
             Ok(because) => {
-                self.windows.why.arrival = ArrivalPreview::of(thing, self.session.snapshot());
+                self.windows.why.arrival = MessageArrivalPreview::of(thing, self.session.snapshot());
                 self.view.overlay = Some(Overlay::Because(Box::new(Because { asked_in, ..because })));
             }
             Err(sentence) => self.complain(sentence),

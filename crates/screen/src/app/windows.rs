@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use super::open_dialog::OpenDialogState;
 use super::save_dialog::SaveDialogState;
-use super::why::WhyState;
+use super::why::WhyWindowState;
 use crate::state::overlay::Mode;
 use crate::state::prompt::History;
 use crate::state::search::SearchSession;
@@ -18,7 +18,7 @@ use crate::state::view::Overlay;
 pub(super) struct WindowStates {
     pub(super) open_dialog: OpenDialogState,
     pub(super) save_dialog: SaveDialogState,
-    pub(super) why: WhyState,
+    pub(super) why: WhyWindowState,
     /// The latest search of the help or of the open dialog. While it is shown, it handles the
     /// selection in place of its window.
     pub(super) search: Option<SearchSession>,

@@ -1,13 +1,13 @@
 //! The facts that our own clusters know beyond [`Playable`], which is released and can't require them.
 
-use raft_play_files::__private::LogLabels;
+use raft_play_files::__private::LogTableLabels;
 use raft_play_files::__private::language::DiskOverrides;
 use raft_simulator::__private::MachineVtable;
 use raft_simulator::__private::explain::{LineFacts, TraceFacts};
 use raft_simulator::__private::story::NarratedLine;
 use raft_simulator::playground::{ClusterView, Requests};
 
-use super::machine::MachineFacts;
+use super::machine::StateMachineFacts;
 use super::session::Playable;
 
 /// A cluster that explains itself. The defaults are those of real servers.
@@ -46,17 +46,17 @@ pub trait ClusterDetails {
     }
 
     /// Returns the facts about a user's state machine. `cluster` must be the current one.
-    fn machine_facts(&mut self, _cluster: &ClusterView) -> MachineFacts {
-        MachineFacts::none()
+    fn machine_facts(&mut self, _cluster: &ClusterView) -> StateMachineFacts {
+        StateMachineFacts::none()
     }
 
     /// Returns the labels of the typed logs with which the run began.
-    fn labels(&self) -> Option<&LogLabels> {
+    fn labels(&self) -> Option<&LogTableLabels> {
         None
     }
 
     /// Sets those labels. Later lines of the story use their names.
-    fn label(&mut self, _labels: Option<LogLabels>) {}
+    fn label(&mut self, _labels: Option<LogTableLabels>) {}
 }
 
 /// Returns `None` for the cluster of another program.
@@ -75,12 +75,12 @@ pub fn drain_told<W: Playable>(world: &mut W) -> Vec<NarratedLine> {
 }
 
 /// Returns the labels of any cluster.
-pub(crate) fn labels_of<W: Playable>(world: &mut W) -> Option<LogLabels> {
+pub(crate) fn labels_of<W: Playable>(world: &mut W) -> Option<LogTableLabels> {
     details(world)?.labels().cloned()
 }
 
 /// Sets the labels of a cluster, if it can have any.
-pub fn label<W: Playable>(world: &mut W, labels: Option<LogLabels>) {
+pub fn label<W: Playable>(world: &mut W, labels: Option<LogTableLabels>) {
     if let Some(details) = details(world) {
         details.label(labels);
     }

@@ -8,11 +8,11 @@ use raft_simulator::playground::{Mark, StoryLine};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Filter {
     text: String,
-    terms: Vec<FilterTerm>,
+    terms: Vec<StoryFilterCondition>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum FilterTerm {
+enum StoryFilterCondition {
     /// Lines about this server.
     Node(NodeId),
     /// Lines with this mark on the timeline, or with the name of the mark in their text.
@@ -34,7 +34,7 @@ const KINDS: [(&str, Mark); 6] = [
 impl Filter {
     /// Parses a filter. Returns `None` if the text is empty, because all lines are shown then.
     pub fn new(text: &str) -> Option<Self> {
-        let terms: Vec<FilterTerm> = text.split_whitespace().map(part).collect();
+        let terms: Vec<StoryFilterCondition> = text.split_whitespace().map(part).collect();
         let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
         (!terms.is_empty()).then_some(Self { text, terms })
     }
@@ -48,7 +48,7 @@ impl Filter {
 
         let words = self.text.split_whitespace();
         self.terms = words
-            .map(|word| server(word).map_or_else(|| part(word), FilterTerm::Node))
+            .map(|word| server(word).map_or_else(|| part(word), StoryFilterCondition::Node))
             .collect();
         self
     }
@@ -61,24 +61,24 @@ impl Filter {
     /// Returns true if the line matches all parts of the filter.
     pub fn shows(&self, line: &StoryLine) -> bool {
         self.terms.iter().all(|term| match term {
-            FilterTerm::Node(id) => line.node == Some(*id),
-            FilterTerm::Kind(mark, name) => line.mark == Some(*mark) || says(line, name),
-            FilterTerm::Text(text) => says(line, text),
+            StoryFilterCondition::Node(id) => line.node == Some(*id),
+            StoryFilterCondition::Kind(mark, name) => line.mark == Some(*mark) || says(line, name),
+            StoryFilterCondition::Text(text) => says(line, text),
         })
     }
 }
 
-fn part(word: &str) -> FilterTerm {
+fn part(word: &str) -> StoryFilterCondition {
     let number = word
         .strip_prefix(['S', 's'])
         .and_then(|number| number.parse().ok());
     if let Some(number) = number {
-        return FilterTerm::Node(NodeId::new(number));
+        return StoryFilterCondition::Node(NodeId::new(number));
     }
     let mut kinds = KINDS.iter();
     match kinds.find(|(name, _)| name.eq_ignore_ascii_case(word)) {
-        Some((name, mark)) => FilterTerm::Kind(*mark, name),
-        None => FilterTerm::Text(word.to_owned()),
+        Some((name, mark)) => StoryFilterCondition::Kind(*mark, name),
+        None => StoryFilterCondition::Text(word.to_owned()),
     }
 }
 

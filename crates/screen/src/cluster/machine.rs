@@ -6,19 +6,19 @@ use std::sync::Arc;
 use raft_consensus::types::NodeId;
 use raft_server::machine::Inspect;
 use raft_simulator::__private::{
-    FindingSide, MachineFinding, StateChange, finding_in, last_change_in, played_in,
+    AppliedStateChange, StateComparisonSide, StateMachineFinding, finding_in, last_change_in, played_in,
 };
 use raft_simulator::playground::{ClusterView, NodeView, World};
 
 /// Empty for the key-value store, whose values fit on the cards.
 #[derive(Debug, Default)]
-pub struct MachineFacts {
-    changes: BTreeMap<NodeId, Arc<StateChange>>,
+pub struct StateMachineFacts {
+    changes: BTreeMap<NodeId, Arc<AppliedStateChange>>,
     /// The mistake that has stopped time.
-    pub(super) finding: Option<Arc<MachineFinding>>,
+    pub(super) finding: Option<Arc<StateMachineFinding>>,
 }
 
-impl MachineFacts {
+impl StateMachineFacts {
     pub(crate) const fn none() -> Self {
         Self {
             changes: BTreeMap::new(),
@@ -42,12 +42,12 @@ impl MachineFacts {
     }
 
     /// Returns what the last entry of a server has changed.
-    pub(crate) fn change_of(&self, node: &NodeView) -> Option<&StateChange> {
+    pub(crate) fn change_of(&self, node: &NodeView) -> Option<&AppliedStateChange> {
         self.changes.get(&node.id).map(Arc::as_ref)
     }
 
     /// Returns the two states that show the mistake.
-    pub(crate) fn sides(&self) -> Option<&[FindingSide; 2]> {
+    pub(crate) fn sides(&self) -> Option<&[StateComparisonSide; 2]> {
         self.finding.as_ref()?.sides.as_ref()
     }
 }

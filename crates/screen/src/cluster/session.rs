@@ -15,8 +15,8 @@ mod travel;
 mod wait;
 
 pub use self::commands::Recording;
-pub(crate) use self::mirror::MirrorTarget;
-pub(crate) use self::past::PastRecovery;
+pub(crate) use self::mirror::DataFolderSyncTarget;
+pub(crate) use self::past::SessionHistoryRecovery;
 pub use self::playable::{Banner, Playable};
 pub use self::run::Ticked;
 pub use self::travel::Undone;
@@ -39,22 +39,22 @@ use raft_simulator::playground::{
 };
 
 use self::moment_preview::MomentPreview;
-use self::run::{NextLineSearch, WorkLimit};
-use self::travel::TravelHistory;
+use self::run::{NextStoryLineSearch, WallTimeLimit};
+use self::travel::TimeTravelHistory;
 use super::clock::Clock;
 use super::compare::ComparedBranch;
 use super::details::{ClusterDetails, details, drain_told};
 use super::filter::Filter;
-use super::machine::MachineFacts;
+use super::machine::StateMachineFacts;
 use super::position::{Journey, PRESENT};
 use super::progress::{Watcher, Work};
 use super::simulated::LostMessage;
-use super::start::InitialCluster;
+use super::start::InitialClusterFacts;
 use super::story::Story;
 
 /// A real cluster that runs while the session shows it.
 #[derive(Clone, Copy, Debug)]
-struct LiveState {
+struct LiveClusterState {
     /// Everything up to this time is known.
     known_until: VirtualTime,
     /// True if the session shows the present.
@@ -80,17 +80,17 @@ pub struct Session<W: Playable> {
     disk: Option<DiskRecords>,
     /// The servers whose disks have their own settings.
     own_disks: DiskOverrides,
-    machine: MachineFacts,
+    machine: StateMachineFacts,
     journey: Journey,
     moment_preview: Option<Box<MomentPreview>>,
     /// All known lines of the current branch, including the future.
     story: Story,
     timeline: Timeline<W::Checkpoint>,
-    travels: TravelHistory,
+    travels: TimeTravelHistory,
     unspent: Duration,
     /// Limit of wall time for each tick. `None` for no limit.
-    work_limit: Option<WorkLimit>,
-    search: Option<NextLineSearch>,
+    wall_time_limit: Option<WallTimeLimit>,
+    search: Option<NextStoryLineSearch>,
     /// The commands that are planned, and the point at which time stops.
     goal: Option<CommandPlayer>,
     /// See [`guided`](Self::guided).
@@ -106,14 +106,14 @@ pub struct Session<W: Playable> {
     /// Length of the trace at the start of the session.
     begun: u64,
     /// `None` for a simulation or a recording.
-    live: Option<LiveState>,
+    live: Option<LiveClusterState>,
     /// Time at which a task ends. Time does not run past it.
     end: Option<VirtualTime>,
     /// True if the session began with a hand-written state that Raft can't reach.
     has_impossible_start: bool,
     /// The number of the user's commands, bookmarks, edits and answers.
     work: u64,
-    mirror_target: MirrorTarget,
+    data_folder_sync_target: DataFolderSyncTarget,
     /// Both branches of the last comparison.
     compared: [ComparedBranch; 2],
     /// True while the commands are those of a script.
@@ -126,7 +126,7 @@ fn own_disks_of<W: Playable>(world: &mut W) -> DiskOverrides {
     details(world).map(|own| own.own_disks()).unwrap_or_default()
 }
 
-fn machine_facts_of<W: Playable>(world: &mut W, cluster: &ClusterView) -> MachineFacts {
+fn machine_facts_of<W: Playable>(world: &mut W, cluster: &ClusterView) -> StateMachineFacts {
     details(world)
         .map(|own| own.machine_facts(cluster))
         .unwrap_or_default()
@@ -140,13 +140,13 @@ impl<W: Playable> Session<W> {
             details(&mut world).map_or_else(Story::new, |own| Story::of(own.played(), own.labels()));
         story.extend_told(drain_told(&mut world));
         let begun = world.happened();
-        let live = world.receive().map(|known_until| LiveState {
+        let live = world.receive().map(|known_until| LiveClusterState {
             known_until,
             follows: true,
         });
         let cluster = world.snapshot();
         story.trace_facts = details(&mut world).and_then(ClusterDetails::trace_facts);
-        story.start = Some(InitialCluster::of(&cluster, story.labels().is_some()));
+        story.start = Some(InitialClusterFacts::of(&cluster, story.labels().is_some()));
         Self {
             live,
             end: None,
@@ -159,14 +159,14 @@ impl<W: Playable> Session<W> {
             clients_at: None,
             disk: None,
             own_disks: own_disks_of(&mut world),
-            travels: TravelHistory::new(world.told().saturating_sub(story.len() as u64)),
+            travels: TimeTravelHistory::new(world.told().saturating_sub(story.len() as u64)),
             journey: PRESENT.clone(),
             moment_preview: None,
             world,
             story,
             timeline,
             unspent: Duration::ZERO,
-            work_limit: None,
+            wall_time_limit: None,
             search: None,
             goal: None,
             guide: None,
@@ -179,7 +179,7 @@ impl<W: Playable> Session<W> {
             has_failed: false,
             begun,
             work: 0,
-            mirror_target: MirrorTarget::Branch(BranchId::MAIN),
+            data_folder_sync_target: DataFolderSyncTarget::Branch(BranchId::MAIN),
         }
     }
 
@@ -197,7 +197,7 @@ impl<W: Playable> Session<W> {
     /// is left to later ticks, so the cluster runs slower. Without a limit, a run doesn't depend on
     /// the speed of the machine.
     pub fn limit_work(&mut self, longest: Duration, clock: Clock) {
-        self.work_limit = Some(WorkLimit { longest, clock });
+        self.wall_time_limit = Some(WallTimeLimit { longest, clock });
     }
 
     /// Reports the progress of long work to this watcher, which can stop the work.
@@ -232,10 +232,10 @@ impl<W: Playable> Session<W> {
     /// limit and the watcher.
     pub fn take_over(&mut self, before: Self) {
         self.story.show_only(before.story.filter().cloned());
-        self.work_limit = before.work_limit;
+        self.wall_time_limit = before.wall_time_limit;
         self.watcher = before.watcher;
         self.world.take_files_from(before.world);
-        self.mirror_target = MirrorTarget::Never;
+        self.data_folder_sync_target = DataFolderSyncTarget::Never;
     }
 
     /// Makes time stop at this time, for example because a task ends. `None` removes the limit.
@@ -391,7 +391,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns the facts about a user's state machine.
-    pub(crate) fn machine_facts(&self) -> &MachineFacts {
+    pub(crate) fn machine_facts(&self) -> &StateMachineFacts {
         &self.machine
     }
 

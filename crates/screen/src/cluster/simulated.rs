@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use raft_consensus::types::{Envelope, NodeId, VirtualTime};
-use raft_play_files::__private::LogLabels;
+use raft_play_files::__private::LogTableLabels;
 use raft_play_files::__private::language::DiskOverrides;
 use raft_play_files::__private::player::CommandSchedule;
 use raft_play_files::save::Past;
@@ -26,7 +26,7 @@ use raft_simulator::playground::{
 
 use super::details::ClusterDetails;
 use super::harm;
-use super::machine::MachineFacts;
+use super::machine::StateMachineFacts;
 use super::progress::Work;
 use super::session::{Banner, Playable};
 
@@ -74,7 +74,7 @@ pub struct NarratedWorld<M> {
     work: Option<Work>,
     /// See [`Playable::replace_past`].
     past: Option<Past>,
-    labels: Option<LogLabels>,
+    labels: Option<LogTableLabels>,
     folder: DataFolderState<M>,
 }
 
@@ -183,7 +183,7 @@ impl<M: Inspect + Default> NarratedWorld<M> {
     fn names(&self) -> ServerNames {
         self.labels
             .as_ref()
-            .map(LogLabels::shown_names)
+            .map(LogTableLabels::shown_names)
             .unwrap_or_default()
     }
 
@@ -442,15 +442,15 @@ impl<M: Inspect + Default> ClusterDetails for NarratedWorld<M> {
         played_in(&self.world)
     }
 
-    fn machine_facts(&mut self, cluster: &ClusterView) -> MachineFacts {
-        MachineFacts::of(&mut self.world, cluster)
+    fn machine_facts(&mut self, cluster: &ClusterView) -> StateMachineFacts {
+        StateMachineFacts::of(&mut self.world, cluster)
     }
 
-    fn labels(&self) -> Option<&LogLabels> {
+    fn labels(&self) -> Option<&LogTableLabels> {
         self.labels.as_ref()
     }
 
-    fn label(&mut self, labels: Option<LogLabels>) {
+    fn label(&mut self, labels: Option<LogTableLabels>) {
         self.labels = labels;
         self.narrator = with_names(self.narrator.clone(), self.names());
     }

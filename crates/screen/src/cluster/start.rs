@@ -10,7 +10,7 @@ const SEARCHED: usize = 64;
 
 /// A cluster as it was opened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct InitialCluster {
+pub(crate) struct InitialClusterFacts {
     pub(crate) at: VirtualTime,
     /// The last index of the logs if an author has typed them, or else 0.
     pub(crate) typed: u64,
@@ -18,7 +18,7 @@ pub(crate) struct InitialCluster {
     pub(crate) has_only_terms: bool,
 }
 
-impl InitialCluster {
+impl InitialClusterFacts {
     /// `has_labels` is true if the logs come from a board.
     pub(crate) fn of(cluster: &ClusterView, has_labels: bool) -> Self {
         let logs = || cluster.nodes.iter().map(|node| &node.log);

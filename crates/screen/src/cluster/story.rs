@@ -6,14 +6,14 @@
 use std::ops::{Deref, Range};
 use std::sync::LazyLock;
 
-use raft_play_files::__private::LogLabels;
+use raft_play_files::__private::LogTableLabels;
 use raft_simulator::__private::explain::{ClusterOutlook, LineFacts, TraceFacts};
 use raft_simulator::__private::story::{NarratedLine, StoryHistory, StoryRows};
 use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::{ClusterView, StoryLine};
 
 use super::filter::Filter;
-use super::start::InitialCluster;
+use super::start::InitialClusterFacts;
 
 /// The lines of a story, oldest first. All lines are identified by their index, whether the filter
 /// shows them or not.
@@ -21,16 +21,16 @@ use super::start::InitialCluster;
 pub struct Story {
     /// `None` while there is no line, because [`Self::new`] is `const`.
     history: Option<Box<StoryHistory>>,
-    filtered: Option<FilteredLines>,
+    filtered: Option<FilteredStoryLines>,
     /// The labels of the typed logs with which the run began.
-    labels: Option<LogLabels>,
+    labels: Option<LogTableLabels>,
     /// The names of the servers. `None` for the usual ones.
     names: Option<ServerNames>,
     machine_vtable: &'static MachineVtable,
     /// The row that has the cursor, if the user has moved by rows. One line can decide several rows.
     chosen: Option<usize>,
     /// `None` if the story belongs to no session.
-    pub(crate) start: Option<InitialCluster>,
+    pub(crate) start: Option<InitialClusterFacts>,
     /// That of the moment which the session shows. `None` if the cluster is not simulated.
     pub(crate) trace_facts: Option<TraceFacts>,
     /// True if a later part of a lecture asks about this run. The notes have only the current part.
@@ -39,13 +39,13 @@ pub struct Story {
 
 /// The lines that match the filter.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct FilteredLines {
+struct FilteredStoryLines {
     filter: Filter,
     /// Their indices, in order.
     shown: Vec<usize>,
 }
 
-impl FilteredLines {
+impl FilteredStoryLines {
     fn take_in(&mut self, lines: &[StoryLine], from: usize) {
         let filter = &self.filter;
         let added = (from..lines.len()).filter(|line| filter.shows(&lines[*line]));
@@ -70,10 +70,10 @@ impl Story {
     }
 
     /// Creates an empty story of a run with this state machine, which can begin with typed logs.
-    pub(crate) fn of(vtable: &'static MachineVtable, labels: Option<&LogLabels>) -> Self {
+    pub(crate) fn of(vtable: &'static MachineVtable, labels: Option<&LogTableLabels>) -> Self {
         Self {
             labels: labels.cloned(),
-            names: labels.map(LogLabels::shown_names),
+            names: labels.map(LogTableLabels::shown_names),
             machine_vtable: vtable,
             ..Self::new()
         }
@@ -84,7 +84,7 @@ impl Story {
         self.machine_vtable
     }
 
-    pub(crate) const fn labels(&self) -> Option<&LogLabels> {
+    pub(crate) const fn labels(&self) -> Option<&LogTableLabels> {
         self.labels.as_ref()
     }
 
@@ -111,7 +111,7 @@ impl Story {
     pub fn show_only(&mut self, filter: Option<Filter>) {
         self.chosen = None;
         self.filtered = filter.map(|filter| {
-            let mut filtered = FilteredLines {
+            let mut filtered = FilteredStoryLines {
                 filter: filter.with_names(self.names()),
                 shown: Vec::new(),
             };

@@ -18,14 +18,14 @@ const PLAYED: &MachineVtable = MachineVtable::key_value();
 /// The words of the glossary that the course has introduced.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
-pub(crate) struct LearnerVocabulary {
+pub(crate) struct IntroducedVocabulary {
     pub(crate) words: BTreeSet<String>,
     /// True in a quiz, whose logs have no commands.
     #[serde(skip)]
     pub(crate) has_only_terms: bool,
 }
 
-impl LearnerVocabulary {
+impl IntroducedVocabulary {
     /// True if the course has introduced this word.
     pub(crate) fn has(&self, word: &str) -> bool {
         self.words.contains(word)

@@ -3,10 +3,10 @@
 
 use raft_simulator::playground::{ClusterView, NodeView};
 
-use super::beginner::{LearnerVocabulary, refused_by};
+use super::beginner::{IntroducedVocabulary, refused_by};
 use super::server::{self, ServerStatus};
 
-pub(crate) struct CardTexts {
+pub(crate) struct ServerCardTexts {
     pub(crate) status: ServerStatus,
     /// The word for it in several lengths, longest first.
     pub(crate) words: Vec<&'static str>,
@@ -19,7 +19,7 @@ pub(crate) struct CardTexts {
     pub(crate) time_left: Option<u64>,
 }
 
-impl CardTexts {
+impl ServerCardTexts {
     pub(crate) fn of(node: &NodeView, cluster: &ClusterView, details: Vec<String>) -> Self {
         let status = ServerStatus::own(node, cluster);
         let membership = server::membership(node, cluster);
@@ -41,7 +41,7 @@ impl CardTexts {
     pub(crate) fn for_learner(
         node: &NodeView,
         cluster: &ClusterView,
-        knows: &LearnerVocabulary,
+        knows: &IntroducedVocabulary,
         activity: String,
     ) -> Self {
         let values = knows.values(node);

@@ -6,7 +6,9 @@ use std::ops::RangeInclusive;
 
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, Payload, Term};
 use raft_simulator::__private::ServerName;
-use raft_simulator::__private::explain::{ConsistencyCheck, ConsistencyResult, ServerDecision, by_position};
+use raft_simulator::__private::explain::{
+    ConsistencyCheck, ConsistencyCheckResult, ServerDecision, by_position,
+};
 use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 use serde::Serialize;
 
@@ -17,7 +19,7 @@ use crate::cluster::story::Story;
 /// The words and the marks for a decision.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct DecisionDisplay {
+pub(crate) struct DecisionAnnotations {
     /// The decision and its reason in several lengths, longest first.
     #[serde(skip)]
     pub(crate) sentences: Vec<String>,
@@ -25,8 +27,8 @@ pub(crate) struct DecisionDisplay {
     pub(crate) servers: BTreeSet<NodeId>,
     /// The places that decided. A log can end before its place.
     pub(crate) marks: Vec<LogMark>,
-    pub(crate) comparison: Option<LogComparison>,
-    pub(crate) pointer: Option<ColumnPointer>,
+    pub(crate) comparison: Option<LogComparisonLabel>,
+    pub(crate) pointer: Option<LogColumnCaption>,
 }
 
 /// A place in a log.
@@ -39,7 +41,7 @@ pub(crate) struct LogMark {
 /// The result, beside the log of the server that decides.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct LogComparison {
+pub(crate) struct LogComparisonLabel {
     pub(crate) server: NodeId,
     /// In several lengths, longest first: `term 4 ≠ 5`, `4 ≠ 5`.
     pub(crate) texts: Vec<String>,
@@ -48,13 +50,13 @@ pub(crate) struct LogComparison {
 
 /// A text below a column.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct ColumnPointer {
+pub(crate) struct LogColumnCaption {
     /// It can be one past the end of all logs.
     pub(crate) index: LogIndex,
     pub(crate) text: String,
 }
 
-impl ColumnPointer {
+impl LogColumnCaption {
     /// Points at the first entry that a leader sends to a follower.
     pub(crate) fn at_next_index(follower: ServerName<'_>, index: LogIndex) -> Self {
         Self {
@@ -64,7 +66,7 @@ impl ColumnPointer {
     }
 }
 
-impl DecisionDisplay {
+impl DecisionAnnotations {
     /// Describes the decision in a line of the Story. `None` if the line has no decision.
     pub(crate) fn at(line: usize, cluster: &ClusterView, story: &Story) -> Option<Self> {
         let decision = story.meaning(line).decision.as_ref()?;
@@ -75,7 +77,7 @@ impl DecisionDisplay {
     /// Describes a decision of `node`. `cluster` is the moment after it, or that before a deletion. The
     /// story supplies the words for servers and commands.
     fn of(decision: &ServerDecision, node: &NodeView, cluster: &ClusterView, story: &Story) -> Self {
-        let mut collector = MarkCollector {
+        let mut collector = DecisionMarkCollector {
             node,
             cluster,
             story,
@@ -85,8 +87,8 @@ impl DecisionDisplay {
             },
         };
         match *decision {
-            ServerDecision::Check(check, ConsistencyResult::Refused) => collector.refusal(check),
-            ServerDecision::Check(check, ConsistencyResult::Deleted(ref range, term)) => {
+            ServerDecision::Check(check, ConsistencyCheckResult::Refused) => collector.refusal(check),
+            ServerDecision::Check(check, ConsistencyCheckResult::Deleted(ref range, term)) => {
                 let first = LogPosition::new(*range.start(), term);
                 if node.log.term_at(first.index) == Some(term) {
                     collector.conflict(check.leader, first);
@@ -94,13 +96,13 @@ impl DecisionDisplay {
                     collector.acceptance(check, "deletes", range, Some(by_position(first, first)));
                 }
             }
-            ServerDecision::Check(check, ConsistencyResult::Appended(ref range)) => {
+            ServerDecision::Check(check, ConsistencyCheckResult::Appended(ref range)) => {
                 collector.acceptance(check, "appends", range, collector.name(*range.start()));
             }
-            ServerDecision::Check(check, ConsistencyResult::Saved(ref range)) => {
+            ServerDecision::Check(check, ConsistencyCheckResult::Saved(ref range)) => {
                 collector.acceptance(check, "has saved", range, collector.name(*range.start()));
             }
-            ServerDecision::Check(check, ConsistencyResult::Kept(ref range)) => {
+            ServerDecision::Check(check, ConsistencyCheckResult::Kept(ref range)) => {
                 collector.late_request(check, range);
             }
             ServerDecision::Retry { follower, next, hint } => {
@@ -142,14 +144,14 @@ fn entries(range: &RangeInclusive<LogIndex>) -> String {
 }
 
 /// Collects the marks.
-struct MarkCollector<'a> {
+struct DecisionMarkCollector<'a> {
     node: &'a NodeView,
     cluster: &'a ClusterView,
     story: &'a Story,
-    shown: DecisionDisplay,
+    shown: DecisionAnnotations,
 }
 
-impl<'a> MarkCollector<'a> {
+impl<'a> DecisionMarkCollector<'a> {
     fn server(&self, id: NodeId) -> ServerName<'a> {
         self.story.names().of(id)
     }
@@ -185,7 +187,7 @@ impl<'a> MarkCollector<'a> {
     }
 
     fn compare(&mut self, what: &str, result: String, is_refusal: bool) {
-        self.shown.comparison = Some(LogComparison {
+        self.shown.comparison = Some(LogComparisonLabel {
             server: self.node.id,
             texts: vec![format!("{what} {result}"), result],
             is_refusal,
@@ -199,10 +201,10 @@ impl<'a> MarkCollector<'a> {
             _ => None,
         };
         self.shown.pointer = Some(if now == Some(index) {
-            ColumnPointer::at_next_index(self.server(follower), index)
+            LogColumnCaption::at_next_index(self.server(follower), index)
         } else {
             let text = format!("sent with nextIndex {index}");
-            ColumnPointer { index, text }
+            LogColumnCaption { index, text }
         });
     }
 
@@ -327,7 +329,7 @@ impl<'a> MarkCollector<'a> {
             .map(|(first, _)| format!("term {term} began at {first}"))
             .map(|began| [format!("hint: entry {index}; {began}"), format!("hint; {began}")]);
         let shorter = [format!("hint: entry {index}, term {term}"), "hint".to_owned()];
-        self.shown.comparison = Some(LogComparison {
+        self.shown.comparison = Some(LogComparisonLabel {
             server: follower,
             texts: began.into_iter().flatten().chain(shorter).collect(),
             is_refusal: true,
@@ -472,7 +474,7 @@ impl<'a> MarkCollector<'a> {
                 format!("but term {} < {term}", entry.term),
             ),
         };
-        self.shown.pointer = Some(ColumnPointer {
+        self.shown.pointer = Some(LogColumnCaption {
             index: entry.index,
             text: format!("{shares} confirmed, {terms}"),
         });

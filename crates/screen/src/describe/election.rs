@@ -19,7 +19,7 @@ const LABELLED_CANDIDATES: usize = 3;
 
 /// How many servers of a group ask for votes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ElectionContest {
+pub(crate) enum ElectionContention {
     /// At most one does.
     None,
     /// Several do, and each of their messages can be followed.
@@ -28,7 +28,7 @@ pub(crate) enum ElectionContest {
     Crowded,
 }
 
-impl ElectionContest {
+impl ElectionContention {
     pub(crate) fn of(servers: &BTreeSet<NodeId>, cluster: &ClusterView) -> Self {
         // A server that has won or given up counts until its last message has arrived.
         let of_election = cluster.messages.iter().filter(|message| is_about_votes(message));
@@ -205,7 +205,7 @@ pub(crate) fn link_of(message: &MessageView) -> (NodeId, NodeId) {
 pub(crate) fn yielding(
     messages: &[&MessageView],
     chosen: Option<MessageId>,
-    contest: ElectionContest,
+    contest: ElectionContention,
 ) -> BTreeSet<MessageId> {
     let of_election = messages.iter().filter(|message| is_about_votes(message));
     let links: BTreeSet<_> = of_election.map(|message| link_of(message)).collect();
@@ -233,7 +233,7 @@ pub(crate) fn yielding(
     for message in rivals {
         let role = ElectionMessageRole::of(message);
         let is_spare = match role {
-            _ if contest != ElectionContest::Crowded || is_marked(message) => false,
+            _ if contest != ElectionContention::Crowded || is_marked(message) => false,
             ElectionMessageRole::Vote | ElectionMessageRole::Other => false,
             ElectionMessageRole::Request => {
                 labelled_candidates.len() >= LABELLED_CANDIDATES

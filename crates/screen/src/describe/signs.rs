@@ -13,7 +13,7 @@ use serde::Serialize;
 /// The part that a server had in a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) enum ServerSign {
+pub(crate) enum LifelineSign {
     Vote,
     Copy,
     /// It has a copy of an entry that is not committed.
@@ -31,13 +31,13 @@ pub(crate) enum ServerSign {
 /// The signs of one row.
 #[derive(Debug, Default, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct RowSigns {
-    pub(crate) of_server: BTreeMap<NodeId, ServerSign>,
+pub(crate) struct RowLifelineSigns {
+    pub(crate) of_server: BTreeMap<NodeId, LifelineSign>,
     /// The term of the line that joins them, if they belong together.
     pub(crate) joined_by: Option<Term>,
 }
 
-impl RowSigns {
+impl RowLifelineSigns {
     /// Returns the signs of a row after `passed` lines.
     pub(crate) fn of(history: &StoryHistory, place: usize, passed: usize) -> Self {
         let row = &history.rows().all()[place];
@@ -53,28 +53,32 @@ impl RowSigns {
                 let servers = commands.iter().filter_map(verb_and_server).map(|(_, id)| id);
                 signs.mark(
                     servers.chain(node),
-                    if stops { ServerSign::Stop } else { ServerSign::User },
+                    if stops {
+                        LifelineSign::Stop
+                    } else {
+                        LifelineSign::User
+                    },
                 );
             }
             RowContent::Request(request) => {
                 signs.mark_copies(request);
-                signs.mark(node.filter(|_| node != request.committer), ServerSign::User);
+                signs.mark(node.filter(|_| node != request.committer), LifelineSign::User);
             }
             // A server that has the last of these entries has the others, too.
             RowContent::Results(requests) => signs.mark_copies(&requests[requests.len() - 1]),
             RowContent::Election(election) => match &election.winner {
                 Some(winner) => {
-                    signs.mark(winner.votes.iter().copied(), ServerSign::Vote);
-                    signs.mark([winner.id], ServerSign::Win);
+                    signs.mark(winner.votes.iter().copied(), LifelineSign::Vote);
+                    signs.mark([winner.id], LifelineSign::Win);
                     signs.joined_by = Some(winner.term);
                 }
-                None => signs.mark(election.candidates.keys().copied(), ServerSign::Campaign),
+                None => signs.mark(election.candidates.keys().copied(), LifelineSign::Campaign),
             },
-            RowContent::Repair(repair) => signs.mark([repair.follower], ServerSign::Event),
-            RowContent::Snapshots(nodes) => signs.mark(nodes.iter().copied(), ServerSign::Snapshot),
-            RowContent::Event(RowEventKind::Failure, _) => signs.mark(node, ServerSign::Stop),
-            RowContent::Event(RowEventKind::NewServer(id), _) => signs.mark([*id], ServerSign::Event),
-            RowContent::Event(..) | RowContent::Entries(_) => signs.mark(node, ServerSign::Event),
+            RowContent::Repair(repair) => signs.mark([repair.follower], LifelineSign::Event),
+            RowContent::Snapshots(nodes) => signs.mark(nodes.iter().copied(), LifelineSign::Snapshot),
+            RowContent::Event(RowEventKind::Failure, _) => signs.mark(node, LifelineSign::Stop),
+            RowContent::Event(RowEventKind::NewServer(id), _) => signs.mark([*id], LifelineSign::Event),
+            RowContent::Event(..) | RowContent::Entries(_) => signs.mark(node, LifelineSign::Event),
             RowContent::Workload(_) | RowContent::Omitted(_) | RowContent::Violation(_) => {}
         }
 
@@ -87,7 +91,7 @@ impl RowSigns {
         };
         signs
             .of_server
-            .retain(|id, sign| matches!(sign, ServerSign::Stop | ServerSign::User) || !is_down(*id));
+            .retain(|id, sign| matches!(sign, LifelineSign::Stop | LifelineSign::User) || !is_down(*id));
         signs
     }
 
@@ -96,23 +100,23 @@ impl RowSigns {
         self.mark(
             request.holders.iter().copied(),
             if is_committed {
-                ServerSign::Copy
+                LifelineSign::Copy
             } else {
-                ServerSign::OpenCopy
+                LifelineSign::OpenCopy
             },
         );
-        self.mark(request.committer.filter(|_| is_committed), ServerSign::Commit);
+        self.mark(request.committer.filter(|_| is_committed), LifelineSign::Commit);
         self.joined_by = request.entry.as_ref().map(|entry| entry.position.term);
     }
 
     /// Returns the sign for an event of one server.
     pub(crate) fn of_event(node: Option<NodeId>) -> Self {
         let mut signs = Self::default();
-        signs.mark(node, ServerSign::Event);
+        signs.mark(node, LifelineSign::Event);
         signs
     }
 
-    fn mark(&mut self, servers: impl IntoIterator<Item = NodeId>, sign: ServerSign) {
+    fn mark(&mut self, servers: impl IntoIterator<Item = NodeId>, sign: LifelineSign) {
         self.of_server.extend(servers.into_iter().map(|id| (id, sign)));
     }
 

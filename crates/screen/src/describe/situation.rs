@@ -4,7 +4,7 @@ use raft_consensus::ReplicationState;
 use raft_consensus::types::{LogPosition, NodeId};
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{
-    ClusterOutlook, ClusterSituation, LostDirection, NoLeaderReason, ReachableVoters, list_of,
+    ClusterOutlook, LeadershipSituation, LostContactDirection, NoLeaderReason, ReachableVoters, list_of,
 };
 use raft_simulator::__private::story::{
     RequestStatus, SentencePart, SentenceTone, StyledSentence, piece, plain,
@@ -33,28 +33,28 @@ pub(crate) fn situation(
     let (outlook, names) = (story.outlook(cluster), story.names());
     let name = |node: &NodeView| names.of(node.id);
     let text = match outlook.situation(story.history(), passed) {
-        ClusterSituation::NoLeader(Some(reason)) => format!("No leader. {}.", obstacle(reason, names)),
-        ClusterSituation::NoLeader(None) => format!("No leader. {}.", candidates(cluster, names)),
-        ClusterSituation::Outdated(old, _) if old.is_up() => format!(
+        LeadershipSituation::NoLeader(Some(reason)) => format!("No leader. {}.", obstacle(reason, names)),
+        LeadershipSituation::NoLeader(None) => format!("No leader. {}.", candidates(cluster, names)),
+        LeadershipSituation::Outdated(old, _) if old.is_up() => format!(
             "No working leader. {} does not know yet that term {} is over.",
             name(old),
             old.term
         ),
-        ClusterSituation::Outdated(old, term) => format!(
+        LeadershipSituation::Outdated(old, term) => format!(
             "No working leader. {} is frozen in term {}, but term {term} has begun.",
             name(old),
             old.term
         ),
-        ClusterSituation::Frozen(leader) => {
+        LeadershipSituation::Frozen(leader) => {
             format!("{} leads term {}, but it is frozen.", name(leader), leader.term)
         }
-        ClusterSituation::Disturbed(leader, id) => format!(
+        LeadershipSituation::Disturbed(leader, id) => format!(
             "{} leads term {}. {}.",
             name(leader),
             leader.term,
             obstacle(NoLeaderReason::Outsider(id), names)
         ),
-        ClusterSituation::Led(leaders) => {
+        LeadershipSituation::Led(leaders) => {
             return match &leaders[..] {
                 [(leader, reach)] => with_leader(leader, reach, &outlook, story, status_of),
                 _ => with_leaders(&leaders, &outlook, story, status_of),
@@ -235,8 +235,14 @@ fn with_leaders(
     let verb = weak
         .iter()
         .map(|(_, reach)| reach.direction)
-        .reduce(|one, other| if one == other { one } else { LostDirection::Mixed })
-        .unwrap_or(LostDirection::Out)
+        .reduce(|one, other| {
+            if one == other {
+                one
+            } else {
+                LostContactDirection::Mixed
+            }
+        })
+        .unwrap_or(LostContactDirection::Out)
         .verb();
 
     // The leaders are ordered by term, the highest first.

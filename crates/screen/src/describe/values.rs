@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use raft_server::__private::{NestedPart, NestedValue};
+use raft_server::__private::{CompoundValuePart, CompoundValueText};
 
 /// How a state lists an empty map. A map with entries is listed by them instead.
 pub(crate) const EMPTY_MAP: &str = "{}";
@@ -13,7 +13,7 @@ const DEPTH_MAX: usize = 8;
 
 /// A value in two states, which are called old and new.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ValuePair<'a> {
+pub(crate) struct ValueDiff<'a> {
     /// Its name. Within another value, this ends with a colon or is empty.
     pub(crate) label: &'a str,
     /// `None` if only the other state has it.
@@ -23,18 +23,18 @@ pub(crate) struct ValuePair<'a> {
 }
 
 /// The parts of a nested value, in two states.
-pub(crate) struct NestedPairs<'a> {
+pub(crate) struct NestedValueDiff<'a> {
     pub(crate) opening: &'a str,
-    pub(crate) pairs: Vec<ValuePair<'a>>,
+    pub(crate) pairs: Vec<ValueDiff<'a>>,
     pub(crate) closing: &'a str,
 }
 
 /// Matches the values of two states by their names.
-pub(crate) fn pairs_of<'a>(old: &'a [(String, String)], new: &'a [(String, String)]) -> Vec<ValuePair<'a>> {
-    let parts = |state: &'a [(String, String)]| -> Vec<NestedPart<'a>> {
+pub(crate) fn pairs_of<'a>(old: &'a [(String, String)], new: &'a [(String, String)]) -> Vec<ValueDiff<'a>> {
+    let parts = |state: &'a [(String, String)]| -> Vec<CompoundValuePart<'a>> {
         state
             .iter()
-            .map(|(label, value)| NestedPart { label, value })
+            .map(|(label, value)| CompoundValuePart { label, value })
             .collect()
     };
     let mut pairs = matched(&parts(old), &parts(new), |part| part.label, 0);
@@ -49,7 +49,7 @@ pub(crate) fn pairs_of<'a>(old: &'a [(String, String)], new: &'a [(String, Strin
     pairs
 }
 
-impl<'a> ValuePair<'a> {
+impl<'a> ValueDiff<'a> {
     pub(crate) fn differs(&self) -> bool {
         self.old != self.new
     }
@@ -78,13 +78,13 @@ impl<'a> ValuePair<'a> {
     }
 
     /// Returns `None` if the value has no parts, or if they would not show how it differs.
-    pub(crate) fn nested(&self) -> Option<NestedPairs<'a>> {
+    pub(crate) fn nested(&self) -> Option<NestedValueDiff<'a>> {
         let depth = Some(self.depth + 1).filter(|depth| *depth <= DEPTH_MAX)?;
         let split = |text: Option<&'a str>| text.map(|text| nested_or_empty(text).ok_or(())).transpose().ok();
         let old = split(self.old)?;
         let new = split(self.new)?;
 
-        let NestedValue { opening, closing, .. } = *new.as_ref().or(old.as_ref())?;
+        let CompoundValueText { opening, closing, .. } = *new.as_ref().or(old.as_ref())?;
         if old.as_ref().is_some_and(|old| old.opening != opening) {
             return None;
         }
@@ -108,8 +108,8 @@ impl<'a> ValuePair<'a> {
             .iter()
             .filter_map(|pair| pair.old)
             .eq(old.iter().map(|part| part.value));
-        let is_explained = !self.differs() || pairs.iter().any(ValuePair::differs);
-        (is_in_order && is_explained).then_some(NestedPairs {
+        let is_explained = !self.differs() || pairs.iter().any(ValueDiff::differs);
+        (is_in_order && is_explained).then_some(NestedValueDiff {
             opening,
             pairs,
             closing,
@@ -118,22 +118,22 @@ impl<'a> ValuePair<'a> {
 }
 
 /// An empty list or map has parts as well, so that its first part counts as added.
-fn nested_or_empty(text: &str) -> Option<NestedValue<'_>> {
+fn nested_or_empty(text: &str) -> Option<CompoundValueText<'_>> {
     if text != "[]" && text != EMPTY_MAP {
-        return NestedValue::of(text);
+        return CompoundValueText::of(text);
     }
     let (opening, closing) = text.split_at(1);
-    Some(NestedValue {
+    Some(CompoundValueText {
         opening,
         parts: Vec::new(),
         closing,
     })
 }
 
-impl NestedPairs<'_> {
+impl NestedValueDiff<'_> {
     /// Returns the step from a value to one of its parts, as Rust would write it: `.owner`, `[3]`, `.0`.
     /// `place` counts the earlier parts.
-    fn step_to(&self, part: &ValuePair<'_>, place: usize) -> String {
+    fn step_to(&self, part: &ValueDiff<'_>, place: usize) -> String {
         let name = part.label.trim_end().trim_end_matches(':');
         match (name, self.opening.ends_with('(')) {
             ("", true) if self.pairs.len() == 1 => String::new(),
@@ -146,18 +146,18 @@ impl NestedPairs<'_> {
     }
 }
 
-fn is_one_replacement(old: &[NestedPart<'_>], new: &[NestedPart<'_>]) -> bool {
+fn is_one_replacement(old: &[CompoundValuePart<'_>], new: &[CompoundValuePart<'_>]) -> bool {
     old.len() == new.len() && old.iter().zip(new).filter(|(old, new)| old != new).count() == 1
 }
 
 /// Matches the parts that have the same key. If several have it, they match in their order. A part that is
 /// gone stays at its old place.
 fn matched<'a>(
-    old: &[NestedPart<'a>],
-    new: &[NestedPart<'a>],
-    key: fn(&NestedPart<'a>) -> &'a str,
+    old: &[CompoundValuePart<'a>],
+    new: &[CompoundValuePart<'a>],
+    key: fn(&CompoundValuePart<'a>) -> &'a str,
     depth: usize,
-) -> Vec<ValuePair<'a>> {
+) -> Vec<ValueDiff<'a>> {
     let mut places: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
     for (place, part) in old.iter().enumerate().rev() {
         places.entry(key(part)).or_default().push(place);
@@ -167,7 +167,7 @@ fn matched<'a>(
     let mut gone: Vec<usize> = places.into_values().flatten().collect();
     gone.sort_unstable();
     let mut gone = gone.into_iter().peekable();
-    let removed = |place: usize| ValuePair {
+    let removed = |place: usize| ValueDiff {
         label: old[place].label,
         old: Some(old[place].value),
         new: None,
@@ -182,7 +182,7 @@ fn matched<'a>(
             next_place = place + 1;
         }
         next_place = partner.map_or(next_place, |place| place + 1);
-        pairs.push(ValuePair {
+        pairs.push(ValueDiff {
             label: part.label,
             old: partner.map(|place| old[place].value),
             new: Some(part.value),

@@ -12,9 +12,9 @@ use super::server::is_stale;
 /// A fact that its subject does not know, in three lengths: `(S1 is stale)`, `(S1: stale)`, `(stale)`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(transparent)]
-pub(crate) struct ObserverRemark([String; 3]);
+pub(crate) struct HiddenFactRemark([String; 3]);
 
-impl ObserverRemark {
+impl HiddenFactRemark {
     fn new(subject: impl std::fmt::Display, predicate: &str, word: &str) -> Self {
         Self([
             format!("({subject} {predicate})"),

@@ -16,7 +16,7 @@ use raft_simulator::__private::explain::{
     UnsafeStep, WaitReason, WaitReasonKind,
 };
 use raft_simulator::__private::story::{
-    ElectionSummary, LogRepair, RequestStatus, RowContent, RowEventKind, StoryRow, text_of,
+    ElectionSummary, LogRepairSummary, RequestStatus, RowContent, RowEventKind, StoryRow, text_of,
 };
 use raft_simulator::check::Property;
 use raft_simulator::playground::Made;
@@ -271,7 +271,7 @@ fn of_violation(chain: &mut CauseChain<'_>, violation: &ExplainedViolation, deci
     }
 }
 
-fn of_repair(chain: &mut CauseChain<'_>, row: &StoryRow, repair: &LogRepair, passed: usize) {
+fn of_repair(chain: &mut CauseChain<'_>, row: &StoryRow, repair: &LogRepairSummary, passed: usize) {
     let deciding = row.deciding_line(passed);
     let story = chain.story;
     chain.follow_all(story.meaning(row.first).cause.after.iter().copied().map(Some));
@@ -287,7 +287,7 @@ fn of_repair(chain: &mut CauseChain<'_>, row: &StoryRow, repair: &LogRepair, pas
 }
 
 /// Adds the steps of a repair by a snapshot: the leader discards entries, sends it, and the follower installs it.
-fn of_snapshot(chain: &mut CauseChain<'_>, row: &StoryRow, repair: &LogRepair, passed: usize) {
+fn of_snapshot(chain: &mut CauseChain<'_>, row: &StoryRow, repair: &LogRepairSummary, passed: usize) {
     let story = chain.story;
     let mut lines = row.lines.iter().copied().filter(|line| *line < passed);
     let sending = Made::Sending {

@@ -13,7 +13,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Modifier;
 
-use self::client::ClientCorner;
+use self::client::ClientCardAreas;
 pub(super) use self::seating::ServerLayout;
 use super::text::{Pen, longest};
 use super::{Hit, pane};
@@ -27,14 +27,14 @@ use crate::state::view::{Overlay, Pane, PaneInput};
 const ROOMY_FROM: u16 = 16;
 
 /// The parts of the pane.
-struct ClusterPaneParts {
+struct ClusterPaneLayout {
     has_frame: bool,
     inner: Rect,
-    client: Option<ClientCorner>,
+    client: Option<ClientCardAreas>,
     layout: ServerLayout,
 }
 
-impl ClusterPaneParts {
+impl ClusterPaneLayout {
     fn of(input: &PaneInput<'_>, area: Rect) -> Option<Self> {
         let has_frame = !input.view.presents && (area.height >= ROOMY_FROM || input.groups().len() < 2);
         let inner = if has_frame { pane::inner(area) } else { area };
@@ -46,7 +46,7 @@ impl ClusterPaneParts {
 
         // Many servers need the client's place, too.
         let mut rest = inner;
-        let client = has_place.then(|| ClientCorner::take(&mut rest)).flatten();
+        let client = has_place.then(|| ClientCardAreas::take(&mut rest)).flatten();
         let beside_client = ServerLayout::of(input, rest);
         let (client, layout) = match beside_client {
             Some(layout) => (client, layout),
@@ -63,7 +63,7 @@ impl ClusterPaneParts {
 
 /// True if a pane of this size has room for all servers.
 pub(super) fn fits(input: &PaneInput<'_>, area: Rect) -> bool {
-    ClusterPaneParts::of(input, area).is_some()
+    ClusterPaneLayout::of(input, area).is_some()
 }
 
 /// Draws the pane. Returns true if it has room for the client.
@@ -75,7 +75,7 @@ pub(super) fn draw(
     area: Rect,
     buffer: &mut Buffer,
 ) -> bool {
-    let Some(parts) = ClusterPaneParts::of(input, area) else {
+    let Some(parts) = ClusterPaneLayout::of(input, area) else {
         return false;
     };
     if parts.has_frame {
@@ -172,6 +172,6 @@ fn draw_island(group: &PartitionGroup, theme: &Theme, area: Rect, buffer: &mut B
 }
 
 pub(super) fn hit(input: &PaneInput<'_>, area: Rect, place: Position) -> Hit {
-    let node = ClusterPaneParts::of(input, area).and_then(|parts| parts.layout.node_at(place));
+    let node = ClusterPaneLayout::of(input, area).and_then(|parts| parts.layout.node_at(place));
     node.map_or(Hit::Pane(Pane::Cluster), Hit::Node)
 }

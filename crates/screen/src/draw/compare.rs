@@ -8,14 +8,14 @@ use ratatui::style::Modifier;
 
 use super::cluster::{self, ServerLayout};
 use super::layout::{take_left, take_top};
-use super::logs::table::{self, LogTable};
-use super::story::{LifelineColumns, StoryItem, draw_item};
+use super::logs::table::{self, LogTableLayout};
+use super::story::{LifelineColumns, StoryPaneItem, draw_item};
 use super::text::Pen;
 use super::{label, logs, pane, status};
 use crate::cluster::compare::{ComparedBranch, Comparison};
 use crate::cluster::position::PRESENT;
 use crate::describe::server::ServerStatus;
-use crate::describe::verdict::ObserverRemark;
+use crate::describe::verdict::HiddenFactRemark;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::{Pace, PaneInput, View};
 
@@ -128,7 +128,7 @@ fn draw_cards(scenes: &[PaneInput<'_>; 2], height: u16, rest: &mut Rect, theme: 
 }
 
 fn draw_logs(scenes: &[PaneInput<'_>; 2], columns: &BranchColumns, theme: &Theme, buffer: &mut Buffer) {
-    let tables = [0, 1].map(|side| LogTable::of(&scenes[side], columns.sides[side], false));
+    let tables = [0, 1].map(|side| LogTableLayout::of(&scenes[side], columns.sides[side], false));
     for (input, table) in scenes.iter().zip(&tables) {
         logs::draw(input, table, theme, buffer);
     }
@@ -207,7 +207,7 @@ fn titles(
             .map(|leader| {
                 let name = names.of(leader.id);
                 let title = format!("{} {name} t{}", glyph::LEADER, leader.term);
-                match ObserverRemark::of_leader(leader, &side.snapshot, name) {
+                match HiddenFactRemark::of_leader(leader, &side.snapshot, name) {
                     Some(verdict) => format!("{title} {}", verdict.brief()),
                     None => title,
                 }
@@ -254,7 +254,7 @@ fn stories(
             }
             draw_item(
                 input,
-                &StoryItem::Row(row),
+                &StoryPaneItem::Row(row),
                 lifelines.as_ref(),
                 theme,
                 &mut Pen::new(buffer, area, y),

@@ -11,7 +11,7 @@ use super::layout::{take_bottom, take_top};
 use super::text::{Pen, width, wrap};
 use super::{Hit, palette, pane};
 use crate::draw::theme::{Theme, glyph};
-use crate::state::course::{Button, LevelScore, List, Panel, Paragraph, ParagraphKind};
+use crate::state::course::{Button, LevelProgressPanel, List, Panel, Paragraph, ParagraphKind};
 use crate::state::view::{Host, PaneInput};
 
 /// Maximum width. Longer lines are hard to read.
@@ -194,7 +194,7 @@ fn draw_text(panel: &Panel, theme: &Theme, area: Rect, buffer: &mut Buffer) {
         None => format!("Predict: press 1 to {}", panel.choices.len()),
     };
     let inner = match &panel.level {
-        Some(LevelScore { won: Some(won), .. }) => {
+        Some(LevelProgressPanel { won: Some(won), .. }) => {
             let inner = pane::draw_box(won, "", theme, area, buffer);
             let title = Rect::new(area.x + 1, area.y, width(won) + 2, 1);
             buffer.set_style(

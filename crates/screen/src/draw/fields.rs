@@ -15,7 +15,7 @@ use crate::draw::theme::Theme;
 use crate::state::view::PaneInput;
 
 /// A heading, and fields with their values.
-pub(super) struct FieldGroup {
+pub(super) struct Figure2FieldGroup {
     pub(super) heading: String,
     term: Term,
     pub(super) fields: Vec<(&'static str, String)>,
@@ -33,7 +33,7 @@ pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffe
     };
     let names = input.story.names();
     let message = message_of(node.id, input.snapshot);
-    let groups: Vec<FieldGroup> = [
+    let groups: Vec<Figure2FieldGroup> = [
         Some(fields_of(node, names, input.view.notes.hide_answer())),
         message.map(|message| fields_of_message(message, names)),
     ]
@@ -53,7 +53,7 @@ pub fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffe
 }
 
 /// Draws a heading and its fields.
-fn draw_group(group: &FieldGroup, theme: &Theme, area: Rect, buffer: &mut Buffer) {
+fn draw_group(group: &Figure2FieldGroup, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let heading = format!(" {} ", group.heading);
     Pen::new(buffer, area, 0).write(&heading, theme.term_block(group.term));
     for (row, (name, value)) in (1..).zip(&group.fields) {
@@ -67,7 +67,7 @@ fn draw_group(group: &FieldGroup, theme: &Theme, area: Rect, buffer: &mut Buffer
 
 /// Returns the state of a server. While a note hides its answer (`hides_commits`), it leaves out what is
 /// committed.
-pub(super) fn fields_of(node: &NodeView, names: &ServerNames, hides_commits: bool) -> FieldGroup {
+pub(super) fn fields_of(node: &NodeView, names: &ServerNames, hides_commits: bool) -> Figure2FieldGroup {
     let vote = node
         .vote
         .map_or_else(|| "none".to_owned(), |vote| names.of(vote).to_string());
@@ -95,7 +95,7 @@ pub(super) fn fields_of(node: &NodeView, names: &ServerNames, hides_commits: boo
             String::new()
         }
     };
-    FieldGroup {
+    Figure2FieldGroup {
         heading: format!("{}{others}", brief.of(node.id)),
         term: node.term,
         fields,
@@ -123,7 +123,7 @@ fn message_of(node: NodeId, cluster: &ClusterView) -> Option<&MessageView> {
     })
 }
 
-fn fields_of_message(message: &MessageView, names: &ServerNames) -> FieldGroup {
+fn fields_of_message(message: &MessageView, names: &ServerNames) -> Figure2FieldGroup {
     let envelope = &message.envelope;
     let brief = label::cut(names, label::ORDINARY_NAME);
     let (name, fields) = match &envelope.message {
@@ -144,7 +144,7 @@ fn fields_of_message(message: &MessageView, names: &ServerNames) -> FieldGroup {
         ),
         _ => ("", Vec::new()),
     };
-    FieldGroup {
+    Figure2FieldGroup {
         heading: format!(
             "{name} {} → {}, term {}",
             brief.of(envelope.from),

@@ -47,13 +47,13 @@ pub(super) fn hide_numbers(names: &ServerNames) -> bool {
 
 /// The widths of a column in which each server has its number and its name: `2 Bob`.
 #[derive(Clone, Copy)]
-pub(super) struct NameColumn {
+pub(super) struct NameColumnWidths {
     /// The number and the space after it. 0 without numbers.
     pub(super) number: u16,
     pub(super) name: u16,
 }
 
-impl NameColumn {
+impl NameColumnWidths {
     /// Makes room for names of up to `most` cells, and for the numbers if the names hide them.
     pub(super) fn of(input: &PaneInput<'_>, most: u16) -> Self {
         let names = input.story.names();

@@ -10,7 +10,7 @@
 mod explained;
 
 use raft_play_files::__private::slides::ClusterVisibility;
-use raft_simulator::__private::FindingSide;
+use raft_simulator::__private::StateComparisonSide;
 use ratatui::layout::{Rect, Size};
 
 use super::logs::table;
@@ -247,7 +247,7 @@ impl Layout {
     fn place_state(
         &mut self,
         input: &PaneInput<'_>,
-        sides: Option<&[FindingSide; 2]>,
+        sides: Option<&[StateComparisonSide; 2]>,
         screen: Rect,
         rest: &mut Rect,
     ) {

@@ -10,7 +10,7 @@ use ratatui::style::Modifier;
 
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane};
-use crate::draw::label::{NameColumn, ORDINARY_NAME};
+use crate::draw::label::{NameColumnWidths, ORDINARY_NAME};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::{LinkChoice, PaneInput};
 
@@ -30,7 +30,7 @@ const BELOW: u16 = 3;
 /// The position and size of the table.
 struct LinkTableLayout {
     inner: Rect,
-    senders: NameColumn,
+    senders: NameColumnWidths,
     /// Width of the area before the first link.
     before: u16,
     cell: u16,
@@ -43,7 +43,7 @@ struct LinkTableLayout {
 impl LinkTableLayout {
     fn of(input: &PaneInput<'_>, choice: LinkChoice, inner: Rect) -> Self {
         let cluster = input.snapshot;
-        let senders = NameColumn::of(input, (inner.width / 8).max(ORDINARY_NAME));
+        let senders = NameColumnWidths::of(input, (inner.width / 8).max(ORDINARY_NAME));
         let before = NAMES.max(senders.width() + 2);
         let count = u16::try_from(cluster.nodes.len()).unwrap_or(u16::MAX).max(1);
         let room = inner.width.saturating_sub(before);

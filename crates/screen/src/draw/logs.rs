@@ -19,22 +19,22 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::Style;
 
-use self::cell::{CellStyle, LogCell};
+use self::cell::{LogCell, LogCellStyle};
 use self::columns::LogColumn;
 use self::heading::letter;
-use self::table::{LogTable, ServerLane};
+use self::table::{LogTableLayout, ServerLogLane};
 use super::layout::take_bottom;
 use super::text::{Pen, longest, width};
 use super::{Hit, pane};
 use crate::describe::content;
-use crate::describe::decision::DecisionDisplay;
+use crate::describe::decision::DecisionAnnotations;
 use crate::draw::theme::{Theme, glyph};
 use crate::state::servers::Servers;
 use crate::state::view::{Pane, PaneInput};
 
 /// Draws the pane with its frame.
 pub(super) fn draw_pane(input: &PaneInput<'_>, theme: &Theme, mut area: Rect, buffer: &mut Buffer) {
-    let table = LogTable::of(input, pane::inner(area), true);
+    let table = LogTableLayout::of(input, pane::inner(area), true);
     let hint = hint(input, &table, theme, area.width.saturating_sub(12));
     pane::draw("Logs", &theme.spelled(&hint), theme, area, buffer);
     draw(input, &table, theme, buffer);
@@ -44,7 +44,7 @@ pub(super) fn draw_pane(input: &PaneInput<'_>, theme: &Theme, mut area: Rect, bu
 }
 
 /// Returns the keys of the cursor, or else explains the signs that are in the table.
-fn hint(input: &PaneInput<'_>, table: &LogTable<'_>, theme: &Theme, room: u16) -> String {
+fn hint(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme: &Theme, room: u16) -> String {
     if input.view.finger().is_some() {
         let can_edit = input.view.servers == Servers::Simulated
             && input.view.assignment.is_none()
@@ -56,7 +56,7 @@ fn hint(input: &PaneInput<'_>, table: &LogTable<'_>, theme: &Theme, room: u16) -
         };
         return keys.to_owned();
     }
-    let cells = |lane: &ServerLane<'_>| -> Vec<LogCell> {
+    let cells = |lane: &ServerLogLane<'_>| -> Vec<LogCell> {
         table
             .columns
             .iter()
@@ -109,7 +109,7 @@ fn hint(input: &PaneInput<'_>, table: &LogTable<'_>, theme: &Theme, room: u16) -
 }
 
 /// Explains the newest visible command whose short form is not obvious.
-fn shorthand(input: &PaneInput<'_>, table: &LogTable<'_>) -> Option<String> {
+fn shorthand(input: &PaneInput<'_>, table: &LogTableLayout<'_>) -> Option<String> {
     if table.is_course || input.story.machine_vtable().is_own() {
         return None;
     }
@@ -126,7 +126,7 @@ fn shorthand(input: &PaneInput<'_>, table: &LogTable<'_>) -> Option<String> {
 }
 
 /// Explains the letters of the groups, if there is no room for lines between them.
-fn letters(table: &LogTable<'_>) -> Option<String> {
+fn letters(table: &LogTableLayout<'_>) -> Option<String> {
     let last =
         (table.groups.len() > 1 && table.separators.is_empty()).then(|| letter(table.groups.len() - 1))?;
     let majority = table
@@ -137,7 +137,7 @@ fn letters(table: &LogTable<'_>) -> Option<String> {
     Some(format!("groups A–{last}{}", majority.unwrap_or_default()))
 }
 
-pub(super) fn draw(input: &PaneInput<'_>, table: &LogTable<'_>, theme: &Theme, buffer: &mut Buffer) {
+pub(super) fn draw(input: &PaneInput<'_>, table: &LogTableLayout<'_>, theme: &Theme, buffer: &mut Buffer) {
     for &titles in &table.titles {
         draw_titles(input, table, theme, titles, buffer);
     }
@@ -147,8 +147,8 @@ pub(super) fn draw(input: &PaneInput<'_>, table: &LogTable<'_>, theme: &Theme, b
         for column in &table.columns[covered..] {
             draw_cell(input, table, lane, column, theme, buffer);
         }
-        if let Some(decision_display) = &table.decision_display {
-            marks::draw_on(lane, decision_display, table, theme, buffer);
+        if let Some(decision_annotations) = &table.decision_annotations {
+            marks::draw_on(lane, decision_annotations, table, theme, buffer);
         }
     }
     for &row in &table.separators {
@@ -160,11 +160,11 @@ pub(super) fn draw(input: &PaneInput<'_>, table: &LogTable<'_>, theme: &Theme, b
             theme.wall,
         );
     }
-    match (table.copies, &table.decision_display) {
+    match (table.copies, &table.decision_annotations) {
         (Some(row), None) => counts::draw(input, table, theme, row, buffer),
         (
             Some(row),
-            Some(DecisionDisplay {
+            Some(DecisionAnnotations {
                 pointer: Some(pointer),
                 ..
             }),
@@ -191,7 +191,13 @@ fn centre(text: &str, style: Style, area: Rect, buffer: &mut Buffer) {
         .write(text, style);
 }
 
-fn draw_titles(input: &PaneInput<'_>, table: &LogTable<'_>, theme: &Theme, row: Rect, buffer: &mut Buffer) {
+fn draw_titles(
+    input: &PaneInput<'_>,
+    table: &LogTableLayout<'_>,
+    theme: &Theme,
+    row: Rect,
+    buffer: &mut Buffer,
+) {
     table.heading.draw_titles(theme, row, buffer);
     let asked = input
         .view
@@ -212,8 +218,8 @@ fn draw_titles(input: &PaneInput<'_>, table: &LogTable<'_>, theme: &Theme, row: 
 /// Draws the compacted entries of a log as one block. Returns the number of its columns.
 fn draw_snapshot(
     input: &PaneInput<'_>,
-    table: &LogTable<'_>,
-    lane: &ServerLane<'_>,
+    table: &LogTableLayout<'_>,
+    lane: &ServerLogLane<'_>,
     theme: &Theme,
     buffer: &mut Buffer,
 ) -> usize {
@@ -251,23 +257,24 @@ fn draw_snapshot(
 
 /// Makes a cell as high as the table allows. A lane that a decision dims has no fills.
 fn heighten(
-    table: &LogTable<'_>,
-    lane: &ServerLane<'_>,
+    table: &LogTableLayout<'_>,
+    lane: &ServerLogLane<'_>,
     style: Style,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
 ) {
-    let is_dimmed = |decision_display: &DecisionDisplay| !decision_display.servers.contains(&lane.node.id);
-    if !theme.is_ascii && !table.decision_display.as_ref().is_some_and(is_dimmed) {
+    let is_dimmed =
+        |decision_annotations: &DecisionAnnotations| !decision_annotations.servers.contains(&lane.node.id);
+    if !theme.is_ascii && !table.decision_annotations.as_ref().is_some_and(is_dimmed) {
         cell::heighten(style, table.pitch, area, buffer);
     }
 }
 
 fn draw_cell(
     input: &PaneInput<'_>,
-    table: &LogTable<'_>,
-    lane: &ServerLane<'_>,
+    table: &LogTableLayout<'_>,
+    lane: &ServerLogLane<'_>,
     column: &LogColumn,
     theme: &Theme,
     buffer: &mut Buffer,
@@ -289,7 +296,7 @@ fn draw_cell(
             let divider = cell::divider(input, theme);
             cell.draw(
                 column.widths,
-                CellStyle {
+                LogCellStyle {
                     style,
                     divider,
                     theme,
@@ -316,7 +323,7 @@ fn draw_cell(
 }
 
 /// Returns the newest indices that are visible without a gap.
-pub(super) fn in_view(table: &LogTable<'_>) -> RangeInclusive<u64> {
+pub(super) fn in_view(table: &LogTableLayout<'_>) -> RangeInclusive<u64> {
     let spans = table.columns.iter().rev().map(|column| column.span);
     let mut entries = spans
         .skip_while(|span| span.is_folded())
@@ -325,8 +332,8 @@ pub(super) fn in_view(table: &LogTable<'_>) -> RangeInclusive<u64> {
     entries.last().map_or(last, |span| span.first)..=last
 }
 
-pub(super) fn hit(table: &LogTable<'_>, place: Position) -> Hit {
-    let is_hit = |lane: &&ServerLane<'_>| {
+pub(super) fn hit(table: &LogTableLayout<'_>, place: Position) -> Hit {
+    let is_hit = |lane: &&ServerLogLane<'_>| {
         let is_near = place.y.abs_diff(lane.area.y) <= table::reach(table.pitch);
         is_near && lane.area.contains(Position::new(place.x, lane.area.y))
     };

@@ -8,7 +8,7 @@ use ratatui::layout::{Position, Rect};
 use super::text::{Pen, fit, width, wrap};
 use super::{palette, pane, prompt};
 use crate::draw::theme::Theme;
-use crate::state::search::{ResultLink, SearchSession};
+use crate::state::search::{SearchResultAction, SearchSession};
 
 /// That of the list of saves, so that the field stays in place when the user types there.
 const WIDTH: u16 = 92;
@@ -22,12 +22,12 @@ pub(crate) const NOTHING_FOUND: &str =
     "Nothing matches. Try other words, or list all commands with `help commands`.";
 
 /// The lines of a result below its title.
-struct ResultLines {
+struct SearchResultLines {
     text: Vec<String>,
     details: Vec<String>,
 }
 
-impl ResultLines {
+impl SearchResultLines {
     /// Returns the rows of the result, with the empty one above it.
     fn height(&self) -> u16 {
         u16::try_from(2 + self.text.len() + self.details.len()).unwrap_or(u16::MAX)
@@ -40,7 +40,7 @@ struct SearchLayout {
     /// The visible results, by index.
     shown: Range<usize>,
     /// The lines of each of them.
-    lines: Vec<ResultLines>,
+    lines: Vec<SearchResultLines>,
 }
 
 impl SearchLayout {
@@ -64,7 +64,7 @@ impl SearchLayout {
             } else {
                 &[]
             };
-            let own = ResultLines {
+            let own = SearchResultLines {
                 text: wrapped(&result.text),
                 details: details.iter().flat_map(wrapped).collect(),
             };
@@ -89,7 +89,7 @@ impl SearchLayout {
     }
 
     /// Returns the index, the lines and the area of each visible result.
-    fn results(&self) -> impl Iterator<Item = (usize, &ResultLines, Rect)> {
+    fn results(&self) -> impl Iterator<Item = (usize, &SearchResultLines, Rect)> {
         let list = pane::below_typed(self.area);
         let mut top = list.y;
         self.shown.clone().zip(&self.lines).map(move |(index, lines)| {
@@ -110,8 +110,8 @@ pub(super) fn draw(
     let layout = SearchLayout::of(search, screen);
     let chosen = search.results.get(search.chosen);
     let keys = match chosen.and_then(|result| result.link.as_ref()) {
-        Some(ResultLink::Opens(_)) => "↑ ↓ choose · Enter open · Esc",
-        Some(ResultLink::Types(_)) => "↑ ↓ choose · Enter type it · Esc",
+        Some(SearchResultAction::Opens(_)) => "↑ ↓ choose · Enter open · Esc",
+        Some(SearchResultAction::Types(_)) => "↑ ↓ choose · Enter type it · Esc",
         None if chosen.is_some() => "↑ ↓ choose · Esc",
         None => "Esc",
     };

@@ -11,7 +11,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
-use self::lines::{ColourRole, TextRow};
+use self::lines::{ColourRole, SlideTextRow};
 pub(crate) use self::plan::SlideLayout;
 use super::header;
 use super::text::{Pen, width};
@@ -114,9 +114,9 @@ fn number_of(slide: &ShownSlide, layout: &SlideLayout) -> String {
     }
 }
 
-fn write(row: &TextRow, pen: &mut Pen<'_>, theme: &Theme) {
-    for (text, slide_style) in &row.pieces {
-        let style = match slide_style.role {
+fn write(row: &SlideTextRow, pen: &mut Pen<'_>, theme: &Theme) {
+    for (text, slide_span_style) in &row.pieces {
+        let style = match slide_span_style.role {
             ColourRole::Strong => theme.strong,
             ColourRole::Accent => theme.accent,
             ColourRole::Faint => theme.faint,
@@ -128,11 +128,11 @@ fn write(row: &TextRow, pen: &mut Pen<'_>, theme: &Theme) {
         };
 
         // A note writes keys such as `↓` as code.
-        let text = if slide_style.role == ColourRole::Code {
+        let text = if slide_span_style.role == ColourRole::Code {
             theme.spelled(text)
         } else {
             text.into()
         };
-        pen.write(&text, style.add_modifier(slide_style.modifier));
+        pen.write(&text, style.add_modifier(slide_span_style.modifier));
     }
 }

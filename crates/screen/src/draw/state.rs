@@ -4,13 +4,13 @@
 mod rows;
 mod table;
 
-use raft_simulator::__private::{FindingSide, StateChange};
+use raft_simulator::__private::{AppliedStateChange, StateComparisonSide};
 use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Rect, Size};
 
-use self::rows::ShownStates;
-use self::table::StateTable;
+use self::rows::ShownDiffSides;
+use self::table::StateDiffTable;
 use super::layout::take_top;
 use super::text::{Pen, fit, width};
 use super::{inspector, pane};
@@ -21,13 +21,13 @@ use crate::state::frame::FrameInput;
 /// The rows of the frame, and of the titles of two states.
 const AROUND_SIDES: usize = 3;
 
-fn table_of(sides: &[FindingSide; 2], room: Size) -> StateTable {
+fn table_of(sides: &[StateComparisonSide; 2], room: Size) -> StateDiffTable {
     let pairs = pairs_of(&sides[0].contents, &sides[1].contents);
-    StateTable::of(&pairs, &[ShownStates::Old, ShownStates::New], room)
+    StateDiffTable::of(&pairs, &[ShownDiffSides::Old, ShownDiffSides::New], room)
 }
 
 /// Returns the height that shows both states whole.
-pub(super) fn rows_of_sides(sides: &[FindingSide; 2], columns: u16) -> u16 {
+pub(super) fn rows_of_sides(sides: &[StateComparisonSide; 2], columns: u16) -> u16 {
     let lines = table_of(sides, Size::new(columns.saturating_sub(2), u16::MAX)).len();
     u16::try_from(lines + AROUND_SIDES).unwrap_or(u16::MAX)
 }
@@ -51,7 +51,7 @@ pub(super) fn draw(frame: &FrameInput<'_>, theme: &Theme, area: Rect, buffer: &m
 }
 
 /// Returns the number of rows that are left out.
-fn draw_sides(sides: &[FindingSide; 2], theme: &Theme, area: Rect, buffer: &mut Buffer) -> usize {
+fn draw_sides(sides: &[StateComparisonSide; 2], theme: &Theme, area: Rect, buffer: &mut Buffer) -> usize {
     let hint = format!("{} they differ here", glyph::CONFLICT);
     let mut inner = pane::draw("The two states", &hint, theme, area, buffer);
     let titles = take_top(&mut inner, 1);
@@ -91,12 +91,12 @@ fn draw_server(
         return 0;
     }
 
-    let table = StateTable::of(&pairs, &[ShownStates::Change], inner.as_size());
+    let table = StateDiffTable::of(&pairs, &[ShownDiffSides::Change], inner.as_size());
     table.draw(&table.columns(inner), theme, buffer)
 }
 
-fn summary(change: &StateChange) -> String {
-    let StateChange { index, what, .. } = change;
+fn summary(change: &AppliedStateChange) -> String {
+    let AppliedStateChange { index, what, .. } = change;
     if change.before == change.after {
         format!("not changed by entry {index}: {what}")
     } else {

@@ -15,7 +15,7 @@ use crate::state::view::PaneInput;
 pub(super) const ROWS: u16 = 2;
 
 /// Texts with their styles.
-type StatusPart = Vec<(String, Style)>;
+type RequestStatusSpans = Vec<(String, Style)>;
 
 /// Draws the latest request and the count of the leader, or else the latest two requests.
 pub(super) fn draw(input: &PaneInput<'_>, theme: &Theme, area: Rect, buffer: &mut Buffer) {
@@ -38,7 +38,7 @@ pub(super) fn draw_requests(input: &PaneInput<'_>, theme: &Theme, area: Rect, bu
 pub(super) fn draw_on_edge(input: &PaneInput<'_>, theme: &Theme, edge: Rect, buffer: &mut Buffer) {
     let mut pen = Pen::new(buffer, edge, 0);
     let mut parts = parts(input, theme, edge.width.saturating_sub(2));
-    let columns = |part: &StatusPart| part.iter().map(|(text, _)| width(text)).sum::<u16>() + 3;
+    let columns = |part: &RequestStatusSpans| part.iter().map(|(text, _)| width(text)).sum::<u16>() + 3;
     if parts.len() > 1 && parts.iter().map(columns).sum::<u16>() > edge.width + 1 {
         // The count gets shorter to make room for the request. If that is not enough, the later part stays.
         let left = edge.width.saturating_sub(columns(&parts[0]) + 2);
@@ -55,15 +55,16 @@ pub(super) fn draw_on_edge(input: &PaneInput<'_>, theme: &Theme, edge: Rect, buf
     }
 }
 
-fn write(part: &StatusPart, pen: &mut Pen<'_>) {
+fn write(part: &RequestStatusSpans, pen: &mut Pen<'_>) {
     for (text, style) in part {
         pen.write(text, *style);
     }
 }
 
-fn parts(input: &PaneInput<'_>, theme: &Theme, room: u16) -> Vec<StatusPart> {
+fn parts(input: &PaneInput<'_>, theme: &Theme, room: u16) -> Vec<RequestStatusSpans> {
     let requests = input.view.shown_requests().iter();
-    let mut parts: Vec<StatusPart> = requests.map(|bar| of_request(bar, input, theme, room)).collect();
+    let mut parts: Vec<RequestStatusSpans> =
+        requests.map(|bar| of_request(bar, input, theme, room)).collect();
     parts.extend(progress(input).map(|forms| vec![(longest(&forms, room), theme.base)]));
     parts.split_off(parts.len().saturating_sub(usize::from(ROWS)))
 }
@@ -72,7 +73,7 @@ fn parts(input: &PaneInput<'_>, theme: &Theme, room: u16) -> Vec<StatusPart> {
 pub(super) fn progress(input: &PaneInput<'_>) -> Option<Vec<String>> {
     let (view, cluster) = (input.view, input.snapshot);
     let leader = cluster.node(view.proposal_goal(cluster)?)?;
-    let would_distract = view.presents && input.decision_display().is_some();
+    let would_distract = view.presents && input.decision_annotations().is_some();
     let is_unwritten = counted(leader, cluster).is_some_and(|own| own.index.number() <= input.unwritten());
     let is_shown = view.course.is_none() && !view.notes.hide_answer() && !would_distract && !is_unwritten;
     server::progress(leader, cluster, input.story, view.notes.ask()).filter(|_| is_shown)
@@ -89,7 +90,7 @@ pub(super) fn outcome(bar: &ClientBar, theme: &Theme, room: u16) -> (String, Sty
 }
 
 /// Describes a request: `client x=1 → S2: pending (will be lost)`.
-fn of_request(bar: &ClientBar, input: &PaneInput<'_>, theme: &Theme, room: u16) -> StatusPart {
+fn of_request(bar: &ClientBar, input: &PaneInput<'_>, theme: &Theme, room: u16) -> RequestStatusSpans {
     let receiver = request::receiver(bar).map(|id| input.story.names().of(id));
     let to = receiver.map_or_else(|| ": ".to_owned(), |to| format!(" → {to}: "));
     let (outcome, style) = outcome(bar, theme, room / 3);

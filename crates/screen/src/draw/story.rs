@@ -7,7 +7,7 @@ mod window;
 
 use std::ops::Range;
 
-use raft_simulator::__private::explain::LifelineState;
+use raft_simulator::__private::explain::LifelineServerState;
 use raft_simulator::__private::story::{
     RowContent, SentencePart, SentenceTone, StoryRow, StyledSentence, of_event,
 };
@@ -17,12 +17,12 @@ use ratatui::layout::{Position, Rect};
 use ratatui::style::{Modifier, Style};
 
 pub(super) use self::lifelines::LifelineColumns;
-pub(super) use self::window::StoryItem;
+pub(super) use self::window::StoryPaneItem;
 use self::window::{chosen_row, cursor, has_cursor, visible};
 use super::layout::take_top;
 use super::text::{Pen, fit, width, wrap};
 use super::{Hit, pane};
-use crate::describe::signs::RowSigns;
+use crate::describe::signs::RowLifelineSigns;
 use crate::draw::theme::{Theme, glyph};
 use crate::input::keymap;
 use crate::state::first_steps::PURPOSE;
@@ -115,36 +115,36 @@ fn parts(input: &PaneInput<'_>, area: Rect) -> (Option<LifelineColumns>, Rect) {
 }
 
 /// Returns the visible items of the pane.
-fn shown(input: &PaneInput<'_>, area: Rect) -> Vec<StoryItem> {
+fn shown(input: &PaneInput<'_>, area: Rect) -> Vec<StoryPaneItem> {
     let (lifelines, list) = parts(input, area);
     let indent = lifelines.as_ref().map_or(0, LifelineColumns::width) + REASON_INDENT;
     visible(input, list.height, list.width.saturating_sub(indent + 1))
 }
 
 /// Returns the line of an item. For a row, that is its first line.
-fn line_of(input: &PaneInput<'_>, item: &StoryItem) -> usize {
+fn line_of(input: &PaneInput<'_>, item: &StoryPaneItem) -> usize {
     match *item {
-        StoryItem::Row(row) | StoryItem::Gap(row) | StoryItem::Reason(row, _) => {
+        StoryPaneItem::Row(row) | StoryPaneItem::Gap(row) | StoryPaneItem::Reason(row, _) => {
             input.story.rows().all()[row].first
         }
-        StoryItem::Event(line) | StoryItem::Match(line) => line,
+        StoryPaneItem::Event(line) | StoryPaneItem::Match(line) => line,
     }
 }
 
 /// Returns the servers as an item shows them.
-fn servers_at<'a>(input: &PaneInput<'a>, item: &StoryItem, passed: usize) -> &'a [LifelineState] {
+fn servers_at<'a>(input: &PaneInput<'a>, item: &StoryPaneItem, passed: usize) -> &'a [LifelineServerState] {
     let story = input.story;
     match *item {
-        StoryItem::Row(row) | StoryItem::Reason(row, _) => story.history().lifelines(row, passed),
-        StoryItem::Gap(_) => &story.meaning(line_of(input, item) - 1).lifelines,
-        StoryItem::Event(line) | StoryItem::Match(line) => &story.meaning(line).lifelines,
+        StoryPaneItem::Row(row) | StoryPaneItem::Reason(row, _) => story.history().lifelines(row, passed),
+        StoryPaneItem::Gap(_) => &story.meaning(line_of(input, item) - 1).lifelines,
+        StoryPaneItem::Event(line) | StoryPaneItem::Match(line) => &story.meaning(line).lifelines,
     }
 }
 
 /// Draws a line of the pane.
 pub(super) fn draw_item(
     input: &PaneInput<'_>,
-    item: &StoryItem,
+    item: &StoryPaneItem,
     lifelines: Option<&LifelineColumns>,
     theme: &Theme,
     pen: &mut Pen<'_>,
@@ -152,11 +152,11 @@ pub(super) fn draw_item(
     // The first line of a row is the first of its events, unless it is the only one.
     let index = line_of(input, item);
     let is_alone = match *item {
-        StoryItem::Row(row) => input.story.rows().all()[row].lines == [index],
+        StoryPaneItem::Row(row) => input.story.rows().all()[row].lines == [index],
         _ => true,
     };
     let is_here = match chosen_row(input) {
-        Some(chosen) => *item == StoryItem::Row(chosen),
+        Some(chosen) => *item == StoryPaneItem::Row(chosen),
         None => is_alone && has_cursor(input) && cursor(input) == Some(index),
     };
     draw_line(input, item, is_here, lifelines, theme, pen);
@@ -164,7 +164,7 @@ pub(super) fn draw_item(
 
 fn draw_line(
     input: &PaneInput<'_>,
-    item: &StoryItem,
+    item: &StoryPaneItem,
     is_here: bool,
     lifelines: Option<&LifelineColumns>,
     theme: &Theme,
@@ -176,26 +176,29 @@ fn draw_line(
     let line = &story[index];
     let is_future = index >= passed;
     let row = match *item {
-        StoryItem::Row(row) => Some(&story.rows().all()[row]),
-        StoryItem::Event(_) | StoryItem::Match(_) | StoryItem::Gap(_) | StoryItem::Reason(..) => None,
+        StoryPaneItem::Row(row) => Some(&story.rows().all()[row]),
+        StoryPaneItem::Event(_)
+        | StoryPaneItem::Match(_)
+        | StoryPaneItem::Gap(_)
+        | StoryPaneItem::Reason(..) => None,
     };
 
     let (signs, forms) = match *item {
-        StoryItem::Row(row) => (
-            RowSigns::of(story.history(), row, passed),
+        StoryPaneItem::Row(row) => (
+            RowLifelineSigns::of(story.history(), row, passed),
             story.rows().all()[row].sentences(passed),
         ),
-        StoryItem::Event(_) | StoryItem::Match(_) => {
+        StoryPaneItem::Event(_) | StoryPaneItem::Match(_) => {
             let forms = of_event(line, story.meaning(index));
-            (RowSigns::of_event(line.node), forms)
+            (RowLifelineSigns::of_event(line.node), forms)
         }
-        StoryItem::Gap(_) | StoryItem::Reason(..) => (RowSigns::default(), Vec::new()),
+        StoryPaneItem::Gap(_) | StoryPaneItem::Reason(..) => (RowLifelineSigns::default(), Vec::new()),
     };
     if let Some(lifelines) = lifelines {
         let only = is_future.then_some(theme.faint);
         lifelines.draw(servers_at(input, item, passed), &signs, only, theme, pen);
     }
-    if let StoryItem::Reason(_, text) = item {
+    if let StoryPaneItem::Reason(_, text) = item {
         pen.skip(REASON_INDENT)
             .write(text, theme.base.add_modifier(Modifier::ITALIC));
     }
@@ -203,13 +206,13 @@ fn draw_line(
         return;
     }
 
-    pen.skip(matches!(item, StoryItem::Event(_)).into());
+    pen.skip(matches!(item, StoryPaneItem::Event(_)).into());
     pen.put(if is_here { glyph::HERE } else { ' ' }, theme.accent);
 
     let style = match (item, row.map_or(line.weight, StoryRow::weight)) {
         _ if is_future => theme.faint,
-        (StoryItem::Event(_), _) if is_here => theme.strong,
-        (StoryItem::Event(_), _) => theme.faint,
+        (StoryPaneItem::Event(_), _) if is_here => theme.strong,
+        (StoryPaneItem::Event(_), _) => theme.faint,
         (_, Weight::Act) => theme.accent.remove_modifier(Modifier::BOLD),
         _ if row.is_some_and(
             |row| matches!(row.after(passed), RowContent::Violation(own) if own.is_side_effect),
@@ -286,13 +289,13 @@ fn write(
 /// Returns the range from the first line of the top row to that of the bottom row, by index.
 pub(super) fn in_view(input: &PaneInput<'_>, area: Rect) -> Range<usize> {
     let mut items = shown(input, area);
-    items.retain(|item| matches!(item, StoryItem::Row(_) | StoryItem::Match(_)));
+    items.retain(|item| matches!(item, StoryPaneItem::Row(_) | StoryPaneItem::Match(_)));
 
-    let line = |item: Option<&StoryItem>| item.map_or(0, |item| line_of(input, item));
+    let line = |item: Option<&StoryPaneItem>| item.map_or(0, |item| line_of(input, item));
     line(items.first())..line(items.last()) + 1
 }
 
-fn item_at(input: &PaneInput<'_>, area: Rect, place: Position) -> Option<StoryItem> {
+fn item_at(input: &PaneInput<'_>, area: Rect, place: Position) -> Option<StoryPaneItem> {
     let (_, list) = parts(input, area);
     let y = list.contains(place).then(|| place.y - list.y)?;
     shown(input, area).into_iter().nth(y.into())
@@ -300,14 +303,14 @@ fn item_at(input: &PaneInput<'_>, area: Rect, place: Position) -> Option<StoryIt
 
 pub(super) fn row_at(input: &PaneInput<'_>, area: Rect, place: Position) -> Option<usize> {
     match item_at(input, area, place)? {
-        StoryItem::Row(row) | StoryItem::Reason(row, _) => Some(row),
-        StoryItem::Event(_) | StoryItem::Match(_) | StoryItem::Gap(_) => None,
+        StoryPaneItem::Row(row) | StoryPaneItem::Reason(row, _) => Some(row),
+        StoryPaneItem::Event(_) | StoryPaneItem::Match(_) | StoryPaneItem::Gap(_) => None,
     }
 }
 
 pub(super) fn hit(input: &PaneInput<'_>, area: Rect, place: Position) -> Hit {
     match item_at(input, area, place) {
-        Some(StoryItem::Gap(_)) | None => Hit::Pane(Pane::Story),
+        Some(StoryPaneItem::Gap(_)) | None => Hit::Pane(Pane::Story),
         Some(item) => Hit::Line(line_of(input, &item)),
     }
 }

@@ -39,10 +39,10 @@ pub fn draw(progress: &TaskProgress, theme: &Theme, layout: &Layout, buffer: &mu
 }
 
 /// A line with its sign.
-type SignedLine = ((String, Style), (char, Style));
+type TaskProgressLine = ((String, Style), (char, Style));
 
 /// Wraps the rows for a box of this width.
-fn lines(rows: &[ProgressRow], columns: u16, theme: &Theme) -> Vec<SignedLine> {
+fn lines(rows: &[ProgressRow], columns: u16, theme: &Theme) -> Vec<TaskProgressLine> {
     let room = columns.saturating_sub(4 + SIGN);
     let mut lines = Vec::new();
     for row in rows {
@@ -62,7 +62,7 @@ fn lines(rows: &[ProgressRow], columns: u16, theme: &Theme) -> Vec<SignedLine> {
     lines
 }
 
-fn draw_lines(lines: &[SignedLine], theme: &Theme, inner: Rect, buffer: &mut Buffer) {
+fn draw_lines(lines: &[TaskProgressLine], theme: &Theme, inner: Rect, buffer: &mut Buffer) {
     for (row, ((text, style), (sign, sign_style))) in (0..inner.height).zip(lines) {
         Pen::new(buffer, inner, row)
             .put(*sign, *sign_style)
@@ -86,10 +86,10 @@ pub(super) fn pane_rows(assignment: &Assignment, story: Rect) -> Option<u16> {
 }
 
 /// Returns as much as fits: all rows, the goals, or one line for each goal.
-fn pane_lines(assignment: &Assignment, area: Rect, theme: &Theme) -> Vec<SignedLine> {
+fn pane_lines(assignment: &Assignment, area: Rect, theme: &Theme) -> Vec<TaskProgressLine> {
     let rows = assignment.progress().rows;
     let goals = &rows[..rows.len() - assignment.questions.len()];
-    let fits = |lines: &Vec<SignedLine>| lines.len() + 2 <= usize::from(area.height);
+    let fits = |lines: &Vec<TaskProgressLine>| lines.len() + 2 <= usize::from(area.height);
     let wrapped = [&rows[..], goals].map(|rows| lines(rows, area.width, theme));
     wrapped
         .into_iter()

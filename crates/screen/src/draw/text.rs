@@ -84,24 +84,24 @@ pub(crate) fn pieces_of(mut text: &str, columns: u16) -> impl Iterator<Item = &s
 pub fn fill(items: &[impl AsRef<str>], gap: &str, columns: u16) -> Vec<String> {
     let items: Vec<_> = items
         .iter()
-        .map(|item| LineItem {
+        .map(|item| WrapFragment {
             text: item.as_ref(),
             gap,
         })
         .collect();
     let lines = wrap_first_fit(&items, &[columns.into()]).into_iter();
-    let joined = |line: &[LineItem<'_>]| line.iter().map(|item| item.text).collect::<Vec<_>>().join(gap);
+    let joined = |line: &[WrapFragment<'_>]| line.iter().map(|item| item.text).collect::<Vec<_>>().join(gap);
     lines.filter(|line| !line.is_empty()).map(joined).collect()
 }
 
 /// A part of a line. `textwrap` itself would add the widths of characters, which is wrong for emoji.
 #[derive(Debug)]
-struct LineItem<'a> {
+struct WrapFragment<'a> {
     text: &'a str,
     gap: &'a str,
 }
 
-impl Fragment for LineItem<'_> {
+impl Fragment for WrapFragment<'_> {
     fn width(&self) -> f64 {
         width(self.text).into()
     }

@@ -50,7 +50,7 @@ pub struct Theme {
     pub is_ascii: bool,
     /// How messages are animated.
     pub motion: Motion,
-    palette: TermPalette,
+    palette: RaftTermPalette,
     /// Pale versions of the terms' colours, and the colour of text on top of them.
     pale: Option<(&'static [u8], u8)>,
     /// The terms whose own colour is taken, each with the place of another colour.
@@ -61,7 +61,7 @@ pub struct Theme {
 
 /// How the terms are distinguished.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum TermPalette {
+enum RaftTermPalette {
     /// The colours that the terms cycle through, and the colour of text on top of them.
     Colours(&'static [u8], u8),
     /// All terms look the same.
@@ -90,7 +90,7 @@ impl Theme {
 
     /// Gives the terms of the servers and of their logs different colours, as far as there are enough.
     pub(crate) fn for_terms_of(mut self, cluster: &ClusterView) -> Self {
-        let TermPalette::Colours(colours, _) = self.palette else {
+        let RaftTermPalette::Colours(colours, _) = self.palette else {
             return self;
         };
         let count = colours.len();
@@ -184,7 +184,7 @@ impl Theme {
             chosen: bold(foreground(16)).bg(Color::Indexed(222)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: TermPalette::Colours(&[39, 218, 141, 50, 207, 230, 153, 138], 16),
+            palette: RaftTermPalette::Colours(&[39, 218, 141, 50, 207, 230, 153, 138], 16),
             pale: Some((&[24, 96, 54, 23, 89, 58, 60, 95], 231)),
             moved: Vec::new(),
             names: ServerNames::default(),
@@ -207,7 +207,7 @@ impl Theme {
             chosen: bold(foreground(231)).bg(Color::Indexed(25)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: TermPalette::Colours(&[27, 162, 129, 24, 52, 97, 17, 54], 231),
+            palette: RaftTermPalette::Colours(&[27, 162, 129, 24, 52, 97, 17, 54], 231),
             pale: Some((&[117, 212, 171, 122, 216, 225, 105, 139], 16)),
             moved: Vec::new(),
             names: ServerNames::default(),
@@ -229,7 +229,7 @@ impl Theme {
             chosen: bold(foreground(16)).bg(Color::Indexed(226)),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: TermPalette::Colours(&[39, 218, 140, 50, 207, 230, 153, 144], 16),
+            palette: RaftTermPalette::Colours(&[39, 218, 140, 50, 207, 230, 153, 144], 16),
             pale: Some((&[24, 96, 54, 23, 89, 58, 60, 95], 231)),
             moved: Vec::new(),
             names: ServerNames::default(),
@@ -253,7 +253,7 @@ impl Theme {
             chosen: bold(reversed),
             is_ascii: false,
             motion: Motion::Smooth,
-            palette: TermPalette::Plain,
+            palette: RaftTermPalette::Plain,
             pale: None,
             moved: Vec::new(),
             names: ServerNames::default(),
@@ -269,19 +269,19 @@ impl Theme {
     pub fn term(&self, term: Term) -> Style {
         match self.palette {
             // Term 0 has no colour, because no election has taken place.
-            TermPalette::Colours(..) if term == Term::default() => self.faint,
-            TermPalette::Colours(colours, _) => foreground(self.colour_of(colours, term)),
-            TermPalette::Plain => Style::new(),
+            RaftTermPalette::Colours(..) if term == Term::default() => self.faint,
+            RaftTermPalette::Colours(colours, _) => foreground(self.colour_of(colours, term)),
+            RaftTermPalette::Plain => Style::new(),
         }
     }
 
     /// Returns the style for a block that belongs to a term: the term's colour as background.
     pub fn term_block(&self, term: Term) -> Style {
         match self.palette {
-            TermPalette::Colours(colours, text) => {
+            RaftTermPalette::Colours(colours, text) => {
                 foreground(text).bg(Color::Indexed(self.colour_of(colours, term)))
             }
-            TermPalette::Plain => Style::new().add_modifier(Modifier::REVERSED),
+            RaftTermPalette::Plain => Style::new().add_modifier(Modifier::REVERSED),
         }
     }
 
@@ -302,9 +302,9 @@ impl Theme {
     /// Returns the style for an entry that its server knows to be committed.
     pub fn committed(&self, term: Term) -> Style {
         match self.palette {
-            TermPalette::Colours(..) => self.term_block(term),
+            RaftTermPalette::Colours(..) => self.term_block(term),
             // A screen full of reversed cells is hard to read, and the commit mark shows the same.
-            TermPalette::Plain => bold(Style::new()),
+            RaftTermPalette::Plain => bold(Style::new()),
         }
     }
 
@@ -312,35 +312,35 @@ impl Theme {
     /// committed.
     pub(crate) fn term_tinted(&self, term: Term) -> Style {
         match self.palette {
-            TermPalette::Colours(_, BLACK) => self.term(term).bg(Color::Indexed(235)),
+            RaftTermPalette::Colours(_, BLACK) => self.term(term).bg(Color::Indexed(235)),
             // Even the palest grey leaves some terms too little contrast.
-            TermPalette::Colours(_, white) => self.term(term).bg(Color::Indexed(white)),
-            TermPalette::Plain => Style::new(),
+            RaftTermPalette::Colours(_, white) => self.term(term).bg(Color::Indexed(white)),
+            RaftTermPalette::Plain => Style::new(),
         }
     }
 
     /// Returns the style for an entry as the paper prints it: black on a light colour.
     pub(crate) fn term_in_figure(&self, term: Term) -> Style {
         match self.palette {
-            TermPalette::Colours(_, BLACK) => self.term_block(term),
-            TermPalette::Colours(..) | TermPalette::Plain => self.term_pale(term),
+            RaftTermPalette::Colours(_, BLACK) => self.term_block(term),
+            RaftTermPalette::Colours(..) | RaftTermPalette::Plain => self.term_pale(term),
         }
     }
 
     /// Returns the style for committed entries of several terms.
     pub(crate) fn committed_terms(&self) -> Style {
         match self.palette {
-            TermPalette::Colours(_, text) => Style {
+            RaftTermPalette::Colours(_, text) => Style {
                 bg: self.faint.fg,
                 ..foreground(text)
             },
-            TermPalette::Plain => bold(Style::new()),
+            RaftTermPalette::Plain => bold(Style::new()),
         }
     }
 
     /// True if a filled cell can be told from a pale one, also in a terminal with few colours.
     pub(crate) fn has_colours(&self) -> bool {
-        self.palette != TermPalette::Plain && !self.is_ascii
+        self.palette != RaftTermPalette::Plain && !self.is_ascii
     }
 }
 

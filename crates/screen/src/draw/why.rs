@@ -5,7 +5,7 @@ pub(super) mod sheet;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-use self::sheet::{ExplanationLine, TextPurpose, paragraph};
+use self::sheet::{ExplanationLine, ExplanationTextRole, paragraph};
 use super::text::{Pen, width};
 use super::{pane, story};
 use crate::describe::why::{CauseStep, RowExplanation};
@@ -62,7 +62,12 @@ fn headline(
 ) -> Vec<ExplanationLine> {
     let step = &explanation.steps[place];
     let margin = format!(" {} of {}  ", place + 1, explanation.steps.len());
-    let mut lines = paragraph(&margin, &sheet::sentence(step), TextPurpose::Main, columns - 1);
+    let mut lines = paragraph(
+        &margin,
+        &sheet::sentence(step),
+        ExplanationTextRole::Main,
+        columns - 1,
+    );
 
     if !has_pane {
         let indent = " ".repeat(margin.len());
@@ -143,7 +148,7 @@ pub(super) fn title(explanation: &RowExplanation, columns: u16) -> Vec<Explanati
         .iter()
         .map(|title| format!("{}{question}", title.trim_end_matches('.')));
     forms
-        .map(|form| paragraph(" ", &form, TextPurpose::Main, columns))
+        .map(|form| paragraph(" ", &form, ExplanationTextRole::Main, columns))
         .min_by_key(Vec::len)
         .unwrap_or_default()
 }

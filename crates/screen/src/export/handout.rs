@@ -10,7 +10,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
 use super::animation::grounds;
-use super::html::{self, PictureMode};
+use super::html::{self, PictureExportMode};
 use super::picture;
 use crate::draw::draw_frame;
 use crate::draw::slide::SlideLayout;
@@ -26,7 +26,7 @@ const CLUSTER: Rect = Rect::new(0, 0, 84, 25);
 const POLICY: &str = "default-src 'none'; img-src data:; style-src 'unsafe-inline'";
 
 /// The way from the page to a slide.
-pub(crate) enum SlideLinks {
+pub(crate) enum SlideLinkBase {
     /// An address of the web page that opens the first slide.
     Page(String),
     /// The name of the lecture on the command line.
@@ -36,7 +36,7 @@ pub(crate) enum SlideLinks {
 /// The slides of a lecture or a lesson as files.
 pub struct LectureHandout {
     title: String,
-    links: SlideLinks,
+    links: SlideLinkBase,
     sections: String,
     pictures: Vec<String>,
     /// The Markdown of a lesson that needs no other file.
@@ -46,7 +46,7 @@ pub struct LectureHandout {
 }
 
 impl LectureHandout {
-    pub(crate) fn new(title: &str, links: SlideLinks) -> Self {
+    pub(crate) fn new(title: &str, links: SlideLinkBase) -> Self {
         Self {
             title: title.to_owned(),
             links,
@@ -66,17 +66,17 @@ impl LectureHandout {
         }
 
         let title = encode_text(slide.title.as_deref().unwrap_or_default());
-        let text = html::of_slide(&slide, PictureMode::Included);
+        let text = html::of_slide(&slide, PictureExportMode::Included);
         let cluster = (slide.visibility != ClusterVisibility::Hidden).then(|| cluster_of(frame, &slide));
         let link = match &self.links {
-            SlideLinks::Page(address) => {
+            SlideLinkBase::Page(address) => {
                 let address = format!("{address}&from={slide_address}");
                 format!(
                     "<a href=\"{}\">Open this slide</a>",
                     encode_double_quoted_attribute(&address)
                 )
             }
-            SlideLinks::Command(name) => {
+            SlideLinkBase::Command(name) => {
                 format!(
                     "<code>raft-play --lecture {} --from {slide_address}</code>",
                     encode_text(name)
@@ -105,7 +105,7 @@ impl LectureHandout {
 
     /// True if the page has links. Otherwise it has a command for each slide.
     pub const fn has_links(&self) -> bool {
-        matches!(self.links, SlideLinks::Page(_))
+        matches!(self.links, SlideLinkBase::Page(_))
     }
 
     /// Returns the page for printing. It needs no other file.

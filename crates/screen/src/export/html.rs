@@ -15,22 +15,22 @@ use crate::state::slide::ShownSlide;
 
 /// The form in which pictures are written.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum PictureMode {
+pub(crate) enum PictureExportMode {
     /// The picture itself, if it can be shown.
     Included,
     /// Only its size. That is enough to notice a change.
     Counted,
 }
 
-struct HtmlWriter {
+struct SlideHtmlWriter {
     html: String,
-    pictures: PictureMode,
+    pictures: PictureExportMode,
     /// The number of choices that are buttons.
     buttons: usize,
 }
 
-pub(crate) fn of_slide(slide: &ShownSlide, pictures: PictureMode) -> String {
-    let mut writer = HtmlWriter {
+pub(crate) fn of_slide(slide: &ShownSlide, pictures: PictureExportMode) -> String {
+    let mut writer = SlideHtmlWriter {
         html: String::new(),
         pictures,
         buttons: 0,
@@ -48,7 +48,7 @@ pub(crate) fn of_slide(slide: &ShownSlide, pictures: PictureMode) -> String {
     writer.html
 }
 
-impl HtmlWriter {
+impl SlideHtmlWriter {
     /// `tag` can have attributes after its name.
     fn within(&mut self, tag: &str, content: impl FnOnce(&mut Self)) {
         self.html.extend(["<", tag, ">"]);
@@ -149,8 +149,8 @@ impl HtmlWriter {
         };
 
         let source = match self.pictures {
-            PictureMode::Included => file.address(),
-            PictureMode::Counted => file.bytes().to_string(),
+            PictureExportMode::Included => file.address(),
+            PictureExportMode::Counted => file.bytes().to_string(),
         };
         let description = encode_double_quoted_attribute(&picture.description);
         // Writing to a string can't fail.

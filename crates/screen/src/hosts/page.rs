@@ -29,11 +29,11 @@ pub use self::course::Course;
 pub use self::dialog::Dialog;
 pub use self::message::{Kind, LostParcel, Parcel};
 use self::outcomes::PageStory;
-use self::picture::PagePicture;
+use self::picture::PageClusterDiagram;
 pub use self::sentence::{Reason, Sentence};
 pub use self::server::{Cell, Members, Pending, Role, Server};
 use self::slide::PageSlide;
-use self::verbs::PageVerb;
+use self::verbs::PageActionButton;
 use crate::app::{ActivityInfo, App, NextTurn};
 use crate::cluster::session::Playable;
 use crate::cluster::simulated::LostMessage;
@@ -75,16 +75,16 @@ impl From<VirtualTime> for Millis {
 /// facts go here. In JSON, they are next to its fields.
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct PageFacts {
+struct PageFrameData {
     #[serde(flatten)]
     stage: Stage,
     /// The groups of the partition. Without one, all servers are one group.
     groups: Vec<PartitionGroup>,
     #[serde(flatten)]
     doing: ActivityInfo,
-    picture: PagePicture,
+    picture: PageClusterDiagram,
     outcomes: PageStory,
-    verbs: Vec<PageVerb>,
+    verbs: Vec<PageActionButton>,
     slide: Option<PageSlide>,
     search: Option<dialog::PageSearch>,
 }
@@ -274,12 +274,12 @@ impl<W: Playable> App<W> {
         let input = frame.pane_input;
         let slide = frame.slide.map(|slide| PageSlide::of(slide, &frame));
         let stage = self.stage(first);
-        let mut picture = PagePicture::of(&input, frame.faults(), stage.first);
+        let mut picture = PageClusterDiagram::of(&input, frame.faults(), stage.first);
         if slide.as_ref().is_some_and(|slide| slide.hides_counts) {
             picture.hide_counts(&input);
         }
 
-        PageFacts {
+        PageFrameData {
             stage,
             groups: input.groups(),
             doing: self.activity_info(),
@@ -335,8 +335,8 @@ impl Stage {
 
         // The entries that decided are always among the columns.
         let marked = input
-            .decision_display()
-            .and_then(|decision_display| decision_display.marks.iter().map(|mark| mark.index).min());
+            .decision_annotations()
+            .and_then(|decision_annotations| decision_annotations.marks.iter().map(|mark| mark.index).min());
         let first = marked.map_or(first, |marked| first.min(marked.number()));
         let model = cluster.reference();
         let here = input.journey.here(input.story.len());

@@ -16,7 +16,7 @@ use raft_play_files::save::scalar::neutralised;
 use raft_play_system::__private::TerminalModes;
 use raft_play_system::signals::{Signal, is_hang_up_ignored};
 
-use self::input::{LineReaderThread, PROMPT, PromptInput};
+use self::input::{LineReaderThread, PROMPT, ReplInput};
 use super::event_loop::{
     CLOCK, HAS_ANSWERED, LONGEST_WORK, ScreenError, WORK_LIMIT, open_log, signals, write_down,
 };
@@ -29,7 +29,7 @@ use crate::cluster::session::Playable;
 use crate::state::action::Exit;
 
 /// Options of the prompt.
-pub struct PromptOptions<'a, W> {
+pub struct ReplOptions<'a, W> {
     /// True if time passes only as in a script.
     pub is_paused: bool,
     /// The lines of `--do`.
@@ -48,7 +48,7 @@ enum ReplEnding {
     Mistake,
 }
 
-struct PromptLoop<'a, W: Playable> {
+struct ReplLoop<'a, W: Playable> {
     repl: Repl<'a, W>,
     signals: Receiver<Signal>,
     log: Option<File>,
@@ -62,7 +62,7 @@ struct PromptLoop<'a, W: Playable> {
 
 /// Answers lines until the input ends, and returns the exit code. In every case, also after a panic, saves
 /// the cluster as `last`.
-pub fn converse<W: Playable>(app: &mut App<W>, options: &PromptOptions<'_, W>) -> Result<u8, ScreenError> {
+pub fn converse<W: Playable>(app: &mut App<W>, options: &ReplOptions<'_, W>) -> Result<u8, ScreenError> {
     let log = options.log.map(open_log).transpose()?;
     let signals = signals(if is_hang_up_ignored() {
         Signal::STOPPING
@@ -79,7 +79,7 @@ pub fn converse<W: Playable>(app: &mut App<W>, options: &PromptOptions<'_, W>) -
     app.save_automatically(CLOCK);
     terminal::guard_panics();
 
-    let mut prompt = PromptLoop {
+    let mut prompt = ReplLoop {
         repl: Repl::new(app, options.is_paused, options.report),
         signals,
         log,
@@ -114,7 +114,7 @@ fn complain(text: &str) {
     let _ = writeln!(stderr(), "{}", neutralised(text));
 }
 
-impl<W: Playable> PromptLoop<'_, W> {
+impl<W: Playable> ReplLoop<'_, W> {
     fn run(&mut self, first_lines: &[String]) -> io::Result<ReplEnding> {
         // A signal can end the program while the editor has the terminal in raw mode.
         let _modes = TerminalModes::current();
@@ -163,17 +163,17 @@ impl<W: Playable> PromptLoop<'_, W> {
             };
 
             match input {
-                PromptInput::Tab(typed, answer) => drop(answer.send(self.repl.continuations(&typed))),
-                PromptInput::Line(line) => return self.answer(&line),
-                PromptInput::Unreadable(problem) => return Ok(self.refuse(&problem.to_string())),
+                ReplInput::Tab(typed, answer) => drop(answer.send(self.repl.continuations(&typed))),
+                ReplInput::Line(line) => return self.answer(&line),
+                ReplInput::Unreadable(problem) => return Ok(self.refuse(&problem.to_string())),
                 // This asks first if work would be lost.
-                PromptInput::End if self.is_typed => return self.answer("quit"),
-                PromptInput::End => {
+                ReplInput::End if self.is_typed => return self.answer("quit"),
+                ReplInput::End => {
                     let reply = self.repl.end();
                     self.print(reply)?;
                     return Ok(Some(ReplEnding::Left(Exit::Quit)));
                 }
-                PromptInput::Failed(error) => return Err(error),
+                ReplInput::Failed(error) => return Err(error),
             }
         }
     }

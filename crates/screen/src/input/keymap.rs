@@ -266,7 +266,7 @@ pub(crate) fn idle_keys(input: &PaneInput<'_>) -> Vec<String> {
 }
 
 /// A hint that the key bar shows if it has room.
-struct HintCandidate {
+struct KeyHintCandidate {
     hint: KeyHint,
     rank: u8,
     applies: bool,
@@ -274,7 +274,7 @@ struct HintCandidate {
     ends_fault: bool,
 }
 
-fn bar_hints(input: &PaneInput<'_>) -> Vec<HintCandidate> {
+fn bar_hints(input: &PaneInput<'_>) -> Vec<KeyHintCandidate> {
     let user = user::installed();
     let fixed = |row: &Row| {
         BAR.iter()
@@ -297,7 +297,7 @@ fn bar_hints(input: &PaneInput<'_>) -> Vec<HintCandidate> {
         let bar = applying.or(fixed(row).and(row.bars.last()))?;
         let keys = Some(bar_keys(user, row, bar.keys)).filter(|keys| !keys.is_empty())?;
         let hint = hint(row, &keys, bar.what);
-        Some(HintCandidate {
+        Some(KeyHintCandidate {
             is_permanent: is_permanent(&hint),
             ends_fault: row
                 .bindings
@@ -330,9 +330,9 @@ pub(crate) fn is_permanent(hint: &KeyHint) -> bool {
 
 /// Removes hints until the rest fits. The least important hints are removed first. Among equals, one that
 /// can do nothing goes first, and one that ends a fault goes last.
-fn fit(mut hints: Vec<HintCandidate>, width: usize) -> Vec<KeyHint> {
+fn fit(mut hints: Vec<KeyHintCandidate>, width: usize) -> Vec<KeyHint> {
     // A space before the first hint and within each, and two between them.
-    let columns = |hint: &HintCandidate| hint.hint.keys.width() + hint.hint.what.width() + 3;
+    let columns = |hint: &KeyHintCandidate| hint.hint.keys.width() + hint.hint.what.width() + 3;
     while hints.iter().map(columns).sum::<usize>() > width + 1 {
         let least = hints.iter().enumerate().max_by_key(|(place, hint)| {
             (

@@ -15,7 +15,7 @@ mod lookup;
 mod scope;
 mod search;
 
-pub(crate) use self::answer::{LineFeedback, answer_to};
+pub(crate) use self::answer::{CommandFeedback, answer_to};
 pub(crate) use self::lookup::{line_in, our_line};
 pub(crate) use self::scope::CommandScope;
 pub(crate) use self::search::{all_commands, asks_for_commands, found};
@@ -31,7 +31,7 @@ use crate::cluster::story::Step;
 #[expect(deprecated, reason = "released paths stay")]
 pub use crate::released::palette::{Context, complete, enter, open, parse, refresh};
 use crate::state::action::{Action, Question};
-use crate::state::intent::TypedIntent;
+use crate::state::intent::PaletteIntent;
 use crate::state::prompt::{LINE_END, SEVERAL_LINES};
 use crate::state::servers::Servers;
 use crate::state::view::{Host, Palette, PaletteRow};
@@ -47,17 +47,17 @@ pub(crate) fn action_in(line: &str, scope: &CommandScope<'_>) -> Result<Action, 
 }
 
 /// Like [`action_in`], for the application that executes the command.
-pub(crate) fn intent(line: &str, scope: &CommandScope<'_>) -> Result<TypedIntent, String> {
+pub(crate) fn intent(line: &str, scope: &CommandScope<'_>) -> Result<PaletteIntent, String> {
     match understand(line, scope) {
         Ok((command, ours)) => read(command, &ours.arguments, scope),
         // Some names belong to a key only.
         Err(error) => keymap::action_for(line.trim())
-            .map(TypedIntent::Action)
+            .map(PaletteIntent::Action)
             .ok_or(error),
     }
 }
 
-fn read(command: &PaletteCommand, rest: &str, scope: &CommandScope<'_>) -> Result<TypedIntent, String> {
+fn read(command: &PaletteCommand, rest: &str, scope: &CommandScope<'_>) -> Result<PaletteIntent, String> {
     let lines = match command.name {
         "logs" => rest.replace(LINE_END, "\n"),
         "answer" | NOTE => rest.replace(LINE_END, " "),
@@ -68,7 +68,7 @@ fn read(command: &PaletteCommand, rest: &str, scope: &CommandScope<'_>) -> Resul
     let intent = command.parse(&lines, scope);
     // A key may do what the bare name alone does not say: `c` crashes the selected server.
     intent.or_else(|error| match keymap::action_for(&joined(command.name, rest)) {
-        Some(action) => Ok(TypedIntent::Action(action)),
+        Some(action) => Ok(PaletteIntent::Action(action)),
         None if rest.is_empty() && command.usage != command.name => Err(needs_more(command, scope)),
         None => Err(error),
     })
@@ -108,12 +108,14 @@ pub(crate) fn list_candidates(palette: &mut Palette, scope: &CommandScope<'_>) {
     let line = palette.input.value();
     // After a space the user wants to see what can follow.
     let exact = match resolve(line, scope) {
-        LineValidity::Runs(row, _) | LineValidity::Incomplete(row)
+        ResolvedPaletteLine::Runs(row, _) | ResolvedPaletteLine::Incomplete(row)
             if !line.ends_with(char::is_whitespace) =>
         {
             Some(row)
         }
-        LineValidity::Runs(..) | LineValidity::Incomplete(_) | LineValidity::Wrong(_) => None,
+        ResolvedPaletteLine::Runs(..)
+        | ResolvedPaletteLine::Incomplete(_)
+        | ResolvedPaletteLine::Wrong(_) => None,
     };
     palette.is_exact = exact.is_some();
     palette.candidates = exact.into_iter().collect();
@@ -174,12 +176,12 @@ pub(crate) fn confirm(palette: &mut Palette, scope: &CommandScope<'_>) -> Entere
     let typed = palette.input.value().to_owned();
     match resolve(&typed, scope) {
         // This would only ask once more for what is missing.
-        LineValidity::Runs(_, Action::Ask(Question::Palette(prefix))) if prefix == typed => {
+        ResolvedPaletteLine::Runs(_, Action::Ask(Question::Palette(prefix))) if prefix == typed => {
             stay(palette, missing_argument(typed.trim(), scope))
         }
-        LineValidity::Runs(_, action) => Entered::Run(action),
-        LineValidity::Wrong(error) => stay(palette, error),
-        LineValidity::Incomplete(row) => {
+        ResolvedPaletteLine::Runs(_, action) => Entered::Run(action),
+        ResolvedPaletteLine::Wrong(error) => stay(palette, error),
+        ResolvedPaletteLine::Incomplete(row) => {
             let fixed = fixed_part(&row.words);
             if typed.trim() != fixed.trim() {
                 palette.input = Input::new(fixed.to_owned());
@@ -198,7 +200,7 @@ fn stay(palette: &mut Palette, error: String) -> Entered {
 }
 
 /// The meaning of a typed line.
-enum LineValidity {
+enum ResolvedPaletteLine {
     /// Exactly this command.
     Runs(PaletteRow, Action),
     /// This command, with its arguments missing.
@@ -207,10 +209,10 @@ enum LineValidity {
     Wrong(String),
 }
 
-fn resolve(line: &str, scope: &CommandScope<'_>) -> LineValidity {
+fn resolve(line: &str, scope: &CommandScope<'_>) -> ResolvedPaletteLine {
     let (command, CanonicalLine { arguments, .. }) = match understand(line, scope) {
         Ok(understood) => understood,
-        Err(error) => return LineValidity::Wrong(error),
+        Err(error) => return ResolvedPaletteLine::Wrong(error),
     };
     let rest = arguments.as_str();
     if rest.is_empty() {
@@ -220,17 +222,17 @@ fn resolve(line: &str, scope: &CommandScope<'_>) -> LineValidity {
         let parsed = action_in(row.as_ref().map_or(command.name, |row| &row.words), scope);
         let row = row.unwrap_or_else(|| usage(command, scope.machine_vtable));
         return match parsed {
-            Ok(action) => LineValidity::Runs(row, action),
-            Err(_) => LineValidity::Incomplete(row),
+            Ok(action) => ResolvedPaletteLine::Runs(row, action),
+            Err(_) => ResolvedPaletteLine::Incomplete(row),
         };
     }
-    let runs = |rest: &str, intent: TypedIntent| {
+    let runs = |rest: &str, intent: PaletteIntent| {
         let words = command
             .reworded(rest, scope)
             .unwrap_or_else(|| joined(command.name, rest));
         let action = intent.into_action(&words);
         let what = find(split(&words).0, scope.machine_vtable).map_or(command.what, |ours| ours.what);
-        LineValidity::Runs(row(words, what.to_owned()), action)
+        ResolvedPaletteLine::Runs(row(words, what.to_owned()), action)
     };
     let error = match read(command, rest, scope) {
         Ok(intent) => return runs(rest, intent),
@@ -249,7 +251,7 @@ fn resolve(line: &str, scope: &CommandScope<'_>) -> LineValidity {
     {
         return runs(argument, intent);
     }
-    LineValidity::Wrong(error)
+    ResolvedPaletteLine::Wrong(error)
 }
 
 /// The candidates for a line, best first.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, NodeId, Term};
-use raft_simulator::__private::explain::{ClusterOutlook, CommitProgress, ReplicationStage, VoteProspect};
+use raft_simulator::__private::explain::{ClusterOutlook, NextCommitStatus, ReplicationStage, VoteProspect};
 use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 
 use crate::describe::prediction::{Count, known};
@@ -103,31 +103,31 @@ pub struct ElectionOutlook {
 pub fn commit(node: &NodeView, cluster: &ClusterView) -> CommitOutlook {
     let index = node.commit.next();
     match ClusterOutlook::of(cluster).commit(node) {
-        CommitProgress::Complete => CommitOutlook::AllCommitted,
-        CommitProgress::Down => CommitOutlook::Down,
-        CommitProgress::NoLeader => CommitOutlook::NoLeader,
-        CommitProgress::Unannounced(leader)
+        NextCommitStatus::Complete => CommitOutlook::AllCommitted,
+        NextCommitStatus::Down => CommitOutlook::Down,
+        NextCommitStatus::NoLeader => CommitOutlook::NoLeader,
+        NextCommitStatus::Unannounced(leader)
             if cluster.node(leader).is_some_and(|own| own.commit >= index) =>
         {
             CommitOutlook::LeaderKnows { leader }
         }
-        CommitProgress::Unannounced(leader) | CommitProgress::AtLeader(leader) => {
+        NextCommitStatus::Unannounced(leader) | NextCommitStatus::AtLeader(leader) => {
             CommitOutlook::LeaderWaits {
                 leader,
                 differs: false,
             }
         }
-        CommitProgress::Differs(leader) => CommitOutlook::LeaderWaits {
+        NextCommitStatus::Differs(leader) => CommitOutlook::LeaderWaits {
             leader,
             differs: true,
         },
-        CommitProgress::EarlierTerm(own) => CommitOutlook::EarlierTerm {
+        NextCommitStatus::EarlierTerm(own) => CommitOutlook::EarlierTerm {
             term: node.log.term_at(index).unwrap_or(node.term),
             known: known(node, index, cluster),
             own: own.map(|own| (own, known(node, own, cluster))),
             is_committed: cluster.is_committed(node, index),
         },
-        CommitProgress::Awaits(stages) => CommitOutlook::Waits {
+        NextCommitStatus::Awaits(stages) => CommitOutlook::Waits {
             known: known(node, index, cluster),
             missing: stages
                 .into_iter()

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::drill::{self, CardValue, DrillCard, FieldDefinition};
+use raft_play_files::__private::drill::{self, DrillCard, DrillCardValue, DrillGlossaryEntry};
 use raft_simulator::playground::{ClusterView, Command, MessageId, NodeView, Place, Whereabouts};
 use serde::Serialize;
 
 use crate::cluster::story::Step;
-use crate::describe::beginner::LearnerVocabulary;
-use crate::describe::decision::DecisionDisplay;
+use crate::describe::beginner::IntroducedVocabulary;
+use crate::describe::decision::DecisionAnnotations;
 
 /// An action in the course.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -260,7 +260,7 @@ pub struct Panel {
     /// The list that covers the picture.
     pub list: Option<List>,
     /// The introduced words.
-    pub(crate) knows: LearnerVocabulary,
+    pub(crate) knows: IntroducedVocabulary,
     /// The name of the whole: the core, the quiz, a story, or the goal of a level.
     pub(crate) heading: String,
     /// The current part of the core or step of a story, from 1, and their number.
@@ -269,8 +269,8 @@ pub struct Panel {
     pub(crate) task: Option<Button>,
     /// The entries that the text is about.
     #[serde(skip)]
-    pub(crate) marks: Option<DecisionDisplay>,
-    pub(crate) level: Option<LevelScore>,
+    pub(crate) marks: Option<DecisionAnnotations>,
+    pub(crate) level: Option<LevelProgressPanel>,
     /// It takes the place of the picture.
     pub(crate) drill: Option<DrillPanel>,
 }
@@ -280,14 +280,14 @@ pub struct Panel {
 pub(crate) struct DrillPanel {
     pub(crate) cards: [DrillCard; 2],
     pub(crate) question: String,
-    pub(crate) choices: Vec<CardValue>,
+    pub(crate) choices: Vec<DrillCardValue>,
     /// The right choice and that of the learner, by index. Both are `None` before the answer.
     pub(crate) right: Option<usize>,
     pub(crate) chosen: Option<usize>,
     /// Empty before the answer.
     pub(crate) steps: Vec<drill::Figure2Step>,
     /// The names of Figure 2 that no earlier question has used. Empty after the answer.
-    pub(crate) names: Vec<FieldDefinition>,
+    pub(crate) names: Vec<DrillGlossaryEntry>,
     /// For each question, whether its first answer was right.
     pub(crate) results: Vec<Option<bool>>,
 }
@@ -303,7 +303,7 @@ impl Panel {
 /// How far the learner is in a level.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(crate) struct LevelScore {
+pub(crate) struct LevelProgressPanel {
     pub(crate) rule: String,
     /// The harm that wins the level, with true if it has happened.
     pub(crate) parts: Vec<(String, bool)>,

@@ -138,13 +138,13 @@ fn holds(made: Made, index: LogIndex) -> bool {
 
 /// The steps of Figure 2 that a message in flight would take.
 #[derive(Clone, Debug)]
-pub(crate) struct ArrivalPreview {
+pub(crate) struct MessageArrivalPreview {
     receiver: NodeId,
     steps: Vec<Figure2Step>,
     lacks_rule: bool,
 }
 
-impl ArrivalPreview {
+impl MessageArrivalPreview {
     /// Returns `None` for anything but a message that Figure 2 alone decides.
     pub(crate) fn of(thing: Explainable, cluster: &ClusterView) -> Option<Self> {
         let Explainable::Message(id) = thing else {

@@ -1,14 +1,14 @@
 //! Everything that a picture needs. The terminal, the page, `:export` and recordings all draw a [`FrameInput`].
 
 use raft_play_files::__private::language::DiskOverrides;
-use raft_simulator::__private::FindingSide;
+use raft_simulator::__private::StateComparisonSide;
 
-use super::explanation::ArrivalPreview;
+use super::explanation::MessageArrivalPreview;
 use super::search::SearchSession;
 use super::slide::ShownSlide;
 use super::view::{PaneInput, Tab, View};
 use crate::cluster::compare::ComparedBranch;
-use crate::cluster::machine::MachineFacts;
+use crate::cluster::machine::StateMachineFacts;
 use crate::cluster::session::{Playable, Session};
 use crate::cluster::simulated::LostMessage;
 use crate::describe::faults::{FaultLabel, faults};
@@ -22,7 +22,7 @@ pub(crate) struct FrameInput<'a> {
     /// The servers whose disks have their own settings.
     pub(crate) disks: &'a DiskOverrides,
     /// The last changes of a user's state, and the mistake of the state machine.
-    pub(crate) machine: &'a MachineFacts,
+    pub(crate) machine: &'a StateMachineFacts,
     /// The messages that were lost recently.
     pub(crate) lost: &'a [LostMessage],
     /// Both branches of the last comparison. `None` if the frame has only a `PaneInput`.
@@ -34,7 +34,7 @@ pub(crate) struct FrameInput<'a> {
     /// The search in the help or in the list of saves.
     pub(crate) search: Option<&'a SearchSession>,
     /// The steps of Figure 2, if the open explanation is that of a message.
-    pub(crate) arrival: Option<&'a ArrivalPreview>,
+    pub(crate) arrival: Option<&'a MessageArrivalPreview>,
     /// The chain of causes, if the open explanation is that of a row.
     pub(crate) explanation: Option<&'a RowExplanation>,
     /// True if the user's work is in no save, because saving fails.
@@ -80,7 +80,7 @@ impl<'a> FrameInput<'a> {
     /// Returns a frame that has only a `PaneInput`.
     pub(crate) fn plain(input: PaneInput<'a>) -> Self {
         static NONE: DiskOverrides = DiskOverrides::new();
-        static NO_FACTS: MachineFacts = MachineFacts::none();
+        static NO_FACTS: StateMachineFacts = StateMachineFacts::none();
 
         Self {
             pane_input: input,
@@ -99,7 +99,7 @@ impl<'a> FrameInput<'a> {
     }
 
     /// Returns the two states that show a mistake of the state machine, while its banner is there.
-    pub(crate) fn sides(&self) -> Option<&'a [FindingSide; 2]> {
+    pub(crate) fn sides(&self) -> Option<&'a [StateComparisonSide; 2]> {
         self.machine
             .sides()
             .filter(|_| self.pane_input.violation().is_some())

@@ -1,7 +1,7 @@
 //! Everything that a user can ask for.
 //!
 //! [`Action`] is released and exhaustive, so it can't grow. A new kind of action is a variant of
-//! [`TypedIntent`] and a command of the palette. Keys and other programs reach it by [`Action::Words`].
+//! [`PaletteIntent`] and a command of the palette. Keys and other programs reach it by [`Action::Words`].
 
 use raft_play_files::__private::language::WaitCommand;
 use raft_simulator::playground::Command;
@@ -12,7 +12,7 @@ use crate::cluster::story::Step;
 
 /// The meaning of a line of the palette.
 #[derive(Clone, Debug)]
-pub(crate) enum TypedIntent {
+pub(crate) enum PaletteIntent {
     /// An action that a key can have, too.
     Action(Action),
     /// Executes commands at the same moment. A task allows all of them, or none.
@@ -39,7 +39,7 @@ pub(crate) enum TypedIntent {
     Report,
 }
 
-impl TypedIntent {
+impl PaletteIntent {
     /// Returns the action with the same effect. `line` is the line of the palette that asked for it.
     pub(crate) fn into_action(self, line: &str) -> Action {
         match self {

@@ -17,13 +17,13 @@ pub struct MessageList {
     place: usize,
     /// If set, lists only events of this server and messages from or to it.
     only: Option<NodeId>,
-    routine: RoutineMessages,
+    routine: RoutineMessageFilter,
 }
 
 /// Whether the list includes routine messages: heartbeats, gossip and responses without new
 /// information.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum RoutineMessages {
+enum RoutineMessageFilter {
     Listed,
     LeftOut,
 }
@@ -35,7 +35,7 @@ impl MessageList {
             chosen: None,
             place: 0,
             only: None,
-            routine: RoutineMessages::Listed,
+            routine: RoutineMessageFilter::Listed,
         };
         let rows = hand.rows(cluster);
         let is_new =
@@ -66,14 +66,14 @@ impl MessageList {
             (Choice::Message(_), Some(message)) => (
                 self.only
                     .is_none_or(|only| message.envelope.from == only || message.envelope.to == only),
-                self.routine == RoutineMessages::Listed || !is_routine(message, cluster),
+                self.routine == RoutineMessageFilter::Listed || !is_routine(message, cluster),
             ),
             (Choice::Timer(id) | Choice::Write(id) | Choice::Snapshot(id), _) => {
                 (self.only.is_none_or(|only| id == only), true)
             }
             (Choice::Gossip(id), _) => (
                 self.only.is_none_or(|only| id == only),
-                self.routine == RoutineMessages::Listed,
+                self.routine == RoutineMessageFilter::Listed,
             ),
         };
         is_of && is_listed
@@ -133,8 +133,8 @@ impl MessageList {
     /// Hides or shows routine messages.
     pub fn fold(&mut self) {
         self.routine = match self.routine {
-            RoutineMessages::Listed => RoutineMessages::LeftOut,
-            RoutineMessages::LeftOut => RoutineMessages::Listed,
+            RoutineMessageFilter::Listed => RoutineMessageFilter::LeftOut,
+            RoutineMessageFilter::LeftOut => RoutineMessageFilter::Listed,
         };
     }
 
@@ -142,7 +142,7 @@ impl MessageList {
     pub(crate) fn filter_in_words(&self, names: &ServerNames) -> String {
         let mut parts = Vec::new();
         parts.extend(self.only.map(|id| format!("only {}", names.of(id))));
-        parts.extend((self.routine == RoutineMessages::LeftOut).then(|| "no heartbeats".to_owned()));
+        parts.extend((self.routine == RoutineMessageFilter::LeftOut).then(|| "no heartbeats".to_owned()));
         parts.join(", ")
     }
 }

@@ -5,7 +5,7 @@ use raft_simulator::__private::story::{StyledSentence, of_event, plain};
 
 use super::view::{Overlay, Pace, PaneInput};
 use crate::cluster::session::Banner;
-use crate::describe::decision::DecisionDisplay;
+use crate::describe::decision::DecisionAnnotations;
 use crate::describe::why::subject;
 
 impl PaneInput<'_> {
@@ -92,7 +92,7 @@ impl PaneInput<'_> {
     }
 
     /// Returns the marks, if time stands at a decision. The course chooses its own.
-    pub(crate) fn decision_display(&self) -> Option<DecisionDisplay> {
+    pub(crate) fn decision_annotations(&self) -> Option<DecisionAnnotations> {
         if let Some(panel) = &self.view.course {
             return panel.marks.clone();
         }
@@ -104,13 +104,16 @@ impl PaneInput<'_> {
             return None;
         }
 
-        DecisionDisplay::at(line, self.snapshot, self.story)
+        DecisionAnnotations::at(line, self.snapshot, self.story)
     }
 
     /// Tells the event at which time stands, or else the situation. It has at least one form, the longest first.
     pub(crate) fn headlines(&self) -> Vec<StyledSentence> {
-        if let Some(decision_display) = self.decision_display().filter(|own| !own.sentences.is_empty()) {
-            return decision_display
+        if let Some(decision_annotations) = self
+            .decision_annotations()
+            .filter(|own| !own.sentences.is_empty())
+        {
+            return decision_annotations
                 .sentences
                 .into_iter()
                 .map(|text| vec![plain(text)])

@@ -42,7 +42,7 @@ pub enum Opening {
 }
 
 /// The parts of a page's address after `#`.
-pub(crate) type PageAddress = Vec<(&'static str, String)>;
+pub(crate) type UrlFragmentParams = Vec<(&'static str, String)>;
 
 impl Opening {
     /// Returns a quiz with its usual number of questions.
@@ -60,7 +60,7 @@ impl Opening {
     }
 
     /// Returns the address that opens it again. It is empty if there is none.
-    pub(crate) fn address(&self) -> PageAddress {
+    pub(crate) fn address(&self) -> UrlFragmentParams {
         let parts = match self {
             Self::New(nodes, seed) => {
                 [("nodes", nodes), ("seed", seed)].map(|(name, number)| Some((name, (*number)?.to_string())))

@@ -25,13 +25,13 @@ pub(crate) struct SearchResult {
     /// Further lines, which are shown while it is selected.
     pub(crate) details: Vec<String>,
     /// The effect of choosing it.
-    pub(crate) link: Option<ResultLink>,
+    pub(crate) link: Option<SearchResultAction>,
 }
 
 /// The effect of choosing a result.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum ResultLink {
+pub(crate) enum SearchResultAction {
     /// Runs this command, which opens a slide, a step or a scene.
     Opens(String),
     /// Types this beginning into the palette. A search never changes the cluster by itself.

@@ -19,11 +19,11 @@ use super::view::{Pace, PaneInput, Selection};
 use crate::cluster::harm;
 use crate::cluster::session::Banner;
 use crate::cluster::speed::is_routine;
-use crate::describe::beginner::LearnerVocabulary;
-use crate::describe::card_texts::CardTexts;
-use crate::describe::election::{self, ElectionContest};
+use crate::describe::beginner::IntroducedVocabulary;
+use crate::describe::card_texts::ServerCardTexts;
+use crate::describe::election::{self, ElectionContention};
 use crate::describe::groups::{CutLink, PartitionGroup, cut_links, groups};
-use crate::describe::verdict::ObserverRemark;
+use crate::describe::verdict::HiddenFactRemark;
 use crate::describe::why::subject;
 use crate::describe::{content, message, request, server, situation};
 
@@ -126,8 +126,8 @@ impl<'a> PaneInput<'a> {
             return 0;
         };
 
-        let decision_display = self.decision_display().unwrap_or_default();
-        let pointed = decision_display.indices().chain(self.view.finger().flatten());
+        let decision_annotations = self.decision_annotations().unwrap_or_default();
+        let pointed = decision_annotations.indices().chain(self.view.finger().flatten());
         let ends = self
             .snapshot
             .nodes
@@ -192,47 +192,49 @@ impl<'a> PaneInput<'a> {
     }
 
     /// Returns what a server does not know about its own role.
-    pub(crate) fn verdict_on_role(&self, node: &NodeView) -> Option<ObserverRemark> {
+    pub(crate) fn verdict_on_role(&self, node: &NodeView) -> Option<HiddenFactRemark> {
         if !self.shows_verdicts() {
             return None;
         }
         let name = || self.story.names().of(node.id);
-        let of_member = ObserverRemark::of_member(node, self.snapshot, name());
-        ObserverRemark::of_leader(node, self.snapshot, name()).or(of_member)
+        let of_member = HiddenFactRemark::of_member(node, self.snapshot, name());
+        HiddenFactRemark::of_leader(node, self.snapshot, name()).or(of_member)
     }
 
     /// Returns all that a server does not know about itself, the most important first.
-    pub(crate) fn verdicts(&self, node: &NodeView) -> Vec<ObserverRemark> {
+    pub(crate) fn verdicts(&self, node: &NodeView) -> Vec<HiddenFactRemark> {
         if self.view.course.is_some() {
             return Vec::new();
         }
         let name = || self.story.names().of(node.id);
         let all = [
             self.verdict_on_role(node),
-            ObserverRemark::of_clock(node, name()),
-            ObserverRemark::of_backlog(node, name()),
+            HiddenFactRemark::of_clock(node, name()),
+            HiddenFactRemark::of_backlog(node, name()),
         ];
         all.into_iter().flatten().collect()
     }
 
     /// Returns what the client does not know about a request.
-    pub(crate) fn verdict_on_request(&self, bar: &ClientBar) -> Option<ObserverRemark> {
+    pub(crate) fn verdict_on_request(&self, bar: &ClientBar) -> Option<HiddenFactRemark> {
         match self.mistake(bar) {
-            Some(mistake) => Some(ObserverRemark::of_answer(bar, mistake)),
-            None => ObserverRemark::of_write(bar, self.status_of(bar)?),
+            Some(mistake) => Some(HiddenFactRemark::of_answer(bar, mistake)),
+            None => HiddenFactRemark::of_write(bar, self.status_of(bar)?),
         }
     }
 
     /// Returns the texts of a server in the picture.
-    pub(crate) fn face(&self, node: &NodeView) -> CardTexts {
+    pub(crate) fn face(&self, node: &NodeView) -> ServerCardTexts {
         match self.view.vocabulary() {
-            Some(knows) => CardTexts::for_learner(node, self.snapshot, knows, self.activity(node, knows)),
-            None => CardTexts::of(node, self.snapshot, self.details(node)),
+            Some(knows) => {
+                ServerCardTexts::for_learner(node, self.snapshot, knows, self.activity(node, knows))
+            }
+            None => ServerCardTexts::of(node, self.snapshot, self.details(node)),
         }
     }
 
     /// Returns what a server of the course is doing.
-    pub(crate) fn activity(&self, node: &NodeView, knows: &LearnerVocabulary) -> String {
+    pub(crate) fn activity(&self, node: &NodeView, knows: &IntroducedVocabulary) -> String {
         let electors = self.electors(node).and_then(|forms| forms.into_iter().next());
         electors.unwrap_or_else(|| knows.activity(node, self.snapshot))
     }
@@ -415,10 +417,10 @@ impl<'a> PaneInput<'a> {
 
     /// Returns how many of these servers ask for votes. The texts of the course speak of single messages, so
     /// it draws all of them.
-    pub(crate) fn contest(&self, servers: &BTreeSet<NodeId>) -> ElectionContest {
+    pub(crate) fn contest(&self, servers: &BTreeSet<NodeId>) -> ElectionContention {
         match self.view.course {
-            Some(_) => ElectionContest::None,
-            None => ElectionContest::of(servers, self.snapshot),
+            Some(_) => ElectionContention::None,
+            None => ElectionContention::of(servers, self.snapshot),
         }
     }
 
@@ -450,7 +452,7 @@ impl<'a> PaneInput<'a> {
             return false;
         };
 
-        let is_taught = |knows: &LearnerVocabulary| knows.has("committed") && !knows.has("partition");
+        let is_taught = |knows: &IntroducedVocabulary| knows.has("committed") && !knows.has("partition");
         let learns = |to: &NodeView| to.is_up() && to.commit < request.commit.min(request.previous.index);
         self.view.vocabulary().is_some_and(is_taught)
             && is_routine(message, self.snapshot)

@@ -21,7 +21,7 @@ use crate::cluster::position::Journey;
 use crate::cluster::session::Banner;
 use crate::cluster::speed::Speed;
 use crate::cluster::story::{Step, Story};
-use crate::describe::beginner::LearnerVocabulary;
+use crate::describe::beginner::IntroducedVocabulary;
 #[expect(deprecated, reason = "released names stay")]
 pub use crate::released::renamed::Scene;
 
@@ -471,7 +471,7 @@ impl View {
     }
 
     /// Returns the words that the course has introduced. `None` outside of the course.
-    pub(crate) fn vocabulary(&self) -> Option<&LearnerVocabulary> {
+    pub(crate) fn vocabulary(&self) -> Option<&IntroducedVocabulary> {
         self.course.as_ref().map(|panel| &panel.knows)
     }
 

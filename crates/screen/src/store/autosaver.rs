@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use raft_simulator::playground::{BranchId, Moment};
 
-use super::history::{RunToSave, SaveHash, SaveSlot, Slots};
+use super::history::{RunToSave, SaveHash, SaveReceipt, Slots};
 use crate::cluster::clock::Clock;
 
 /// Time between a piece of work and its automatic save.
@@ -20,7 +20,7 @@ pub(crate) const POLL: Duration = Duration::from_millis(50);
 
 /// The part of the screen's state that a save contains. If this is equal, another save is not needed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct SavedProgress {
+pub(crate) struct AutosaveFingerprint {
     pub(crate) work: u64,
     pub(crate) extent: (BranchId, Moment, Moment),
     pub(crate) note: (usize, bool),
@@ -37,7 +37,7 @@ pub(crate) struct Autosaver {
     /// The saved version of the shown work.
     pub(crate) continues: Option<SaveHash>,
     /// The state at the last save, or at the opening. `None` after a failure.
-    pub(crate) saved: Option<SavedProgress>,
+    pub(crate) saved: Option<AutosaveFingerprint>,
     /// The work that the user has saved by hand, or has agreed to drop.
     pub(crate) settled: Option<u64>,
     /// Why the last save failed.
@@ -46,7 +46,7 @@ pub(crate) struct Autosaver {
     pub(crate) name: Option<&'static str>,
     due: Option<Duration>,
     /// The save that is being written, and when it began.
-    writing: Option<(Receiver<Result<SaveSlot, String>>, Duration)>,
+    writing: Option<(Receiver<Result<SaveReceipt, String>>, Duration)>,
     /// Wall time for which the last save stopped the screen, and its whole time.
     cost: (Duration, Duration),
 }
@@ -62,7 +62,7 @@ impl Autosaver {
     }
 
     /// Schedules a save if the screen has changed.
-    pub(crate) fn schedule(&mut self, progress: SavedProgress) {
+    pub(crate) fn schedule(&mut self, progress: AutosaveFingerprint) {
         let delay = match self.saved {
             _ if self.clock.is_none() => return,
             Some(saved) if saved == progress => return,
@@ -105,11 +105,11 @@ impl Autosaver {
         }
     }
 
-    fn finish(&mut self, result: Result<Result<SaveSlot, String>, RecvError>) {
+    fn finish(&mut self, result: Result<Result<SaveReceipt, String>, RecvError>) {
         let begun = self.writing.take().map(|(_, begun)| begun);
         self.cost.1 = self.now().saturating_sub(begun.unwrap_or_default());
         let result = result.unwrap_or_else(|_| Err("the thread that saves has failed".to_owned()));
-        if let Ok(SaveSlot { name, version }) = result {
+        if let Ok(SaveReceipt { name, version }) = result {
             (self.name, self.continues) = (name, version);
         }
         self.note(result.err());
@@ -121,7 +121,7 @@ impl Autosaver {
     }
 
     /// Must be called when another cluster is shown.
-    pub(crate) fn begin(&mut self, continues: Option<SaveHash>, progress: SavedProgress) {
+    pub(crate) fn begin(&mut self, continues: Option<SaveHash>, progress: AutosaveFingerprint) {
         (self.continues, self.saved, self.settled, self.due) = (continues, Some(progress), None, None);
     }
 }

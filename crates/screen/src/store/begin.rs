@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use raft_consensus::RuleSet;
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::LogLabels;
+use raft_play_files::__private::LogTableLabels;
 use raft_play_files::save;
 use raft_play_files::save::Save;
 use raft_play_files::save::share::Begun;
@@ -22,16 +22,16 @@ use crate::cluster::simulated::NarratedWorld;
 
 /// A data folder, with what the servers' files do not say about a cluster that begins in it.
 #[derive(Clone, Debug)]
-pub struct DataFolder {
+pub struct ClusterDataFolder {
     /// The folder.
     pub path: PathBuf,
     /// The rules that the servers keep.
     pub rules: RuleSet,
     /// The labels of the typed logs that founded it.
-    pub labels: Option<LogLabels>,
+    pub labels: Option<LogTableLabels>,
 }
 
-impl From<PathBuf> for DataFolder {
+impl From<PathBuf> for ClusterDataFolder {
     fn from(path: PathBuf) -> Self {
         Self {
             path,

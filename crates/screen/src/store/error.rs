@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use raft_play_files::__private::WrongExtensionError;
-use raft_play_files::__private::slides::LessonWriteError;
+use raft_play_files::__private::slides::LectureExportError;
 use raft_play_files::save::script::FormatError;
 use raft_play_files::save::share::ShareError;
 use raft_play_files::save::{DocumentError, SaveError};
@@ -41,7 +41,7 @@ pub(crate) enum FileError {
     #[error(transparent)]
     OtherFormat(#[from] WrongExtensionError),
     #[error(transparent)]
-    Lesson(#[from] LessonWriteError),
+    Lesson(#[from] LectureExportError),
     #[error(transparent)]
     World(#[from] WorldError),
     #[error(transparent)]
@@ -79,14 +79,14 @@ pub(crate) enum FileError {
     Unreadable(&'static str),
 
     #[error(transparent)]
-    Task(#[from] TaskError),
+    Task(#[from] TaskActionError),
     #[error(transparent)]
     Unsupported(#[from] UnsupportedError),
 }
 
 /// Why the current task refuses something.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum TaskError {
+pub(crate) enum TaskActionError {
     #[error("This is not a task. :open lists the tasks.")]
     NothingToGrade,
     #[error("This is not a task, so there are no questions")]

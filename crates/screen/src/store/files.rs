@@ -10,8 +10,8 @@ use std::path::PathBuf;
 
 use raft_consensus::__private::AnyRule;
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::slides::{AuthorFinding, CompiledLecture, WrittenLesson};
-use raft_play_files::__private::{AttemptedCommands, LogLabels, labelled};
+use raft_play_files::__private::slides::{AuthorFinding, CompiledLecture, ExportedLecture};
+use raft_play_files::__private::{AttemptedCommands, LogTableLabels, labelled};
 use raft_play_files::homework::TaskText;
 use raft_play_files::lecture::{Lecture, SpeakerNotes};
 use raft_play_files::lesson::{CommandKind, Step};
@@ -21,7 +21,7 @@ use raft_play_files::save::{Fingerprint, Past, Save, SavedRun};
 use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::TimedCommand;
 
-use super::error::{FileError, TaskError, UnsupportedError};
+use super::error::{FileError, TaskActionError, UnsupportedError};
 use super::host::Overwrite;
 use crate::cluster::progress::Watcher;
 use crate::cluster::session::Recording;
@@ -95,7 +95,7 @@ pub(crate) trait SaveFiles<W> {
     ) -> Result<PathBuf, FileError>;
 
     /// Returns the user's save that this name opens, as it is now.
-    fn own_save(&self, _name: &str) -> Option<OwnSave> {
+    fn own_save(&self, _name: &str) -> Option<UserNamedSave> {
         None
     }
 
@@ -188,12 +188,12 @@ pub(crate) trait TaskFiles {
 
     /// Grades the run, because the user has asked for that.
     fn grade(&mut self, _recording: Recording<'_>) -> Result<TaskProgress, FileError> {
-        Err(TaskError::NothingToGrade.into())
+        Err(TaskActionError::NothingToGrade.into())
     }
 
     /// Stores the answer to a question, and returns a confirmation. Questions are numbered from 1.
     fn answer(&mut self, _question: usize, _text: &str) -> Result<String, FileError> {
-        Err(TaskError::NothingToAnswer.into())
+        Err(TaskActionError::NothingToAnswer.into())
     }
 
     /// Returns the progress in the course, or `None` if nothing is stored.
@@ -237,7 +237,7 @@ pub(crate) trait ExportFiles<W> {
     fn lesson(
         &mut self,
         _name: &str,
-        _written: &WrittenLesson,
+        _written: &ExportedLecture,
         _overwrite: Overwrite,
     ) -> Result<PathBuf, FileError> {
         Err(UnsupportedError::OnlySaves.into())
@@ -269,7 +269,7 @@ pub(crate) trait ExportFiles<W> {
 
 /// A save that the user has named.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct OwnSave {
+pub(crate) struct UserNamedSave {
     /// Saving under this name replaces it.
     pub(crate) name: String,
     /// A hash that changes with the save. `None` if replacing it needs a question in any case.
@@ -294,7 +294,7 @@ pub(crate) enum ClusterSource {
 
 impl ClusterSource {
     /// Returns a state without a past, with the labels of its typed logs.
-    pub(crate) fn state(save: Save, labels: Option<LogLabels>) -> Self {
+    pub(crate) fn state(save: Save, labels: Option<LogTableLabels>) -> Self {
         Self::Run(Box::new(labelled(save.into(), labels)))
     }
 }
@@ -324,7 +324,7 @@ impl<W> OpenedCluster<W> {
 #[derive(Clone, Copy)]
 pub(crate) struct RunToReplay<'a> {
     pub(crate) recording: Recording<'a>,
-    pub(crate) labels: Option<&'a LogLabels>,
+    pub(crate) labels: Option<&'a LogTableLabels>,
     /// The slide of a lecture or a lesson.
     pub(crate) slide: Option<&'a ShownSlide>,
 }

@@ -81,7 +81,7 @@ impl SaveHash {
 /// The description of a save in the history.
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename = "Label")]
-struct SaveLabel {
+struct SaveMetadata {
     /// `None` if the user has only watched.
     work: Option<SaveHash>,
     date: String,
@@ -102,7 +102,7 @@ pub(crate) struct RunToSave {
 
 /// The place of a saved run.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct SaveSlot {
+pub(crate) struct SaveReceipt {
     /// `None` if it was not saved, because it has no work and `last` has.
     pub(crate) name: Option<&'static str>,
     pub(crate) version: Option<SaveHash>,
@@ -117,7 +117,7 @@ fn name_of(place: usize) -> String {
 }
 
 impl dyn Slots {
-    fn label(&self, name: &str) -> Option<SaveLabel> {
+    fn label(&self, name: &str) -> Option<SaveMetadata> {
         let head = self.read(name, LABEL_BYTES)?;
         ron_options()
             .from_str(head.lines().next()?.strip_prefix(LABEL_START)?)
@@ -157,10 +157,10 @@ impl dyn Slots {
         let last = [LAST, SPARE].into_iter().filter(|name| self.size(name).is_some());
         let row = |name: String| {
             let (title, origin) = match self.label(&name) {
-                Some(SaveLabel {
+                Some(SaveMetadata {
                     title, summary, date, ..
                 }) if title.is_empty() => (summary, date),
-                Some(SaveLabel {
+                Some(SaveMetadata {
                     title, summary, date, ..
                 }) => (format!("{title}: {summary}"), date),
                 None => (String::new(), "earlier release".to_owned()),
@@ -175,12 +175,12 @@ impl dyn Slots {
     }
 
     /// Saves a run as `last`. If that fails, the history is as before.
-    pub(crate) fn keep(&self, to_save: &RunToSave) -> Result<SaveSlot, String> {
+    pub(crate) fn keep(&self, to_save: &RunToSave) -> Result<SaveReceipt, String> {
         let body = to_save
             .run
             .text(self.limits().0.saturating_sub(LABEL_BYTES as u64))
             .map_err(|error| error.to_string())?;
-        let label = SaveLabel {
+        let label = SaveMetadata {
             work: to_save.is_work.then(|| SaveHash::of(&body)),
             date: self.date(),
             title: to_save.title.chars().take(TITLE_CHARS).collect(),
@@ -196,7 +196,7 @@ impl dyn Slots {
             None => (SPARE, self.has_other_work(SPARE, to_save).unwrap_or(true)),
         };
         if has_other_work && !to_save.is_work {
-            return Ok(SaveSlot {
+            return Ok(SaveReceipt {
                 name: None,
                 version: None,
             });
@@ -221,7 +221,7 @@ impl dyn Slots {
         if is_moved || replaced.is_some() {
             self.tidy();
         }
-        written.map(|()| SaveSlot {
+        written.map(|()| SaveReceipt {
             name: Some(name),
             version: label.work,
         })

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use raft_play_files::__private::language::CanonicalLine;
 use raft_play_files::__private::lookup::warning_about_distant_save;
 use raft_play_files::__private::slides::{
-    AuthorFinding, CompileEnvironment, CompiledLecture, ContentLoss, PictureError, WrittenLesson,
+    AuthorFinding, CompiledLecture, ExportedLecture, LectureCompileHost, PictureError, SlideContentProblem,
     included_text,
 };
 use raft_play_files::save::SavedRun;
@@ -23,7 +23,7 @@ use crate::draw::notes;
 use crate::draw::slide::SlideLayout;
 use crate::input::palette::{self, CommandScope};
 use crate::state::action::Action;
-use crate::state::intent::TypedIntent;
+use crate::state::intent::PaletteIntent;
 use crate::state::servers::Servers;
 use crate::state::slide::{LectureSlides, ShownSlide, SlidePosition};
 use crate::state::view::{Host, Selection, View};
@@ -56,14 +56,14 @@ type LoadSaveFn<'a> = &'a dyn Fn(&str) -> Result<SavedRun, String>;
 /// Reads a picture by its path within the lesson's folder.
 type ReadPictureFn<'a> = &'a dyn Fn(&Path) -> Result<Vec<u8>, PictureError>;
 
-struct ScreenEnvironment<'a> {
+struct LessonCompileEnvironment<'a> {
     load: LoadSaveFn<'a>,
     picture: ReadPictureFn<'a>,
     /// Returns the warning about a save from another folder.
     warning: &'a dyn Fn(&str) -> Option<String>,
 }
 
-impl CompileEnvironment for ScreenEnvironment<'_> {
+impl LectureCompileHost for LessonCompileEnvironment<'_> {
     fn line_of(&self, typed: &str) -> Result<CanonicalLine, String> {
         palette::line_in(typed, "`raft-play grade --words` lists the commands")
     }
@@ -105,14 +105,14 @@ pub(crate) fn change_view(view: &mut View, line: &str, cluster: &ClusterView) ->
         servers: Servers::Simulated,
     };
     match palette::intent(line, &scope)? {
-        TypedIntent::Action(Action::ToggleFields) => view.shows_fields = !view.shows_fields,
-        TypedIntent::Action(Action::Zoom(pane)) => view.zoom = pane,
-        TypedIntent::Action(Action::Pick(id)) => view.selection = Selection::Node(id),
-        TypedIntent::Action(Action::PickLeader | Action::FollowLeader) => {
+        PaletteIntent::Action(Action::ToggleFields) => view.shows_fields = !view.shows_fields,
+        PaletteIntent::Action(Action::Zoom(pane)) => view.zoom = pane,
+        PaletteIntent::Action(Action::Pick(id)) => view.selection = Selection::Node(id),
+        PaletteIntent::Action(Action::PickLeader | Action::FollowLeader) => {
             view.selection = Selection::Leader;
         }
-        TypedIntent::Action(Action::SetSpeed(speed)) => view.speed = speed,
-        TypedIntent::Report => {}
+        PaletteIntent::Action(Action::SetSpeed(speed)) => view.speed = speed,
+        PaletteIntent::Report => {}
         _ => return Err("This needs an argument".to_owned()),
     }
     Ok(())
@@ -140,7 +140,7 @@ pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture 
         store.__private_picture(&path)
     };
 
-    let environment = ScreenEnvironment {
+    let environment = LessonCompileEnvironment {
         load: &load,
         picture: &picture,
         warning: &|save| warning_about_save(store, &folder, save),
@@ -149,9 +149,9 @@ pub fn read_file(store: &impl Store, name: &str, text: &str) -> CompiledLecture 
 }
 
 /// Lends the surroundings of a script in a file.
-pub fn around_file<T>(store: &impl Store, name: &str, work: impl FnOnce(&dyn CompileEnvironment) -> T) -> T {
+pub fn around_file<T>(store: &impl Store, name: &str, work: impl FnOnce(&dyn LectureCompileHost) -> T) -> T {
     let folder = folder_of(store, name);
-    work(&ScreenEnvironment {
+    work(&LessonCompileEnvironment {
         load: &|save| load_beside(store, &folder, save),
         picture: &|_| Err(PictureError::Missing),
         warning: &|save| warning_about_save(store, &folder, save),
@@ -196,7 +196,7 @@ pub fn read_shared(text: &str) -> CompiledLecture {
 }
 
 /// Rehearses a lesson that has just been written.
-pub fn read_written(written: &WrittenLesson, name: &str) -> Result<CompiledLecture, String> {
+pub fn read_written(written: &ExportedLecture, name: &str) -> Result<CompiledLecture, String> {
     let start = |_: &str| {
         written
             .start
@@ -212,7 +212,7 @@ pub fn read_written(written: &WrittenLesson, name: &str) -> Result<CompiledLectu
 }
 
 fn read(text: &str, name: &str, load: LoadSaveFn<'_>) -> CompiledLecture {
-    let environment = ScreenEnvironment {
+    let environment = LessonCompileEnvironment {
         load,
         picture: &|_| Err(PictureError::Missing),
         warning: &|_| None,
@@ -220,7 +220,7 @@ fn read(text: &str, name: &str, load: LoadSaveFn<'_>) -> CompiledLecture {
     read_in(text, name, &environment)
 }
 
-fn read_in(text: &str, name: &str, around: &dyn CompileEnvironment) -> CompiledLecture {
+fn read_in(text: &str, name: &str, around: &dyn LectureCompileHost) -> CompiledLecture {
     let title = Path::new(name).file_stem().unwrap_or_default().to_string_lossy();
     CompiledLecture::read(text, &title, around)
 }
@@ -258,9 +258,10 @@ pub fn overflows(lecture: &CompiledLecture) -> Vec<AuthorFinding> {
                 is_played: slide.blocks.is_some(),
             };
             let problem = overflow_of(&slides.shown(at, None));
-            findings.extend(
-                problem.map(|problem| AuthorFinding::of_loss(ContentLoss::TooLong, slide.line, problem)),
-            );
+            findings
+                .extend(problem.map(|problem| {
+                    AuthorFinding::of_loss(SlideContentProblem::TooLong, slide.line, problem)
+                }));
         }
     }
     findings

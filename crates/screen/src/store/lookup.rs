@@ -1,7 +1,7 @@
 //! Finds out what `open NAME` means if the name is no save, as the command line does.
 
 use raft_play_files::__private::lookup;
-use raft_play_files::__private::slides::{PlainScript, included_text};
+use raft_play_files::__private::slides::{ParsedCommandScript, included_text};
 use raft_play_files::__private::typed::is_logs;
 use raft_play_files::save::text::read_text;
 
@@ -48,7 +48,11 @@ fn read_logs(store: &impl Store, name: &str) -> Option<Opening> {
     let text = read_text(&path, LOGS_BYTES_MAX).ok()?;
 
     // `crash 2` is also the log of a server called `crash`.
-    let is_script = || around_file(store, name, |around| PlainScript::has_command(&text, around));
+    let is_script = || {
+        around_file(store, name, |around| {
+            ParsedCommandScript::has_command(&text, around)
+        })
+    };
     if !is_logs(&text) || is_script() || store.load(name).is_ok() {
         return None;
     }

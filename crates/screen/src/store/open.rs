@@ -52,15 +52,15 @@ impl From<FileError> for OpenError {
 }
 
 /// An opened cluster, and what the user does with it.
-pub(crate) struct ResolvedOpening<W> {
+pub(crate) struct ResolvedOpenRequest<W> {
     pub(crate) opened: OpenedCluster<W>,
     /// The opening, with its seed and its true kind.
     pub(crate) opening: Opening,
-    pub(crate) purpose: OpeningPurpose,
+    pub(crate) purpose: ActivityAfterOpen,
 }
 
 /// The activity that follows after a cluster is opened.
-pub(crate) enum OpeningPurpose {
+pub(crate) enum ActivityAfterOpen {
     /// The user acts, freely or in a task.
     Play,
     /// The commands of a share code are repeated.
@@ -72,7 +72,7 @@ pub(crate) enum OpeningPurpose {
 }
 
 /// The clusters of a lecture or a course.
-pub(crate) trait LectureClusters {
+pub(crate) trait LectureClusterOpener {
     /// Opens a part, as it last began within its first `played` notes. It has a title, and no past.
     fn open<W: Playable>(
         &self,
@@ -82,7 +82,7 @@ pub(crate) trait LectureClusters {
     ) -> Result<OpenedCluster<W>, FileError>;
 }
 
-impl LectureClusters for Lecture {
+impl LectureClusterOpener for Lecture {
     fn open<W: Playable>(
         &self,
         files: &mut dyn ScreenFiles<W>,
@@ -102,7 +102,7 @@ impl LectureClusters for Lecture {
     }
 }
 
-impl LectureClusters for Course {
+impl LectureClusterOpener for Course {
     fn open<W: Playable>(
         &self,
         files: &mut dyn ScreenFiles<W>,
@@ -116,19 +116,19 @@ impl LectureClusters for Course {
     }
 }
 
-impl<W> ResolvedOpening<W> {
+impl<W> ResolvedOpenRequest<W> {
     pub(crate) const fn plain(opened: OpenedCluster<W>, opening: Opening) -> Self {
         Self {
             opened,
             opening,
-            purpose: OpeningPurpose::Play,
+            purpose: ActivityAfterOpen::Play,
         }
     }
 }
 
 impl<W: Playable> dyn ScreenFiles<W> + '_ {
     /// Opens a cluster. If that fails, the current one stays the one that is saved and shared.
-    pub(crate) fn find(&mut self, opening: Opening) -> Result<ResolvedOpening<W>, FileError> {
+    pub(crate) fn find(&mut self, opening: Opening) -> Result<ResolvedOpenRequest<W>, FileError> {
         let lesson = self.lesson_in(&opening);
         let is_cluster = matches!(opening, Opening::New(..) | Opening::Name(_) | Opening::Run(_));
         if self.played().is_own() && (lesson.is_some() || !is_cluster) {
@@ -179,7 +179,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
                 return self.find_chapter((course, Ok(Progress::default())), (1, 1), opening);
             }
         };
-        Ok(ResolvedOpening::plain(self.open(source)?, opening))
+        Ok(ResolvedOpenRequest::plain(self.open(source)?, opening))
     }
 
     /// Returns the lesson that an opening names, or `None` if it names something else.
@@ -203,12 +203,12 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         }))
     }
 
-    fn find_new(&mut self, nodes: u64, seed: Option<u64>) -> Result<ResolvedOpening<W>, FileError> {
+    fn find_new(&mut self, nodes: u64, seed: Option<u64>) -> Result<ResolvedOpenRequest<W>, FileError> {
         let mut opened = self.open(ClusterSource::New { nodes, seed })?;
 
         // The address of the page must name the seed that was drawn.
         let seed = opened.world.snapshot().seed;
-        Ok(ResolvedOpening::plain(
+        Ok(ResolvedOpenRequest::plain(
             opened,
             Opening::New(Some(nodes), Some(seed)),
         ))
@@ -218,16 +218,16 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         &mut self,
         Shared { begun, script }: Shared,
         opening: Opening,
-    ) -> Result<ResolvedOpening<W>, FileError> {
-        Ok(ResolvedOpening {
+    ) -> Result<ResolvedOpenRequest<W>, FileError> {
+        Ok(ResolvedOpenRequest {
             opened: self.open(ClusterSource::Start(begun))?,
             opening,
-            purpose: OpeningPurpose::Repeat(Box::new(script)),
+            purpose: ActivityAfterOpen::Repeat(Box::new(script)),
         })
     }
 
     /// Opens the course at a chapter or a step, or else where the user has stopped.
-    fn find_course(&mut self, named: Option<String>) -> Result<ResolvedOpening<W>, FileError> {
+    fn find_course(&mut self, named: Option<String>) -> Result<ResolvedOpenRequest<W>, FileError> {
         let course = Course::included();
         let progress = match self.course_progress() {
             Some(text) => text.map_err(String::from).and_then(|text| Progress::parse(&text)),
@@ -247,16 +247,16 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         (course, progress): (Course, Result<Progress, String>),
         (chapter, step): (usize, usize),
         opening: Opening,
-    ) -> Result<ResolvedOpening<W>, FileError> {
+    ) -> Result<ResolvedOpenRequest<W>, FileError> {
         if course.chapters.is_empty() {
             return Err(FileError::EmptyQuiz);
         }
 
         let at = (chapter - 1, step - 1);
-        Ok(ResolvedOpening {
+        Ok(ResolvedOpenRequest {
             opened: course.open(self, at.0, at.1)?,
             opening,
-            purpose: OpeningPurpose::Course(Box::new(course), at, progress),
+            purpose: ActivityAfterOpen::Course(Box::new(course), at, progress),
         })
     }
 }

@@ -1,14 +1,16 @@
 //! The preview of the selected save.
 
 use raft_consensus::__private::AnyRule;
-use raft_play_files::__private::{LogLabels, labels_in};
+use raft_play_files::__private::{LogTableLabels, labels_in};
 use raft_play_files::save::SavedRun;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::{HostKind, World};
 
 /// Describes a save: one line of facts, then its first note.
 pub(super) fn preview_of<M: Inspect + Default>(run: SavedRun) -> Vec<String> {
-    let names = labels_in(&run).map(LogLabels::shown_names).unwrap_or_default();
+    let names = labels_in(&run)
+        .map(LogTableLabels::shown_names)
+        .unwrap_or_default();
     let save = run.save;
     let notes = save.notes.len();
     let first = save.notes.first().map(|note| note.text.replace('`', ""));

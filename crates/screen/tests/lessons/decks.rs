@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use raft_play_files::__private::slides::{ClusterVisibility, ContentLoss, TextBlock};
+use raft_play_files::__private::slides::{ClusterVisibility, SlideContentProblem, TextBlock};
 use raft_play_files::save::Shelf;
 use raft_play_screen::__private::lesson::{read_file, read_shared};
 use raft_play_screen::__private::{blank_desk, handout, slide_html};
@@ -221,7 +221,7 @@ fn a_lesson_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
         "<img/b c.png>",
         "data:image/png;base64,iVBORw0KGgo=",
     ] {
-        assert_eq!(picture(source), Some(ContentLoss::Picture), "{source}");
+        assert_eq!(picture(source), Some(SlideContentProblem::Picture), "{source}");
     }
     assert_eq!(save("a"), None);
 
@@ -238,7 +238,7 @@ fn a_lesson_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
     for path in outside {
         assert_eq!(
             picture(&format!("{path}.png")),
-            Some(ContentLoss::Unshown),
+            Some(SlideContentProblem::Unshown),
             "{path}"
         );
         assert_eq!(save(&format!("{path}.ron")), None, "{path}");
@@ -256,7 +256,7 @@ fn a_lesson_on_disk_opens_any_save_but_only_the_pictures_in_its_folder() {
         "file:///a.png",
         "img",
     ] {
-        assert_eq!(picture(source), Some(ContentLoss::Unshown), "{source}");
+        assert_eq!(picture(source), Some(SlideContentProblem::Unshown), "{source}");
     }
 }
 

@@ -121,7 +121,7 @@ fn a_word_means_the_same_on_the_screen_and_in_a_file() {
     assert!(verbs().all(|verb| commands.contains(&(verb.name, verb.name))));
 
     let of_files = CommandVocabulary::of_verbs(raft_simulator::__private::MachineVtable::key_value());
-    let find = |word| of_files.find(word).ok().map(|command_name| command_name.name);
+    let find = |word| of_files.find(word).ok().map(|lookup_entry| lookup_entry.name);
     for (word, name) in &commands {
         let verb = verbs().find(|verb| verb.name == *name).map(|verb| verb.name);
         assert_eq!(find(word), verb, "{word}");

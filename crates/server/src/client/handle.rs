@@ -12,7 +12,7 @@ use super::Client;
 use super::call::Call;
 use super::closure_query::ClosureQuery;
 use super::error::AskError;
-use super::requester::{ClusterRequester, USUAL_TIMEOUT};
+use super::requester::{RetryingRequester, USUAL_TIMEOUT};
 use super::typed::TypedError;
 use crate::machine::{Machine, Typed};
 use crate::node::StateQuery;
@@ -53,7 +53,7 @@ use crate::wire::{Fault, HelloFault};
 /// ```
 #[derive(Debug)]
 pub struct Handle<T> {
-    requester: ClusterRequester,
+    requester: RetryingRequester,
     /// With a function type, threads can share the handle even if they can't share a `T`.
     machine: PhantomData<fn() -> T>,
 }
@@ -66,12 +66,12 @@ impl<T> Clone for Handle<T> {
 
 /// The type of a server's state machine.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct MachineType {
+pub(crate) struct StateMachineTypeId {
     id: TypeId,
     name: &'static str,
 }
 
-impl MachineType {
+impl StateMachineTypeId {
     pub(crate) fn of<M: 'static>() -> Self {
         Self {
             id: TypeId::of::<M>(),
@@ -94,7 +94,7 @@ impl Client {
                 asked: type_name::<T>(),
             });
         }
-        Ok(Handle::of(ClusterRequester::new(
+        Ok(Handle::of(RetryingRequester::new(
             vec![self.clone()],
             USUAL_TIMEOUT,
         )))
@@ -181,7 +181,7 @@ impl<T> Handle<T> {
         &self.requester.servers()[0]
     }
 
-    fn of(requester: ClusterRequester) -> Self {
+    fn of(requester: RetryingRequester) -> Self {
         Self {
             requester,
             machine: PhantomData,

@@ -14,20 +14,20 @@ use std::sync::{Arc, Mutex, PoisonError};
 use bytes::Bytes;
 use crossbeam_channel::Sender;
 
-use crate::engine::mailbox::ServerMessage;
+use crate::engine::mailbox::MailboxMessage;
 
 /// Maximum number of commands that share a message.
 const SHARED_MAX: usize = 1024;
 
 /// Sends the messages of all clients of a server, and numbers them.
 #[derive(Clone, Debug)]
-pub(crate) struct ClientQueue {
-    messages: Sender<ServerMessage>,
+pub(crate) struct ClientMessageSender {
+    messages: Sender<MailboxMessage>,
     last: Arc<AtomicU64>,
 }
 
-impl ClientQueue {
-    pub(crate) fn new(messages: Sender<ServerMessage>) -> Self {
+impl ClientMessageSender {
+    pub(crate) fn new(messages: Sender<MailboxMessage>) -> Self {
         Self {
             messages,
             last: Arc::default(),
@@ -35,7 +35,7 @@ impl ClientQueue {
     }
 
     /// Returns the number of the message. It is dropped if the server has stopped.
-    pub(crate) fn send(&self, message: ServerMessage) -> u64 {
+    pub(crate) fn send(&self, message: MailboxMessage) -> u64 {
         let number = self.last.fetch_add(1, Ordering::Relaxed) + 1;
         drop(self.messages.send(message));
         number
@@ -49,9 +49,9 @@ impl ClientQueue {
 
 /// Commands that share a message. There are none once the server has taken them.
 #[derive(Clone, Debug)]
-pub(crate) struct SharedCommands(Arc<Mutex<Vec<Bytes>>>);
+pub(crate) struct SharedCommandBatch(Arc<Mutex<Vec<Bytes>>>);
 
-impl SharedCommands {
+impl SharedCommandBatch {
     pub(crate) fn new(first: Bytes) -> Self {
         Self(Arc::new(Mutex::new(vec![first])))
     }
@@ -79,11 +79,11 @@ mod tests {
     #[test]
     fn commands_keep_their_order_and_their_tokens() {
         let (sender, messages) = crossbeam_channel::unbounded();
-        let queue = ClientQueue::new(sender);
+        let queue = ClientMessageSender::new(sender);
         let (mut a, mut b) = (Stream::open(queue.clone()), Stream::open(queue));
         let taken = || -> Vec<(u64, Vec<Bytes>)> {
             let shared = |message| match message {
-                ServerMessage::SharedCommands(_, first, commands) => Some((first, commands.take())),
+                MailboxMessage::SharedCommands(_, first, commands) => Some((first, commands.take())),
                 _ => None,
             };
             messages.try_iter().filter_map(shared).collect()

@@ -10,7 +10,7 @@ use raft_consensus::types::SessionCommand;
 
 use super::Client;
 use super::error::AskError;
-use super::session_pool::{SessionPool, SessionSlot, SessionStep};
+use super::session_pool::{SessionAcquireStep, SessionPool, SessionSlot};
 use super::ticket::{Done, Ticket};
 use super::typed::TypedError;
 use super::waiting::{LONGEST_WAIT, within};
@@ -27,7 +27,7 @@ const PAUSE: Duration = Duration::from_millis(20);
 
 /// Sends requests to the servers of one cluster. Clones share their sessions.
 #[derive(Clone, Debug)]
-pub(crate) struct ClusterRequester {
+pub(crate) struct RetryingRequester {
     shared: Arc<SharedRequesterState>,
     /// The time for all attempts of a request.
     patience: Duration,
@@ -42,13 +42,13 @@ struct SharedRequesterState {
 }
 
 /// Why a request failed at all servers.
-struct AllServersError {
+struct RetriesExhaustedError {
     error: AskError,
     /// True if an earlier attempt may have taken effect.
     is_uncertain: bool,
 }
 
-impl ClusterRequester {
+impl RetryingRequester {
     pub(super) fn new(servers: Vec<Client>, patience: Duration) -> Self {
         let shared = SharedRequesterState {
             servers,
@@ -82,7 +82,7 @@ impl ClusterRequester {
         loop {
             let slot = self.take_slot(end).await?;
             let propose = |server: &Client| send(server, slot.guard(command.clone()));
-            let AllServersError { error, is_uncertain } = match self.repeat(end, propose).await {
+            let RetriesExhaustedError { error, is_uncertain } = match self.repeat(end, propose).await {
                 Ok(done) => return Ok(done),
                 Err(failure) => failure,
             };
@@ -121,13 +121,13 @@ impl ClusterRequester {
     async fn take_slot(&self, end: Instant) -> Result<SessionSlot<'_>, AskError> {
         loop {
             match self.shared.sessions.next_turn() {
-                SessionStep::Send(slot) => return Ok(slot),
-                SessionStep::Open(opening) => {
+                SessionAcquireStep::Send(slot) => return Ok(slot),
+                SessionAcquireStep::Open(opening) => {
                     // If an answer is lost, an unused session stays until it expires.
                     let opened = self.repeat(end, |server| server.open_session(SESSION_TIMEOUT));
                     opening.finish(opened.await.map_err(|failure| failure.error)?);
                 }
-                SessionStep::Wait(opened) => {
+                SessionAcquireStep::Wait(opened) => {
                     let left = end.saturating_duration_since(Instant::now());
                     let is_in_time = within(left, opened).await.is_some();
                     if !is_in_time || Instant::now() >= end {
@@ -144,7 +144,7 @@ impl ClusterRequester {
         &self,
         end: Instant,
         ask: impl Fn(&Client) -> Ticket<T>,
-    ) -> Result<T, AllServersError> {
+    ) -> Result<T, RetriesExhaustedError> {
         let SharedRequesterState { servers, current, .. } = &*self.shared;
         let count = u32::try_from(servers.len()).unwrap_or(u32::MAX).max(1);
         let mut is_uncertain = false;
@@ -164,7 +164,7 @@ impl ClusterRequester {
 
             let can_succeed = error.is_temporary() || error == AskError::Unknown;
             if !can_succeed || Instant::now() + PAUSE >= end {
-                return Err(AllServersError { error, is_uncertain });
+                return Err(RetriesExhaustedError { error, is_uncertain });
             }
             is_uncertain |= !error.had_no_effect();
             // A server that starts again gets a new client, and a removed one never returns.
@@ -172,7 +172,7 @@ impl ClusterRequester {
                 server.ended().is_some() || (error == AskError::NotAMember && server.watch.is_removed())
             };
             if servers.iter().all(is_gone) {
-                return Err(AllServersError { error, is_uncertain });
+                return Err(RetriesExhaustedError { error, is_uncertain });
             }
 
             current.store((place + 1) % servers.len(), Ordering::Relaxed);
@@ -213,7 +213,7 @@ mod tests {
 
         let cluster = Cluster::local(1, KeyValue::default).unwrap();
         let server = &cluster.servers()[0];
-        let requester = ClusterRequester::new(vec![server.client()], Duration::from_secs(60));
+        let requester = RetryingRequester::new(vec![server.client()], Duration::from_secs(60));
         let result = block_on(requester.propose("append x a".into(), lose_answer_and_session));
         assert_eq!(result, Err(AskError::Unknown));
         assert_eq!(server.read("x").wait().unwrap().answer, "a");
@@ -223,7 +223,7 @@ mod tests {
     fn a_new_session_replaces_one_that_has_expired() {
         let cluster = Cluster::local(1, KeyValue::default).unwrap();
         let server = &cluster.servers()[0];
-        let requester = ClusterRequester::new(vec![server.client()], Duration::from_secs(60));
+        let requester = RetryingRequester::new(vec![server.client()], Duration::from_secs(60));
         let propose = |command: &'static str| {
             block_on(requester.propose(command.into(), Client::propose_in))
                 .unwrap()

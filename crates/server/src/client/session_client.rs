@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::Client;
 use super::error::AskError;
-use super::requester::ClusterRequester;
+use super::requester::RetryingRequester;
 use super::ticket::{Done, ReadDone};
 use super::waiting::block_on;
 
@@ -34,7 +34,7 @@ use super::waiting::block_on;
 /// ```
 #[derive(Debug)]
 pub struct SessionClient {
-    pub(crate) requester: ClusterRequester,
+    pub(crate) requester: RetryingRequester,
 }
 
 impl SessionClient {
@@ -42,7 +42,7 @@ impl SessionClient {
     /// for up to `patience`.
     pub fn new(servers: Vec<Client>, patience: Duration) -> Self {
         Self {
-            requester: ClusterRequester::new(servers, patience),
+            requester: RetryingRequester::new(servers, patience),
         }
     }
 

@@ -17,10 +17,10 @@ use raft_consensus::types::{SerialNumber, SessionCommand, SessionId};
 use crate::machine::WINDOW;
 
 #[derive(Debug, Default)]
-pub(super) struct SessionPool(Mutex<PoolState>);
+pub(super) struct SessionPool(Mutex<SessionPoolState>);
 
 #[derive(Debug, Default)]
-struct PoolState {
+struct SessionPoolState {
     open: BTreeMap<SessionId, SessionSerials>,
     /// The callers that wait for each session that is being opened. Dropping a sender wakes its caller.
     openings: BTreeMap<u64, Vec<oneshot::Sender<()>>>,
@@ -48,11 +48,11 @@ impl SessionSerials {
 }
 
 /// The next step of a caller that has a command.
-pub(super) enum SessionStep<'a> {
+pub(super) enum SessionAcquireStep<'a> {
     /// It sends its command.
     Send(SessionSlot<'a>),
     /// It opens a session, and then asks again.
-    Open(OpeningSession<'a>),
+    Open(SessionOpeningGuard<'a>),
     /// It waits for another caller's session, and then asks again.
     Wait(oneshot::Receiver<()>),
 }
@@ -66,13 +66,13 @@ pub(super) struct SessionSlot<'a> {
 }
 
 /// A session that a caller is opening.
-pub(super) struct OpeningSession<'a> {
+pub(super) struct SessionOpeningGuard<'a> {
     pool: &'a SessionPool,
     number: u64,
 }
 
 impl SessionPool {
-    pub(super) fn next_turn(&self) -> SessionStep<'_> {
+    pub(super) fn next_turn(&self) -> SessionAcquireStep<'_> {
         let mut pool = self.lock();
         for (&session, serials) in &mut pool.open {
             // The servers keep every answer from the oldest awaited one on.
@@ -80,7 +80,7 @@ impl SessionPool {
                 let acknowledged = SerialNumber::new(serials.oldest);
                 let serial = SerialNumber::new(serials.oldest + serials.awaited.len() as u64);
                 serials.awaited.push_back(true);
-                return SessionStep::Send(SessionSlot {
+                return SessionAcquireStep::Send(SessionSlot {
                     pool: self,
                     session,
                     serial,
@@ -94,20 +94,20 @@ impl SessionPool {
         if let Some(waiting) = openings.find(|waiting| waiting.len() + 1 < WINDOW) {
             let (sender, receiver) = oneshot::channel();
             waiting.push(sender);
-            return SessionStep::Wait(receiver);
+            return SessionAcquireStep::Wait(receiver);
         }
 
         let number = pool.next_opening;
         pool.next_opening += 1;
         pool.openings.insert(number, Vec::new());
-        SessionStep::Open(OpeningSession { pool: self, number })
+        SessionAcquireStep::Open(SessionOpeningGuard { pool: self, number })
     }
 
     pub(super) fn sessions(&self) -> Vec<SessionId> {
         self.lock().open.keys().copied().collect()
     }
 
-    fn lock(&self) -> MutexGuard<'_, PoolState> {
+    fn lock(&self) -> MutexGuard<'_, SessionPoolState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -136,7 +136,7 @@ impl Drop for SessionSlot<'_> {
     }
 }
 
-impl OpeningSession<'_> {
+impl SessionOpeningGuard<'_> {
     pub(super) fn finish(self, session: SessionId) {
         let serials = SessionSerials {
             oldest: 1,
@@ -146,7 +146,7 @@ impl OpeningSession<'_> {
     }
 }
 
-impl Drop for OpeningSession<'_> {
+impl Drop for SessionOpeningGuard<'_> {
     fn drop(&mut self) {
         // Waking runs the code of a runtime, so it must happen without the lock.
         let waiting = self.pool.lock().openings.remove(&self.number);
@@ -160,7 +160,7 @@ mod tests {
 
     fn pool_with_session() -> SessionPool {
         let pool = SessionPool::default();
-        let SessionStep::Open(opening) = pool.next_turn() else {
+        let SessionAcquireStep::Open(opening) = pool.next_turn() else {
             panic!("a new pool has no session");
         };
         opening.finish(SessionId::new(7));
@@ -169,8 +169,8 @@ mod tests {
 
     fn slot(pool: &SessionPool) -> Option<SessionSlot<'_>> {
         match pool.next_turn() {
-            SessionStep::Send(slot) => Some(slot),
-            SessionStep::Open(_) | SessionStep::Wait(_) => None,
+            SessionAcquireStep::Send(slot) => Some(slot),
+            SessionAcquireStep::Open(_) | SessionAcquireStep::Wait(_) => None,
         }
     }
 
@@ -192,10 +192,12 @@ mod tests {
     fn callers_wait_for_a_session_until_its_opener_gives_up() {
         let pool = SessionPool::default();
         let mut steps: Vec<_> = (0..2 * WINDOW).map(|_| pool.next_turn()).collect();
-        let openers = steps.iter().filter(|step| matches!(step, SessionStep::Open(_)));
+        let openers = steps
+            .iter()
+            .filter(|step| matches!(step, SessionAcquireStep::Open(_)));
         assert_eq!(openers.count(), 2);
 
-        let SessionStep::Wait(waiter) = steps.remove(1) else {
+        let SessionAcquireStep::Wait(waiter) = steps.remove(1) else {
             panic!("the second caller waits for the first");
         };
         assert_eq!(waiter.try_recv(), Err(oneshot::TryRecvError::Empty));

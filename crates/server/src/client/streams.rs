@@ -8,8 +8,8 @@ use crossbeam_channel::{Receiver, Sender, unbounded};
 use raft_consensus::ReadWay;
 use raft_consensus::types::{ClientRequest, SessionCommand};
 
-use super::queue::{ClientQueue, SharedCommands};
-use crate::engine::mailbox::{EngineRequest, ReplyChannel, ServerMessage, StreamAnswer, StreamId};
+use super::queue::{ClientMessageSender, SharedCommandBatch};
+use crate::engine::mailbox::{EngineRequest, MailboxMessage, ReplyChannel, StreamAnswer, StreamId};
 use crate::engine::yielding;
 
 /// Sends many commands and reads without waiting for each answer.
@@ -19,17 +19,17 @@ use crate::engine::yielding;
 #[derive(Debug)]
 pub struct Stream {
     id: StreamId,
-    mailbox: ClientQueue,
+    mailbox: ClientMessageSender,
     next: u64,
     /// The last message with single commands, and its number.
-    shared: Option<(SharedCommands, u64)>,
+    shared: Option<(SharedCommandBatch, u64)>,
     receiver: Receiver<Vec<StreamAnswer>>,
 }
 
 impl Stream {
-    pub(crate) fn open(mailbox: ClientQueue) -> Self {
+    pub(crate) fn open(mailbox: ClientMessageSender) -> Self {
         let (id, (sender, receiver)) = (StreamId::unique(), unbounded());
-        mailbox.send(ServerMessage::StreamOpened(id, sender));
+        mailbox.send(MailboxMessage::StreamOpened(id, sender));
         Self {
             id,
             mailbox,
@@ -53,8 +53,8 @@ impl Stream {
             Some(_) | None => Err(command),
         };
         if let Err(command) = added {
-            let shared = SharedCommands::new(command);
-            let message = ServerMessage::SharedCommands(self.id, token, shared.clone());
+            let shared = SharedCommandBatch::new(command);
+            let message = MailboxMessage::SharedCommands(self.id, token, shared.clone());
             self.shared = Some((shared, self.mailbox.send(message)));
         }
         token
@@ -63,7 +63,7 @@ impl Stream {
     /// Replicates a command of a session, which takes effect at most once. Returns its token.
     pub fn propose_in(&mut self, guarded: SessionCommand) -> u64 {
         self.send(|reply| {
-            ServerMessage::Request(
+            MailboxMessage::Request(
                 Box::new(EngineRequest::Client(ClientRequest::ProposeIn(guarded))),
                 reply,
             )
@@ -74,10 +74,10 @@ impl Stream {
     /// acknowledged before, but not necessarily the commands that the stream still waits for.
     pub fn read_by(&mut self, way: ReadWay, query: impl Into<Bytes>) -> u64 {
         let request = Box::new(EngineRequest::Read(way, query.into()));
-        self.send(|reply| ServerMessage::Request(request, reply))
+        self.send(|reply| MailboxMessage::Request(request, reply))
     }
 
-    fn send(&mut self, message: impl FnOnce(ReplyChannel) -> ServerMessage) -> u64 {
+    fn send(&mut self, message: impl FnOnce(ReplyChannel) -> MailboxMessage) -> u64 {
         let token = self.next;
         self.next += 1;
         self.mailbox.send(message(ReplyChannel::Stream(self.id, token)));
@@ -90,7 +90,7 @@ impl Stream {
         let first = self.next;
         self.next += commands.len() as u64;
         self.mailbox
-            .send(ServerMessage::Commands(self.id, first, commands));
+            .send(MailboxMessage::Commands(self.id, first, commands));
         first
     }
 
@@ -109,7 +109,7 @@ impl Stream {
 
 impl Drop for Stream {
     fn drop(&mut self) {
-        self.mailbox.send(ServerMessage::StreamClosed(self.id));
+        self.mailbox.send(MailboxMessage::StreamClosed(self.id));
     }
 }
 

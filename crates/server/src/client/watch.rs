@@ -36,11 +36,11 @@ pub struct Watch {
         reason = "the main thread can't respond while it waits for its disk"
     )]
     shared: Arc<std::sync::Mutex<WatchedStatus>>,
-    changes: Arc<ChangeCounts>,
+    changes: Arc<StatusChangeSignals>,
 }
 
 #[derive(Debug, Default)]
-struct ChangeCounts {
+struct StatusChangeSignals {
     any: Event,
     /// The role or the term has changed, or the server was removed or has stopped.
     of_role: Event,

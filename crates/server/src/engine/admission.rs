@@ -12,7 +12,7 @@ use raft_consensus::types::{ClientRequest, LocalTime, Message, ProposalId};
 use raft_consensus::{ProposalRefusal, ReadWay, Role};
 
 use crate::machine::StateMachine;
-use crate::node::budget::{BudgetShare, OVERHEAD};
+use crate::node::budget::{MemoryBudgetShare, OVERHEAD};
 use crate::node::{Node, NodeInput};
 
 /// The number of election timeouts that a writer waits. A forwarding server gives up after four.
@@ -255,5 +255,5 @@ fn uncommitted_max<M: StateMachine, S: Store>(node: &Node<M, S>) -> u64 {
 }
 
 fn forwarded_max<M: StateMachine, S: Store>(node: &Node<M, S>) -> u64 {
-    node.share(BudgetShare::WINDOW).min(FORWARDED_MAX)
+    node.share(MemoryBudgetShare::WINDOW).min(FORWARDED_MAX)
 }

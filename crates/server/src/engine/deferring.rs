@@ -20,8 +20,8 @@ use raft_consensus::types::{Configuration, Entries, LogIndex, LogPosition, Snaps
 
 use crate::node::cache::last_to_evict;
 use crate::node::{NodeSettings, recovered_state};
-use crate::storage::space::VolumeProbe;
-use crate::storage::wal::{OpenError, StoredEntries, TornTail, Wal, WalError, WalSync};
+use crate::storage::space::DiskSpaceProbe;
+use crate::storage::wal::{OpenError, StoredEntriesReader, TornTail, Wal, WalError, WalSync};
 
 /// The heaviest write of the main thread, in bytes.
 const QUICK_BYTES: u64 = 1 << 20;
@@ -39,7 +39,7 @@ pub(crate) struct SharedWal<D> {
     deferred: Receiver<Write>,
     /// The weight of their entries, and of those that are being written.
     deferred_bytes: AtomicU64,
-    volume: VolumeProbe,
+    volume: DiskSpaceProbe,
 }
 
 /// The work that makes a write durable, with all earlier ones.
@@ -52,7 +52,7 @@ impl<D: Disk> DeferringWal<D> {
     /// Opens a log. Of its entries, only the newest `cached` bytes stay in memory.
     pub(crate) fn open(
         disk: D,
-        volume: VolumeProbe,
+        volume: DiskSpaceProbe,
         settings: &NodeSettings,
         cached: u64,
     ) -> Result<(Self, Persistent, Option<TornTail>), OpenError> {
@@ -64,7 +64,7 @@ impl<D: Disk> DeferringWal<D> {
         while log.last_index() < wal.last_index() {
             let stored = wal.entries_from(log.last_index().next());
             let entries = stored
-                .and_then(StoredEntries::read)
+                .and_then(StoredEntriesReader::read)
                 .map_err(|source| OpenError::Disk {
                     file: ".".into(),
                     source,
@@ -77,7 +77,7 @@ impl<D: Disk> DeferringWal<D> {
         Ok((Self::new(wal, volume), content, cut))
     }
 
-    fn new(wal: Wal<D>, volume: VolumeProbe) -> Self {
+    fn new(wal: Wal<D>, volume: DiskSpaceProbe) -> Self {
         let (sender, deferred) = unbounded();
         let wal = Mutex::new(wal);
         Self {
@@ -280,7 +280,7 @@ mod tests {
             room_bytes: 0,
         };
         let (wal, _) = Wal::open(SimulatedDisk::new(), identity, options).unwrap();
-        let mut store = DeferringWal::new(wal, VolumeProbe::unknown());
+        let mut store = DeferringWal::new(wal, DiskSpaceProbe::unknown());
         let shared = Arc::clone(&store.shared);
         let segment = || shared.wal.lock().unwrap().segment();
         let mut random = fastrand::Rng::with_seed(1);

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use raft_consensus::types::LocalTime;
 
-use crate::storage::space::{DiskSpace, VolumeProbe};
+use crate::storage::space::{DiskSpace, DiskSpaceProbe};
 
 /// Other programs can fill the volume, too.
 const INTERVAL: Duration = Duration::from_millis(100);
@@ -14,13 +14,13 @@ const INTERVAL_IN_SNAPSHOT: Duration = Duration::from_millis(1);
 const WRITTEN_MAX: u64 = 1 << 20;
 
 pub(crate) struct FreeSpaceGauge {
-    volume: VolumeProbe,
+    volume: DiskSpaceProbe,
     measured: Option<LocalTime>,
     written: u64,
 }
 
 impl FreeSpaceGauge {
-    pub(crate) fn new(volume: VolumeProbe) -> Self {
+    pub(crate) fn new(volume: DiskSpaceProbe) -> Self {
         Self {
             volume,
             measured: None,

@@ -10,7 +10,7 @@ use raft_consensus::{Role, State};
 
 use crate::node::NodeInput;
 
-pub(crate) struct HandoverBuffer<S: Store> {
+pub(crate) struct HandoverRequestBuffer<S: Store> {
     election_timeout: Duration,
     /// The last term in which this server knew a leader, and when it last heard of that leader.
     led: Option<(Term, LocalTime)>,
@@ -18,7 +18,7 @@ pub(crate) struct HandoverBuffer<S: Store> {
     held: VecDeque<NodeInput<S>>,
 }
 
-impl<S: Store> HandoverBuffer<S> {
+impl<S: Store> HandoverRequestBuffer<S> {
     pub(crate) fn new(election_timeout: Duration) -> Self {
         Self {
             election_timeout,

@@ -8,17 +8,17 @@ use crossbeam_channel::{Sender, unbounded};
 use raft_consensus::durable::LogReader;
 use raft_consensus::types::LogIndex;
 
-use crate::engine::mailbox::ServerMessage;
+use crate::engine::mailbox::MailboxMessage;
 
 /// Handle of the read thread. When it is dropped, the thread ends.
-pub(crate) struct ReadThread(Sender<LogIndex>);
+pub(crate) struct LogReadThread(Sender<LogIndex>);
 
-impl ReadThread {
+impl LogReadThread {
     /// Starts the thread. It sends its results to `messages`.
     pub(crate) fn start(
         name: String,
         mut reader: Box<dyn LogReader>,
-        messages: Sender<ServerMessage>,
+        messages: Sender<MailboxMessage>,
     ) -> io::Result<(Self, JoinHandle<()>)> {
         let (sender, wanted) = unbounded();
         let work = move || {
@@ -26,7 +26,7 @@ impl ReadThread {
                 // The reader can be code of the application.
                 let read = catch_unwind(AssertUnwindSafe(|| reader.read(first)));
                 let read = read.unwrap_or_else(|_| Err(io::Error::other("the reader of the store panicked")));
-                drop(messages.send(ServerMessage::EntriesRead(first, Box::new(read))));
+                drop(messages.send(MailboxMessage::EntriesRead(first, Box::new(read))));
             }
         };
         let thread = thread::Builder::new().name(name).spawn(work)?;

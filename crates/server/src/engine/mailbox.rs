@@ -14,15 +14,15 @@ use raft_consensus::types::{
     SessionCommand,
 };
 
-use crate::client::queue::SharedCommands;
-use crate::network::links::{ClosedLinks, PeerVersions};
+use crate::client::queue::SharedCommandBatch;
+use crate::network::links::{ClosedLinkErrors, PeerVersions};
 use crate::node::snapshot::{SnapshotReceived, SnapshotWritten};
 use crate::node::{ClientAnswer, QueryClosure, StateQuery};
 use crate::reporting::journal::JournalPage;
 use crate::wire::{Hello, WireError, may_be_one_cluster};
 
 /// A message to the main thread of a server.
-pub(crate) enum ServerMessage {
+pub(crate) enum MailboxMessage {
     /// A decoded message from another server, with the cluster of the sender.
     PeerMessage(ClusterId, Box<Envelope>),
     /// This computer opened a link.
@@ -45,7 +45,7 @@ pub(crate) enum ServerMessage {
     /// the following tokens.
     Commands(StreamId, u64, Vec<Bytes>),
     /// The same, but the stream can still add commands.
-    SharedCommands(StreamId, u64, SharedCommands),
+    SharedCommands(StreamId, u64, SharedCommandBatch),
     /// A client closes its stream.
     StreamClosed(StreamId),
     /// Query to the state machine of this server.
@@ -126,8 +126,8 @@ unique! {
 /// Takes incoming messages for one server, until it stops. Clones belong to the same server.
 #[derive(Clone, Debug)]
 pub struct Mailbox {
-    pub(crate) messages: Sender<ServerMessage>,
-    pub(crate) closed_links: ClosedLinks,
+    pub(crate) messages: Sender<MailboxMessage>,
+    pub(crate) closed_link_errors: ClosedLinkErrors,
     pub(crate) versions: PeerVersions,
     /// Number of bytes that links have delivered and the main thread has not processed yet.
     pub(crate) unread: Arc<AtomicUsize>,
@@ -162,7 +162,7 @@ impl Mailbox {
     /// Reports which computer opened a link, before its first bytes. Errors of the link then
     /// contain it. Transports without such addresses need not call this.
     pub fn open(&self, link: LinkId, host: IpAddr) {
-        drop(self.messages.send(ServerMessage::LinkOpened(link, host)));
+        drop(self.messages.send(MailboxMessage::LinkOpened(link, host)));
     }
 
     /// Delivers the next bytes of a link: the hello first, and then frames. Chunks can be of any
@@ -179,7 +179,7 @@ impl Mailbox {
         }
         let length = chunks.iter().map(Bytes::len).sum();
         self.unread.fetch_add(length, Ordering::Relaxed);
-        drop(self.messages.send(ServerMessage::Bytes(link, chunks)));
+        drop(self.messages.send(MailboxMessage::Bytes(link, chunks)));
         Ok(())
     }
 
@@ -191,24 +191,24 @@ impl Mailbox {
 
     /// Reports that a connection from another computer could not be secured, with the reason.
     pub fn report_insecure(&self, host: IpAddr, reason: String) {
-        drop(self.messages.send(ServerMessage::Insecure(host, reason)));
+        drop(self.messages.send(MailboxMessage::Insecure(host, reason)));
     }
 
     /// Reports that the link to another server has failed, with the reason, or that it works again.
     /// [`Client::status`](crate::Client::status) shows it.
     pub fn report_link(&self, to: NodeId, failure: Option<String>) {
-        drop(self.messages.send(ServerMessage::LinkReport(to, failure)));
+        drop(self.messages.send(MailboxMessage::LinkReport(to, failure)));
     }
 
     /// Returns the error of a link that the server closed because of invalid bytes, and `None`
     /// otherwise. The error is dropped when the link is closed.
     pub fn link_error(&self, link: LinkId) -> Option<WireError> {
-        self.closed_links.error(link)
+        self.closed_link_errors.error(link)
     }
 
     /// Tells the server that a link has ended.
     pub fn close(&self, link: LinkId) {
-        drop(self.messages.send(ServerMessage::LinkClosed(link)));
+        drop(self.messages.send(MailboxMessage::LinkClosed(link)));
     }
 
     /// Delivers a message without encoding it. The message is lost if the server has stopped.
@@ -219,7 +219,7 @@ impl Mailbox {
             }
             Some(_) | None => cluster,
         };
-        let message = ServerMessage::PeerMessage(cluster, Box::new(message.into_inner()));
+        let message = MailboxMessage::PeerMessage(cluster, Box::new(message.into_inner()));
         drop(self.messages.send(message));
     }
 }

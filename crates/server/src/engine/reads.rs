@@ -13,7 +13,7 @@ use crate::engine::apply::TURN;
 use crate::engine::conditions::ConditionalReads;
 use crate::engine::mailbox::ReplyChannel;
 use crate::machine::StateMachine;
-use crate::node::budget::BudgetShare;
+use crate::node::budget::MemoryBudgetShare;
 use crate::node::{Applying, ClientAnswer, Node, StateQuery, Work};
 
 /// The most queries in a task. A task can end early, so it must be cheap to make.
@@ -23,15 +23,15 @@ const TASK_MAX: usize = 256;
 const READ_BYTES: usize = 256;
 
 /// A long query. It counts until it is dropped, wherever it waits.
-struct LongQuery(Bytes, Arc<AtomicU64>);
+struct CountedQueryBytes(Bytes, Arc<AtomicU64>);
 
-impl AsRef<[u8]> for LongQuery {
+impl AsRef<[u8]> for CountedQueryBytes {
     fn as_ref(&self) -> &[u8] {
         &self.0
     }
 }
 
-impl Drop for LongQuery {
+impl Drop for CountedQueryBytes {
     fn drop(&mut self) {
         self.1.fetch_sub(self.0.len() as u64, Ordering::Relaxed);
     }
@@ -41,7 +41,7 @@ impl Drop for LongQuery {
 pub(crate) struct ReadQueue {
     waiting: VecDeque<(StateQuery, ReplyChannel)>,
     pub(crate) conditions: ConditionalReads,
-    /// The bytes of all [`LongQuery`] queries.
+    /// The bytes of all [`CountedQueryBytes`] queries.
     counted: Arc<AtomicU64>,
     /// The answers that must be sent.
     pub(crate) answered: Vec<(ReplyChannel, ClientAnswer)>,
@@ -83,7 +83,10 @@ impl ReadQueue {
         }
 
         self.counted.fetch_add(query.len() as u64, Ordering::Relaxed);
-        Ok(Bytes::from_owner(LongQuery(query, Arc::clone(&self.counted))))
+        Ok(Bytes::from_owner(CountedQueryBytes(
+            query,
+            Arc::clone(&self.counted),
+        )))
     }
 
     /// Returns a refusal if too many reads wait.
@@ -93,7 +96,7 @@ impl ReadQueue {
     ) -> Result<(), ProposalRefusal> {
         let count = self.waiting.len() + node.open_reads();
         let weight = (count * READ_BYTES) as u64 + self.counted.load(Ordering::Relaxed);
-        let limit = node.share(BudgetShare::WAITING_READS);
+        let limit = node.share(MemoryBudgetShare::WAITING_READS);
         if weight >= limit {
             return Err(ProposalRefusal::TooMuchUncommitted { weight, limit });
         }

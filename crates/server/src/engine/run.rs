@@ -15,15 +15,15 @@ use raft_consensus::durable::{Finished, GroupSync, Inbound, Stamp, Write};
 use raft_consensus::types::{ClientRequest, Configuration, LocalTime, LogIndex, MembershipChange, NodeId};
 use raft_consensus::{ChangeRefusal, Role};
 
-use self::peers::PeerKnowledge;
+use self::peers::PeerIdentityChecks;
 use crate::client::streams::OpenStreams;
 use crate::client::watch::Watch;
 use crate::engine::admission::WriteAdmission;
 use crate::engine::apply::ApplyThread;
 use crate::engine::gauge::FreeSpaceGauge;
-use crate::engine::handover::HandoverBuffer;
-use crate::engine::log_reads::ReadThread;
-use crate::engine::mailbox::{EngineRequest, LinkId, Mailbox, ReplyChannel, ServerMessage, StreamAnswer};
+use crate::engine::handover::HandoverRequestBuffer;
+use crate::engine::log_reads::LogReadThread;
+use crate::engine::mailbox::{EngineRequest, LinkId, Mailbox, MailboxMessage, ReplyChannel, StreamAnswer};
 use crate::engine::open_requests::OpenRequests;
 use crate::engine::reads::ReadQueue;
 use crate::engine::snapshots::SnapshotThread;
@@ -32,7 +32,7 @@ use crate::engine::timers::{ExpiredTimer, ServerTimers};
 use crate::engine::transfer::ShutdownTransfer;
 use crate::engine::yielding;
 use crate::identity::addresses::AddressBook;
-use crate::identity::founding::FoundingFile;
+use crate::identity::founding::FoundingIdFile;
 use crate::identity::lost_folder::LostFolderEvidence;
 use crate::machine::StateMachine;
 use crate::network::links::IncomingLinks;
@@ -40,7 +40,7 @@ use crate::network::transport::Transport;
 use crate::node::{ClientAnswer, Effects, Node, NodeError, NodeInput, ROUTES_MOST, StateQuery, Worked};
 use crate::observer::TracingObserver;
 use crate::reporting::journal::{JournalPage, ServerJournal};
-use crate::reporting::report::ChangeReporter;
+use crate::reporting::report::StatusChangeReporter;
 use crate::reporting::status::{Health, Status};
 
 /// Maximum number of inputs in a batch. This number of commands ends it, too.
@@ -61,17 +61,17 @@ pub(crate) struct Engine<M, S: GroupSync, T> {
     pub(crate) effects: Effects<S>,
     pub(crate) transport: T,
     pub(crate) mailbox: Mailbox,
-    pub(crate) messages: Receiver<ServerMessage>,
+    pub(crate) messages: Receiver<MailboxMessage>,
     pub(crate) synced: Receiver<Finished<S>>,
     pub(crate) syncer: WalSyncer<S>,
     pub(crate) applier: ApplyThread<M>,
     pub(crate) snapshots: SnapshotThread,
     /// `None` if the store can't read its entries.
-    pub(crate) log_reads: Option<ReadThread>,
+    pub(crate) log_reads: Option<LogReadThread>,
     pub(crate) gauge: FreeSpaceGauge,
     pub(crate) timers: ServerTimers,
-    pub(crate) founding: FoundingFile,
-    pub(crate) peers: PeerKnowledge,
+    pub(crate) founding: FoundingIdFile,
+    pub(crate) peers: PeerIdentityChecks,
     pub(crate) addresses: AddressBook,
     pub(crate) health: Health,
     /// Local time, read after the current input had arrived.
@@ -86,12 +86,12 @@ pub(crate) struct Engine<M, S: GroupSync, T> {
     pub(crate) streams: OpenStreams,
     pub(crate) links: IncomingLinks,
     pub(crate) watch: Watch,
-    pub(crate) reporter: ChangeReporter,
+    pub(crate) reporter: StatusChangeReporter,
     pub(crate) reads: ReadQueue,
     pub(crate) admission: WriteAdmission<S>,
-    pub(crate) handover: HandoverBuffer<S>,
+    pub(crate) handover: HandoverRequestBuffer<S>,
     /// Servers that were removed from the cluster, and whether their connections are closed.
-    pub(crate) removed: BTreeMap<NodeId, RemovedPeerConnections>,
+    pub(crate) removed: BTreeMap<NodeId, RemovedPeerLinkState>,
     /// Set while a leader is transferring its leadership to shut down.
     pub(crate) transfer: Option<ShutdownTransfer>,
     /// True while the server only waits for its other threads.
@@ -100,7 +100,7 @@ pub(crate) struct Engine<M, S: GroupSync, T> {
 
 /// Connections with a removed server.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum RemovedPeerConnections {
+pub(crate) enum RemovedPeerLinkState {
     /// They are open for up to one more gossip interval. So the removed server can learn of its
     /// removal, and a removed leader can transfer its leadership.
     Open,
@@ -110,7 +110,7 @@ pub(crate) enum RemovedPeerConnections {
 
 /// An input for the main thread.
 enum EngineEvent<M, S: GroupSync> {
-    Message(ServerMessage),
+    Message(MailboxMessage),
     Synced(Finished<S>),
     Worked(Box<Worked<M>>),
     /// All senders of a channel are gone, so the server must stop.
@@ -125,11 +125,11 @@ enum RunState {
 }
 
 /// Wakes the main thread when the state machine has finished a snapshot.
-struct SnapshotWaker(Sender<ServerMessage>);
+struct SnapshotDoneWaker(Sender<MailboxMessage>);
 
-impl Wake for SnapshotWaker {
+impl Wake for SnapshotDoneWaker {
     fn wake(self: Arc<Self>) {
-        drop(self.0.send(ServerMessage::SnapshotMade));
+        drop(self.0.send(MailboxMessage::SnapshotMade));
     }
 }
 
@@ -298,29 +298,29 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
     }
 
-    fn handle_message(&mut self, message: ServerMessage) -> Result<RunState, EngineError> {
+    fn handle_message(&mut self, message: MailboxMessage) -> Result<RunState, EngineError> {
         // The thread can pause at any point. An earlier time would let a read use a lease that has ended,
         // or end a follower's promise to its leader too soon.
         if matches!(
             message,
-            ServerMessage::Request(..) | ServerMessage::PeerMessage(..) | ServerMessage::Bytes(..)
+            MailboxMessage::Request(..) | MailboxMessage::PeerMessage(..) | MailboxMessage::Bytes(..)
         ) {
             self.now = self.timers.now();
         }
         match message {
-            ServerMessage::Command(command, reply) => self.collect_command(command, reply),
-            ServerMessage::Commands(stream, first, commands) => {
+            MailboxMessage::Command(command, reply) => self.collect_command(command, reply),
+            MailboxMessage::Commands(stream, first, commands) => {
                 self.collect_commands(stream, first, commands);
             }
-            ServerMessage::SharedCommands(stream, first, shared) => {
+            MailboxMessage::SharedCommands(stream, first, shared) => {
                 self.collect_commands(stream, first, shared.take());
             }
-            ServerMessage::PeerMessage(cluster, envelope) => {
+            MailboxMessage::PeerMessage(cluster, envelope) => {
                 self.receive_or_report(cluster, Inbound::received(*envelope))?;
             }
-            ServerMessage::LinkOpened(link, host) => self.links.begin(link, host),
-            ServerMessage::Bytes(link, chunks) => self.on_link_bytes(link, chunks)?,
-            ServerMessage::LinkClosed(link) => {
+            MailboxMessage::LinkOpened(link, host) => self.links.begin(link, host),
+            MailboxMessage::Bytes(link, chunks) => self.on_link_bytes(link, chunks)?,
+            MailboxMessage::LinkClosed(link) => {
                 if let Some(from) = self.links.sender_of_last(link) {
                     self.absorb(NodeInput::Disconnected(from))?;
                 }
@@ -328,30 +328,30 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                     self.reporter.link_closed(error, self.observer);
                 }
             }
-            ServerMessage::Insecure(host, reason) => {
+            MailboxMessage::Insecure(host, reason) => {
                 let error = self.links.note_insecure(host, reason);
                 self.reporter.link_closed(error, self.observer);
             }
-            ServerMessage::LinkReport(to, failure) => {
+            MailboxMessage::LinkReport(to, failure) => {
                 // New servers hear of removed ones by gossip, but need not reach them.
                 if !self.node.has_removed(to) && self.links.note_outgoing(to, failure.as_deref()) {
                     self.observer.link_changed(to, failure.as_deref());
                 }
             }
-            ServerMessage::ReadJournal(after, sender) => self.journal_reads.push((after, sender)),
-            ServerMessage::ReadLocal(query, sender) => self.on_local_read(query, sender),
-            ServerMessage::Await(closure, seen, sender) => self.reads.conditions.park(closure, seen, sender),
-            ServerMessage::TakeSnapshot => self.absorb(NodeInput::TakeSnapshot)?,
-            ServerMessage::Request(request, reply) => self.on_request(*request, reply)?,
-            ServerMessage::StreamOpened(stream, sender) => self.streams.begin(stream, sender),
-            ServerMessage::StreamClosed(stream) => self.streams.end(stream),
-            ServerMessage::SnapshotMade => {}
-            ServerMessage::SnapshotWritten(written) => self.absorb(NodeInput::SnapshotWritten(*written))?,
-            ServerMessage::SnapshotReceived(received) => {
+            MailboxMessage::ReadJournal(after, sender) => self.journal_reads.push((after, sender)),
+            MailboxMessage::ReadLocal(query, sender) => self.on_local_read(query, sender),
+            MailboxMessage::Await(closure, seen, sender) => self.reads.conditions.park(closure, seen, sender),
+            MailboxMessage::TakeSnapshot => self.absorb(NodeInput::TakeSnapshot)?,
+            MailboxMessage::Request(request, reply) => self.on_request(*request, reply)?,
+            MailboxMessage::StreamOpened(stream, sender) => self.streams.begin(stream, sender),
+            MailboxMessage::StreamClosed(stream) => self.streams.end(stream),
+            MailboxMessage::SnapshotMade => {}
+            MailboxMessage::SnapshotWritten(written) => self.absorb(NodeInput::SnapshotWritten(*written))?,
+            MailboxMessage::SnapshotReceived(received) => {
                 self.absorb(NodeInput::SnapshotReceived(*received))?;
             }
-            ServerMessage::EntriesRead(first, read) => self.node.on_entries_read(first, *read)?,
-            ServerMessage::Shutdown => return self.shut_down(),
+            MailboxMessage::EntriesRead(first, read) => self.node.on_entries_read(first, *read)?,
+            MailboxMessage::Shutdown => return self.shut_down(),
         }
         Ok(RunState::Running)
     }
@@ -432,14 +432,14 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         let known = self.node.routes().known().keys();
         for &node in known.filter(|node| self.node.has_removed(**node)) {
             let connections = match before.get(&node) {
-                None => RemovedPeerConnections::Open,
-                Some(RemovedPeerConnections::Open) => {
+                None => RemovedPeerLinkState::Open,
+                Some(RemovedPeerLinkState::Open) => {
                     self.transport.disconnect(node);
-                    RemovedPeerConnections::Closed
+                    RemovedPeerLinkState::Closed
                 }
-                Some(RemovedPeerConnections::Closed) => RemovedPeerConnections::Closed,
+                Some(RemovedPeerLinkState::Closed) => RemovedPeerLinkState::Closed,
             };
-            if connections == RemovedPeerConnections::Closed && self.links.close_removed(node) {
+            if connections == RemovedPeerLinkState::Closed && self.links.close_removed(node) {
                 self.observer.removed_disconnected(node);
             }
             self.removed.insert(node, connections);
@@ -458,7 +458,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         if self.node.taking().is_none() {
             return;
         }
-        let waker = Waker::from(Arc::new(SnapshotWaker(self.mailbox.messages.clone())));
+        let waker = Waker::from(Arc::new(SnapshotDoneWaker(self.mailbox.messages.clone())));
         if self.node.is_snapshot_made(&mut Context::from_waker(&waker)) {
             let job = self.node.write_snapshot(&mut self.effects);
             if let Some(job) = job {
@@ -590,7 +590,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         for mut sent in self.effects.sent.drain(..) {
             sent.message.set_stamp(stamp);
             let to = sent.message.get().to;
-            if self.removed.get(&to) == Some(&RemovedPeerConnections::Closed) {
+            if self.removed.get(&to) == Some(&RemovedPeerLinkState::Closed) {
                 continue;
             }
             if self.links.note_address(to, sent.address.is_some()) {

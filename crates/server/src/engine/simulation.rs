@@ -29,9 +29,9 @@ use fastrand::Rng;
 use raft_consensus::Role;
 use raft_consensus::types::{ClientRequest, Envelope, MembershipChange, NodeId, Term};
 
-use self::caller::{SessionCaller, TimedCall};
+use self::caller::{CommandTimestampSample, SimulatedSessionClient};
 use self::clients::SimulatedClients;
-use self::host::{HostFault, HostProperties, SimulatedHost};
+use self::host::{InjectedHostFault, SimulatedHost, SimulatedHostProperties};
 use crate::node::{ClientAnswer, NodeInput};
 
 /// The election timeout. All times are in ticks of a millisecond.
@@ -43,22 +43,22 @@ const PATIENCE: u64 = 200 * TIMEOUT;
 /// The time of a command in a session can be this far behind the leader's clock.
 const TIME_LAG: u64 = 100 + TIMEOUT / 5;
 
-const PASSING_FAULTS: [HostFault; 8] = [
-    HostFault::Down,
-    HostFault::CutOff,
-    HostFault::SlowDisk,
-    HostFault::HangingDisk,
-    HostFault::FullDisk,
-    HostFault::SlowMachine,
-    HostFault::FailingSnapshots,
-    HostFault::HangingSnapshots,
+const PASSING_FAULTS: [InjectedHostFault; 8] = [
+    InjectedHostFault::Down,
+    InjectedHostFault::CutOff,
+    InjectedHostFault::SlowDisk,
+    InjectedHostFault::HangingDisk,
+    InjectedHostFault::FullDisk,
+    InjectedHostFault::SlowMachine,
+    InjectedHostFault::FailingSnapshots,
+    InjectedHostFault::HangingSnapshots,
 ];
 
 /// The faults that let a log fill, while the server works otherwise.
-const FILLING_FAULTS: [HostFault; 3] = [
-    HostFault::FullDisk,
-    HostFault::FailingSnapshots,
-    HostFault::HangingSnapshots,
+const FILLING_FAULTS: [InjectedHostFault; 3] = [
+    InjectedHostFault::FullDisk,
+    InjectedHostFault::FailingSnapshots,
+    InjectedHostFault::HangingSnapshots,
 ];
 
 #[derive(Debug, thiserror::Error)]
@@ -94,11 +94,11 @@ struct EngineSimulation {
     /// The messages on their way, by the time of their arrival.
     network: BTreeMap<u64, Vec<Envelope>>,
     clients: SimulatedClients,
-    callers: BTreeMap<NodeId, SessionCaller>,
+    callers: BTreeMap<NodeId, SimulatedSessionClient>,
     /// The newest term, and when it began.
     newest_term: (Option<Term>, u64),
     /// The first command of a session that was sent in this term.
-    first_of_term: Option<TimedCall>,
+    first_of_term: Option<CommandTimestampSample>,
     has_cache: bool,
     /// Clients do not write while one of these servers reports a short disk, as the manual asks.
     heeded: BTreeSet<NodeId>,
@@ -113,7 +113,7 @@ impl EngineSimulation {
 
         let ids = (1..=count).map(NodeId::new);
         let hosts = ids.map(|id| {
-            let properties = HostProperties {
+            let properties = SimulatedHostProperties {
                 has_cache,
                 applies_apart: random.bool(),
                 // Without a cache, the writes during a restore must fit into memory.
@@ -298,9 +298,9 @@ impl EngineSimulation {
         let server = self.any_server();
         if self.leader() != Some(server) {
             let fault = self.random.choice([
-                HostFault::HangingDisk,
-                HostFault::HangingSnapshots,
-                HostFault::FullDisk,
+                InjectedHostFault::HangingDisk,
+                InjectedHostFault::HangingSnapshots,
+                InjectedHostFault::FullDisk,
             ]);
             self.host(server).cause(fault.unwrap());
             healthy.remove(&server);
@@ -313,7 +313,10 @@ impl EngineSimulation {
     fn outlast_snapshots(&mut self) -> Result<(), SimulationViolation> {
         let fault = self
             .random
-            .choice([HostFault::FailingSnapshots, HostFault::HangingSnapshots])
+            .choice([
+                InjectedHostFault::FailingSnapshots,
+                InjectedHostFault::HangingSnapshots,
+            ])
             .unwrap();
         for host in self.hosts.values_mut() {
             host.tighten_disk();
@@ -325,7 +328,7 @@ impl EngineSimulation {
         let is_power_cut = self.random.bool();
         for host in self.hosts.values_mut() {
             if is_power_cut {
-                host.cause(HostFault::Down);
+                host.cause(InjectedHostFault::Down);
             }
             host.end_faults();
         }
@@ -393,9 +396,9 @@ impl EngineSimulation {
             self.host(id).cause(fault);
         }
         self.run_for(10 * TIMEOUT)?;
-        self.host(leader).cause(HostFault::Down);
+        self.host(leader).cause(InjectedHostFault::Down);
 
-        if self.has_cache && fault != HostFault::FullDisk {
+        if self.has_cache && fault != InjectedHostFault::FullDisk {
             return self.await_service(&followers);
         }
         let since = self.now;
@@ -459,11 +462,11 @@ fn a_leader_pauses_a_snapshot_that_a_follower_cannot_store_and_warns_once() {
     simulation.catch_up().unwrap();
     let leader = simulation.leader().unwrap();
     let follower = *simulation.hosts.keys().find(|id| **id != leader).unwrap();
-    simulation.host(follower).cause(HostFault::Down);
+    simulation.host(follower).cause(InjectedHostFault::Down);
     simulation.run_for(20 * TIMEOUT).unwrap();
 
     simulation.host(follower).mend();
-    simulation.host(follower).cause(HostFault::FullDisk);
+    simulation.host(follower).cause(InjectedHostFault::FullDisk);
     simulation.run_for(60 * TIMEOUT).unwrap();
 
     let attempts = simulation.host(follower).snapshot_failures().len();

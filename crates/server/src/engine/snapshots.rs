@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, Sender, unbounded};
 
-use crate::engine::mailbox::ServerMessage;
+use crate::engine::mailbox::MailboxMessage;
 use crate::node::snapshot::{PieceJob, PieceKeeper, SnapshotJob};
 
 /// The thread pauses after this many bytes of a snapshot, however the state machine divides them.
@@ -34,7 +34,10 @@ pub(crate) struct SnapshotThread {
 
 impl SnapshotThread {
     /// Starts the thread. It sends its results to `messages`.
-    pub(crate) fn start(name: String, messages: Sender<ServerMessage>) -> io::Result<(Self, JoinHandle<()>)> {
+    pub(crate) fn start(
+        name: String,
+        messages: Sender<MailboxMessage>,
+    ) -> io::Result<(Self, JoinHandle<()>)> {
         let (jobs, received) = unbounded();
         let is_stopping = Arc::new(AtomicBool::new(false));
         let stop = Arc::clone(&is_stopping);
@@ -80,7 +83,7 @@ impl DiskPacer<'_> {
     }
 }
 
-fn work(jobs: &Receiver<SnapshotThreadJob>, messages: &Sender<ServerMessage>, is_stopping: &AtomicBool) {
+fn work(jobs: &Receiver<SnapshotThreadJob>, messages: &Sender<MailboxMessage>, is_stopping: &AtomicBool) {
     let mut keeper = PieceKeeper::default();
     for job in jobs.iter().take_while(|_| !is_stopping.load(Ordering::Relaxed)) {
         let mut pacer = DiskPacer {
@@ -89,12 +92,12 @@ fn work(jobs: &Receiver<SnapshotThreadJob>, messages: &Sender<ServerMessage>, is
             bytes: 0,
         };
         let result = match job {
-            SnapshotThreadJob::WriteSnapshot(job) => Some(ServerMessage::SnapshotWritten(Box::new(
+            SnapshotThreadJob::WriteSnapshot(job) => Some(MailboxMessage::SnapshotWritten(Box::new(
                 job.run_counting(|bytes| pacer.pause(bytes)),
             ))),
             SnapshotThreadJob::WritePiece(piece) => keeper
                 .keep(piece)
-                .map(|received| ServerMessage::SnapshotReceived(Box::new(received))),
+                .map(|received| MailboxMessage::SnapshotReceived(Box::new(received))),
         };
         if let Some(message) = result {
             drop(messages.send(message));

@@ -41,23 +41,26 @@ pub(crate) enum WalSyncer<S: GroupSync> {
 }
 
 /// Channel with the finished syncs, and the sync thread if there is one.
-pub(crate) struct FinishedSyncs<S: GroupSync> {
+pub(crate) struct FinishedSyncReceiver<S: GroupSync> {
     pub(crate) receiver: Receiver<Finished<S>>,
     pub(crate) thread: Option<JoinHandle<()>>,
 }
 
 impl<S: GroupSync + 'static> WalSyncer<S> {
     /// Creates a syncer without a thread.
-    pub(crate) fn without_thread() -> (Self, FinishedSyncs<S>) {
-        let finished_syncs = FinishedSyncs {
+    pub(crate) fn without_thread() -> (Self, FinishedSyncReceiver<S>) {
+        let finished_sync_receiver = FinishedSyncReceiver {
             receiver: crossbeam_channel::never(),
             thread: None,
         };
-        (Self::MainThread, finished_syncs)
+        (Self::MainThread, finished_sync_receiver)
     }
 
     /// Creates a syncer with a thread.
-    pub(crate) fn with_thread(name: String, time: SyncTimeHistogram) -> io::Result<(Self, FinishedSyncs<S>)> {
+    pub(crate) fn with_thread(
+        name: String,
+        time: SyncTimeHistogram,
+    ) -> io::Result<(Self, FinishedSyncReceiver<S>)> {
         let (writes, pending) = unbounded();
         let (finished, receiver) = unbounded();
         let streak = QuickSyncStreak::default();
@@ -66,7 +69,7 @@ impl<S: GroupSync + 'static> WalSyncer<S> {
             .name(name)
             .spawn(move || sync_all(&pending, &finished, &time, &streak))?;
         let thread = Some(thread);
-        Ok((syncer, FinishedSyncs { receiver, thread }))
+        Ok((syncer, FinishedSyncReceiver { receiver, thread }))
     }
 
     /// True if a thread runs the syncs.

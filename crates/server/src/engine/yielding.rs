@@ -29,12 +29,12 @@ const MANY: usize = 8;
 static LARGE_WRITES: AtomicU32 = AtomicU32::new(0);
 
 thread_local! {
-    static HISTORY: RefCell<YieldHistory> = RefCell::default();
+    static HISTORY: RefCell<ThreadYieldHistory> = RefCell::default();
 }
 
 /// How the yields of a thread have gone.
 #[derive(Default)]
-struct YieldHistory {
+struct ThreadYieldHistory {
     /// The number of yields since the last slow one.
     quick: u32,
     pause: Duration,
@@ -43,7 +43,7 @@ struct YieldHistory {
     large_writes: u32,
 }
 
-impl YieldHistory {
+impl ThreadYieldHistory {
     fn is_paused(&self, now: Instant) -> bool {
         self.paused_until.is_some_and(|until| now < until)
     }
@@ -68,9 +68,9 @@ impl YieldHistory {
 pub(crate) fn poll<T>(mut look: impl FnMut() -> Option<T>) -> Option<T> {
     let large_writes = LARGE_WRITES.load(Ordering::Relaxed);
     if HISTORY.with_borrow(|history| history.large_writes != large_writes) {
-        HISTORY.set(YieldHistory {
+        HISTORY.set(ThreadYieldHistory {
             large_writes,
-            ..YieldHistory::default()
+            ..ThreadYieldHistory::default()
         });
     }
 
@@ -135,7 +135,7 @@ mod tests {
         let step = Duration::from_micros(10);
         let begun = Instant::now();
         let mut now = begun;
-        let mut history = YieldHistory::default();
+        let mut history = ThreadYieldHistory::default();
         let mut lost = Duration::ZERO;
         let mut paused = Duration::ZERO;
 

@@ -22,14 +22,14 @@ const FILE: &str = "alarm";
 /// The reason why a server must not start again. This is the content of the file.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 #[serde(rename = "Alarm")]
-pub(crate) enum StartupAlarm {
+pub(crate) enum DataLossAlarm {
     /// The folder is new, but `witness` has seen this server take part in the cluster.
     LostFolder { witness: NodeId },
     /// The log of `leader` has contradicted an entry that this server knew to be committed.
     ContradictedCommit { leader: NodeId },
 }
 
-impl StartupAlarm {
+impl DataLossAlarm {
     /// Says what has happened to the server `node`, and what the operator must do.
     pub(crate) fn explain(self, node: NodeId) -> String {
         match self {
@@ -51,13 +51,13 @@ impl StartupAlarm {
 }
 
 /// Stores the alarm durably.
-pub(crate) fn record(disk: &mut impl Disk, alarm: StartupAlarm) -> io::Result<()> {
+pub(crate) fn record(disk: &mut impl Disk, alarm: DataLossAlarm) -> io::Result<()> {
     side_file::write(disk, FILE, &alarm)
 }
 
 /// Returns an error with advice if the server `node` must not start from this disk.
 pub(crate) fn check(disk: &impl Disk, node: NodeId) -> io::Result<()> {
-    match side_file::read::<StartupAlarm>(disk, FILE)? {
+    match side_file::read::<DataLossAlarm>(disk, FILE)? {
         Some(alarm) => Err(io::Error::other(alarm.explain(node))),
         None => Ok(()),
     }

@@ -34,19 +34,19 @@ const FIRST: LogIndex = LogIndex::new(1);
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename = "Stored")]
-enum StoredFounding {
+enum StoredFoundingId {
     /// The number for each term that entry 1 can have. So the file fits the log after any crash.
     Open(BTreeMap<Term, u64>),
     Settled(u64),
 }
 
-pub(crate) struct FoundingFile {
+pub(crate) struct FoundingIdFile {
     /// `None` for a server in memory.
     disk: Option<RealDisk>,
-    stored: StoredFounding,
+    stored: StoredFoundingId,
 }
 
-impl FoundingFile {
+impl FoundingIdFile {
     /// Changes nothing on the disk.
     pub(crate) fn open(disk: Option<RealDisk>, given: ClusterId, log: &Log) -> io::Result<Self> {
         let stored = disk
@@ -56,18 +56,20 @@ impl FoundingFile {
             .as_ref()
             .map_or(Ok(false), |disk| side_file::exists(disk, MARK))?;
         let stored = match stored {
-            Some(StoredFounding::Open(numbers)) if numbers.is_empty() && given.number() != 0 => {
-                StoredFounding::Settled(given.number())
+            Some(StoredFoundingId::Open(numbers)) if numbers.is_empty() && given.number() != 0 => {
+                StoredFoundingId::Settled(given.number())
             }
             Some(stored) => stored,
-            None if given.number() == 0 && log.last_index() < FIRST => StoredFounding::Open(BTreeMap::new()),
+            None if given.number() == 0 && log.last_index() < FIRST => {
+                StoredFoundingId::Open(BTreeMap::new())
+            }
             None if is_marked => {
                 return Err(io::Error::other(format!(
                     "the file `{FILE}` is missing. Copy it from another server of this cluster. If this is the \
                      only server, delete the file `{MARK}` instead"
                 )));
             }
-            None => StoredFounding::Settled(given.number()),
+            None => StoredFoundingId::Settled(given.number()),
         };
         Ok(Self { disk, stored })
     }
@@ -91,8 +93,8 @@ impl FoundingFile {
     /// Returns the number for the messages of a server with this log.
     pub(crate) fn cluster(&self, log: &Log) -> ClusterId {
         ClusterId::new(match &self.stored {
-            StoredFounding::Settled(number) => *number,
-            StoredFounding::Open(numbers) => match log.term_at(FIRST) {
+            StoredFoundingId::Settled(number) => *number,
+            StoredFoundingId::Open(numbers) => match log.term_at(FIRST) {
                 Some(term) => numbers.get(&term).copied().unwrap_or(0),
                 // A crash can lose entry 1 after a peer has seen its number. A 0 would look like a lost
                 // folder.
@@ -103,7 +105,7 @@ impl FoundingFile {
 
     /// Draws or settles the number. Call it before the messages of a step leave, and before its write.
     pub(crate) fn advance(&mut self, state: &State) -> io::Result<()> {
-        let StoredFounding::Open(numbers) = &mut self.stored else {
+        let StoredFoundingId::Open(numbers) = &mut self.stored else {
             return Ok(());
         };
         let (log, term) = (&state.persistent.log, state.persistent.metadata.term);
@@ -119,7 +121,7 @@ impl FoundingFile {
     }
 
     pub(crate) fn is_settled(&self) -> bool {
-        matches!(self.stored, StoredFounding::Settled(_))
+        matches!(self.stored, StoredFoundingId::Settled(_))
     }
 
     /// Returns false if a message that names the number `theirs` is of another founding than this log.
@@ -128,7 +130,7 @@ impl FoundingFile {
         if theirs != own && !may_be_one_cluster(theirs, own) {
             return Ok(false);
         }
-        let StoredFounding::Open(numbers) = &mut self.stored else {
+        let StoredFoundingId::Open(numbers) = &mut self.stored else {
             return Ok(theirs == own || may_be_from_newcomer(theirs, message));
         };
         // Within one founding, logs with a common entry also have the same entry 1 (§5.3).
@@ -155,7 +157,7 @@ impl FoundingFile {
     }
 
     fn settle(&mut self, cluster: ClusterId) -> io::Result<()> {
-        self.stored = StoredFounding::Settled(cluster.number());
+        self.stored = StoredFoundingId::Settled(cluster.number());
         self.store()
     }
 
@@ -170,7 +172,7 @@ impl FoundingFile {
 pub(crate) fn has_committed(disk: &impl Disk) -> io::Result<bool> {
     Ok(matches!(
         side_file::read(disk, FILE)?,
-        Some(StoredFounding::Settled(_))
+        Some(StoredFoundingId::Settled(_))
     ))
 }
 
@@ -183,7 +185,7 @@ pub(crate) fn renew(disk: &mut impl Disk) -> io::Result<ClusterId> {
 
 /// Gives a stopped server this number.
 pub(crate) fn assign(disk: &mut impl Disk, cluster: ClusterId) -> io::Result<()> {
-    side_file::write(disk, FILE, &StoredFounding::Settled(cluster.number()))
+    side_file::write(disk, FILE, &StoredFoundingId::Settled(cluster.number()))
 }
 
 pub(crate) fn draw() -> ClusterId {
@@ -220,7 +222,7 @@ mod tests {
     fn number_follows_entry_1_until_it_is_committed() {
         let folder = tempfile::tempdir().unwrap();
         let open = |log: &Log| {
-            FoundingFile::open(RealDisk::open(folder.path()).ok(), ClusterId::default(), log).unwrap()
+            FoundingIdFile::open(RealDisk::open(folder.path()).ok(), ClusterId::default(), log).unwrap()
         };
         let admit = |log: &Log, theirs, message| open(log).admit(theirs, &message, log).unwrap();
         let log_of = |term| {

@@ -18,7 +18,7 @@ use raft_consensus::types::{
     ClusterId, Configuration, Envelope, Gossip, LocalTime, LogIndex, Message, NodeId, Route, RouteNews, Term,
 };
 
-use crate::identity::alarm::StartupAlarm;
+use crate::identity::alarm::DataLossAlarm;
 use crate::node::Routes;
 
 /// The longest wait for peers that do not answer. A link needs less to connect again.
@@ -35,8 +35,8 @@ pub(crate) struct LostFolderEvidence {
 }
 
 impl LostFolderEvidence {
-    pub(crate) fn alarm(&self) -> StartupAlarm {
-        StartupAlarm::LostFolder {
+    pub(crate) fn alarm(&self) -> DataLossAlarm {
+        DataLossAlarm::LostFolder {
             witness: self.witness,
         }
     }

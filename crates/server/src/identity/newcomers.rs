@@ -34,7 +34,7 @@ pub(super) fn may_be_from_newcomer(theirs: ClusterId, message: &Message) -> bool
     }
 }
 
-pub(crate) struct NewMemberTracker {
+pub(crate) struct ClusterIdMismatchFilter {
     /// When each member last sent the number of this cluster.
     settled: NodeMap<LocalTime>,
     /// For this long, another number under the same ID is that of a stranger. Later, it can be that of
@@ -42,7 +42,7 @@ pub(crate) struct NewMemberTracker {
     election_timeout: Duration,
 }
 
-impl NewMemberTracker {
+impl ClusterIdMismatchFilter {
     pub(crate) fn new(election_timeout: Duration) -> Self {
         Self {
             settled: NodeMap::new(),

@@ -80,7 +80,7 @@ impl Recovery {
         let (wal, recovered) = opened.map_err(StartError::from)?;
         let settings = options.node_settings(genesis, Incarnation::default());
         let content = recovered_state(&settings, recovered);
-        let founding = founding::FoundingFile::open(wal.disk().share(), options.cluster, &content.log)
+        let founding = founding::FoundingIdFile::open(wal.disk().share(), options.cluster, &content.log)
             .map_err(ServerError::Io)?;
         Ok(Self {
             id: options.id,

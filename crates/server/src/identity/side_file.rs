@@ -28,7 +28,7 @@ pub(crate) fn read<T: DeserializeOwned>(disk: &impl Disk, file: &str) -> io::Res
         ))
     };
     match ron::from_str(text) {
-        Ok(VersionHeader { version }) if version > 1 => Err(later(&format!("version {version}"))),
+        Ok(SideFileVersionHeader { version }) if version > 1 => Err(later(&format!("version {version}"))),
         Ok(_) | Err(_) => ron::from_str(text).map(Some).map_err(|_| later("a later format")),
     }
 }
@@ -36,7 +36,7 @@ pub(crate) fn read<T: DeserializeOwned>(disk: &impl Disk, file: &str) -> io::Res
 /// The first version of each file has no such field.
 #[derive(serde::Deserialize)]
 #[serde(rename = "Head")]
-struct VersionHeader {
+struct SideFileVersionHeader {
     version: u64,
 }
 

@@ -22,20 +22,20 @@ const FILE: &str = "answers";
 /// The file is written anew when it has doubled, and has grown by at least this number of bytes.
 const GROWTH_MIN: usize = 4 << 20;
 
-type AnswerKey = (SessionId, SerialNumber);
+type SessionAnswerKey = (SessionId, SerialNumber);
 
 #[derive(Debug)]
-pub(crate) struct AnswerFile {
+pub(crate) struct SessionAnswerFile {
     path: PathBuf,
     /// The answers from before this start.
-    earlier: BTreeMap<AnswerKey, Bytes>,
+    earlier: BTreeMap<SessionAnswerKey, Bytes>,
     /// `None` until the first new answer.
     file: Option<File>,
     /// The number of bytes that can still be appended.
     room: usize,
 }
 
-impl AnswerFile {
+impl SessionAnswerFile {
     /// Changes nothing on the disk.
     pub(crate) fn open(directory: &Path) -> io::Result<Self> {
         let path = directory.join(FILE);
@@ -54,12 +54,17 @@ impl AnswerFile {
     }
 
     /// Returns the answer that a command got before this start.
-    pub(super) fn take_earlier(&mut self, key: AnswerKey) -> Option<Bytes> {
+    pub(super) fn take_earlier(&mut self, key: SessionAnswerKey) -> Option<Bytes> {
         self.earlier.remove(&key)
     }
 
     /// Adds the answer to a new command. `table` must contain it, and all earlier ones that still matter.
-    pub(super) fn add(&mut self, key: AnswerKey, answer: &[u8], table: &SessionTable) -> io::Result<()> {
+    pub(super) fn add(
+        &mut self,
+        key: SessionAnswerKey,
+        answer: &[u8],
+        table: &SessionTable,
+    ) -> io::Result<()> {
         let record = encode(key, answer);
         match (&mut self.file, self.room.checked_sub(record.len())) {
             (Some(file), Some(room)) => {
@@ -92,7 +97,7 @@ impl AnswerFile {
     }
 }
 
-fn encode((session, serial): AnswerKey, answer: &[u8]) -> Vec<u8> {
+fn encode((session, serial): SessionAnswerKey, answer: &[u8]) -> Vec<u8> {
     let mut record = Vec::new();
     record.put_u64(session.number());
     record.put_u64(serial.number());
@@ -103,7 +108,7 @@ fn encode((session, serial): AnswerKey, answer: &[u8]) -> Vec<u8> {
 }
 
 /// Returns `None` at the end, and at a torn record.
-fn decode(rest: &mut &[u8]) -> Option<(AnswerKey, Bytes)> {
+fn decode(rest: &mut &[u8]) -> Option<(SessionAnswerKey, Bytes)> {
     let all = *rest;
     let session = SessionId::new(rest.try_get_u64().ok()?);
     let serial = SerialNumber::new(rest.try_get_u64().ok()?);

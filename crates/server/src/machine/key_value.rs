@@ -146,12 +146,12 @@ impl KeyValue {
 }
 
 /// Serializes values line by line.
-struct ValueLineWriter {
+struct KeyValueSnapshotEncoder {
     values: btree_map::IntoIter<Arc<str>, Arc<str>>,
     line: io::Cursor<Vec<u8>>,
 }
 
-impl Read for ValueLineWriter {
+impl Read for KeyValueSnapshotEncoder {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let mut filled = 0;
         while filled < buffer.len() {
@@ -168,7 +168,7 @@ impl Read for ValueLineWriter {
     }
 }
 
-/// Parses a snapshot. Accepts exactly the texts that [`ValueLineWriter`] produces.
+/// Parses a snapshot. Accepts exactly the texts that [`KeyValueSnapshotEncoder`] produces.
 ///
 /// Keys and values that did not change are shared with the old state. So restoring a similar state
 /// needs little memory.
@@ -221,7 +221,7 @@ impl StateMachine for KeyValue {
 
     fn snapshot(&self) -> Option<MachineSnapshot> {
         let (last_applied, values) = self.snapshot.clone()?;
-        let reader = Box::new(ValueLineWriter {
+        let reader = Box::new(KeyValueSnapshotEncoder {
             values: values.into_iter(),
             line: io::Cursor::default(),
         });

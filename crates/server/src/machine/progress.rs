@@ -19,15 +19,15 @@ const COMMANDS_KEPT: usize = 6;
 thread_local! {
     /// Real servers read only this flag, which needs no initialisation.
     static IS_FOLLOWED: Cell<bool> = const { Cell::new(false) };
-    static PROGRESS: RefCell<MachineCallProgress> = RefCell::default();
+    static PROGRESS: RefCell<MachineCallMonitor> = RefCell::default();
 }
 
 /// The calls of the state machines on one thread. Clones belong to the same thread.
 #[derive(Clone, Debug, Default)]
-pub struct MachineCallProgress(Arc<Mutex<MachineCalls>>);
+pub struct MachineCallMonitor(Arc<Mutex<MachineCallMonitorState>>);
 
 #[derive(Debug, Default)]
-struct MachineCalls {
+struct MachineCallMonitorState {
     count: u64,
     running: Option<RunningMachineCall>,
     latest: BTreeMap<LogIndex, Bytes>,
@@ -45,9 +45,9 @@ pub struct RunningMachineCall {
 }
 
 /// Ends a call when it is dropped, also after a panic.
-struct CallGuard(MachineCallProgress);
+struct MachineCallGuard(MachineCallMonitor);
 
-impl MachineCallProgress {
+impl MachineCallMonitor {
     /// Records the calls on this thread from now on.
     pub fn follow_this_thread(self) {
         PROGRESS.set(self);
@@ -74,7 +74,7 @@ impl MachineCallProgress {
             .collect()
     }
 
-    fn lock(&self) -> MutexGuard<'_, MachineCalls> {
+    fn lock(&self) -> MutexGuard<'_, MachineCallMonitorState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -93,8 +93,8 @@ pub(super) fn followed<T>(index: LogIndex, command: Option<&Bytes>, call: impl F
     call()
 }
 
-fn begin_call(index: LogIndex, command: Option<&Bytes>) -> CallGuard {
-    let progress = PROGRESS.with_borrow(MachineCallProgress::clone);
+fn begin_call(index: LogIndex, command: Option<&Bytes>) -> MachineCallGuard {
+    let progress = PROGRESS.with_borrow(MachineCallMonitor::clone);
     let command = command.cloned();
 
     let mut calls = progress.lock();
@@ -112,10 +112,10 @@ fn begin_call(index: LogIndex, command: Option<&Bytes>) -> CallGuard {
     });
 
     drop(calls);
-    CallGuard(progress)
+    MachineCallGuard(progress)
 }
 
-impl Drop for CallGuard {
+impl Drop for MachineCallGuard {
     fn drop(&mut self) {
         self.0.lock().running = None;
     }

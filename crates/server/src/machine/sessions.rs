@@ -22,7 +22,7 @@ use raft_consensus::types::{
 use serde::{Deserialize, Serialize};
 
 use super::applying::{advance_time, apply_command};
-use super::{AnswerFile, RestoreError, StateMachine};
+use super::{RestoreError, SessionAnswerFile, StateMachine};
 
 /// Maximum number of commands in a session whose answers the client has not acknowledged. Further
 /// commands are refused.
@@ -40,7 +40,7 @@ pub struct Sessions<M> {
     /// The entry that is being applied. It stays after a panic.
     applying: Option<LogIndex>,
     /// Only real servers have one, and they never clone their state machine.
-    answer_file: Option<Arc<AnswerFile>>,
+    answer_file: Option<Arc<SessionAnswerFile>>,
 }
 
 #[derive(Clone, Debug, thiserror::Error)]
@@ -150,7 +150,7 @@ impl<M: StateMachine> Sessions<M> {
         self.table = table;
     }
 
-    pub(crate) fn keep_answers_in(&mut self, file: AnswerFile) {
+    pub(crate) fn keep_answers_in(&mut self, file: SessionAnswerFile) {
         self.answer_file = Some(Arc::new(file));
     }
 

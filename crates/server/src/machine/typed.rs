@@ -28,10 +28,10 @@ use serde::de::DeserializeOwned;
 pub use self::context::Context;
 pub use self::encoding::EncodingError;
 use self::encoding::{
-    RoundTripError, UnsentCommandError, decoded, decoded_whole, encoded, encoded_for_storage, text_of,
+    CommandEncodingError, RoundTripError, decoded, decoded_whole, encoded, encoded_for_storage, text_of,
 };
 use self::round_trip::RoundTripWarning;
-use self::verified::VerifiedState;
+use self::verified::LazilyVerifiedSnapshot;
 use super::{
     Inspect, MachineSnapshot, RestoreError, SnapshotTask, StateMachine, message_of_panic, plain, read_all,
     readable,
@@ -156,7 +156,7 @@ pub trait Machine: Debug + Default + Serialize + DeserializeOwned + Send + 'stat
 #[derive(Debug, Default)]
 pub struct Typed<T> {
     state: T,
-    snapshot: Option<(LogIndex, VerifiedState)>,
+    snapshot: Option<(LogIndex, LazilyVerifiedSnapshot)>,
     /// True in a real server, which has a thread for snapshots, and an operator who needs advice. The
     /// playground must not print warnings, because it may own the terminal.
     is_hosted: bool,
@@ -217,7 +217,7 @@ impl<T: Machine> Typed<T> {
         command: &T::Command,
     ) -> Result<(Bytes, Option<RoundTripWarning>), EncodingError> {
         encoded_for_storage(command)
-            .map_err(|mismatch| EncodingError::Value(UnsentCommandError(mismatch).into()))
+            .map_err(|mismatch| EncodingError::Value(CommandEncodingError(mismatch).into()))
     }
 
     /// Decodes the answer to a command.
@@ -274,7 +274,7 @@ impl<T: Machine> Typed<T> {
     }
 
     fn keep_snapshot(&mut self, index: LogIndex) -> Result<(), RoundTripError> {
-        let mut state = VerifiedState::encode(&self.state)?;
+        let mut state = LazilyVerifiedSnapshot::encode(&self.state)?;
         if !self.is_hosted {
             state.verify()?;
         }

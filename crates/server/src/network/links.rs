@@ -23,7 +23,7 @@ const NO_ADDRESS: &str = "no address is known";
 
 /// Errors of closed links, for their transports. An entry stays until the transport closes its end.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct ClosedLinks {
+pub(crate) struct ClosedLinkErrors {
     #[expect(
         clippy::disallowed_types,
         reason = "shared with all transports; changes only when a link fails"
@@ -31,7 +31,7 @@ pub(crate) struct ClosedLinks {
     errors: Arc<std::sync::RwLock<BTreeMap<LinkId, WireError>>>,
 }
 
-impl ClosedLinks {
+impl ClosedLinkErrors {
     /// Returns why the server closed a link, or `None` if it did not.
     pub(crate) fn error(&self, link: LinkId) -> Option<WireError> {
         let errors = self.errors.read().unwrap_or_else(PoisonError::into_inner);
@@ -98,7 +98,7 @@ pub(crate) struct IncomingLinks {
     open: BTreeMap<LinkId, IncomingLink>,
     /// The computers that opened the links.
     hosts: BTreeMap<LinkId, IpAddr>,
-    closed: ClosedLinks,
+    closed: ClosedLinkErrors,
     versions: PeerVersions,
     /// Number of links that were closed because of invalid bytes.
     pub(crate) errors: u64,
@@ -137,7 +137,7 @@ impl IncomingLinks {
             election_timeout,
             open: BTreeMap::new(),
             hosts: BTreeMap::new(),
-            closed: mailbox.closed_links.clone(),
+            closed: mailbox.closed_link_errors.clone(),
             versions: mailbox.versions.clone(),
             errors: 0,
             last_error: None,

@@ -109,12 +109,12 @@ pub struct ByteLinks {
     network: LocalNetwork,
     own: Mailbox,
     encoder: Encoder,
-    links: BTreeMap<NodeId, ByteLink>,
+    links: BTreeMap<NodeId, InProcessByteLink>,
 }
 
 /// A link to one start of a server.
 #[derive(Debug)]
-struct ByteLink {
+struct InProcessByteLink {
     id: LinkId,
     hello: Hello,
     to: Mailbox,
@@ -136,16 +136,16 @@ impl ByteLinks {
 
     /// Returns the link to a server. If the receiver was restarted or has closed the link, opens a
     /// new one that begins with a hello.
-    fn link(&mut self, cluster: ClusterId, node: NodeId, to: Mailbox) -> &mut ByteLink {
+    fn link(&mut self, cluster: ClusterId, node: NodeId, to: Mailbox) -> &mut InProcessByteLink {
         let hello = Hello {
             cluster,
             ..self.own.hello(node)
         };
-        let is_usable = |link: &ByteLink| link.hello.version == hello.version && link.reaches(&to);
+        let is_usable = |link: &InProcessByteLink| link.hello.version == hello.version && link.reaches(&to);
         if self.links.get(&node).is_some_and(|link| !is_usable(link)) {
             self.links.remove(&node);
         }
-        let link = self.links.entry(node).or_insert_with(|| ByteLink {
+        let link = self.links.entry(node).or_insert_with(|| InProcessByteLink {
             id: LinkId::unique(),
             hello,
             to,
@@ -195,7 +195,7 @@ impl Transport for ByteLinks {
     }
 }
 
-impl ByteLink {
+impl InProcessByteLink {
     /// True if bytes sent now can still reach this mailbox.
     fn reaches(&self, to: &Mailbox) -> bool {
         // If messages wait for the next flush, the link was checked before.
@@ -203,7 +203,7 @@ impl ByteLink {
     }
 }
 
-impl Drop for ByteLink {
+impl Drop for InProcessByteLink {
     fn drop(&mut self) {
         self.to.close(self.id);
     }

@@ -21,9 +21,9 @@ const SNAPSHOT_WEIGHT: u64 = 64 << 20;
 
 /// A part of the limit, in 32nds. A follower's log, two windows and the requests leave 4 for messages.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct BudgetShare(u64);
+pub(crate) struct MemoryBudgetShare(u64);
 
-impl BudgetShare {
+impl MemoryBudgetShare {
     /// The entries on their way to one follower, or the requests on their way to the leader.
     pub(crate) const WINDOW: Self = Self(1);
     /// The uncommitted entries, or the cache. Without a cache, also those that cause a snapshot, or those
@@ -67,7 +67,7 @@ impl MemoryBudget {
     /// Lowers the limits of the algorithm to their shares.
     fn fit(self, mut limits: Limits, has_cache: bool) -> Limits {
         if let Self::Fixed(limit) = self {
-            let part = BudgetShare::PART_OF_LOG.of(limit);
+            let part = MemoryBudgetShare::PART_OF_LOG.of(limit);
             // With a cache, applied entries leave memory without a snapshot. Without one, a snapshot must
             // come before they fill their share.
             let weight = limits.compaction.weight;
@@ -78,7 +78,7 @@ impl MemoryBudget {
             });
             limits.uncommitted_weight = limits.uncommitted_weight.min(part);
 
-            let window = BudgetShare::WINDOW.of(limit);
+            let window = MemoryBudgetShare::WINDOW.of(limit);
             limits.in_flight.weight = limits.in_flight.weight.min(window);
             limits.weight_per_request = limits.weight_per_request.min(window);
         }
@@ -87,7 +87,7 @@ impl MemoryBudget {
 
     /// Returns the size of the cache in bytes.
     pub(crate) fn cached(self, limits: &Limits) -> u64 {
-        BudgetShare::PART_OF_LOG.of(self.limit(limits, 0))
+        MemoryBudgetShare::PART_OF_LOG.of(self.limit(limits, 0))
     }
 
     /// Returns the limit in bytes, if the log must grow to the size of this snapshot.
@@ -101,8 +101,8 @@ impl MemoryBudget {
                     .uncommitted_weight
                     .max(limits.compaction.weight.unwrap_or(0));
                 DEFAULT
-                    .max(BudgetShare::PART_OF_LOG.limit_for(part))
-                    .max(BudgetShare::LEADERS_LOG.limit_for(snapshot))
+                    .max(MemoryBudgetShare::PART_OF_LOG.limit_for(part))
+                    .max(MemoryBudgetShare::LEADERS_LOG.limit_for(snapshot))
             }
         }
     }
@@ -121,7 +121,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Returns a share of the current limit, in bytes.
-    pub(crate) fn share(&self, share: BudgetShare) -> u64 {
+    pub(crate) fn share(&self, share: MemoryBudgetShare) -> u64 {
         // Only a log without a cache must hold entries of the size of a snapshot in memory.
         let snapshot = if self.cache.is_some() {
             0

@@ -15,7 +15,7 @@ use raft_consensus::durable::Store;
 use raft_consensus::types::{Entries, LogIndex, Term};
 
 use super::Node;
-use super::budget::{BudgetShare, OVERHEAD};
+use super::budget::{MemoryBudgetShare, OVERHEAD};
 use crate::machine::StateMachine;
 
 /// The least limit for the entries that a leader keeps for its followers, in bytes.
@@ -80,9 +80,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
         let state = self.state();
         let most = state.volatile.applied.min(state.volatile.durability.through);
-        if let Some(through) =
-            last_to_evict(&state.persistent.log, self.share(BudgetShare::PART_OF_LOG), most)
-        {
+        if let Some(through) = last_to_evict(
+            &state.persistent.log,
+            self.share(MemoryBudgetShare::PART_OF_LOG),
+            most,
+        ) {
             self.raft.__private_evict(through);
         }
     }

@@ -12,8 +12,8 @@ use raft_consensus::types::{
 use raft_consensus::{Output, Persistent, Raft, Role, State};
 
 use super::proposals::OpenProposals;
-use super::snapshot::{self, PieceBacklog, SnapshotInProgress};
-use super::work::{Applying, MachinePlace};
+use super::snapshot::{self, SnapshotInProgress, SnapshotPieceBacklog};
+use super::work::{Applying, StateMachineLocation};
 use super::{Node, NodeSettings, StartError};
 use crate::machine::{SerialCheck, Sessions, StateMachine};
 use crate::storage::wal::{Recovered, Wal, WalImage};
@@ -163,7 +163,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
             routes,
             driver,
             held,
-            machine: MachinePlace::Here(machine),
+            machine: StateMachineLocation::Here(machine),
             applying: Applying::Here,
             taking,
             to_restore: None,
@@ -171,7 +171,7 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
             due_reads: None,
             is_snapshot_wanted: false,
             snapshot_retry: super::Backoff::default(),
-            backlog: PieceBacklog::default(),
+            backlog: SnapshotPieceBacklog::default(),
             budget: super::MemoryBudget::Unlimited,
             refuses_snapshots: false,
             cache: None,

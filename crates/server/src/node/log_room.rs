@@ -10,7 +10,7 @@ use raft_consensus::durable::Store;
 use raft_consensus::types::ProposalRefusal;
 
 use super::Node;
-use super::budget::{BudgetShare, MemoryBudget, OVERHEAD};
+use super::budget::{MemoryBudget, MemoryBudgetShare, OVERHEAD};
 use super::cache::bytes_in_memory;
 use crate::machine::StateMachine;
 
@@ -20,8 +20,9 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         // A log that uses its reserve takes that memory from the waiting writes.
         let borrowed = self
             .log_bytes()
-            .saturating_sub(self.share(BudgetShare::FOLLOWERS_LOG));
-        self.share(BudgetShare::WAITING_WRITES).saturating_sub(borrowed)
+            .saturating_sub(self.share(MemoryBudgetShare::FOLLOWERS_LOG));
+        self.share(MemoryBudgetShare::WAITING_WRITES)
+            .saturating_sub(borrowed)
     }
 
     /// Returns the number of bytes that writers may still add to the log's memory.
@@ -51,7 +52,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let is_memory_full = volatile.commit > freed && self.room_in_memory() == 0;
 
         // The reserve is for the entries that can end the shortage, such as the no-op of a new leader.
-        let room = if is_memory_full && self.log_bytes() >= self.share(BudgetShare::LOG_WITH_RESERVE) {
+        let room = if is_memory_full && self.log_bytes() >= self.share(MemoryBudgetShare::LOG_WITH_RESERVE) {
             LogRoom::Exhausted
         } else if is_memory_full || !self.has_disk_room(1) {
             LogRoom::Reserve
@@ -64,9 +65,9 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     fn log_limit(&self) -> u64 {
         let leads = matches!(self.state().role, Role::Leader(_));
         self.share(if leads {
-            BudgetShare::LEADERS_LOG
+            MemoryBudgetShare::LEADERS_LOG
         } else {
-            BudgetShare::FOLLOWERS_LOG
+            MemoryBudgetShare::FOLLOWERS_LOG
         })
     }
 

@@ -39,7 +39,7 @@ use raft_consensus::types::{
 };
 use raft_consensus::{Input, Observer};
 
-use super::snapshot_timing::SnapshotTiming;
+use super::snapshot_timing::SnapshotUrgency;
 use super::{Backoff, ClientAnswer, Effects, Node, NodeError};
 use crate::machine::{
     MachineSnapshot, RestoreError, SessionTable, Sessions, SnapshotError, SnapshotTask, StateMachine,
@@ -247,14 +247,14 @@ pub struct PieceJob {
     piece: InstallSnapshot,
     /// `Some` for the first piece.
     writer: Option<io::Result<Box<dyn SnapshotWriter>>>,
-    backlog: PieceBacklog,
+    backlog: SnapshotPieceBacklog,
 }
 
 /// Counts the bytes of pieces that are not written yet.
 #[derive(Clone, Debug, Default)]
-pub(super) struct PieceBacklog(Arc<AtomicU64>);
+pub(super) struct SnapshotPieceBacklog(Arc<AtomicU64>);
 
-impl PieceBacklog {
+impl SnapshotPieceBacklog {
     /// A snapshot does not begin behind another one. After its disk has hung, a server would restore them
     /// all.
     fn has_room_for(&self, piece: &InstallSnapshot) -> bool {
@@ -360,10 +360,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     fn is_snapshot_due(&self, now: LocalTime) -> bool {
-        match self.snapshot_timing() {
-            SnapshotTiming::Early => false,
-            SnapshotTiming::Usual => self.raft.snapshot_due(now).is_some(),
-            SnapshotTiming::Overdue => true,
+        match self.snapshot_urgency() {
+            SnapshotUrgency::Early => false,
+            SnapshotUrgency::Usual => self.raft.snapshot_due(now).is_some(),
+            SnapshotUrgency::Overdue => true,
         }
     }
 

@@ -5,7 +5,7 @@ use raft_consensus::durable::Store;
 use raft_consensus::types::LogIndex;
 
 use super::Node;
-use super::budget::{BudgetShare, MemoryBudget, OVERHEAD};
+use super::budget::{MemoryBudget, MemoryBudgetShare, OVERHEAD};
 use crate::machine::StateMachine;
 
 /// From this number of bytes on, a snapshot is replaced only after entries of a similar size.
@@ -13,7 +13,7 @@ const LARGE_SNAPSHOT: u64 = 1 << 20;
 
 /// A correction of the policy for snapshots, which knows neither the size of the state nor the limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum SnapshotTiming {
+pub(super) enum SnapshotUrgency {
     /// A snapshot would write much more than it frees.
     Early,
     /// The policy decides.
@@ -23,16 +23,16 @@ pub(super) enum SnapshotTiming {
 }
 
 impl<M: StateMachine, S: Store> Node<M, S> {
-    pub(super) fn snapshot_timing(&self) -> SnapshotTiming {
+    pub(super) fn snapshot_urgency(&self) -> SnapshotUrgency {
         if !self.can_compact() {
-            return SnapshotTiming::Usual;
+            return SnapshotUrgency::Usual;
         }
 
         // The followers can commit without the leader's disk. Its waiting writes must not escape the limit.
         let volatile = &self.state().volatile;
         let last = self.snapshot_index();
         if volatile.applied == last || volatile.durability.through < last {
-            return SnapshotTiming::Early;
+            return SnapshotUrgency::Early;
         }
 
         // A snapshot after entries of its own size at most doubles what a steady state writes. Without a
@@ -40,11 +40,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let size = self.snapshot_bytes();
         let worthwhile = if self.cache.is_some() { size } else { size / 2 };
         if self.is_snapshot_overdue() {
-            SnapshotTiming::Overdue
+            SnapshotUrgency::Overdue
         } else if size >= LARGE_SNAPSHOT && self.weight_of_applied() < worthwhile {
-            SnapshotTiming::Early
+            SnapshotUrgency::Early
         } else {
-            SnapshotTiming::Usual
+            SnapshotUrgency::Usual
         }
     }
 
@@ -56,9 +56,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             // A slow state machine must not take a snapshot after each entry.
             let freed =
                 || self.weight_of_applied() + OVERHEAD * volatile.applied.since(self.snapshot_index());
-            let is_worth_it =
-                || volatile.applied == volatile.commit || freed() >= self.share(BudgetShare::PART_OF_LOG);
-            return self.log_bytes() >= self.share(BudgetShare::OVERDUE_LOG) && is_worth_it();
+            let is_worth_it = || {
+                volatile.applied == volatile.commit || freed() >= self.share(MemoryBudgetShare::PART_OF_LOG)
+            };
+            return self.log_bytes() >= self.share(MemoryBudgetShare::OVERDUE_LOG) && is_worth_it();
         }
 
         // With a cache, the log costs disk space instead of memory.

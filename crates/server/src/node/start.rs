@@ -9,10 +9,10 @@ use raft_consensus::types::{LogIndex, NodeId, WriteSequence};
 use raft_consensus::{Log, Output, Persistent, Raft, State};
 
 use super::proposals::OpenProposals;
-use super::snapshot::PieceBacklog;
-use super::work::{Applying, MachinePlace};
+use super::snapshot::SnapshotPieceBacklog;
+use super::work::{Applying, StateMachineLocation};
 use super::{Effects, Node, NodeSettings, StartError, snapshot};
-use crate::machine::{AnswerFile, Sessions, StateMachine};
+use crate::machine::{SessionAnswerFile, Sessions, StateMachine};
 use crate::storage::wal::{Listing, OpenError, Recovered, TornTail, Wal, WalError, WalImage};
 
 /// A started node, its first effects, and the torn tail that was cut off its log, if any.
@@ -56,14 +56,14 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             routes,
             driver,
             held: Vec::new(),
-            machine: MachinePlace::Here(machine),
+            machine: StateMachineLocation::Here(machine),
             applying: Applying::Here,
             taking: None,
             to_restore: None,
             is_hosted: false,
             is_snapshot_wanted: false,
             snapshot_retry: super::Backoff::default(),
-            backlog: PieceBacklog::default(),
+            backlog: SnapshotPieceBacklog::default(),
             budget: super::MemoryBudget::Unlimited,
             refuses_snapshots: false,
             cache: None,
@@ -84,7 +84,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 
     /// Must be called before the first step.
-    pub(crate) fn keep_answers_in(&mut self, file: AnswerFile) {
+    pub(crate) fn keep_answers_in(&mut self, file: SessionAnswerFile) {
         self.machine.here_mut().keep_answers_in(file);
     }
 

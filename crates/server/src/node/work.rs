@@ -31,13 +31,13 @@ pub enum Applying {
 }
 
 /// Where the state machine is.
-pub(super) enum MachinePlace<M> {
+pub(super) enum StateMachineLocation<M> {
     Here(Sessions<M>),
     /// Another thread has it. The value is its [`running_time`](Self::running_time) when it left.
     OtherThread(Option<ClusterTime>),
 }
 
-impl<M: StateMachine> MachinePlace<M> {
+impl<M: StateMachine> StateMachineLocation<M> {
     pub(super) fn if_here(&self) -> Option<&Sessions<M>> {
         match self {
             Self::Here(machine) => Some(machine),
@@ -199,10 +199,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     fn lend(&mut self, task: MachineTask) -> Option<Work<M>> {
         let check = super::serial_check(&self.raft);
-        let other_thread = MachinePlace::OtherThread(self.machine.running_time());
+        let other_thread = StateMachineLocation::OtherThread(self.machine.running_time());
         match std::mem::replace(&mut self.machine, other_thread) {
-            MachinePlace::Here(machine) => Some(Work { machine, task, check }),
-            MachinePlace::OtherThread(_) => None,
+            StateMachineLocation::Here(machine) => Some(Work { machine, task, check }),
+            StateMachineLocation::OtherThread(_) => None,
         }
     }
 
@@ -246,7 +246,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     ) -> Result<(), NodeError<S::Error>> {
         let Worked { machine, result } = worked;
         machine.check()?;
-        self.machine = MachinePlace::Here(machine);
+        self.machine = StateMachineLocation::Here(machine);
         let (runs, executions) = match result {
             MachineTaskResult::Applied(runs, executions) => (runs, executions),
             MachineTaskResult::Answers(_) => return Ok(()),

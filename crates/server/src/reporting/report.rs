@@ -16,7 +16,7 @@ use crate::reporting::lag::FollowerLag;
 #[cfg(feature = "metrics")]
 use crate::reporting::metrics::ServerMetrics;
 use crate::reporting::status::Status;
-use crate::reporting::trouble::{TroubleLog, TroubleTopic};
+use crate::reporting::trouble::{StderrWarningLog, StderrWarningTopic};
 use crate::stderr_log;
 
 /// While a link keeps failing, its error is logged once in this time.
@@ -52,7 +52,7 @@ pub(crate) enum OperatorAlert {
 }
 
 /// Reports the changes of one server.
-pub(crate) struct ChangeReporter {
+pub(crate) struct StatusChangeReporter {
     term: Term,
     leader: Option<NodeId>,
     /// The last entry of the latest snapshot.
@@ -67,13 +67,13 @@ pub(crate) struct ChangeReporter {
     alerts: BTreeMap<OperatorAlert, LocalTime>,
     /// The link errors that were logged last, oldest first.
     link_errors: VecDeque<(Instant, LinkError)>,
-    trouble: TroubleLog,
+    trouble: StderrWarningLog,
     #[cfg(feature = "metrics")]
     metrics: ServerMetrics,
     sync_time: SyncTimeHistogram,
 }
 
-impl ChangeReporter {
+impl StatusChangeReporter {
     pub(crate) fn new(node: NodeId) -> Self {
         Self {
             term: Term::default(),
@@ -84,7 +84,7 @@ impl ChangeReporter {
             shortage: None,
             alerts: BTreeMap::new(),
             link_errors: VecDeque::new(),
-            trouble: TroubleLog::new(node),
+            trouble: StderrWarningLog::new(node),
             #[cfg(feature = "metrics")]
             metrics: ServerMetrics::new(node),
             sync_time: SyncTimeHistogram::of(node),
@@ -108,7 +108,7 @@ impl ChangeReporter {
             if let Some(acknowledged) = peer.lost_data.filter(|_| self.damaged.insert(peer.id)) {
                 log.data_lost(peer.id, acknowledged);
                 self.trouble.print_once(
-                    TroubleTopic::DataLost(peer.id),
+                    StderrWarningTopic::DataLost(peer.id),
                     format_args!(
                         "{} has lost data that it had acknowledged. Remove it, and add a new server",
                         peer.id
@@ -125,7 +125,7 @@ impl ChangeReporter {
             {
                 log.follower_behind(peer.id, peer.lag);
                 self.trouble.print_once(
-                    TroubleTopic::FollowerBehind(peer.id),
+                    StderrWarningTopic::FollowerBehind(peer.id),
                     format_args!(
                         "{} can't catch up. Check its link, its disk and its state machine",
                         peer.id
@@ -144,20 +144,20 @@ impl ChangeReporter {
         let needs_leader =
             status.leader.is_none() && (members.voters.is_empty() || members.is_member(status.id));
         self.trouble.forget_ended(|topic| match topic {
-            TroubleTopic::NoLeader => !needs_leader,
-            TroubleTopic::Unreachable(peer) => !status.unreachable.contains_key(&peer),
+            StderrWarningTopic::NoLeader => !needs_leader,
+            StderrWarningTopic::Unreachable(peer) => !status.unreachable.contains_key(&peer),
             _ => false,
         });
 
         if needs_leader {
             let message = "knows no leader. Check that a majority of the voters run and reach each other";
             self.trouble
-                .print_if_lasting(TroubleTopic::NoLeader, now, message);
+                .print_if_lasting(StderrWarningTopic::NoLeader, now, message);
         }
         for (&peer, reason) in &status.unreachable {
             if members.is_member(peer) {
                 self.trouble.print_if_lasting(
-                    TroubleTopic::Unreachable(peer),
+                    StderrWarningTopic::Unreachable(peer),
                     now,
                     format_args!("can't send to {peer}: {reason}. Start that server, or replace it"),
                 );
@@ -168,7 +168,7 @@ impl ChangeReporter {
     pub(crate) fn snapshot_failed(&mut self, reason: &str, log: TracingObserver) {
         log.snapshot_failed(reason);
         self.trouble.print_once(
-            TroubleTopic::SnapshotFailure(self.snapshot),
+            StderrWarningTopic::SnapshotFailure(self.snapshot),
             format_args!("a snapshot has failed, and the log grows until one succeeds: {reason}"),
         );
     }
@@ -178,11 +178,16 @@ impl ChangeReporter {
         self.metrics.note_shortage(shortage);
 
         match shortage {
-            Some(shortage @ Shortage::Disk) => self.trouble.print_once(TroubleTopic::FullDisk, shortage),
-            Some(shortage @ (Shortage::Memory | Shortage::Majority)) => {
-                self.trouble.print_if_lasting(TroubleTopic::NoRoom, now, shortage);
+            Some(shortage @ Shortage::Disk) => {
+                self.trouble.print_once(StderrWarningTopic::FullDisk, shortage);
             }
-            None => self.trouble.forget_ended(|topic| topic == TroubleTopic::NoRoom),
+            Some(shortage @ (Shortage::Memory | Shortage::Majority)) => {
+                self.trouble
+                    .print_if_lasting(StderrWarningTopic::NoRoom, now, shortage);
+            }
+            None => self
+                .trouble
+                .forget_ended(|topic| topic == StderrWarningTopic::NoRoom),
         }
 
         let Some(shortage) = shortage else {
@@ -203,7 +208,7 @@ impl ChangeReporter {
     }
 
     pub(crate) fn alert(&mut self, alert: OperatorAlert, now: LocalTime, log: TracingObserver) {
-        self.trouble.print_once(TroubleTopic::Alert(alert), alert);
+        self.trouble.print_once(StderrWarningTopic::Alert(alert), alert);
         self.alerts
             .retain(|_, logged| now.since(*logged) < TROUBLE_INTERVAL);
         self.alerts.entry(alert).or_insert_with(|| {
@@ -223,7 +228,7 @@ impl ChangeReporter {
         }
         log.link_closed(&error);
         self.trouble.print_once(
-            TroubleTopic::RefusedLink,
+            StderrWarningTopic::RefusedLink,
             format_args!("closed a link from another server: {}", error.error),
         );
         if self.link_errors.len() == MAX_LINK_ERRORS {

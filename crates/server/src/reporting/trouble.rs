@@ -16,7 +16,7 @@ use crate::stderr_log;
 const LASTING: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum TroubleTopic {
+pub(super) enum StderrWarningTopic {
     Alert(OperatorAlert),
     DataLost(NodeId),
     FollowerBehind(NodeId),
@@ -30,14 +30,14 @@ pub(super) enum TroubleTopic {
     Unreachable(NodeId),
 }
 
-pub(super) struct TroubleLog {
+pub(super) struct StderrWarningLog {
     node: NodeId,
-    printed: BTreeSet<TroubleTopic>,
+    printed: BTreeSet<StderrWarningTopic>,
     /// When each trouble began that has not ended yet.
-    beginnings: BTreeMap<TroubleTopic, LocalTime>,
+    beginnings: BTreeMap<StderrWarningTopic, LocalTime>,
 }
 
-impl TroubleLog {
+impl StderrWarningLog {
     pub(super) fn new(node: NodeId) -> Self {
         Self {
             node,
@@ -46,14 +46,19 @@ impl TroubleLog {
         }
     }
 
-    pub(super) fn print_once(&mut self, topic: TroubleTopic, message: impl Display) {
+    pub(super) fn print_once(&mut self, topic: StderrWarningTopic, message: impl Display) {
         if self.printed.insert(topic) {
             stderr_log::print_unless_traced(format_args!("{}: {message}", self.node));
         }
     }
 
     /// Records that the trouble is there `now`, and prints it once it has lasted.
-    pub(super) fn print_if_lasting(&mut self, topic: TroubleTopic, now: LocalTime, message: impl Display) {
+    pub(super) fn print_if_lasting(
+        &mut self,
+        topic: StderrWarningTopic,
+        now: LocalTime,
+        message: impl Display,
+    ) {
         let beginning = *self.beginnings.entry(topic).or_insert(now);
         if now.since(beginning) >= LASTING {
             self.print_once(topic, message);
@@ -61,7 +66,7 @@ impl TroubleLog {
     }
 
     /// Forgets when the trouble began for which `has_ended` returns true.
-    pub(super) fn forget_ended(&mut self, has_ended: impl Fn(TroubleTopic) -> bool) {
+    pub(super) fn forget_ended(&mut self, has_ended: impl Fn(StderrWarningTopic) -> bool) {
         self.beginnings.retain(|topic, _| !has_ended(*topic));
     }
 }
@@ -72,18 +77,18 @@ mod tests {
 
     #[test]
     fn prints_trouble_only_if_it_lasts_without_a_break() {
-        let mut log = TroubleLog::new(NodeId::new(1));
+        let mut log = StderrWarningLog::new(NodeId::new(1));
         let start = LocalTime::default();
-        let topics = [TroubleTopic::NoLeader, TroubleTopic::NoRoom];
+        let topics = [StderrWarningTopic::NoLeader, StderrWarningTopic::NoRoom];
         for topic in topics {
             log.print_if_lasting(topic, start, "a test of this message");
         }
         assert!(log.printed.is_empty());
 
-        log.forget_ended(|topic| topic == TroubleTopic::NoLeader);
+        log.forget_ended(|topic| topic == StderrWarningTopic::NoLeader);
         for topic in topics {
             log.print_if_lasting(topic, start.after(LASTING), "a test of this message");
         }
-        assert_eq!(log.printed, BTreeSet::from([TroubleTopic::NoRoom]));
+        assert_eq!(log.printed, BTreeSet::from([StderrWarningTopic::NoRoom]));
     }
 }

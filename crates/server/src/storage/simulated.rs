@@ -111,7 +111,7 @@ pub struct SimulatedDisk {
     last_op: OpNumber,
     capacity: Option<u64>,
     syncs_fail: bool,
-    journal: DiskJournal,
+    journal: RecordedDiskOps,
 }
 
 type FilesByName = BTreeMap<String, FileNumber>;
@@ -554,9 +554,9 @@ impl DirectoryOp {
 /// Recorded changes, or `None` if the journal is disabled. Not part of the disk: all journals are
 /// equal.
 #[derive(Clone, Debug, Default)]
-struct DiskJournal(Option<Vec<DiskOp>>);
+struct RecordedDiskOps(Option<Vec<DiskOp>>);
 
-impl DiskJournal {
+impl RecordedDiskOps {
     fn record<I: IntoIterator<Item = DiskOp>>(&mut self, changes: impl FnOnce() -> I) {
         if let Some(journal) = &mut self.0 {
             journal.extend(changes());
@@ -564,15 +564,15 @@ impl DiskJournal {
     }
 }
 
-impl PartialEq for DiskJournal {
+impl PartialEq for RecordedDiskOps {
     fn eq(&self, _: &Self) -> bool {
         true
     }
 }
 
-impl Eq for DiskJournal {}
+impl Eq for RecordedDiskOps {}
 
-impl Hash for DiskJournal {
+impl Hash for RecordedDiskOps {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 

@@ -54,9 +54,9 @@ impl DiskSpace {
 
 /// Measures the volume of a log, on any thread.
 #[derive(Clone)]
-pub(crate) struct VolumeProbe(Arc<dyn Fn() -> DiskSpace + Send + Sync>);
+pub(crate) struct DiskSpaceProbe(Arc<dyn Fn() -> DiskSpace + Send + Sync>);
 
-impl VolumeProbe {
+impl DiskSpaceProbe {
     pub(crate) fn new(measure: impl Fn() -> DiskSpace + Send + Sync + 'static) -> Self {
         Self(Arc::new(measure))
     }

@@ -110,18 +110,18 @@ pub use self::error::{Damage, Evidence, Inconsistency, OpenError, OutOfPlace, Sn
 use self::header::SegmentHeader;
 pub use self::image::WalImage;
 pub use self::listing::{ListedBatch, ListedRecord, Listing, Says};
-pub(crate) use self::locations::StoredEntries;
+pub(crate) use self::locations::StoredEntriesReader;
 use self::mark::SyncMark;
-use self::outline::WalOutline;
+use self::outline::WalStateSummary;
 use self::record::ChecksumSeed;
-use self::removal::BackgroundRemoval;
+use self::removal::BackgroundFileRemoval;
 use self::repair::{repair, write_header};
 use self::scan::{ScanScope, WalScan};
 pub use self::segment::SegmentNumber;
 use self::snapshot_file::{
-    BackgroundSnapshotWriter, NamedSnapshot, NewSnapshot, SnapshotHeader, SnapshotNumber,
+    BackgroundSnapshotWriter, SnapshotFileRef, SnapshotHeader, SnapshotNumber, SnapshotToRecord,
 };
-use self::state::LogState;
+use self::state::WalBookkeeping;
 pub use self::sync::WalSync;
 use crate::storage::space::DiskSpace;
 
@@ -210,20 +210,20 @@ pub struct Wal<D> {
     disk: D,
     identity: Identity,
     options: WalOptions,
-    tail: SegmentTail,
+    tail: SegmentWritePosition,
     target: TargetSegment,
-    state: LogState,
+    state: WalBookkeeping,
     /// Number of the last snapshot that was begun on another thread.
     begun_snapshot: Option<SnapshotNumber>,
     /// Those of them that a write can still name, with their last entries. Their numbers can be lower than
     /// that of the current one: a server can take its own snapshot while it receives the leader's.
     awaited_snapshots: Vec<(SnapshotNumber, LogIndex)>,
-    removal: BackgroundRemoval,
+    removal: BackgroundFileRemoval,
     failed: bool,
 }
 
 /// Returns what a snapshot counts towards the end of its segment. The minimum limits the number of files.
-fn weight_of(snapshot: &NamedSnapshot) -> u64 {
+fn weight_of(snapshot: &SnapshotFileRef) -> u64 {
     snapshot.bytes.clamp(1 << 20, 1 << 40)
 }
 
@@ -245,7 +245,7 @@ impl TargetSegment {
 
 /// Write position in the current segment. All offsets and lengths are in bytes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct SegmentTail {
+struct SegmentWritePosition {
     segment: SegmentNumber,
     /// Offset of the first batch.
     start: u64,
@@ -259,7 +259,7 @@ struct SegmentTail {
     snapshot_bytes: u64,
 }
 
-impl SegmentTail {
+impl SegmentWritePosition {
     /// Returns the position in a new segment that holds only its durable header.
     fn new(segment: SegmentNumber, header_bytes: u64) -> Self {
         Self {
@@ -300,7 +300,13 @@ impl<D: Disk> Wal<D> {
         Ok((Self::at(disk, identity, options, tail, state), recovered))
     }
 
-    fn at(disk: D, identity: Identity, options: WalOptions, tail: SegmentTail, state: LogState) -> Self {
+    fn at(
+        disk: D,
+        identity: Identity,
+        options: WalOptions,
+        tail: SegmentWritePosition,
+        state: WalBookkeeping,
+    ) -> Self {
         Self {
             disk,
             identity,
@@ -310,7 +316,7 @@ impl<D: Disk> Wal<D> {
             state,
             begun_snapshot: None,
             awaited_snapshots: Vec::new(),
-            removal: BackgroundRemoval::default(),
+            removal: BackgroundFileRemoval::default(),
             failed: false,
         }
     }
@@ -324,7 +330,7 @@ impl<D: Disk> Wal<D> {
 
     /// True if the server of this log has neither voted nor acknowledged anything.
     pub(crate) fn is_unused(disk: &D, identity: Identity) -> Result<bool, OpenError> {
-        Ok(WalScan::of(disk, identity, ScanScope::NoEntries)?.state.outline == WalOutline::default())
+        Ok(WalScan::of(disk, identity, ScanScope::NoEntries)?.state.outline == WalStateSummary::default())
     }
 
     /// True if the disk holds a segment file, readable or not.
@@ -388,10 +394,14 @@ impl<D: Disk> Wal<D> {
             self.roll()?;
         }
         let snapshot = match &write.snapshot {
-            Some(snapshot) => Some(NewSnapshot::new(self.identity, self.next_snapshot()?, snapshot)),
+            Some(snapshot) => Some(SnapshotToRecord::new(
+                self.identity,
+                self.next_snapshot()?,
+                snapshot,
+            )),
             None => None,
         };
-        let named = snapshot.as_ref().map(NewSnapshot::named);
+        let named = snapshot.as_ref().map(SnapshotToRecord::named);
         self.apply(write, named)?;
         let TargetSegment { file, seed } = &self.target;
         let (tail, locations) = (self.tail, &mut self.state.locations);
@@ -441,7 +451,7 @@ impl<D: Disk> Wal<D> {
 
     /// True if the next batch must go into a new segment.
     fn is_full(&self) -> bool {
-        let SegmentTail {
+        let SegmentWritePosition {
             start,
             end,
             snapshot_bytes,
@@ -470,7 +480,7 @@ impl<D: Disk> Wal<D> {
         SnapshotNumber::after(current, self.begun_snapshot).ok_or(WalError::TooLarge)
     }
 
-    fn apply(&mut self, write: &Write, named: Option<NamedSnapshot>) -> Result<(), OutOfPlace> {
+    fn apply(&mut self, write: &Write, named: Option<SnapshotFileRef>) -> Result<(), OutOfPlace> {
         let state = &mut self.state;
         if let Some(metadata) = write.metadata {
             state.outline.metadata = metadata;
@@ -510,7 +520,7 @@ impl<D: Disk> Wal<D> {
             file: file.clone(),
             source,
         })?;
-        self.tail = SegmentTail::new(header.number, header_bytes);
+        self.tail = SegmentWritePosition::new(header.number, header_bytes);
         let marked = self.mark().write(&mut self.disk);
         marked.map_err(|source| WalError::Disk { file, source })?;
         self.target = TargetSegment::of(self.identity, header.number);
@@ -522,7 +532,7 @@ impl<D: Disk> Wal<D> {
             .drop_unneeded_files(&self.disk, &awaited)
             .map_err(failed)?;
         match self.disk.share().filter(|_| self.is_tuned()) {
-            Some(disk) => self.removal = BackgroundRemoval::start(disk, old),
+            Some(disk) => self.removal = BackgroundFileRemoval::start(disk, old),
             None => retention::remove(&mut self.disk, old).map_err(failed)?,
         }
         Ok(())
@@ -534,7 +544,7 @@ impl<D: Disk> Wal<D> {
     /// covers is written again: a running sync may have failed, and another sync of the same pages
     /// would then succeed without writing them.
     fn close_segment(&mut self, file: &str) -> io::Result<()> {
-        let SegmentTail {
+        let SegmentWritePosition {
             synced,
             end,
             file_bytes,

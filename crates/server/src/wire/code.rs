@@ -1,7 +1,7 @@
 //! One-byte codes.
 
 /// An enum whose variants are one byte on the wire.
-pub(super) trait WireCode: Sized {
+pub(super) trait OneByteWireEnum: Sized {
     /// Name of the enum in error messages.
     const WHAT: &'static str;
 
@@ -28,7 +28,7 @@ macro_rules! codes {
 
         }
 
-        impl $crate::wire::code::WireCode for $name {
+        impl $crate::wire::code::OneByteWireEnum for $name {
             const WHAT: &'static str = $what;
 
             fn of_byte(byte: u8) -> Option<Self> {

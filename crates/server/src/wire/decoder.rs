@@ -6,7 +6,7 @@ use bytes::Bytes;
 use raft_consensus::durable::Inbound;
 use raft_consensus::types::{ClusterId, Envelope, NodeId};
 
-use super::code::{CLUSTER, HELLO, WireCode};
+use super::code::{CLUSTER, HELLO, OneByteWireEnum};
 use super::error::{Fault, HelloFault, WireError};
 use super::frame::{self, FrameExtent, WireFrame};
 use super::hello::{self, Hello, Versions};
@@ -26,7 +26,7 @@ pub struct Decoder {
     limits: Limits,
     /// True if the caller checks the cluster of each message.
     follows_cluster: bool,
-    link: LinkState,
+    link: LinkDecoderState,
     /// The cluster that a frame has named for the message at this offset.
     announced: Option<(ClusterId, u64)>,
     /// Offset of the last frame that was looked at.
@@ -41,7 +41,7 @@ pub struct Decoder {
 
 /// State of a link.
 #[derive(Debug)]
-enum LinkState {
+enum LinkDecoderState {
     /// The hello has not arrived yet.
     Opening,
     /// The hello was accepted. Messages come from its sender.
@@ -59,7 +59,7 @@ impl Decoder {
             versions: Versions::SUPPORTED,
             limits,
             follows_cluster: false,
-            link: LinkState::Opening,
+            link: LinkDecoderState::Opening,
             announced: None,
             last_start: 0,
             chunks: VecDeque::new(),
@@ -87,7 +87,7 @@ impl Decoder {
     /// Decoded messages share this memory. Frames that span several chunks are copied once, so
     /// large chunks are faster.
     pub fn feed(&mut self, chunk: Bytes) {
-        let is_over = matches!(self.link, LinkState::Closed(..));
+        let is_over = matches!(self.link, LinkDecoderState::Closed(..));
         if !is_over && !chunk.is_empty() {
             self.chunks.push_back(chunk);
         }
@@ -102,7 +102,7 @@ impl Decoder {
     pub fn next_message(&mut self) -> Result<Option<Inbound<Envelope>>, WireError> {
         let message = self.advance();
         if let Err(error) = &message {
-            self.link = LinkState::Closed(error.clone(), self.hello().copied());
+            self.link = LinkDecoderState::Closed(error.clone(), self.hello().copied());
             self.chunks.clear();
             self.partial = Vec::new();
         }
@@ -112,9 +112,9 @@ impl Decoder {
     /// Returns the accepted hello, even after an error.
     pub fn hello(&self) -> Option<&Hello> {
         match &self.link {
-            LinkState::Open(hello) => Some(hello),
-            LinkState::Closed(_, hello) => hello.as_ref(),
-            LinkState::Opening => None,
+            LinkDecoderState::Open(hello) => Some(hello),
+            LinkDecoderState::Closed(_, hello) => hello.as_ref(),
+            LinkDecoderState::Opening => None,
         }
     }
 
@@ -149,9 +149,9 @@ impl Decoder {
     pub fn end(&self) -> Result<(), WireError> {
         let left = self.partial.len() + self.chunks.iter().map(Bytes::len).sum::<usize>();
         match &self.link {
-            LinkState::Closed(error, _) => Err(error.clone()),
-            LinkState::Opening | LinkState::Open(_) if left == 0 => Ok(()),
-            LinkState::Opening | LinkState::Open(_) => Err(WireError {
+            LinkDecoderState::Closed(error, _) => Err(error.clone()),
+            LinkDecoderState::Opening | LinkDecoderState::Open(_) if left == 0 => Ok(()),
+            LinkDecoderState::Opening | LinkDecoderState::Open(_) => Err(WireError {
                 offset: self.offset + left as u64,
                 fault: Fault::EndsEarly,
             }),
@@ -161,14 +161,14 @@ impl Decoder {
     fn advance(&mut self) -> Result<Option<Inbound<Envelope>>, WireError> {
         loop {
             match &self.link {
-                LinkState::Closed(error, _) => return Err(error.clone()),
-                LinkState::Opening => {
+                LinkDecoderState::Closed(error, _) => return Err(error.clone()),
+                LinkDecoderState::Opening => {
                     let Some(frame) = self.next_frame()? else {
                         return Ok(None);
                     };
-                    self.link = LinkState::Open(self.accept(&frame)?);
+                    self.link = LinkDecoderState::Open(self.accept(&frame)?);
                 }
-                LinkState::Open(hello) => {
+                LinkDecoderState::Open(hello) => {
                     let before = *hello;
                     self.last_start = self.offset;
                     let Some(frame) = self.next_frame()? else {
@@ -186,7 +186,7 @@ impl Decoder {
                     if hello == before || hello != (Hello { cluster, ..before }) {
                         return Err(frame.fault(0, Fault::SecondHello));
                     }
-                    self.link = LinkState::Open(hello);
+                    self.link = LinkDecoderState::Open(hello);
                 }
             }
         }
@@ -255,9 +255,11 @@ impl Decoder {
 
     fn extent(&self, start: &[u8]) -> Result<Option<FrameExtent>, WireError> {
         let extent = match self.link {
-            LinkState::Opening if !Hello::may_begin(start) => Err(HelloFault::Missing.into()),
-            LinkState::Opening => frame::extent(start, hello::LONGEST),
-            LinkState::Open(_) | LinkState::Closed(..) => frame::extent(start, self.limits.frame_bytes),
+            LinkDecoderState::Opening if !Hello::may_begin(start) => Err(HelloFault::Missing.into()),
+            LinkDecoderState::Opening => frame::extent(start, hello::LONGEST),
+            LinkDecoderState::Open(_) | LinkDecoderState::Closed(..) => {
+                frame::extent(start, self.limits.frame_bytes)
+            }
         };
         let offset = self.offset;
         extent.map_err(|fault| WireError { offset, fault })

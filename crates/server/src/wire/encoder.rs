@@ -9,7 +9,7 @@ use super::error::EncodeError;
 use super::frame;
 use super::limits::Limits;
 use super::message::{self, Kind};
-use super::recent::RecentFrames;
+use super::recent::AppendFrameCache;
 use super::writer::FrameWriter;
 
 /// Encodes the messages of one server, for all its links.
@@ -21,7 +21,7 @@ pub struct Encoder {
     own: NodeId,
     limits: Limits,
     writer: FrameWriter,
-    recent: RecentFrames,
+    recent: AppendFrameCache,
 }
 
 impl Encoder {
@@ -31,7 +31,7 @@ impl Encoder {
             own,
             limits,
             writer: FrameWriter::new(limits),
-            recent: RecentFrames::default(),
+            recent: AppendFrameCache::default(),
         }
     }
 

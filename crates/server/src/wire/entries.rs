@@ -10,7 +10,7 @@ use raft_consensus::types::{
     ClusterTime, Entries, Entry, LogPosition, Payload, SerialNumber, SessionCommand, SessionId, Term,
 };
 
-use super::code::{WireCode, codes};
+use super::code::{OneByteWireEnum, codes};
 use super::configuration;
 use super::error::{EncodeError, Fault, WireError};
 use super::reader::FrameReader;

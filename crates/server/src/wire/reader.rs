@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term};
 
-use super::code::{Presence, WireCode};
+use super::code::{OneByteWireEnum, Presence};
 use super::error::{Fault, WireError};
 use super::limits::Limits;
 use super::writer::NUMBER_BYTES;
@@ -129,7 +129,7 @@ impl<'a> FrameReader<'a> {
     }
 
     /// Reads a one-byte code.
-    pub(super) fn code<T: WireCode>(&mut self) -> Result<T, WireError> {
+    pub(super) fn code<T: OneByteWireEnum>(&mut self) -> Result<T, WireError> {
         let (byte, rest) = self
             .rest
             .split_first()

@@ -11,18 +11,18 @@ const MOST: usize = 16;
 
 /// The latest frames with entries, newest last.
 #[derive(Debug, Default)]
-pub(super) struct RecentFrames {
-    frames: VecDeque<RecentFrame>,
+pub(super) struct AppendFrameCache {
+    frames: VecDeque<CachedAppendFrame>,
 }
 
 #[derive(Debug)]
-struct RecentFrame {
+struct CachedAppendFrame {
     term: Term,
     request: AppendEntries,
     frame: Bytes,
 }
 
-impl RecentFrame {
+impl CachedAppendFrame {
     /// True if the frame has this content. Numbers are compared first, because they usually differ.
     /// Comparing shared entries is fast.
     fn matches(&self, term: Term, request: &AppendEntries) -> bool {
@@ -41,7 +41,7 @@ impl RecentFrame {
     }
 }
 
-impl RecentFrames {
+impl AppendFrameCache {
     /// Returns the frame with this content, if it is cached.
     pub(super) fn find(&self, term: Term, request: &AppendEntries) -> Option<Bytes> {
         let recent = self.frames.iter().find(|recent| recent.matches(term, request))?;
@@ -53,7 +53,7 @@ impl RecentFrames {
         if self.frames.len() == MOST {
             self.frames.pop_front();
         }
-        self.frames.push_back(RecentFrame {
+        self.frames.push_back(CachedAppendFrame {
             term,
             request: request.clone(),
             frame: frame.clone(),

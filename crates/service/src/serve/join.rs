@@ -32,10 +32,11 @@ const PATIENCE: Duration = Duration::from_secs(30);
 /// The cluster, as the member describes it that the user named. Older versions leave out the fields
 /// with a default.
 #[derive(Deserialize)]
-pub struct Cluster {
+#[serde(rename = "Cluster")]
+pub struct ClusterInfoResponse {
     #[serde(rename = "cluster")]
     number: u64,
-    members: Vec<Member>,
+    members: Vec<ClusterMember>,
     /// The member that answered.
     #[serde(default)]
     id: Option<u64>,
@@ -58,15 +59,17 @@ pub struct Cluster {
 }
 
 #[derive(Deserialize)]
-struct Member {
+#[serde(rename = "Member")]
+struct ClusterMember {
     id: u64,
     #[serde(default)]
-    role: Role,
+    role: ClusterMemberRole,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
-enum Role {
+#[serde(rename = "Role")]
+enum ClusterMemberRole {
     #[default]
     Voter,
     Learner,
@@ -74,26 +77,30 @@ enum Role {
 
 /// The part of the response that a new server needs.
 #[derive(Deserialize)]
-struct Joined {
+#[serde(rename = "Joined")]
+struct JoinResponse {
     id: u64,
     cluster: u64,
-    peer: Peer,
+    peer: JoinContactPeer,
 }
 
 #[derive(Deserialize)]
-struct Peer {
+#[serde(rename = "Peer")]
+struct JoinContactPeer {
     id: u64,
     address: String,
 }
 
 /// The part of a member's journal that a new server needs.
 #[derive(Deserialize)]
-struct Report {
-    journal: Journal,
+#[serde(rename = "Report")]
+struct MemberJournalResponse {
+    journal: JournalAddresses,
 }
 
 #[derive(Deserialize)]
-struct Journal {
+#[serde(rename = "Journal")]
+struct JournalAddresses {
     addresses: Vec<(NodeId, Address)>,
 }
 
@@ -143,7 +150,7 @@ pub fn last_folder(member: &str) -> Option<PathBuf> {
         .max_by_key(|folder| StoredOptions::written(folder))
 }
 
-impl Cluster {
+impl ClusterInfoResponse {
     /// Asks a member about its cluster.
     pub fn of(member: &str, secret: Option<&str>, is_over: &AtomicBool) -> Result<Self, ServerRunError> {
         let url = format!("{}/members", url_of(member));
@@ -313,7 +320,9 @@ impl Cluster {
         is_over: &AtomicBool,
     ) -> Result<StoredOptions, ServeError> {
         let stored = ask_for_id(member, token, directory, is_over)?;
-        let is_voter = |member: &Member| member.id == stored.id.number() && member.role == Role::Voter;
+        let is_voter = |member: &ClusterMember| {
+            member.id == stored.id.number() && member.role == ClusterMemberRole::Voter
+        };
         if !self.members.iter().any(is_voter) {
             return Ok(stored);
         }
@@ -335,9 +344,9 @@ fn addresses_known_to(member: &str, secret: Option<&str>) -> Result<Vec<(NodeId,
     let text = answer.and_then(|mut answer| answer.body_mut().read_to_string());
     let text = text.map_err(|error| failed(reason_of(&error)))?;
 
-    let report: Report =
+    let member_journal_response: MemberJournalResponse =
         ron::from_str(&text).map_err(|error| failed(refusal_in(&text).unwrap_or(error.to_string())))?;
-    Ok(report.journal.addresses)
+    Ok(member_journal_response.journal.addresses)
 }
 
 /// Asks a member to add this server to the cluster. A random number is stored in the data directory
@@ -379,11 +388,11 @@ fn ask_for_id(
             std::fs::remove_dir(directory)?;
         }
     }
-    let joined: Joined = answer.map_err(refused)?;
-    let mut stored = StoredOptions::new(NodeId::new(joined.id), MemberOrigin::Joined);
-    stored.cluster = joined.cluster;
+    let join_response: JoinResponse = answer.map_err(refused)?;
+    let mut stored = StoredOptions::new(NodeId::new(join_response.id), MemberOrigin::Joined);
+    stored.cluster = join_response.cluster;
     stored
         .peers
-        .insert(NodeId::new(joined.peer.id), joined.peer.address);
+        .insert(NodeId::new(join_response.peer.id), join_response.peer.address);
     Ok(stored)
 }

@@ -29,17 +29,17 @@ impl<W: Write> Write for BestEffortOutput<W> {
     }
 }
 
-enum LogItem {
+enum StderrQueueItem {
     Line(Vec<u8>),
     Flush(oneshot::Sender<()>),
 }
 
 /// The log on standard error. A thread writes it, so that a full pipe stops nothing else.
-pub struct StderrLog(LogQueue);
+pub struct StderrLog(StderrQueue);
 
 #[derive(Clone)]
-struct LogQueue {
-    items: Sender<LogItem>,
+struct StderrQueue {
+    items: Sender<StderrQueueItem>,
     dropped: Arc<AtomicU64>,
 }
 
@@ -47,15 +47,15 @@ impl StderrLog {
     pub fn start(level: tracing::Level) -> io::Result<Self> {
         let (items, waiting) = bounded(LINES_MAX);
         let dropped = Arc::new(AtomicU64::new(0));
-        let queue = LogQueue {
+        let queue = StderrQueue {
             items,
             dropped: Arc::clone(&dropped),
         };
         let write_all = move || {
             for item in waiting {
                 match item {
-                    LogItem::Line(line) => drop(io::stderr().write_all(&line)),
-                    LogItem::Flush(done) => drop(done.send(())),
+                    StderrQueueItem::Line(line) => drop(io::stderr().write_all(&line)),
+                    StderrQueueItem::Flush(done) => drop(done.send(())),
                 }
                 if let count @ 1.. = dropped.swap(0, Ordering::Relaxed) {
                     drop(writeln!(
@@ -79,14 +79,14 @@ impl StderrLog {
 impl Drop for StderrLog {
     fn drop(&mut self) {
         let (done, flushed) = oneshot::channel();
-        drop(self.0.items.send_timeout(LogItem::Flush(done), PATIENCE));
+        drop(self.0.items.send_timeout(StderrQueueItem::Flush(done), PATIENCE));
         let _ = flushed.recv_timeout(PATIENCE);
     }
 }
 
-impl Write for LogQueue {
+impl Write for StderrQueue {
     fn write(&mut self, line: &[u8]) -> io::Result<usize> {
-        if self.items.try_send(LogItem::Line(line.to_vec())).is_err() {
+        if self.items.try_send(StderrQueueItem::Line(line.to_vec())).is_err() {
             self.dropped.fetch_add(1, Ordering::Relaxed);
         }
         Ok(line.len())

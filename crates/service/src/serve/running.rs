@@ -47,7 +47,7 @@ pub fn run(
     let (http_requests, passed_on) = mpsc::unbounded_channel();
     let http = stored.http.as_deref().unwrap_or_default();
     let listener = http_server::bind(http).map_err(|error| unusable("--http", http, error));
-    let start = StartOptions {
+    let start = ServerStartInputs {
         stored: stored.clone(),
         token,
         passed_on,
@@ -68,7 +68,7 @@ pub fn run(
 }
 
 /// Start options of a server.
-struct StartOptions {
+struct ServerStartInputs {
     stored: StoredOptions,
     token: Option<String>,
     /// HTTP connections that arrive on the port for links.
@@ -80,12 +80,12 @@ struct StartOptions {
 /// Runs a server whose options were checked.
 fn run_with<L: StreamLayer>(
     links: TcpLinks<L>,
-    StartOptions {
+    ServerStartInputs {
         mut stored,
         token,
         passed_on,
         listener,
-    }: StartOptions,
+    }: ServerStartInputs,
     one_time: OneTimeOptions<'_>,
     directory: &Path,
     is_over: &AtomicBool,

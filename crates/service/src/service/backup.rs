@@ -21,8 +21,8 @@ use tokio::sync::{OwnedSemaphorePermit, watch};
 
 use super::failure::RequestError;
 use super::http::HandlerState;
-use super::keys::ReadLevel;
-use super::store::{Store, StoreQuestion};
+use super::keys::ReadConsistencyLevel;
+use super::store::{InternalStoreQuery, Store};
 
 const NAME: &str = "raft-play backup ";
 const VERSION: u32 = 1;
@@ -42,7 +42,7 @@ impl BackupDownload {
         };
         let part = self
             .server
-            .read_local(StoreQuestion::BackupPart.encode())
+            .read_local(InternalStoreQuery::BackupPart.encode())
             .await?
             .answer;
         if part.is_empty() {
@@ -55,7 +55,7 @@ impl BackupDownload {
 
 impl Drop for BackupDownload {
     fn drop(&mut self) {
-        drop(self.server.read_local(StoreQuestion::EndBackup.encode()));
+        drop(self.server.read_local(InternalStoreQuery::EndBackup.encode()));
     }
 }
 
@@ -68,7 +68,9 @@ pub(super) async fn backup(State(state): State<Arc<HandlerState>>) -> Result<Res
         checksum: None,
         _turn: Arc::clone(&state.backups).try_acquire_owned().map_err(busy)?,
     };
-    let (index, ()) = state.ask(StoreQuestion::BeginBackup, ReadLevel::Local).await?;
+    let (index, ()) = state
+        .ask(InternalStoreQuery::BeginBackup, ReadConsistencyLevel::Local)
+        .await?;
     let front = [
         format!("{NAME}{VERSION}\n").as_bytes(),
         &index.number().to_be_bytes(),

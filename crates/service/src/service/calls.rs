@@ -19,10 +19,10 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Keeps the last requests while an observer reads them. Clones share them.
 #[derive(Clone, Debug)]
-pub(super) struct CallLog(Arc<watch::Sender<KeptCalls>>);
+pub(super) struct ClientCallLog(Arc<watch::Sender<RecentClientCalls>>);
 
 #[derive(Debug, Default)]
-struct KeptCalls {
+struct RecentClientCalls {
     last_read: Option<Instant>,
     calls: VecDeque<ClientCall>,
     /// Number of the next request.
@@ -31,22 +31,22 @@ struct KeptCalls {
 
 /// A request that has no answer yet.
 #[derive(Debug)]
-pub(super) struct OpenCall {
-    log: CallLog,
+pub(super) struct PendingClientCall {
+    log: ClientCallLog,
     /// `None` after its end.
     call: Option<ClientCall>,
 }
 
-impl CallLog {
+impl ClientCallLog {
     pub(super) fn new() -> Self {
-        Self(Arc::new(watch::Sender::new(KeptCalls::default())))
+        Self(Arc::new(watch::Sender::new(RecentClientCalls::default())))
     }
 
     /// Notes the beginning of a request. Returns `None` while nothing is kept.
-    pub(super) fn begin(&self, key: &[u8], action: impl FnOnce() -> CallAction) -> Option<OpenCall> {
+    pub(super) fn begin(&self, key: &[u8], action: impl FnOnce() -> CallAction) -> Option<PendingClientCall> {
         let last_read = self.0.borrow().last_read;
         last_read.filter(|read| read.elapsed() < IDLE_TIMEOUT)?;
-        Some(OpenCall {
+        Some(PendingClientCall {
             log: self.clone(),
             call: Some(ClientCall {
                 called: unix_time(),
@@ -72,7 +72,7 @@ impl CallLog {
     }
 }
 
-impl OpenCall {
+impl PendingClientCall {
     /// Notes the end of the request.
     pub(super) fn end(mut self, end: CallEnd) {
         if let Some(call) = &mut self.call {
@@ -82,7 +82,7 @@ impl OpenCall {
 }
 
 /// If the client gives up, the request has no end that it knows.
-impl Drop for OpenCall {
+impl Drop for PendingClientCall {
     fn drop(&mut self) {
         let Some(mut call) = self.call.take() else {
             return;

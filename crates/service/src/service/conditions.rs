@@ -14,14 +14,14 @@ fn typed(tag: &str) -> ETag {
 }
 
 /// The conditions of a request.
-pub(super) struct Preconditions {
+pub(super) struct EtagPreconditions {
     required: Option<IfMatch>,
     excluded: Option<IfNoneMatch>,
     /// The number in `If-Match`, if that is all it has.
     number: Option<u64>,
 }
 
-impl Preconditions {
+impl EtagPreconditions {
     pub(super) fn of(headers: &HeaderMap) -> Result<Self, RequestError> {
         let (required, excluded) = (read::<IfMatch>(headers)?, read::<IfNoneMatch>(headers)?);
         let number = headers

@@ -22,22 +22,22 @@ const KEPT_BYTES_MAX: usize = 96 << 20;
 /// The most bytes in other long answers, such as lists.
 const OTHER_BYTES_MAX: usize = 32 << 20;
 
-pub(super) struct ValueDownloads {
+pub(super) struct DownloadMemoryLimiter {
     server: Client,
-    kept: watch::Sender<KeptValues>,
+    kept: watch::Sender<ValuesBeingDownloaded>,
     /// One permit for each byte.
     others: Arc<Semaphore>,
 }
 
 /// The values that clients are reading, by the entries that wrote them. The oldest give way.
 #[derive(Default)]
-struct KeptValues {
+struct ValuesBeingDownloaded {
     values: BTreeMap<LogIndex, Bytes>,
     bytes: usize,
     readers: BTreeMap<LogIndex, usize>,
 }
 
-impl KeptValues {
+impl ValuesBeingDownloaded {
     fn add_reader(&mut self, value: Value) {
         *self.readers.entry(value.written).or_default() += 1;
         self.remove(value.written);
@@ -68,7 +68,7 @@ impl KeptValues {
 /// A long value on its way to a client.
 struct ValueDownload {
     server: Client,
-    kept: watch::Sender<KeptValues>,
+    kept: watch::Sender<ValuesBeingDownloaded>,
     key: Bytes,
     written: LogIndex,
     /// The number of bytes that are not sent yet.
@@ -114,18 +114,18 @@ impl Drop for ValueDownload {
 }
 
 /// An answer that counts until it is sent.
-struct CountedResponse {
+struct MemoryLimitedResponse {
     bytes: Bytes,
     _memory: OwnedSemaphorePermit,
 }
 
-impl AsRef<[u8]> for CountedResponse {
+impl AsRef<[u8]> for MemoryLimitedResponse {
     fn as_ref(&self) -> &[u8] {
         &self.bytes
     }
 }
 
-impl ValueDownloads {
+impl DownloadMemoryLimiter {
     pub(super) fn new(server: Client) -> Self {
         Self {
             server,
@@ -165,7 +165,7 @@ impl ValueDownloads {
             .map_err(|_| busy())?;
 
         let (head, body) = response.into_parts();
-        let counted = CountedResponse {
+        let counted = MemoryLimitedResponse {
             bytes: axum::body::to_bytes(body, OTHER_BYTES_MAX)
                 .await
                 .map_err(|_| busy())?,

@@ -25,10 +25,10 @@ use tokio::sync::mpsc::UnboundedReceiver;
 use tokio::sync::{Semaphore, watch};
 
 use super::access::AccessControl;
-use super::calls::CallLog;
-use super::downloads::ValueDownloads;
+use super::calls::ClientCallLog;
+use super::downloads::DownloadMemoryLimiter;
 use super::failure::RequestError;
-use super::keys::ReadLevel;
+use super::keys::ReadConsistencyLevel;
 use super::members::{add_member, demote, members, promote, remove_member, step_down, transfer};
 use super::metrics::Metrics;
 use super::tags::{self, EtagMappingCache};
@@ -87,7 +87,7 @@ pub struct Service {
 /// What the handlers of requests use.
 pub(super) struct HandlerState {
     pub(super) server: Client,
-    pub(super) calls: CallLog,
+    pub(super) calls: ClientCallLog,
     pub(super) access: AccessControl,
     pub(super) is_encrypted: bool,
     /// Where other servers reach this one.
@@ -96,7 +96,7 @@ pub(super) struct HandlerState {
     pub(super) cache: EtagMappingCache,
     /// One permit for each byte.
     pub(super) uploads: Semaphore,
-    pub(super) downloads: ValueDownloads,
+    pub(super) downloads: DownloadMemoryLimiter,
     pub(super) backups: Arc<Semaphore>,
     /// An upper estimate of the size of the store. A write that would pass the limit measures it again.
     pub(super) store_bytes: AtomicU64,
@@ -151,9 +151,9 @@ impl Service {
         let address = listener.local_addr()?;
         let (stop, stopping) = watch::channel(false);
         let state = HandlerState {
-            downloads: ValueDownloads::new(server.clone()),
+            downloads: DownloadMemoryLimiter::new(server.clone()),
             server,
-            calls: CallLog::new(),
+            calls: ClientCallLog::new(),
             access: AccessControl {
                 token: options.token,
                 is_open_to_join: options.is_open_to_join,
@@ -312,7 +312,7 @@ async fn close_session(
     State(state): State<Arc<HandlerState>>,
     Path(session): Path<u64>,
 ) -> Result<StatusCode, RequestError> {
-    let etags = state.tags(ReadLevel::Linearizable).await?;
+    let etags = state.tags(ReadConsistencyLevel::Linearizable).await?;
     state.server.close_session(etags.session(session)).await?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -17,7 +17,8 @@ use super::tags::BASE_KEY;
 
 /// End of the last report.
 #[derive(Deserialize)]
-pub(super) struct After {
+#[serde(rename = "After")]
+pub(super) struct JournalCursor {
     #[serde(default)]
     after: u64,
     #[serde(default)]
@@ -27,7 +28,7 @@ pub(super) struct After {
 /// The report is text in RON, like a recording.
 pub(super) async fn journal(
     State(handler_state): State<Arc<HandlerState>>,
-    Query(last): Query<After>,
+    Query(last): Query<JournalCursor>,
 ) -> Result<String, RequestError> {
     let mut journal = handler_state.server.journal(last.after).await?;
     if let Some(state) = &mut journal.state {

@@ -23,10 +23,10 @@ use serde_json::json;
 use tokio::sync::SemaphorePermit;
 
 use super::calls;
-use super::conditions::Preconditions;
+use super::conditions::EtagPreconditions;
 use super::failure::RequestError;
 use super::http::HandlerState;
-use super::store::{Change, ListedKey, Outcome, StoreQuestion, Value, size_of_pair};
+use super::store::{Change, InternalStoreQuery, ListedKey, Outcome, Value, size_of_pair};
 use super::tags::EtagMapping;
 use super::waiters::{self, KeyWaitResult};
 
@@ -48,7 +48,7 @@ const PAGE_MAX: usize = 1000;
 #[derive(Deserialize)]
 struct ReadOptions {
     #[serde(default)]
-    read: ReadLevel,
+    read: ReadConsistencyLevel,
     after: Option<u64>,
     wait: Option<u64>,
 }
@@ -56,7 +56,8 @@ struct ReadOptions {
 /// How old the answer to a read can be.
 #[derive(Clone, Copy, Default, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(super) enum ReadLevel {
+#[serde(rename = "ReadLevel")]
+pub(super) enum ReadConsistencyLevel {
     /// It contains everything that was acknowledged before the request.
     #[default]
     Linearizable,
@@ -67,11 +68,15 @@ pub(super) enum ReadLevel {
 }
 
 impl HandlerState {
-    pub(super) async fn query(&self, query: Bytes, level: ReadLevel) -> Result<ReadDone, RequestError> {
+    pub(super) async fn query(
+        &self,
+        query: Bytes,
+        level: ReadConsistencyLevel,
+    ) -> Result<ReadDone, RequestError> {
         let ticket = match level {
-            ReadLevel::Linearizable => self.server.read_by(ReadWay::Index, query),
-            ReadLevel::Lease => self.server.read_by(ReadWay::Lease, query),
-            ReadLevel::Local => self.server.read_local(query),
+            ReadConsistencyLevel::Linearizable => self.server.read_by(ReadWay::Index, query),
+            ReadConsistencyLevel::Lease => self.server.read_by(ReadWay::Lease, query),
+            ReadConsistencyLevel::Local => self.server.read_local(query),
         };
         Ok(ticket.await?)
     }
@@ -79,7 +84,7 @@ impl HandlerState {
     pub(super) async fn read(
         &self,
         key: &Bytes,
-        level: ReadLevel,
+        level: ReadConsistencyLevel,
     ) -> Result<(LogIndex, Option<Value>), RequestError> {
         let done = self.query(key.clone(), level).await?;
         Ok((done.applied, Value::decode(done.answer)))
@@ -87,8 +92,8 @@ impl HandlerState {
 
     pub(super) async fn ask<T: DeserializeOwned>(
         &self,
-        question: StoreQuestion,
-        level: ReadLevel,
+        question: InternalStoreQuery,
+        level: ReadConsistencyLevel,
     ) -> Result<(LogIndex, T), RequestError> {
         let done = self.query(question.encode(), level).await?;
         let unknown = |_| {
@@ -148,7 +153,7 @@ pub(super) struct ListOptions {
     #[serde(default)]
     start: String,
     #[serde(default)]
-    read: ReadLevel,
+    read: ReadConsistencyLevel,
     limit: Option<usize>,
 }
 
@@ -169,7 +174,7 @@ pub(super) async fn list(
     };
     let (applied, mut keys): (_, Vec<ListedKey>) = state
         .ask(
-            StoreQuestion::List {
+            InternalStoreQuery::List {
                 prefix,
                 start,
                 count: limit + 1,
@@ -188,7 +193,7 @@ pub(super) async fn list(
 
 async fn read(state: &HandlerState, key: Bytes, head: &request::Parts) -> Result<Response, RequestError> {
     let Query(options) = Query::<ReadOptions>::try_from_uri(&head.uri)?;
-    let conditions = Preconditions::of(&head.headers)?;
+    let conditions = EtagPreconditions::of(&head.headers)?;
     let wait = Duration::from_secs(options.wait.unwrap_or(60)).min(WAIT_MAX);
     let after = match options.after {
         Some(after) => state.index_to_wait_after(after, options.read).await?,
@@ -211,11 +216,11 @@ async fn read(state: &HandlerState, key: Bytes, head: &request::Parts) -> Result
 async fn read_now(
     state: &HandlerState,
     key: Bytes,
-    level: ReadLevel,
+    level: ReadConsistencyLevel,
 ) -> Result<(LogIndex, Option<Value>), RequestError> {
     let open = state.calls.begin(&key, || match level {
-        ReadLevel::Linearizable | ReadLevel::Lease => CallAction::Read,
-        ReadLevel::Local => CallAction::ReadLocal,
+        ReadConsistencyLevel::Linearizable | ReadConsistencyLevel::Lease => CallAction::Read,
+        ReadConsistencyLevel::Local => CallAction::ReadLocal,
     });
     let read = state.read(&key, level).await;
     if let Some(open) = open {
@@ -238,7 +243,7 @@ async fn answer(
     key: Bytes,
     applied: LogIndex,
     value: Option<Value>,
-    conditions: &Preconditions,
+    conditions: &EtagPreconditions,
 ) -> Result<Response, RequestError> {
     let applied = (APPLIED, applied.to_string());
     let Some(value) = value else {
@@ -247,7 +252,7 @@ async fn answer(
     };
 
     // This server has applied the value, and so also a base that was drawn before it.
-    let etags = state.tags(ReadLevel::Local).await?;
+    let etags = state.tags(ReadConsistencyLevel::Local).await?;
     let tag = (ETAG, etags.tag(value.written));
     if !conditions.passes_if_match(etags, value.written) {
         return Ok(([applied], [tag], unmet(Some(value.written))).into_response());
@@ -322,10 +327,12 @@ async fn has_room(state: &HandlerState, key: &Bytes, value: &Bytes) -> Result<bo
     if fits(state.store_bytes.fetch_add(size, Ordering::Relaxed) + size) {
         return Ok(true);
     }
-    let (_, total): (_, u64) = state.ask(StoreQuestion::Size, ReadLevel::Linearizable).await?;
+    let (_, total): (_, u64) = state
+        .ask(InternalStoreQuery::Size, ReadConsistencyLevel::Linearizable)
+        .await?;
     state.store_bytes.store(total + size, Ordering::Relaxed);
     let before = state
-        .read(key, ReadLevel::Local)
+        .read(key, ReadConsistencyLevel::Local)
         .await?
         .1
         .map_or(0, |before| size_of_pair(key, &before.bytes));
@@ -364,7 +371,7 @@ async fn change(
     value: Option<Bytes>,
 ) -> Result<Response, RequestError> {
     let is_write = value.is_some();
-    let conditions = Preconditions::of(headers)?;
+    let conditions = EtagPreconditions::of(headers)?;
     let session = in_session(headers)?;
     let has_room = match &value {
         Some(value) => has_room(state, &key, value).await?,
@@ -376,12 +383,12 @@ async fn change(
     let etags = if is_write && has_room {
         state.tags_for_write().await?
     } else {
-        state.tags(ReadLevel::Linearizable).await?
+        state.tags(ReadConsistencyLevel::Linearizable).await?
     };
     let condition = if let Some(condition) = conditions.direct(etags) {
         condition
     } else {
-        let (_, value) = state.read(&key, ReadLevel::Linearizable).await?;
+        let (_, value) = state.read(&key, ReadConsistencyLevel::Linearizable).await?;
         conditions.assuming(etags, value.map(|value| value.written))
     };
     let change = Change {
@@ -408,7 +415,10 @@ async fn change(
     let done = done?;
 
     // If the store was empty, a server of 0.1.6 can have drawn a base just before this write.
-    let etags = state.tags(ReadLevel::Linearizable).await.unwrap_or(etags);
+    let etags = state
+        .tags(ReadConsistencyLevel::Linearizable)
+        .await
+        .unwrap_or(etags);
     let written = Outcome::index_in(&done.answer)
         .filter(|_| is_write)
         .map(|index| (ETAG, etags.tag(index)));

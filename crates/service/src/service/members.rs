@@ -77,7 +77,7 @@ pub(super) async fn add_member(
 pub(super) async fn remove_member(
     State(state): State<Arc<HandlerState>>,
     Path(id): Path<u64>,
-    Query(options): Query<ChangeOptions>,
+    Query(options): Query<MemberChangeOptions>,
 ) -> Result<StatusCode, RequestError> {
     take_vote(&state, NodeId::new(id), MembershipChange::Remove, options.force).await
 }
@@ -121,7 +121,8 @@ async fn take_vote(
 }
 
 #[derive(Deserialize)]
-pub(super) struct ChangeOptions {
+#[serde(rename = "ChangeOptions")]
+pub(super) struct MemberChangeOptions {
     #[serde(default)]
     force: bool,
 }
@@ -129,7 +130,7 @@ pub(super) struct ChangeOptions {
 pub(super) async fn promote(
     State(state): State<Arc<HandlerState>>,
     Path(id): Path<u64>,
-    Query(options): Query<ChangeOptions>,
+    Query(options): Query<MemberChangeOptions>,
 ) -> Result<StatusCode, RequestError> {
     let id = NodeId::new(id);
     let ticket = if options.force {
@@ -144,7 +145,7 @@ pub(super) async fn promote(
 pub(super) async fn demote(
     State(state): State<Arc<HandlerState>>,
     Path(id): Path<u64>,
-    Query(options): Query<ChangeOptions>,
+    Query(options): Query<MemberChangeOptions>,
 ) -> Result<StatusCode, RequestError> {
     take_vote(&state, NodeId::new(id), MembershipChange::Demote, options.force).await
 }

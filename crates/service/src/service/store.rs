@@ -12,9 +12,9 @@ use raft_consensus::types::LogIndex;
 use raft_server::machine::{MachineSnapshot, RestoreError, SnapshotTask, StateMachine};
 use tokio::sync::watch;
 
-pub(super) use self::question::{ListedKey, StoreQuestion};
-use self::recent::RecentChanges;
-pub(super) use self::recent::{BUCKETS, ChangeCounters, LastDeletion, bucket_of};
+pub(super) use self::question::{InternalStoreQuery, ListedKey};
+use self::recent::RecentKeyChanges;
+pub(super) use self::recent::{BUCKETS, ChangedKeyBuckets, LastDeletion, bucket_of};
 use super::tags::{BASE_KEY, EtagMapping};
 
 /// A value, and the log entry that wrote it.
@@ -179,9 +179,9 @@ pub(super) fn size_of_pair(key: &[u8], value: &[u8]) -> u64 {
 pub struct Store {
     values: EncodedValues,
     size: u64,
-    recent: RecentChanges,
+    recent: RecentKeyChanges,
     /// The rest of the backup that a client is reading. Queries advance it.
-    backup: watch::Sender<SnapshotRecords>,
+    backup: watch::Sender<SnapshotRecordEncoder>,
     snapshot: Option<(LogIndex, EncodedValues)>,
     applied: watch::Sender<LogIndex>,
 }
@@ -193,7 +193,7 @@ impl Store {
         Self {
             values: EncodedValues::new(),
             size: 0,
-            recent: RecentChanges::default(),
+            recent: RecentKeyChanges::default(),
             backup: watch::Sender::default(),
             snapshot: None,
             applied,
@@ -251,7 +251,7 @@ impl StateMachine for Store {
     }
 
     fn query(&self, key: &[u8]) -> Bytes {
-        match StoreQuestion::decode(key) {
+        match InternalStoreQuery::decode(key) {
             Some(question) => question.answer(self),
             None => self.values.get(key).cloned().unwrap_or_default(),
         }
@@ -259,7 +259,7 @@ impl StateMachine for Store {
 
     fn snapshot(&self) -> Option<MachineSnapshot> {
         let (last_applied, values) = self.snapshot.clone()?;
-        let reader = Box::new(SnapshotRecords::of(values));
+        let reader = Box::new(SnapshotRecordEncoder::of(values));
         Some(MachineSnapshot { last_applied, reader })
     }
 
@@ -295,14 +295,14 @@ impl StateMachine for Store {
 /// Writes the values of a snapshot one after the other. A record consists of the length of the key,
 /// the length of the rest, the key, and the value.
 #[derive(Debug, Default)]
-struct SnapshotRecords {
+struct SnapshotRecordEncoder {
     values: EncodedValues,
     /// The last key in `encoded`.
     last: Option<Bytes>,
     encoded: Cursor<Vec<u8>>,
 }
 
-impl SnapshotRecords {
+impl SnapshotRecordEncoder {
     fn of(values: EncodedValues) -> Self {
         Self {
             values,
@@ -330,7 +330,7 @@ impl SnapshotRecords {
     }
 }
 
-impl Read for SnapshotRecords {
+impl Read for SnapshotRecordEncoder {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         if !self.encoded.has_remaining() {
             self.refill()?;

@@ -21,8 +21,8 @@ use serde::{Deserialize, Serialize};
 
 use super::failure::RequestError;
 use super::http::HandlerState;
-use super::keys::ReadLevel;
-use super::store::{Change, Condition, StoreQuestion, Value};
+use super::keys::ReadConsistencyLevel;
+use super::store::{Change, Condition, InternalStoreQuery, Value};
 
 /// No key from HTTP is this one, because it is not UTF-8.
 pub(super) const BASE_KEY: &[u8] = b"\xffraft-play base of tags";
@@ -164,7 +164,7 @@ pub(super) async fn draw_early(state: Arc<HandlerState>) {
 
 impl HandlerState {
     /// Returns the tags of all values that a read of this level can see.
-    pub(super) async fn tags(&self, level: ReadLevel) -> Result<EtagMapping, RequestError> {
+    pub(super) async fn tags(&self, level: ReadConsistencyLevel) -> Result<EtagMapping, RequestError> {
         if self.cache.get().is_none() {
             self.look_for_base(level).await?;
         }
@@ -173,7 +173,7 @@ impl HandlerState {
 
     /// Like [`tags`](Self::tags), and also for a value that is written next.
     pub(super) async fn tags_for_write(&self) -> Result<EtagMapping, RequestError> {
-        self.tags(ReadLevel::Linearizable).await?;
+        self.tags(ReadConsistencyLevel::Linearizable).await?;
         if self.cache.must_draw() {
             let base = fastrand::u64(BASES).to_be_bytes();
             let draw = Change {
@@ -185,7 +185,7 @@ impl HandlerState {
             let drawn = self.server.propose_command(draw.encode()).await;
             drawn.map_err(|error| RequestError::unavailable(error.to_string()))?;
         }
-        self.tags(ReadLevel::Linearizable).await
+        self.tags(ReadConsistencyLevel::Linearizable).await
     }
 
     /// Reads the `after` of a wait: an index, or the number in a tag. Returns `None` for a tag with another
@@ -193,7 +193,7 @@ impl HandlerState {
     pub(super) async fn index_to_wait_after(
         &self,
         after: u64,
-        level: ReadLevel,
+        level: ReadConsistencyLevel,
     ) -> Result<Option<LogIndex>, RequestError> {
         if !(BASES.start..BASES.end + INDEX_END).contains(&after) {
             return Ok(Some(LogIndex::new(after)));
@@ -206,11 +206,11 @@ impl HandlerState {
     }
 
     /// A cluster without a base can still get one, if all its keys are deleted.
-    pub(super) async fn look_for_base(&self, level: ReadLevel) -> Result<(), RequestError> {
+    pub(super) async fn look_for_base(&self, level: ReadConsistencyLevel) -> Result<(), RequestError> {
         let known = &self.cache;
         if known.with_base.get().is_none() {
             // A state machine that does not know the question has no base.
-            let done = self.query(StoreQuestion::Tags.encode(), level).await?;
+            let done = self.query(InternalStoreQuery::Tags.encode(), level).await?;
             match serde_json::from_slice(&done.answer).unwrap_or((None, true)) {
                 (Some(etags), _) => drop(known.with_base.set(etags)),
                 (None, true) => known.is_without_base.store(true, Ordering::Relaxed),

@@ -12,8 +12,8 @@ use tokio::time::{sleep, timeout};
 
 use super::failure::RequestError;
 use super::http::HandlerState;
-use super::keys::ReadLevel;
-use super::store::{BUCKETS, ChangeCounters, LastDeletion, StoreQuestion, Value, bucket_of};
+use super::keys::ReadConsistencyLevel;
+use super::store::{BUCKETS, ChangedKeyBuckets, InternalStoreQuery, LastDeletion, Value, bucket_of};
 use crate::http_server::ClientSocket;
 
 /// The changes of this time share one look at the store.
@@ -47,14 +47,16 @@ impl KeyWaiters {
 pub(super) async fn follow_store(state: Arc<HandlerState>, mut applied: watch::Receiver<LogIndex>) {
     let mut seen = 0;
     while state.server.ended().is_none() {
-        let news = state.ask(StoreQuestion::News { seen }, ReadLevel::Local).await;
-        let Ok((_, (size, ChangeCounters { count, buckets }))) = news else {
+        let news = state
+            .ask(InternalStoreQuery::News { seen }, ReadConsistencyLevel::Local)
+            .await;
+        let Ok((_, (size, ChangedKeyBuckets { count, buckets }))) = news else {
             sleep(INTERVAL).await;
             continue;
         };
         seen = count;
         // If this fails, the next request asks again.
-        drop(state.look_for_base(ReadLevel::Local).await);
+        drop(state.look_for_base(ReadConsistencyLevel::Local).await);
         // This size can be older than a write that was answered, so it must not lower the estimate.
         state.store_bytes.fetch_max(size, Ordering::Relaxed);
         match buckets {
@@ -85,7 +87,7 @@ pub(super) enum KeyWaitResult {
 pub(super) async fn next_change(
     state: &HandlerState,
     key: &Bytes,
-    (after, level): (LogIndex, ReadLevel),
+    (after, level): (LogIndex, ReadConsistencyLevel),
     wait: Duration,
     socket: Option<&ClientSocket>,
 ) -> Result<KeyWaitResult, RequestError> {
@@ -118,7 +120,7 @@ pub(super) async fn next_change(
 }
 
 /// Waits until two reads in a row have failed. A single one can fail in any election.
-async fn loss_of_contact(state: &HandlerState, level: ReadLevel) -> RequestError {
+async fn loss_of_contact(state: &HandlerState, level: ReadConsistencyLevel) -> RequestError {
     let election_timeout = Duration::from_millis(state.policy.election_timeout_ms.unwrap_or(1000));
     let mut has_failed = false;
     loop {
@@ -133,7 +135,7 @@ async fn loss_of_contact(state: &HandlerState, level: ReadLevel) -> RequestError
 async fn watch_key(
     state: &HandlerState,
     key: &Bytes,
-    (after, level): (LogIndex, ReadLevel),
+    (after, level): (LogIndex, ReadConsistencyLevel),
     end: impl Future<Output = ()>,
 ) -> Result<KeyWaitResult, RequestError> {
     let mut end = pin!(end);
@@ -143,7 +145,14 @@ async fn watch_key(
     loop {
         let changed = state.waiters.buckets[bucket_of(key)].notified();
         let (applied, value) = state
-            .read(key, if is_over { level } else { ReadLevel::Local })
+            .read(
+                key,
+                if is_over {
+                    level
+                } else {
+                    ReadConsistencyLevel::Local
+                },
+            )
             .await?;
         if applied < after && !is_unreached {
             is_unreached = is_beyond_cluster(state, after, level).await;
@@ -178,8 +187,8 @@ async fn watch_key(
 }
 
 /// True if the leader confirms that no server of this cluster can have told a client this index.
-async fn is_beyond_cluster(state: &HandlerState, index: LogIndex, level: ReadLevel) -> bool {
-    if matches!(level, ReadLevel::Local) {
+async fn is_beyond_cluster(state: &HandlerState, index: LogIndex, level: ReadConsistencyLevel) -> bool {
+    if matches!(level, ReadConsistencyLevel::Local) {
         return false;
     }
     let read = state.query(Bytes::new(), level).await;
@@ -190,7 +199,10 @@ async fn is_beyond_cluster(state: &HandlerState, index: LogIndex, level: ReadLev
 async fn may_be_deleted(state: &HandlerState, key: &Bytes, after: LogIndex) -> Result<bool, RequestError> {
     Ok(
         match state
-            .ask(StoreQuestion::Deletion(key.to_vec()), ReadLevel::Local)
+            .ask(
+                InternalStoreQuery::Deletion(key.to_vec()),
+                ReadConsistencyLevel::Local,
+            )
             .await?
             .1
         {

@@ -16,7 +16,7 @@ type LogDigest = Option<u64>;
 /// The hash of an entry includes all entries before it. So checking Log Matching needs only one
 /// comparison per entry. Clones share most of the memory.
 #[derive(Clone, Debug, Default)]
-pub(super) struct EntryArchive {
+pub(super) struct SeenEntryDigests {
     by_term: BTreeMap<Term, LogIndexMap<LogDigest>>,
 }
 
@@ -29,7 +29,7 @@ pub(super) enum EntryComparison {
     Different,
 }
 
-impl EntryArchive {
+impl SeenEntryDigests {
     /// Adds the entry after `previous`, or compares it with the known one.
     pub(super) fn add(&mut self, previous: LogPosition, entry: &Entry) -> EntryComparison {
         let index = previous.index.next();

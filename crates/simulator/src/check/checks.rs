@@ -14,7 +14,7 @@ use raft_consensus::types::{
 
 use super::Checker;
 use super::archive::EntryComparison;
-use super::beginning::ObservationStart;
+use super::beginning::CheckerStartPoint;
 use super::fact::{Ballot, Base, Found};
 use super::outline::Outline;
 use super::server::ObservedServer;
@@ -156,7 +156,7 @@ impl Checker {
             self.report(violation.and(first).in_term(term));
         }
         self.server(node).lead(term);
-        if let ObservationStart::AtSave(loaded) = &mut self.beginning {
+        if let CheckerStartPoint::AtSave(loaded) = &mut self.beginning {
             loaded.note_leader(term, self.servers[&node].log.last_index());
         }
 

@@ -14,7 +14,7 @@ use super::violation::{Property, Violation};
 /// A log entry does not contain the ID of its request. So all requests with the same command are
 /// counted together.
 #[derive(Clone, Debug, Default)]
-pub(super) struct RequestLedger {
+pub(super) struct RequestEffectChecker {
     commands: BTreeMap<Bytes, RequestCounts>,
     /// Commands of the requests that were not refused.
     open: BTreeMap<ProposalId, Bytes>,

@@ -50,7 +50,7 @@ pub(super) struct DurableState {
 #[derive(Clone, Debug)]
 struct PendingWrite {
     sequence: WriteSequence,
-    removals: WriteRemovals,
+    removals: DestructiveWriteParts,
     append: SmallVec<[Term; 2]>,
     /// True if it installs a snapshot, and is from a save. That lacks the entries of the writes before it.
     hides_earlier_writes: bool,
@@ -58,7 +58,7 @@ struct PendingWrite {
 
 /// The part of a write that removes or replaces data.
 #[derive(Clone, Debug, Default)]
-pub(super) struct WriteRemovals {
+pub(super) struct DestructiveWriteParts {
     /// New term and vote.
     pub(super) ballot: Option<Ballot>,
     /// Last entry removed from the beginning of the log, and the log that the snapshot covers.
@@ -67,7 +67,7 @@ pub(super) struct WriteRemovals {
     pub(super) truncate: Option<LogIndex>,
 }
 
-impl WriteRemovals {
+impl DestructiveWriteParts {
     /// Applies the write to a log. Entries that a snapshot covers stay known.
     fn apply(&self, log: &mut Outline) {
         if let Some(compacted) = &self.compact
@@ -131,10 +131,10 @@ impl ObservedServer {
             reached = reached.max(last);
             PendingWrite {
                 sequence,
-                removals: WriteRemovals {
+                removals: DestructiveWriteParts {
                     ballot: (found.ballot_write == Some(sequence)).then_some(found.ballot),
                     compact: installs.then(|| Box::new((base, before.clone()))),
-                    ..WriteRemovals::default()
+                    ..DestructiveWriteParts::default()
                 },
                 append: log.terms(first, last).collect(),
                 hides_earlier_writes: installs,
@@ -161,7 +161,7 @@ impl ObservedServer {
     }
 
     /// Adds a pending write, without its new entries. The memory changes at once.
-    pub(super) fn write(&mut self, sequence: WriteSequence, removals: WriteRemovals) {
+    pub(super) fn write(&mut self, sequence: WriteSequence, removals: DestructiveWriteParts) {
         if let Some(ballot) = removals.ballot {
             self.ballot = ballot;
         }

@@ -11,18 +11,18 @@ use super::violation::{Property, Violation};
 
 /// Effects of the commands in sessions.
 #[derive(Clone, Debug, Default)]
-pub(super) struct SessionLedger {
+pub(super) struct SessionEffectChecker {
     /// First execution of each command.
-    effects: BTreeMap<(SessionId, SerialNumber), TakenEffect>,
+    effects: BTreeMap<(SessionId, SerialNumber), FirstCommandExecution>,
     /// Effect of each entry on the first server that applied it.
-    operations: BTreeMap<LogIndex, SessionOperation>,
+    operations: BTreeMap<LogIndex, AppliedSessionOperation>,
     /// First server that closed each session, and the index.
     closed: BTreeMap<SessionId, (NodeId, LogIndex)>,
 }
 
 /// Execution of a command.
 #[derive(Clone, Debug)]
-struct TakenEffect {
+struct FirstCommandExecution {
     /// First server that executed the command.
     node: NodeId,
     /// Index of the entry.
@@ -33,7 +33,7 @@ struct TakenEffect {
 
 /// Effect of an entry in a session on a server.
 #[derive(Clone, Copy, Debug)]
-struct SessionOperation {
+struct AppliedSessionOperation {
     node: NodeId,
     session: SessionId,
     request: SessionRequest,
@@ -60,7 +60,7 @@ impl Checker {
         effect: Effect,
         answer: &[u8],
     ) {
-        let operation = SessionOperation {
+        let operation = AppliedSessionOperation {
             node,
             session: guarded.session,
             request: SessionRequest::Command(guarded.serial),
@@ -90,7 +90,7 @@ impl Checker {
         effect: Effect,
     ) {
         let request = SessionRequest::Close;
-        let operation = SessionOperation {
+        let operation = AppliedSessionOperation {
             node,
             session,
             request,
@@ -105,11 +105,11 @@ impl Checker {
     }
 }
 
-impl SessionLedger {
+impl SessionEffectChecker {
     /// Checks that an entry has the same effect on all servers.
-    fn check_operation(&mut self, index: LogIndex, operation: SessionOperation) -> Option<Violation> {
+    fn check_operation(&mut self, index: LogIndex, operation: AppliedSessionOperation) -> Option<Violation> {
         let first = *self.operations.entry(index).or_insert(operation);
-        let SessionOperation {
+        let AppliedSessionOperation {
             node,
             session,
             request,
@@ -135,8 +135,8 @@ impl SessionLedger {
 
     /// Checks that a command of a closed session is refused. The session's answers are deleted, so
     /// the server can't know if the command was executed.
-    fn check_late(&self, index: LogIndex, operation: SessionOperation) -> Option<Violation> {
-        let SessionOperation { node, session, .. } = operation;
+    fn check_late(&self, index: LogIndex, operation: AppliedSessionOperation) -> Option<Violation> {
+        let AppliedSessionOperation { node, session, .. } = operation;
         let &(by, at) = self.closed.get(&session)?;
         if index <= at {
             return None;
@@ -151,11 +151,11 @@ impl SessionLedger {
     fn check_effect(
         &mut self,
         index: LogIndex,
-        operation: SessionOperation,
+        operation: AppliedSessionOperation,
         serial: SerialNumber,
         answer: &[u8],
     ) -> Option<Violation> {
-        let SessionOperation {
+        let AppliedSessionOperation {
             node,
             session,
             effect,
@@ -164,7 +164,7 @@ impl SessionLedger {
         let Some(first) = self.effects.get(&(session, serial)) else {
             if effect == Effect::First {
                 let answer = Bytes::copy_from_slice(answer);
-                let taken = TakenEffect { node, index, answer };
+                let taken = FirstCommandExecution { node, index, answer };
                 self.effects.insert((session, serial), taken);
             }
             return None;

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use raft_consensus::types::{LogPosition, NodeId, Term, VirtualTime};
 
-use super::faults::reach::LostDirection;
+use super::faults::reach::LostContactDirection;
 use crate::check::Property;
 
 /// The violations that a client can notice, each with its harm. The others are steps on the way to them.
@@ -49,14 +49,14 @@ pub struct StoryLineId(pub u64);
 
 /// The cause of a line of the Story.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct LineCause {
+pub struct StoryLineCause {
     /// The earlier lines that led to it. The main cause is first.
     pub after: Vec<StoryLineId>,
     /// The facts that those lines don't tell.
     pub reason: Option<Box<EventReason>>,
 }
 
-impl LineCause {
+impl StoryLineCause {
     /// Creates a cause from the lines that are known.
     pub(crate) fn after(lines: impl IntoIterator<Item = Option<StoryLineId>>) -> Self {
         let mut after = Vec::new();
@@ -74,7 +74,7 @@ impl LineCause {
     }
 
     /// Returns why an election timer has expired, if that is the event.
-    pub fn timeout(&self) -> Option<&TimeoutReasons> {
+    pub fn timeout(&self) -> Option<&ElectionTimeoutReasons> {
         match self.reason.as_deref() {
             Some(EventReason::Timeout(timeout)) => Some(timeout),
             _ => None,
@@ -86,7 +86,7 @@ impl LineCause {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EventReason {
     /// An election timer has expired.
-    Timeout(TimeoutReasons),
+    Timeout(ElectionTimeoutReasons),
     /// A server refuses a request, with these words.
     Refusal(String),
     /// A leader steps down for a term that only this removed server has asked for.
@@ -97,11 +97,11 @@ pub enum EventReason {
 
 /// The reasons for which an election timer has expired. Each is `None` if it is unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct TimeoutReasons {
+pub struct ElectionTimeoutReasons {
     /// The length of the timer.
     pub waited: Option<Duration>,
     /// Why no leader has restarted the timer. `None` also if the server's term has no leader.
-    pub silence: Option<LeaderSilence>,
+    pub silence: Option<MissedHeartbeatReason>,
     /// Why the election before this one had no winner.
     pub failure: Option<ElectionFailure>,
     /// The line of the fault that has decided that failure.
@@ -110,7 +110,7 @@ pub struct TimeoutReasons {
 
 /// Why a server has not heard from a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LeaderSilence {
+pub enum MissedHeartbeatReason {
     /// The cluster has never had one.
     NoLeaderYet,
     /// A command has ended the timer early.
@@ -162,7 +162,7 @@ pub enum ElectionFailureKind {
         /// All its voters.
         voters: usize,
         /// The direction that fails.
-        direction: LostDirection,
+        direction: LostContactDirection,
     },
     /// The same was true when it asked, but no longer is.
     WasCutOff,

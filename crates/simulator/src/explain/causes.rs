@@ -14,12 +14,12 @@ use raft_consensus::{ChangeCause, Event, RoleName, Rule};
 use raft_server::node::ClientAnswer;
 
 use self::elections::ElectionTriggers;
-use self::violations::UnsafeSteps;
+use self::violations::UnsafeStepTracker;
 use super::line_facts::{RequestContent, StoryEvent};
 use super::memory::NarratorMemory;
 use super::memory::traffic::DeliveryIncident;
 use super::words::forwarding::refusal;
-use crate::explain::cause::{EventReason, LineCause, StoryLineId};
+use crate::explain::cause::{EventReason, StoryLineCause, StoryLineId};
 use crate::explain::faults::{FaultHistory, FaultKind};
 use crate::explain::story::StoryLine;
 use crate::playground::names::{ServerName, ServerNames};
@@ -30,7 +30,7 @@ const REQUESTS_KEPT: usize = 16;
 
 /// The line of a record.
 #[derive(Clone, Copy)]
-pub(super) struct RecordLine<'a> {
+pub(super) struct TraceRecordStoryLine<'a> {
     pub(super) words: &'a StoryLine,
     pub(super) event: &'a StoryEvent,
     /// The rule that it quotes.
@@ -42,14 +42,14 @@ pub(super) struct RecordLine<'a> {
 struct CauseContext<'a> {
     memory: &'a NarratorMemory,
     faults: &'a FaultHistory,
-    commands: &'a DelayedCommandLines,
+    commands: &'a DelayedCommandLineIds,
     at: VirtualTime,
     /// The position of the record. A cause names it only if it has a line.
     line: StoryLineId,
 }
 
 impl<'a> CauseContext<'a> {
-    fn of(record: &Record, memory: &'a NarratorMemory, commands: &'a DelayedCommandLines) -> Self {
+    fn of(record: &Record, memory: &'a NarratorMemory, commands: &'a DelayedCommandLineIds) -> Self {
         Self {
             memory,
             faults: &memory.faults,
@@ -106,7 +106,7 @@ impl<'a> CauseContext<'a> {
 
 /// The lines of the latest commands that act later.
 #[derive(Clone, Debug, Default)]
-struct DelayedCommandLines {
+struct DelayedCommandLineIds {
     last: Option<(VirtualTime, StoryLineId, Command)>,
     transfer: Option<StoryLineId>,
 
@@ -115,7 +115,7 @@ struct DelayedCommandLines {
     changes: BTreeMap<ProposalId, StoryLineId>,
 }
 
-impl DelayedCommandLines {
+impl DelayedCommandLineIds {
     /// Returns the line of the last command, if it was given at this time and fits.
     fn just_given(&self, now: VirtualTime, fits: impl Fn(&Command) -> bool) -> Option<StoryLineId> {
         let (at, line, command) = self.last.as_ref()?;
@@ -139,9 +139,9 @@ impl DelayedCommandLines {
 /// The earlier events that can still become causes. Its size does not grow with the time of the run.
 #[derive(Clone, Debug, Default)]
 pub(super) struct CauseTracker {
-    commands: DelayedCommandLines,
+    commands: DelayedCommandLineIds,
     triggers: ElectionTriggers,
-    unsafe_steps: UnsafeSteps,
+    unsafe_step_tracker: UnsafeStepTracker,
     /// The line of the latest entry that has changed the members.
     members: Option<StoryLineId>,
     /// The latest forwarded requests for which a server has stopped to wait, each with the leader.
@@ -165,15 +165,15 @@ impl CauseTracker {
     pub(super) fn note(
         &mut self,
         record: &Record,
-        line: Option<RecordLine<'_>>,
+        line: Option<TraceRecordStoryLine<'_>>,
         memory: &NarratorMemory,
         names: &ServerNames,
-    ) -> LineCause {
+    ) -> StoryLineCause {
         if let TraceEvent::Commanded(command) = &record.what {
             self.commands.note(record, command);
         }
         if let Some(line) = line {
-            self.unsafe_steps.note_line(line, memory);
+            self.unsafe_step_tracker.note_line(line, memory);
             self.note_change(record, line.event);
         }
 
@@ -181,7 +181,7 @@ impl CauseTracker {
         if let Some((envelope, incident)) = DeliveryIncident::of(record, cx.faults) {
             self.triggers.note_setback(envelope, incident);
             if matches!(record.what, TraceEvent::Lost { .. }) {
-                return LineCause::after([incident.origin]);
+                return StoryLineCause::after([incident.origin]);
             }
         }
 
@@ -191,16 +191,16 @@ impl CauseTracker {
 
             (TraceEvent::Started { node, .. }, _) => {
                 self.triggers.note_start(cx, *node);
-                return LineCause::after([by_command()]);
+                return StoryLineCause::after([by_command()]);
             }
             (TraceEvent::Stopped { node, how }, _) => {
                 self.triggers.note_stop(cx, *node);
                 let disk = cx.faults.find(&FaultKind::BrokenDisk(*node));
                 let disk = disk.filter(|_| matches!(how, Stop::Failed { .. }));
-                return LineCause::after([disk.and_then(|fault| fault.origin), by_command()]);
+                return StoryLineCause::after([disk.and_then(|fault| fault.origin), by_command()]);
             }
             (TraceEvent::Node { node, event }, _) => {
-                self.unsafe_steps.note_event(cx, *node, event);
+                self.unsafe_step_tracker.note_event(cx, *node, event);
                 let of_election = self.triggers.note_event(cx, *node, event);
                 return of_election.unwrap_or_else(|| self.of_event(record, memory, *node, event));
             }
@@ -221,17 +221,17 @@ impl CauseTracker {
                         names.of(leader)
                     );
                     let incident = memory.traffic.forwards.get(proposal).copied().flatten();
-                    return LineCause::after([incident.and_then(|own| own.origin)])
+                    return StoryLineCause::after([incident.and_then(|own| own.origin)])
                         .because(EventReason::Refusal(words));
                 }
                 return self.of_answer(cx, names.of(*node), answer);
             }
             (TraceEvent::Violated { property, .. }, Some(line)) => {
-                return self.unsafe_steps.of_violation(cx, property, line.words);
+                return self.unsafe_step_tracker.of_violation(cx, property, line.words);
             }
             _ => {}
         }
-        LineCause::default()
+        StoryLineCause::default()
     }
 
     fn note_change(&mut self, record: &Record, event: &StoryEvent) {
@@ -254,7 +254,7 @@ impl CauseTracker {
         memory: &NarratorMemory,
         own: NodeId,
         event: &Event,
-    ) -> LineCause {
+    ) -> StoryLineCause {
         let cx = CauseContext::of(record, memory, &self.commands);
         match event {
             Event::ConfigurationAppended {
@@ -270,31 +270,31 @@ impl CauseTracker {
                 let removed = &before.members() - &after.members();
                 self.triggers.note_removal(&removed, StoryLineId(record.ordinal));
                 let obstacles = removed.iter().map(|id| cx.obstacle(own, *id));
-                LineCause::after([request].into_iter().chain(obstacles))
+                StoryLineCause::after([request].into_iter().chain(obstacles))
             }
             Event::AnswerLost { id, leader } => {
                 self.given_up.insert(*id, *leader);
                 if self.given_up.len() > REQUESTS_KEPT {
                     self.given_up.pop_first();
                 }
-                LineCause::default()
+                StoryLineCause::default()
             }
-            Event::RemovedItself { .. } => LineCause::after([self.members]),
+            Event::RemovedItself { .. } => StoryLineCause::after([self.members]),
             Event::TransferAborted { target } => {
-                LineCause::after([cx.obstacle(own, *target), self.commands.transfer])
+                StoryLineCause::after([cx.obstacle(own, *target), self.commands.transfer])
             }
-            Event::SnapshotTaken { .. } => LineCause::after([self.commands.snapshots]),
+            Event::SnapshotTaken { .. } => StoryLineCause::after([self.commands.snapshots]),
             Event::SnapshotNeeded { follower, .. } => {
-                LineCause::after(cx.gap(*follower).into_iter().chain([self.commands.snapshots]))
+                StoryLineCause::after(cx.gap(*follower).into_iter().chain([self.commands.snapshots]))
             }
             Event::CheckFailed { .. } | Event::Truncated { .. } | Event::PieceReceived { .. } => {
-                LineCause::after(cx.gap(own))
+                StoryLineCause::after(cx.gap(own))
             }
-            _ => LineCause::default(),
+            _ => StoryLineCause::default(),
         }
     }
 
-    fn of_answer(&self, cx: CauseContext<'_>, name: ServerName<'_>, answer: &ClientAnswer) -> LineCause {
+    fn of_answer(&self, cx: CauseContext<'_>, name: ServerName<'_>, answer: &ClientAnswer) -> StoryLineCause {
         let ServerName { id: own, names } = name;
         let node = cx.memory.node(own);
 
@@ -342,8 +342,8 @@ impl CauseTracker {
                 };
                 (names.apply(&reason.to_string()), line)
             }
-            _ => return LineCause::default(),
+            _ => return StoryLineCause::default(),
         };
-        LineCause::after([line]).because(EventReason::Refusal(words))
+        StoryLineCause::after([line]).because(EventReason::Refusal(words))
     }
 }

@@ -15,7 +15,7 @@ use crate::playground::TraceEvent;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ServerDecision {
     /// A follower has made the consistency check (§5.3).
-    Check(ConsistencyCheck, ConsistencyResult),
+    Check(ConsistencyCheck, ConsistencyCheckResult),
     /// A server has refused a request of an earlier term (§5.1).
     StaleTerm {
         /// The sender of the request.
@@ -76,7 +76,7 @@ pub struct ConsistencyCheck {
 
 /// The result of a consistency check.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ConsistencyResult {
+pub enum ConsistencyCheckResult {
     /// The follower refuses the request.
     Refused,
     /// It deletes these entries. The first one has this term.
@@ -121,20 +121,21 @@ pub(super) fn of(memory: &NarratorMemory, what: &TraceEvent) -> Option<ServerDec
                 previous,
                 own,
             },
-            ConsistencyResult::Refused,
+            ConsistencyCheckResult::Refused,
         ),
         Event::Truncated {
             from, through, own, ..
         } => ServerDecision::Check(
             node.passed_check()?,
-            ConsistencyResult::Deleted(from..=through, own),
+            ConsistencyCheckResult::Deleted(from..=through, own),
         ),
-        Event::Stored { first, last, .. } => {
-            ServerDecision::Check(node.passed_check()?, ConsistencyResult::Appended(first..=last))
-        }
+        Event::Stored { first, last, .. } => ServerDecision::Check(
+            node.passed_check()?,
+            ConsistencyCheckResult::Appended(first..=last),
+        ),
         Event::Flushed { through, .. } => ServerDecision::Check(
             node.untold_check?,
-            ConsistencyResult::Saved(node.durable.next()..=through),
+            ConsistencyCheckResult::Saved(node.durable.next()..=through),
         ),
         Event::Backed {
             follower,
@@ -204,7 +205,7 @@ pub(super) fn of_late_request(memory: &NarratorMemory, envelope: &Envelope) -> O
     (is_late && memory.keeps(Rule::TruncateOnlyOnConflict) && !memory.are_disks_unknown).then(|| {
         ServerDecision::Check(
             check,
-            ConsistencyResult::Kept(last.index.next()..=node.last_index()),
+            ConsistencyCheckResult::Kept(last.index.next()..=node.last_index()),
         )
     })
 }

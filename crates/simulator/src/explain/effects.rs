@@ -45,11 +45,11 @@ pub enum ServerEffect {
 
 /// Finds the effects of the records of a run.
 #[derive(Clone, Debug, Default)]
-pub struct EffectFinder {
+pub struct ServerEffectExtractor {
     memory: NarratorMemory,
 }
 
-impl EffectFinder {
+impl ServerEffectExtractor {
     /// Begins with a running cluster.
     pub fn of(cluster: &ClusterView) -> Self {
         Self {

@@ -7,7 +7,7 @@ use raft_consensus::ReadWay;
 use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, ProposalId, Term};
 
 use super::decision::ServerDecision;
-use crate::explain::cause::LineCause;
+use crate::explain::cause::StoryLineCause;
 use crate::explain::faults::FaultHistory;
 use crate::playground::Command;
 use crate::playground::names::ServerNames;
@@ -20,13 +20,13 @@ pub struct LineFacts {
     /// The server's decision, if a rule of Figure 2 gave it a choice.
     pub decision: Option<ServerDecision>,
     /// The earlier lines that led to it.
-    pub cause: LineCause,
+    pub cause: StoryLineCause,
     /// The faults after it.
     pub faults: Arc<FaultHistory>,
     /// The answer that a client got with it.
     pub answer: Option<(ProposalId, RequestAnswer)>,
     /// All servers after it, by ID.
-    pub lifelines: Arc<[LifelineState]>,
+    pub lifelines: Arc<[LifelineServerState]>,
     /// The names that the line has for the servers.
     pub names: Arc<ServerNames>,
     /// True for a command that is not the user's own.
@@ -82,20 +82,20 @@ pub enum StoryEvent {
     /// The leader appends an entry.
     Appended {
         /// The entry.
-        entry: NamedEntry,
+        entry: LabelledLogEntry,
         /// Its reason.
         purpose: AppendPurpose,
         /// The leader's configuration from this entry on, if it is known.
         members: Option<Arc<Configuration>>,
     },
     /// A majority has these entries, but they are of an earlier term than the leader's.
-    Withheld(EntryRange),
+    Withheld(LabelledEntryRange),
     /// Another step of the replication of these entries.
-    OfEntries(EntryRange),
+    OfEntries(LabelledEntryRange),
     /// The entries are on the server's disk.
     Saved {
         /// The entries.
-        entries: EntryRange,
+        entries: LabelledEntryRange,
         /// The last entry of a snapshot that the server has got, and has saved with them.
         snapshot: Option<LogIndex>,
         /// True if the server now has an entry of its leader's term, and all committed ones.
@@ -104,14 +104,14 @@ pub enum StoryEvent {
     /// The server starts.
     Started {
         /// The entries that were not synced before it stopped, and are on its disk now.
-        unsynced: EntryRange,
+        unsynced: LabelledEntryRange,
         /// The last entry on its disk.
         last: LogPosition,
     },
     /// The server deletes these entries.
-    Deleted(EntryRange),
+    Deleted(LabelledEntryRange),
     /// The server decides or learns that these entries are committed.
-    Committed(EntryRange),
+    Committed(LabelledEntryRange),
     /// This follower's log lacks entries of the leader, or has others.
     Behind(NodeId),
     /// Another step in the repair of this follower's log.
@@ -172,7 +172,7 @@ pub enum AppendPurpose {
 
 /// An entry, with its command in a few characters.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NamedEntry {
+pub struct LabelledLogEntry {
     /// Its identity.
     pub position: LogPosition,
     /// Its command, or else `entry 7 (term 2)`. It is `entry 7` if its content is unknown.
@@ -183,14 +183,14 @@ pub struct NamedEntry {
 
 /// Consecutive entries of a log, as far as the narrator knows them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct EntryRange {
+pub struct LabelledEntryRange {
     /// For each term, the index of its first entry and its last entry.
     pub terms: Vec<(LogIndex, LogPosition)>,
     /// All entries if they are few, or else the first and the last one.
-    pub named: Vec<NamedEntry>,
+    pub named: Vec<LabelledLogEntry>,
 }
 
-impl EntryRange {
+impl LabelledEntryRange {
     /// Returns the last entry.
     pub fn last(&self) -> Option<LogPosition> {
         self.terms.last().map(|(_, last)| *last)
@@ -212,7 +212,7 @@ impl EntryRange {
 
 /// A server at one moment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct LifelineState {
+pub struct LifelineServerState {
     /// The server.
     pub id: NodeId,
     /// Its term.

@@ -16,12 +16,12 @@ use raft_consensus::types::{
 use raft_consensus::{Event, IgnoredInput, RoleName, Rule, RuleSet};
 use raft_server::node::RouteEvent;
 
-pub(super) use self::node::{NodeMemory, RoleDetails};
-use self::traffic::{DeliveryIncident, TrafficMemory};
+pub(super) use self::node::{NarratorNodeMemory, RoleDetails};
+use self::traffic::{DeliveryIncident, DeliveryProblemMemory};
 use super::cause::StoryLineId;
 use super::election::ElectionTracker;
 use super::faults::{FaultHistory, FaultKind};
-use super::line_facts::{self, LifelineState};
+use super::line_facts::{self, LifelineServerState};
 use crate::playground::{ClusterView, Command, Loss, NodeView, Record, Settings, Stop, TraceEvent};
 
 /// Maximum number of remembered proposals.
@@ -33,12 +33,12 @@ const CHANGES_KEPT: usize = 256;
 /// Everything that the narrator remembers.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NarratorMemory {
-    nodes: BTreeMap<NodeId, NodeMemory>,
+    nodes: BTreeMap<NodeId, NarratorNodeMemory>,
     /// The state of servers that have not occurred in any record.
-    unseen: NodeMemory,
+    unseen: NarratorNodeMemory,
     /// Lines share them until one changes.
     pub(super) faults: Arc<FaultHistory>,
-    pub(super) traffic: Arc<TrafficMemory>,
+    pub(super) traffic: Arc<DeliveryProblemMemory>,
     pub(super) elections: ElectionTracker,
     /// The links for which the story already says that they deliver nothing.
     told: BTreeSet<(NodeId, NodeId)>,
@@ -61,7 +61,7 @@ pub(crate) struct NarratorMemory {
 impl NarratorMemory {
     /// Creates a memory with the state of a running cluster.
     pub(super) fn of(cluster: &ClusterView) -> Self {
-        let node = |view: &NodeView| (view.id, NodeMemory::of(view));
+        let node = |view: &NodeView| (view.id, NarratorNodeMemory::of(view));
         Self {
             nodes: cluster.nodes.iter().map(node).collect(),
             faults: Arc::new(FaultHistory::of(cluster)),
@@ -92,7 +92,7 @@ impl NarratorMemory {
     }
 
     /// Returns what is known about a server.
-    pub(super) fn node(&self, id: NodeId) -> &NodeMemory {
+    pub(super) fn node(&self, id: NodeId) -> &NarratorNodeMemory {
         self.nodes.get(&id).unwrap_or(&self.unseen)
     }
 
@@ -114,8 +114,8 @@ impl NarratorMemory {
             .take_while(move |(index, _)| *index <= last)
     }
 
-    pub(super) fn lifelines(&self) -> impl Iterator<Item = LifelineState> {
-        self.nodes.iter().map(|(&id, node)| LifelineState {
+    pub(super) fn lifelines(&self) -> impl Iterator<Item = LifelineServerState> {
+        self.nodes.iter().map(|(&id, node)| LifelineServerState {
             id,
             term: node.term,
             is_frozen: node.is_frozen && !node.is_down,
@@ -176,7 +176,8 @@ impl NarratorMemory {
 
     /// Returns the leader with the highest term.
     pub(super) fn leader(&self) -> Option<NodeId> {
-        let leads = |node: &NodeMemory| !node.is_down && matches!(node.role, RoleDetails::Leader { .. });
+        let leads =
+            |node: &NarratorNodeMemory| !node.is_down && matches!(node.role, RoleDetails::Leader { .. });
         let leaders = self.nodes.iter().filter(|(_, node)| leads(node));
         leaders.max_by_key(|(_, node)| node.term).map(|(&id, _)| id)
     }
@@ -363,7 +364,7 @@ impl NarratorMemory {
         }
     }
 
-    fn node_mut(&mut self, id: NodeId) -> &mut NodeMemory {
+    fn node_mut(&mut self, id: NodeId) -> &mut NarratorNodeMemory {
         self.nodes.entry(id).or_default()
     }
 
@@ -464,7 +465,7 @@ impl NarratorMemory {
         let node = self.node_mut(id);
         let mut entries = std::mem::take(&mut node.entries);
         entries.split_off(&last.next());
-        *node = NodeMemory {
+        *node = NarratorNodeMemory {
             term,
             durable: last,
             commit: snapshot,
@@ -472,7 +473,7 @@ impl NarratorMemory {
             members: node.members.take(),
             restarted: node.is_down.then_some(now),
             entries,
-            ..NodeMemory::default()
+            ..NarratorNodeMemory::default()
         };
         self.told.retain(|(_, to)| *to != id);
     }

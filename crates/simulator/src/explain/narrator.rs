@@ -21,17 +21,17 @@ use raft_consensus::types::{
 };
 use raft_server::machine::{Inspect, readable};
 
-use super::cause::{LineCause, StoryLineId};
-use super::causes::{CauseTracker, RecordLine};
+use super::cause::{StoryLineCause, StoryLineId};
+use super::causes::{CauseTracker, TraceRecordStoryLine};
 use super::faults::{FaultHistory, FaultKind};
-use super::line_facts::{LifelineState, LineFacts, StoryEvent};
+use super::line_facts::{LifelineServerState, LineFacts, StoryEvent};
 use super::memory::NarratorMemory;
 use super::outlook::TraceFacts;
 #[cfg(doc)]
 use super::story::Weight;
 use super::story::history::NarratedLine;
 use super::story::{Mark, StoryLine};
-use super::story_events::StoryEventFinder;
+use super::story_events::StoryEventTranslator;
 use super::words::content::{change_of_members, content_of};
 use super::words::line_draft::LineDraft;
 use super::words::{
@@ -127,7 +127,7 @@ pub struct Narrator {
     /// Only the Story needs them, so [`tell`](Self::tell) does not keep them up to date.
     causes: CauseTracker,
     /// Those of the last line. Lines share them until a server changes.
-    lifelines: Arc<[LifelineState]>,
+    lifelines: Arc<[LifelineServerState]>,
 }
 
 impl Narrator {
@@ -229,14 +229,14 @@ impl Narrator {
         }
     }
 
-    fn finder(&self) -> StoryEventFinder<'_> {
-        StoryEventFinder {
+    fn finder(&self) -> StoryEventTranslator<'_> {
+        StoryEventTranslator {
             memory: &self.memory,
             wording: self.story_words(),
         }
     }
 
-    fn lifelines(&mut self) -> Arc<[LifelineState]> {
+    fn lifelines(&mut self) -> Arc<[LifelineServerState]> {
         if !self.memory.lifelines().eq(self.lifelines.iter().copied()) {
             self.lifelines = self.memory.lifelines().collect();
         }
@@ -373,7 +373,7 @@ pub fn tell_with_meanings(
         });
         let own = line
             .as_ref()
-            .map(|(words, event, _)| RecordLine { words, event, rule });
+            .map(|(words, event, _)| TraceRecordStoryLine { words, event, rule });
         let cause = narrator
             .causes
             .note(record, own, &narrator.memory, &narrator.names);
@@ -506,7 +506,7 @@ pub fn plain_meaning(narrator: &mut Narrator) -> LineFacts {
         lifelines: narrator.lifelines(),
         event: StoryEvent::default(),
         decision: None,
-        cause: LineCause::default(),
+        cause: StoryLineCause::default(),
         faults: Arc::clone(&narrator.memory.faults),
         answer: None,
         names: Arc::clone(&narrator.names),

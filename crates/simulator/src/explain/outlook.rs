@@ -19,14 +19,14 @@ use raft_consensus::types::{Configuration, NodeId, Term, VirtualTime};
 use super::faults::reach::{ReachableVoters, is_majority};
 use super::faults::{FaultHistory, FaultKind};
 use super::memory::NarratorMemory;
-use super::memory::traffic::{DeliveryProblem, TrafficMemory};
+use super::memory::traffic::{DeliveryProblem, DeliveryProblemMemory};
 use crate::playground::{ClusterView, MessageView, NodeView};
 
 /// The facts about a moment that only the record shows, and a [`ClusterView`] does not.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TraceFacts {
     faults: Arc<FaultHistory>,
-    traffic: Arc<TrafficMemory>,
+    traffic: Arc<DeliveryProblemMemory>,
     /// The time at which each server last heard a leader, or as the leader a majority.
     contacts: BTreeMap<NodeId, VirtualTime>,
     restarts: BTreeMap<NodeId, VirtualTime>,

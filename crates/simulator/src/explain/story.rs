@@ -3,7 +3,7 @@
 //! The narrator turns each event into a line. The modules here sort the lines into rows of outcomes,
 //! which the screen, the comparison, the diagram and `run --story` all show.
 //!
-//! Each line has a `Meaning`, and rows are found by identities such as the index and term of an entry. No
+//! Each line has a `LineFacts`, and rows are found by identities such as the index and term of an entry. No
 //! code reads a sentence.
 //!
 //! A row says what was true at its time. Any command but a request, a failure, and a change of the leaders or the

@@ -9,19 +9,21 @@ use raft_consensus::{ChangeCause, Event, RoleName};
 use raft_server::machine::readable;
 use raft_server::node::ClientAnswer;
 
-use super::line_facts::{AppendPurpose, EntryRange, NamedEntry, RequestAnswer, RequestContent, StoryEvent};
+use super::line_facts::{
+    AppendPurpose, LabelledEntryRange, LabelledLogEntry, RequestAnswer, RequestContent, StoryEvent,
+};
 use super::memory::NarratorMemory;
 use super::narrator::Wording;
 use super::words::naming::{NAMED_MAX, answer_for, named_entry};
 use super::words::{label, last_label};
 use crate::playground::{Command, Handling, Loss, Stop, TraceEvent};
 
-pub(super) struct StoryEventFinder<'a> {
+pub(super) struct StoryEventTranslator<'a> {
     pub(super) memory: &'a NarratorMemory,
     pub(super) wording: Wording<'a>,
 }
 
-impl StoryEventFinder<'_> {
+impl StoryEventTranslator<'_> {
     /// `request` is the ID that the world has given to a command.
     pub(super) fn of(&self, what: &TraceEvent, request: Option<ProposalId>) -> StoryEvent {
         match what {
@@ -131,7 +133,7 @@ impl StoryEventFinder<'_> {
     #[expect(clippy::too_many_lines, reason = "one arm for each kind of event")]
     fn of_event(&self, own: NodeId, event: &Event) -> StoryEvent {
         let node = self.memory.node(own);
-        let named = |index, name: Option<String>| NamedEntry {
+        let named = |index, name: Option<String>| LabelledLogEntry {
             position: LogPosition::new(index, node.term),
             name: name.unwrap_or_else(|| format!("entry {index}")),
             is_empty: false,
@@ -286,11 +288,11 @@ impl StoryEventFinder<'_> {
         (is_of_this_term || memory.leader().is_some_and(has_all)) && memory.leader().is_none_or(has_reached)
     }
 
-    fn stretch(&self, own: NodeId, first: LogIndex, last: LogIndex) -> EntryRange {
+    fn stretch(&self, own: NodeId, first: LogIndex, last: LogIndex) -> LabelledEntryRange {
         self.of_entries(self.memory.entries(own, first, last))
     }
 
-    fn of_entries<'e>(&self, entries: impl Iterator<Item = (LogIndex, &'e Entry)>) -> EntryRange {
+    fn of_entries<'e>(&self, entries: impl Iterator<Item = (LogIndex, &'e Entry)>) -> LabelledEntryRange {
         let entries: Vec<_> = entries.collect();
         let position = |(index, entry): (LogIndex, &Entry)| LogPosition {
             term: entry.term,
@@ -307,7 +309,7 @@ impl StoryEventFinder<'_> {
         };
         let named = entries.iter().step_by(step);
         let named = named.map(|&(index, entry)| named_entry(self.wording, index, entry));
-        EntryRange {
+        LabelledEntryRange {
             terms: terms.collect(),
             named: named.collect(),
         }

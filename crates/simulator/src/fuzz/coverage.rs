@@ -10,7 +10,7 @@ use raft_consensus::types::{Payload, VirtualTime};
 use raft_server::machine::Execution;
 use raft_server::node::ClientAnswer;
 
-use crate::playground::world::ExaminationCounts;
+use crate::playground::world::StateMachineCheckCounts;
 use crate::playground::{Command, Loss, Stop, TraceEvent};
 
 /// Minimum travel time of a message that counts as late. It is longer than several election
@@ -88,11 +88,11 @@ counters! {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Coverage {
     counts: Vec<u64>,
-    pub(super) examined: ExaminationCounts,
+    pub(super) examined: StateMachineCheckCounts,
 }
 
 /// Returns the number of checks of a user's state machine.
-pub fn examined_in(coverage: &Coverage) -> ExaminationCounts {
+pub fn examined_in(coverage: &Coverage) -> StateMachineCheckCounts {
     coverage.examined
 }
 
@@ -100,7 +100,7 @@ impl Default for Coverage {
     fn default() -> Self {
         Self {
             counts: vec![0; Counter::ALL.len()],
-            examined: ExaminationCounts::default(),
+            examined: StateMachineCheckCounts::default(),
         }
     }
 }

@@ -19,8 +19,8 @@ use raft_server::node::ClientAnswer;
 
 use self::messages::HeldMessage;
 use self::named_messages::MessageRenumbering;
-pub(super) use self::named_messages::NamedMessages;
-use self::old_leader::{MessageCollection, OldLeaderAttempt};
+pub(super) use self::named_messages::ReferencedMessages;
+use self::old_leader::{MessageHoldRule, StaleLeaderProbe};
 use super::Workload;
 use super::coverage::Coverage;
 use super::plan::Moment;
@@ -37,7 +37,7 @@ const REMEMBERED: usize = 16;
 const PANIC_PREFIX: &str = "a bug";
 
 /// Generator of a run, with its state.
-pub(super) struct RunGenerator<'a, M> {
+pub(super) struct FuzzCommandGenerator<'a, M> {
     pub(super) world: &'a mut World<M>,
     pub(super) random: Random,
     pub(super) profile: &'a FaultProfile,
@@ -57,7 +57,7 @@ pub(super) struct RunGenerator<'a, M> {
     pub(super) last_split_vote: VirtualTime,
     /// Last entry that each node applied.
     applied: BTreeMap<NodeId, LogPosition>,
-    planned_steps: BTreeMap<(VirtualTime, u64), PlannedStep>,
+    planned_fuzz_steps: BTreeMap<(VirtualTime, u64), PlannedFuzzStep>,
     planned: u64,
     /// Memory for the latest records, reused for every event.
     records: Vec<Record>,
@@ -73,22 +73,22 @@ pub(super) struct RunGenerator<'a, M> {
     /// Number of the last copy of a message.
     copied: Option<MessageId>,
     /// Messages to hold as soon as they are sent.
-    collecting: Option<MessageCollection>,
+    collecting: Option<MessageHoldRule>,
     /// Holds the next response of the first server to a request that the second forwarded.
     answer_to_hold: Option<(NodeId, NodeId)>,
     /// The current partition.
     partition: Option<Vec<Vec<NodeId>>>,
     /// State of the attempt to get wrong answers from an old leader.
-    attempt: OldLeaderAttempt,
+    attempt: StaleLeaderProbe,
     /// The messages that commands refer to.
-    pub(super) named: NamedMessages,
+    pub(super) named: ReferencedMessages,
     /// Maps message numbers in the commands of another run to this run.
     renumbering: Option<MessageRenumbering>,
 }
 
 /// A planned step.
 #[derive(Clone, Debug)]
-enum PlannedStep {
+enum PlannedFuzzStep {
     /// Select a random action at that time.
     Choose,
     /// Give this command.
@@ -97,7 +97,7 @@ enum PlannedStep {
     Deliver(NodeId),
 }
 
-impl<'a, M: Workload> RunGenerator<'a, M> {
+impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
     /// Creates a generator for a new world.
     pub(super) fn new(
         world: &'a mut World<M>,
@@ -121,7 +121,7 @@ impl<'a, M: Workload> RunGenerator<'a, M> {
             acknowledged: BTreeMap::new(),
             last_split_vote: VirtualTime::default(),
             applied: BTreeMap::new(),
-            planned_steps: BTreeMap::new(),
+            planned_fuzz_steps: BTreeMap::new(),
             planned: 0,
             records: Vec::new(),
             nodes: BTreeMap::new(),
@@ -134,8 +134,8 @@ impl<'a, M: Workload> RunGenerator<'a, M> {
             collecting: None,
             answer_to_hold: None,
             partition: None,
-            attempt: OldLeaderAttempt::default(),
-            named: NamedMessages::default(),
+            attempt: StaleLeaderProbe::default(),
+            named: ReferencedMessages::default(),
             renumbering: None,
         }
     }
@@ -145,9 +145,9 @@ impl<'a, M: Workload> RunGenerator<'a, M> {
         for command in self.profile.beginning.clone() {
             self.give(command);
         }
-        self.plan(VirtualTime::default(), PlannedStep::Choose);
+        self.plan(VirtualTime::default(), PlannedFuzzStep::Choose);
         while !self.is_over() {
-            let Some((&(at, number), _)) = self.planned_steps.first_key_value() else {
+            let Some((&(at, number), _)) = self.planned_fuzz_steps.first_key_value() else {
                 break;
             };
             if at >= end {
@@ -157,18 +157,18 @@ impl<'a, M: Workload> RunGenerator<'a, M> {
                 // An event may have caused an earlier step.
                 continue;
             }
-            if let Some(step) = self.planned_steps.remove(&(at, number)) {
+            if let Some(step) = self.planned_fuzz_steps.remove(&(at, number)) {
                 self.take(step);
             }
         }
-        self.planned_steps.clear();
+        self.planned_fuzz_steps.clear();
         while !self.is_over() && self.world.next_event_at().is_some_and(|at| at < end) {
             self.step();
         }
     }
 
     /// Repeats the commands of another run at their moments without adding any, then runs to `end`.
-    pub(super) fn replay(&mut self, commands: &[TimedCommand], named: &NamedMessages, end: Moment) {
+    pub(super) fn replay(&mut self, commands: &[TimedCommand], named: &ReferencedMessages, end: Moment) {
         self.ignores_events = true;
         self.renumbering = Some(MessageRenumbering::of(named.clone()));
         self.look();
@@ -209,12 +209,12 @@ impl<'a, M: Workload> RunGenerator<'a, M> {
     fn run_to(&mut self, time: VirtualTime) -> bool {
         while self.world.next_event_at().is_some_and(|at| at < time) {
             self.step();
-            let is_first = |planned_steps: &BTreeMap<(VirtualTime, u64), PlannedStep>| {
-                planned_steps
+            let is_first = |planned_fuzz_steps: &BTreeMap<(VirtualTime, u64), PlannedFuzzStep>| {
+                planned_fuzz_steps
                     .first_key_value()
                     .is_some_and(|((at, _), _)| *at < time)
             };
-            if self.is_over() || is_first(&self.planned_steps) {
+            if self.is_over() || is_first(&self.planned_fuzz_steps) {
                 return false;
             }
         }
@@ -341,16 +341,16 @@ impl<'a, M: Workload> RunGenerator<'a, M> {
         is_done
     }
 
-    fn plan(&mut self, at: VirtualTime, step: PlannedStep) {
+    fn plan(&mut self, at: VirtualTime, step: PlannedFuzzStep) {
         self.planned += 1;
-        self.planned_steps
+        self.planned_fuzz_steps
             .insert((at.max(self.world.now()), self.planned), step);
     }
 
     /// Plans a command after a random number of milliseconds from a range.
     fn later(&mut self, millis: (u64, u64), command: Command) {
         let at = self.random.within(self.world.now(), millis);
-        self.plan(at, PlannedStep::Do(command));
+        self.plan(at, PlannedFuzzStep::Do(command));
     }
 
     /// Plans the command that ends a fault, after a random time.
@@ -359,16 +359,16 @@ impl<'a, M: Workload> RunGenerator<'a, M> {
         self.later((1, longest), command);
     }
 
-    fn take(&mut self, step: PlannedStep) {
+    fn take(&mut self, step: PlannedFuzzStep) {
         match step {
-            PlannedStep::Do(command) => drop(self.give(command)),
-            PlannedStep::Deliver(to) => self.deliver_held(to),
-            PlannedStep::Choose => {
+            PlannedFuzzStep::Do(command) => drop(self.give(command)),
+            PlannedFuzzStep::Deliver(to) => self.deliver_held(to),
+            PlannedFuzzStep::Choose => {
                 let action = self.choose();
                 self.perform(action);
                 let pause = (0, 2 * self.profile.pause);
                 let at = self.random.within(self.world.now(), pause);
-                self.plan(at, PlannedStep::Choose);
+                self.plan(at, PlannedFuzzStep::Choose);
             }
         }
     }

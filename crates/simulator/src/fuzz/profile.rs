@@ -67,7 +67,7 @@ pub(super) enum FuzzActionKind {
 
 /// Probability of a reaction to each kind of event: one in this number. `None` means never.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct ReactionOdds {
+pub(super) struct FaultTriggerOdds {
     /// A server was elected.
     pub(super) leader: Option<u64>,
     /// A leader committed entries.
@@ -104,7 +104,7 @@ pub(super) struct FaultProfile {
     /// Kinds of actions with their weights.
     pub(super) actions: Vec<(FuzzActionKind, u64)>,
     /// Probabilities of reactions.
-    pub(super) reactions: ReactionOdds,
+    pub(super) reactions: FaultTriggerOdds,
     /// Minimum election timeout at the beginning, in milliseconds.
     pub(super) election_ms: u64,
     /// Kinds of reads.
@@ -143,9 +143,9 @@ impl FaultProfile {
                 (FuzzActionKind::Transfer, 1),
                 (FuzzActionKind::Rival, 6),
             ],
-            reactions: ReactionOdds {
+            reactions: FaultTriggerOdds {
                 message: self.reactions.message,
-                ..ReactionOdds::default()
+                ..FaultTriggerOdds::default()
             },
             longest: 500,
             ..self
@@ -262,9 +262,9 @@ fn actions(random: &mut Random) -> Vec<(FuzzActionKind, u64)> {
     actions
 }
 
-fn reactions(random: &mut Random) -> ReactionOdds {
+fn reactions(random: &mut Random) -> FaultTriggerOdds {
     let mut chance = |chances: &[u64]| random.one_in(2).then(|| random.one_of(chances));
-    ReactionOdds {
+    FaultTriggerOdds {
         leader: chance(&[1, 2, 4]),
         commit: chance(&[10, 40, 100]),
         configuration: chance(&[1, 2, 4]),

@@ -20,7 +20,7 @@ use raft_consensus::__private::is_plain_figure_2;
 use raft_consensus::types::{Configuration, NodeId, Term, VirtualTime};
 
 use super::Workload;
-use super::generator::RunGenerator;
+use super::generator::FuzzCommandGenerator;
 use super::profile::{FuzzActionKind, RECOVERY_DISK, RECOVERY_LINK, RECOVERY_TIMEOUT};
 use crate::playground::{ClusterView, Command, Condition, DiskFault, NodeView, RoleView, Switch};
 
@@ -93,25 +93,25 @@ impl fmt::Display for Demand {
 
 /// A requirement that was not met.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct UnmetRequirement {
+pub(super) struct UnmetLivenessRequirement {
     pub(super) demand: Demand,
     pub(super) detail: String,
 }
 
-impl UnmetRequirement {
+impl UnmetLivenessRequirement {
     fn of(demand: Demand, detail: impl Into<String>) -> Self {
         let detail = detail.into();
         Self { demand, detail }
     }
 }
 
-impl<M: Workload> RunGenerator<'_, M> {
+impl<M: Workload> FuzzCommandGenerator<'_, M> {
     /// Heals a core of nodes, and checks that it makes progress.
     ///
     /// # Errors
     ///
     /// The first requirement that is not met.
-    pub(super) fn recover(&mut self) -> Result<(), UnmetRequirement> {
+    pub(super) fn recover(&mut self) -> Result<(), UnmetLivenessRequirement> {
         self.ignores_events = true;
         let mut core = self.heal_core();
         let leader = self.await_leader(&mut core)?;
@@ -192,12 +192,12 @@ impl<M: Workload> RunGenerator<'_, M> {
     }
 
     /// Waits until the core has one leader and one committed configuration.
-    fn await_leader(&mut self, core: &mut BTreeSet<NodeId>) -> Result<NodeId, UnmetRequirement> {
+    fn await_leader(&mut self, core: &mut BTreeSet<NodeId>) -> Result<NodeId, UnmetLivenessRequirement> {
         let start = self.world.now();
         loop {
             self.run_for(LOOK);
             if self.is_over() {
-                return Err(UnmetRequirement::of(Demand::Leader, "the run ended"));
+                return Err(UnmetLivenessRequirement::of(Demand::Leader, "the run ended"));
             }
             let cluster = self.world.snapshot();
             let Some(leader) = leader_among(&cluster, core) else {
@@ -206,7 +206,7 @@ impl<M: Workload> RunGenerator<'_, M> {
                 {
                     let core = names(core);
                     let detail = format!("there is no leader, although {core} are up and reach each other");
-                    return Err(UnmetRequirement::of(Demand::Leader, detail));
+                    return Err(UnmetLivenessRequirement::of(Demand::Leader, detail));
                 }
                 self.check_settling(start, &cluster)?;
                 continue;
@@ -240,7 +240,11 @@ impl<M: Workload> RunGenerator<'_, M> {
         PROGRAM_ENTRY.saturating_mul(u32::try_from(longest).unwrap_or(u32::MAX))
     }
 
-    fn check_settling(&self, start: VirtualTime, cluster: &ClusterView) -> Result<(), UnmetRequirement> {
+    fn check_settling(
+        &self,
+        start: VirtualTime,
+        cluster: &ClusterView,
+    ) -> Result<(), UnmetLivenessRequirement> {
         let limit = CHANGES + self.repair_time(cluster);
         if self.world.now() <= self.settling_from(start).after(limit) {
             return Ok(());
@@ -250,10 +254,10 @@ impl<M: Workload> RunGenerator<'_, M> {
             "the servers still do not follow one leader. Leaders: {}",
             leaders.join(" ")
         );
-        Err(UnmetRequirement::of(Demand::Settled, detail))
+        Err(UnmetLivenessRequirement::of(Demand::Settled, detail))
     }
 
-    fn await_commits(&mut self) -> Result<(), UnmetRequirement> {
+    fn await_commits(&mut self) -> Result<(), UnmetLivenessRequirement> {
         let cluster = self.world.snapshot();
         let more = self.repair_time(&cluster).as_millis() / RETRY.as_millis();
         let most = TRIES.saturating_add(u32::try_from(more).unwrap_or(u32::MAX));
@@ -264,7 +268,7 @@ impl<M: Workload> RunGenerator<'_, M> {
             while self.done == done {
                 if tries == most || self.is_over() {
                     let detail = format!("`{command}` was proposed {tries} times, but is not committed");
-                    return Err(UnmetRequirement::of(Demand::Committed, detail));
+                    return Err(UnmetLivenessRequirement::of(Demand::Committed, detail));
                 }
                 tries += 1;
                 let (to, command) = (None, command.clone());
@@ -278,7 +282,11 @@ impl<M: Workload> RunGenerator<'_, M> {
         Ok(())
     }
 
-    fn await_convergence(&mut self, core: &BTreeSet<NodeId>, leader: NodeId) -> Result<(), UnmetRequirement> {
+    fn await_convergence(
+        &mut self,
+        core: &BTreeSet<NodeId>,
+        leader: NodeId,
+    ) -> Result<(), UnmetLivenessRequirement> {
         let cluster = self.world.snapshot();
         let (term, limit) = (
             term_of(&cluster, leader),
@@ -298,19 +306,19 @@ impl<M: Workload> RunGenerator<'_, M> {
                     "{} is in term {}, although {leader} led another term",
                     node.id, node.term
                 );
-                return Err(UnmetRequirement::of(Demand::TermStands, detail));
+                return Err(UnmetLivenessRequirement::of(Demand::TermStands, detail));
             }
             match nodes.windows(2).find_map(|pair| difference(pair[0], pair[1])) {
                 None => return self.check_acknowledged(&nodes),
                 Some(detail) if self.world.now() > start.after(limit) || self.is_over() => {
-                    return Err(UnmetRequirement::of(Demand::Converged, detail));
+                    return Err(UnmetLivenessRequirement::of(Demand::Converged, detail));
                 }
                 Some(_) => self.run_for(LOOK),
             }
         }
     }
 
-    fn check_acknowledged(&self, nodes: &[&NodeView]) -> Result<(), UnmetRequirement> {
+    fn check_acknowledged(&self, nodes: &[&NodeView]) -> Result<(), UnmetLivenessRequirement> {
         let missing = self.acknowledged.iter().find_map(|(&index, &term)| {
             let lacks = |node: &&&NodeView| {
                 node.applied < index || node.log.term_at(index).is_some_and(|found| found != term)
@@ -322,7 +330,7 @@ impl<M: Workload> RunGenerator<'_, M> {
             ))
         });
         match missing {
-            Some(detail) => Err(UnmetRequirement::of(Demand::Acknowledged, detail)),
+            Some(detail) => Err(UnmetLivenessRequirement::of(Demand::Acknowledged, detail)),
             None => Ok(()),
         }
     }

@@ -11,13 +11,13 @@ use raft_server::machine::{Inspect, plain};
 
 use super::Workload;
 use super::coverage::{Counter, Coverage};
-use super::generator::RunGenerator;
+use super::generator::FuzzCommandGenerator;
 use super::plan::{Moment, Plan};
 use super::profile::{FaultProfile, FuzzActionKind};
 use super::random::Random;
 use super::recovery::Demand;
 use super::twin::RepeatMethod;
-use super::watchdog::MachineWatchdog;
+use super::watchdog::ApplyHangWatchdog;
 use crate::check::Property;
 use crate::playground::{HostKind, ProgramSource, StepRule, World, WrongStep};
 
@@ -168,7 +168,7 @@ pub struct Run {
 /// exit code 1.
 #[inline(never)]
 pub fn run<M: Workload>(seed: u64, options: &Options) -> Run {
-    let _watchdog = MachineWatchdog::start::<M>(seed);
+    let _watchdog = ApplyHangWatchdog::start::<M>(seed);
     let profile = profile_of(seed, options);
     let mut run = Run {
         plan: Plan {
@@ -195,7 +195,8 @@ pub fn run<M: Workload>(seed: u64, options: &Options) -> Run {
         }
     };
     let over = catch_unwind(AssertUnwindSafe(|| {
-        let mut generator = RunGenerator::new(&mut world, Random::new(seed, ACTIONS), &profile, &mut given);
+        let mut generator =
+            FuzzCommandGenerator::new(&mut world, Random::new(seed, ACTIONS), &profile, &mut given);
         generator.look();
         generator.run(options.recovery_from());
         let calm_from = (!generator.is_over()).then(|| generator.moment());
@@ -264,7 +265,7 @@ pub(super) fn profile_of(seed: u64, options: &Options) -> FaultProfile {
 /// Returns the failure of a run. Without one, and if `recovery` is given, runs the recovery phase
 /// and returns an unmet requirement.
 pub(super) fn judge<M: Workload>(
-    generator: &mut RunGenerator<'_, M>,
+    generator: &mut FuzzCommandGenerator<'_, M>,
     recovery: Option<Random>,
 ) -> Option<Failure> {
     if let Some(failure) = found(generator) {
@@ -288,7 +289,7 @@ pub(super) fn judge<M: Workload>(
 
 /// Checks the history of the clients alone. This also tests the other checks, which should have
 /// found the problem before.
-fn judge_clients<M: Workload>(generator: &mut RunGenerator<'_, M>) -> Option<Failure> {
+fn judge_clients<M: Workload>(generator: &mut FuzzCommandGenerator<'_, M>) -> Option<Failure> {
     let judgement = M::judge_clients(generator.world);
     let coverage = &mut generator.coverage;
     coverage.count(Counter::Judged, judgement.operations);
@@ -302,7 +303,7 @@ fn judge_clients<M: Workload>(generator: &mut RunGenerator<'_, M>) -> Option<Fai
     })
 }
 
-fn found<M: Workload>(generator: &RunGenerator<'_, M>) -> Option<Failure> {
+fn found<M: Workload>(generator: &FuzzCommandGenerator<'_, M>) -> Option<Failure> {
     let at = generator.world.now();
     if let Some(violation) = generator.world.violation() {
         let (broken, detail) = (Broken::Property(violation.property), violation.detail.clone());

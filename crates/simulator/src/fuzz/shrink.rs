@@ -17,12 +17,12 @@ use std::time::Duration;
 use raft_consensus::types::{NodeId, VirtualTime};
 
 use super::Workload;
-use super::generator::{NamedMessages, RunGenerator};
+use super::generator::{FuzzCommandGenerator, ReferencedMessages};
 use super::plan::{Moment, Plan};
 use super::profile::FaultProfile;
 use super::random::Random;
 use super::run::{Broken, Failure, Options, RECOVERY, Run, judge, profile_of};
-use super::watchdog::MachineWatchdog;
+use super::watchdog::ApplyHangWatchdog;
 use crate::playground::{Command, LinkSettings, TimedCommand, World, WrongStep};
 
 /// Number of commands that people can understand. With at most this number, the seed is not
@@ -47,7 +47,7 @@ pub struct Small {
     /// Steps of programs that break a rule of Figure 2, before the failure.
     pub wrong_steps: Vec<WrongStep>,
     /// The messages that the commands refer to.
-    named: NamedMessages,
+    named: ReferencedMessages,
 }
 
 /// Shrinks a failing run as far as possible, or until `go_on` returns false. Returns `None` if
@@ -55,7 +55,7 @@ pub struct Small {
 #[inline(never)]
 pub fn shrink<M: Workload>(run: &Run, options: &Options, go_on: &dyn Fn() -> bool) -> Option<Small> {
     let failure = run.failure.as_ref()?;
-    let _watchdog = MachineWatchdog::start::<M>(run.plan.seed);
+    let _watchdog = ApplyHangWatchdog::start::<M>(run.plan.seed);
     let profile = profile_of(run.plan.seed, options);
     let shrinker = RunShrinker {
         options,
@@ -73,7 +73,7 @@ pub fn shrink<M: Workload>(run: &Run, options: &Options, go_on: &dyn Fn() -> boo
         // The commands of the recovery phase are generated anew.
         plan.commands.truncate(run.faults);
     }
-    let named = NamedMessages::default();
+    let named = ReferencedMessages::default();
     let mut small = shrinker.try_out::<M>(&plan, &named, calm_from, calm_from.unwrap_or(run.end))?;
     loop {
         let before = small.clone();
@@ -109,7 +109,7 @@ impl RunShrinker<'_> {
     fn try_out<M: Workload>(
         &self,
         plan: &Plan,
-        named: &NamedMessages,
+        named: &ReferencedMessages,
         calm_from: Option<Moment>,
         end: Moment,
     ) -> Option<Small> {
@@ -119,7 +119,7 @@ impl RunShrinker<'_> {
         let mut done = Vec::new();
         let calm = calm_from.map(|_| Random::new(plan.seed, RECOVERY));
         let random = Random::new(plan.seed, 0);
-        let mut generator = RunGenerator::new(&mut world, random, &profile, &mut done);
+        let mut generator = FuzzCommandGenerator::new(&mut world, random, &profile, &mut done);
         generator.replay(&plan.commands, named, end);
         let faults = generator.given_so_far();
         let named = generator.named.clone();

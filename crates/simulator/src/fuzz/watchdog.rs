@@ -10,7 +10,7 @@ use std::thread;
 use std::time::Duration;
 
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
-use raft_server::__private::{MachineCallProgress, RunningMachineCall};
+use raft_server::__private::{MachineCallMonitor, RunningMachineCall};
 use raft_server::machine::{Inspect, KeyValue, plain};
 
 /// The time between two looks at a run.
@@ -19,12 +19,12 @@ const INTERVAL: Duration = Duration::from_millis(250);
 const LOOKS: u32 = 20;
 
 /// Watches the state machines on this thread until it is dropped.
-pub(super) struct MachineWatchdog {
+pub(super) struct ApplyHangWatchdog {
     /// The other thread ends with this channel.
     _running: Sender<()>,
 }
 
-impl MachineWatchdog {
+impl ApplyHangWatchdog {
     /// Returns `None` for our own state machine, or on a system without threads.
     pub(super) fn start<M: Inspect>(seed: u64) -> Option<Self> {
         if TypeId::of::<M>() == TypeId::of::<KeyValue>() {
@@ -32,7 +32,7 @@ impl MachineWatchdog {
         }
 
         let (running, ended) = crossbeam_channel::bounded(0);
-        let progress = MachineCallProgress::default();
+        let progress = MachineCallMonitor::default();
         let watched = progress.clone();
         let watch = move || {
             if let Some(call) = wait_for_hang(&watched, &ended) {
@@ -52,14 +52,14 @@ impl MachineWatchdog {
     }
 }
 
-impl Drop for MachineWatchdog {
+impl Drop for ApplyHangWatchdog {
     fn drop(&mut self) {
-        MachineCallProgress::leave_this_thread();
+        MachineCallMonitor::leave_this_thread();
     }
 }
 
 /// Returns `None` when the run has ended.
-fn wait_for_hang(progress: &MachineCallProgress, ended: &Receiver<()>) -> Option<RunningMachineCall> {
+fn wait_for_hang(progress: &MachineCallMonitor, ended: &Receiver<()>) -> Option<RunningMachineCall> {
     let mut last = None;
     let mut looks = 0;
     while ended.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
@@ -74,11 +74,7 @@ fn wait_for_hang(progress: &MachineCallProgress, ended: &Receiver<()>) -> Option
     None
 }
 
-fn report(
-    call: &RunningMachineCall,
-    progress: &MachineCallProgress,
-    describe: fn(&[u8]) -> String,
-) -> String {
+fn report(call: &RunningMachineCall, progress: &MachineCallMonitor, describe: fn(&[u8]) -> String) -> String {
     let index = call.index;
     let what = match &call.command {
         Some(command) => format!("At entry {index} ({}), `apply`", plain(&describe(command))),

@@ -71,7 +71,7 @@ struct ClusterFile {
 
 /// The cluster that a data directory contains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct StoredCluster {
+pub(super) struct ClusterFoundingInfo {
     /// Number of nodes at the cluster's foundation.
     pub founders: u64,
     /// True if the nodes can be without files.
@@ -225,17 +225,17 @@ fn read_note(vtable: &MachineVtable, path: &Path, text: &str) -> Result<ClusterF
 
 /// Prepares a data directory for a cluster: for a new one, or for the one that it contains. A new
 /// cluster must be [marked](mark) as complete when all its nodes have started.
-pub(super) fn power_on(data_dir: &DataDir, nodes: u64) -> Result<StoredCluster, DataDirError> {
+pub(super) fn power_on(data_dir: &DataDir, nodes: u64) -> Result<ClusterFoundingInfo, DataDirError> {
     let folder = &data_dir.path;
     match stored_note(data_dir.machine_vtable, folder)? {
         None => {
-            let stored = StoredCluster {
+            let stored = ClusterFoundingInfo {
                 founders: nodes,
                 is_founding: true,
             };
             write_note(data_dir, nodes, stored).map(|()| stored)
         }
-        Some(cluster_file) if cluster_file.nodes == nodes => Ok(StoredCluster {
+        Some(cluster_file) if cluster_file.nodes == nodes => Ok(ClusterFoundingInfo {
             founders: cluster_file.founders.unwrap_or(nodes).clamp(1, nodes),
             is_founding: cluster_file.is_founding,
         }),
@@ -281,16 +281,16 @@ pub(super) fn mark(data_dir: &DataDir, nodes: u64, founders: u64) -> Result<(), 
     write_note(
         data_dir,
         nodes,
-        StoredCluster {
+        ClusterFoundingInfo {
             founders,
             is_founding,
         },
     )
 }
 
-fn write_note(data_dir: &DataDir, nodes: u64, stored: StoredCluster) -> Result<(), DataDirError> {
+fn write_note(data_dir: &DataDir, nodes: u64, stored: ClusterFoundingInfo) -> Result<(), DataDirError> {
     let folder = &data_dir.path;
-    let StoredCluster {
+    let ClusterFoundingInfo {
         founders,
         is_founding,
     } = stored;

@@ -77,15 +77,15 @@ impl Load {
 /// form of some file.
 pub(super) fn in_any_brackets<'de, D: Deserializer<'de>>(source: D) -> Result<Option<Load>, D::Error> {
     if source.is_human_readable() {
-        source.deserialize_any(AnyBrackets)
+        source.deserialize_any(OptionalWorkloadVisitor)
     } else {
         Option::deserialize(source)
     }
 }
 
-struct AnyBrackets;
+struct OptionalWorkloadVisitor;
 
-impl<'de> Visitor<'de> for AnyBrackets {
+impl<'de> Visitor<'de> for OptionalWorkloadVisitor {
     type Value = Option<Load>;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -10,7 +10,7 @@ use raft_server::storage::simulated::SimulatedDisk;
 use raft_server::storage::{DiskOp, Syncing};
 
 /// The files of one node.
-pub(super) struct FileMirror {
+pub(super) struct DiskFileMirror {
     disk: RealDisk,
     /// Files that changed since the last sync.
     unsynced: BTreeSet<String>,
@@ -18,7 +18,7 @@ pub(super) struct FileMirror {
     failure: Option<io::ErrorKind>,
 }
 
-impl FileMirror {
+impl DiskFileMirror {
     /// Writes the contents of a disk to real files, and mirrors its changes from then on.
     pub(super) fn begin(mut disk: RealDisk, contents: &BTreeMap<String, Vec<u8>>) -> io::Result<Self> {
         storage::mirror(contents, &mut disk)?;

@@ -11,7 +11,7 @@ use raft_consensus::types::{ClusterId, Envelope, MessageKind, NodeId, VirtualTim
 
 use self::in_flight::InFlightMessages;
 use super::cluster_view::MessageId;
-use super::program::OriginalMessage;
+use super::program::RawProgramMessage;
 use super::random::{RandomPurpose, RandomSource};
 use super::record::Loss;
 use super::settings::{LinkSettings, Span};
@@ -64,7 +64,7 @@ pub struct MessageInFlight {
     /// The sender's cluster. Always this one, except in an edited save.
     pub cluster: ClusterId,
     /// The text of the message if a program sent it.
-    pub(super) original: Option<Arc<OriginalMessage>>,
+    pub(super) original: Option<Arc<RawProgramMessage>>,
 }
 
 impl MessageInFlight {
@@ -76,7 +76,7 @@ impl MessageInFlight {
 
 /// Number and outcome of a sent message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct PostedMessage {
+pub(super) struct MessageSendOutcome {
     pub(super) id: MessageId,
     pub(super) fate: Result<VirtualTime, Loss>,
 }
@@ -104,7 +104,7 @@ impl SimulatedNetwork {
         random: RandomSource,
         default: LinkSettings,
         reach: Result<(), Loss>,
-    ) -> (PostedMessage, Option<PostedMessage>) {
+    ) -> (MessageSendOutcome, Option<MessageSendOutcome>) {
         self.send(now, outbound.get(), random, default, reach)
     }
 
@@ -117,7 +117,7 @@ impl SimulatedNetwork {
         random: RandomSource,
         default: LinkSettings,
         reach: Result<(), Loss>,
-    ) -> (PostedMessage, Option<PostedMessage>) {
+    ) -> (MessageSendOutcome, Option<MessageSendOutcome>) {
         let id = (envelope.from, envelope.to);
         let crosses_partition = self.crosses_partition(id);
         let link = self.links.entry(id).or_default();
@@ -162,7 +162,7 @@ impl SimulatedNetwork {
         now: VirtualTime,
         envelope: &Envelope,
         fate: Result<VirtualTime, Loss>,
-    ) -> PostedMessage {
+    ) -> MessageSendOutcome {
         let id = MessageId(self.next_message);
         self.next_message += 1;
         if let Ok(due) = fate {
@@ -179,7 +179,7 @@ impl SimulatedNetwork {
                 },
             );
         }
-        PostedMessage { id, fate }
+        MessageSendOutcome { id, fate }
     }
 
     /// Duplicates a message in flight and returns the number of the copy. The copy is not scheduled
@@ -202,7 +202,7 @@ impl SimulatedNetwork {
         sent: VirtualTime,
         envelope: &Envelope,
         (due, order): (Option<VirtualTime>, Option<u64>),
-        original: Option<Arc<OriginalMessage>>,
+        original: Option<Arc<RawProgramMessage>>,
     ) -> MessageId {
         let id = MessageId(self.next_message);
         self.next_message += 1;
@@ -328,7 +328,7 @@ mod tests {
         }
     }
 
-    fn fates(settings: LinkSettings) -> Vec<(PostedMessage, Option<PostedMessage>)> {
+    fn fates(settings: LinkSettings) -> Vec<(MessageSendOutcome, Option<MessageSendOutcome>)> {
         let mut network = SimulatedNetwork::default();
         (0..1000)
             .map(|nanos| {
@@ -343,7 +343,7 @@ mod tests {
             .collect()
     }
 
-    fn dues(fates: &[(PostedMessage, Option<PostedMessage>)]) -> Vec<VirtualTime> {
+    fn dues(fates: &[(MessageSendOutcome, Option<MessageSendOutcome>)]) -> Vec<VirtualTime> {
         fates.iter().filter_map(|(posted, _)| posted.fate.ok()).collect()
     }
 
@@ -382,7 +382,7 @@ mod tests {
             loss_ppm: 300_000,
             ..LinkSettings::default()
         });
-        let arrived = |(posted, _): &&(PostedMessage, _)| posted.fate.is_ok();
+        let arrived = |(posted, _): &&(MessageSendOutcome, _)| posted.fate.is_ok();
         assert!((600..800).contains(&lossy.iter().filter(arrived).count()));
         for (with, without) in lossy.iter().zip(&whole).filter(|(with, _)| arrived(with)) {
             assert!(

@@ -16,8 +16,8 @@ mod view;
 
 pub(super) use self::recorded::ReplayedStep;
 pub(super) use self::server::{ProgramInput, ProgramServer, ProgramStep};
-pub(super) use self::state::{OutgoingMessage, ProgramState};
-pub(super) use self::translation::OriginalMessage;
+pub(super) use self::state::{OutgoingMessage, ProgramServerState};
+pub(super) use self::translation::RawProgramMessage;
 pub use self::tutor::{Difference, StepRule, WrongStep};
 
 use std::collections::BTreeMap;

@@ -89,7 +89,7 @@ pub struct RecordedPrint {
     /// The line.
     pub text: String,
     /// `Some` if the line describes a mistake of its server.
-    pub(super) mistake: Option<LoggedMistake>,
+    pub(super) mistake: Option<RecordedRaftMistake>,
     /// `Some` if the line describes a change of the network. Each running server has those that it reaches.
     pub(super) reached: Option<BTreeMap<NodeId, BTreeSet<NodeId>>>,
 }
@@ -104,14 +104,14 @@ pub fn with_network(print: RecordedPrint, reached: BTreeMap<NodeId, BTreeSet<Nod
 
 /// A mistake that the writer of a log has found, because it sees more than the log contains.
 #[derive(Clone, Copy, Debug)]
-pub enum LoggedMistake {
+pub enum RecordedRaftMistake {
     /// A rule of Figure 2 is broken.
     WrongStep(StepRule),
     /// A guarantee is violated.
     Violation(Property),
 }
 
-impl LoggedMistake {
+impl RecordedRaftMistake {
     /// Makes a line the description of this mistake.
     pub fn of(self, print: RecordedPrint) -> RecordedPrint {
         RecordedPrint {
@@ -233,7 +233,7 @@ pub struct RecordedServers(pub Arc<Recording>);
 impl RecordedServers {
     /// Returns these servers with what they have printed.
     pub fn printing(&self, prints: Arc<[RecordedPrint]>) -> Arc<dyn ProgramSource> {
-        Arc::new(RecordedServer(Arc::clone(&self.0), prints))
+        Arc::new(RecordingStubProgram(Arc::clone(&self.0), prints))
     }
 }
 
@@ -252,9 +252,9 @@ impl ProgramSource for RecordedServers {
 }
 
 #[derive(Clone, Debug)]
-struct RecordedServer(Arc<Recording>, Arc<[RecordedPrint]>);
+struct RecordingStubProgram(Arc<Recording>, Arc<[RecordedPrint]>);
 
-impl ProgramSource for RecordedServer {
+impl ProgramSource for RecordingStubProgram {
     fn start(&self, _: u64) -> Result<BTreeMap<NodeId, Box<dyn Program>>, String> {
         let servers =
             (1..=self.0.servers).map(|id| (NodeId::new(id), Box::new(self.clone()) as Box<dyn Program>));
@@ -270,7 +270,7 @@ impl ProgramSource for RecordedServer {
     }
 }
 
-impl Program for RecordedServer {
+impl Program for RecordingStubProgram {
     fn handle(
         &mut self,
         _: Option<EventId>,

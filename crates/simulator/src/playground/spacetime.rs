@@ -15,7 +15,7 @@ use super::cluster_view::{ClusterView, MessageId};
 use super::machine_vtable::MachineVtable;
 use super::names::ServerNames;
 use super::record::{Record, TraceEvent};
-use crate::explain::line_facts::{LifelineRole, LifelineState};
+use crate::explain::line_facts::{LifelineRole, LifelineServerState};
 use crate::explain::narrator::{Narrator, plain_meaning, tell_with_meanings, with_names};
 use crate::explain::story::history::NarratedLine;
 use crate::explain::story::rows::StoryRows;
@@ -29,7 +29,7 @@ pub struct Spacetime {
     narrator: Narrator,
     /// The parts of each node's line.
     lanes: BTreeMap<NodeId, Vec<LifelineSpan>>,
-    messages: BTreeMap<MessageId, SentMessage>,
+    messages: BTreeMap<MessageId, DiagramSentMessage>,
     arrows: Vec<MessageArrow>,
     rows: StoryRows,
     /// Highest index that each follower has acknowledged. An acknowledgement that does not exceed
@@ -50,7 +50,7 @@ struct LifelineSpan {
 
 /// A message that was sent.
 #[derive(Clone, Debug)]
-struct SentMessage {
+struct DiagramSentMessage {
     sent: VirtualTime,
     due: Option<VirtualTime>,
     envelope: Envelope,
@@ -65,13 +65,13 @@ struct MessageArrow {
     to: NodeId,
     /// Time of sending, if it is known.
     sent: Option<VirtualTime>,
-    end: ArrowEnd,
+    end: MessageArrowOutcome,
     label: ArrowLabel,
 }
 
 /// Outcome of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ArrowEnd {
+enum MessageArrowOutcome {
     Arrived(VirtualTime),
     Lost(VirtualTime),
     /// The message is still in flight, and arrives at this time.
@@ -87,7 +87,7 @@ impl Spacetime {
 
     fn told_by(narrator: Narrator, cluster: &ClusterView, from: VirtualTime, to: VirtualTime) -> Self {
         let messages = cluster.messages.iter().map(|message| {
-            let flight = SentMessage {
+            let flight = DiagramSentMessage {
                 sent: message.sent,
                 due: Some(message.due),
                 envelope: message.envelope.clone(),
@@ -126,8 +126,8 @@ impl Spacetime {
         note_in_diagram(self, records, &told);
     }
 
-    fn extend_lanes(&mut self, at: VirtualTime, lifelines: &[LifelineState]) {
-        for &LifelineState {
+    fn extend_lanes(&mut self, at: VirtualTime, lifelines: &[LifelineServerState]) {
+        for &LifelineServerState {
             id, role, is_frozen, ..
         } in lifelines
         {
@@ -159,7 +159,7 @@ impl Spacetime {
             if let Some(through) = label.matched {
                 self.matched.insert(envelope.from, through);
             }
-            let flight = SentMessage {
+            let flight = DiagramSentMessage {
                 sent: at,
                 due: *due,
                 envelope: envelope.clone(),
@@ -168,12 +168,12 @@ impl Spacetime {
             };
             self.messages.insert(*message, flight);
         } else if let TraceEvent::Delivered { message, envelope } = &record.what {
-            self.end(*message, envelope, ArrowEnd::Arrived(at));
+            self.end(*message, envelope, MessageArrowOutcome::Arrived(at));
         } else if let TraceEvent::Lost {
             message, envelope, ..
         } = &record.what
         {
-            self.end(*message, envelope, ArrowEnd::Lost(at));
+            self.end(*message, envelope, MessageArrowOutcome::Lost(at));
         }
         // A finished message is only kept because it could be duplicated.
         if self.messages.len() > FLIGHTS_MOST {
@@ -181,7 +181,7 @@ impl Spacetime {
         }
     }
 
-    fn end(&mut self, message: MessageId, envelope: &Envelope, end: ArrowEnd) {
+    fn end(&mut self, message: MessageId, envelope: &Envelope, end: MessageArrowOutcome) {
         let flight = self.messages.get_mut(&message);
         let label = flight
             .as_ref()
@@ -220,7 +220,7 @@ impl Spacetime {
                 from: flight.envelope.from,
                 to: flight.envelope.to,
                 sent: Some(flight.sent),
-                end: ArrowEnd::UnderWay(flight.due?),
+                end: MessageArrowOutcome::UnderWay(flight.due?),
                 label: flight.label.clone(),
             })
         });
@@ -273,7 +273,7 @@ pub fn note_in_diagram(diagram: &mut Spacetime, records: &[Record], told: &[Narr
     }
 }
 
-impl ArrowEnd {
+impl MessageArrowOutcome {
     fn at(self) -> VirtualTime {
         match self {
             Self::Arrived(at) | Self::Lost(at) | Self::UnderWay(at) => at,

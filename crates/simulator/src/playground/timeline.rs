@@ -21,7 +21,7 @@ use std::sync::Arc;
 
 use raft_consensus::types::VirtualTime;
 
-use self::branch::KeptCheckpoint;
+use self::branch::TimelineCheckpoint;
 use super::command::{Command, TimedCommand};
 use super::host::HostKind;
 
@@ -356,7 +356,7 @@ impl<C> Timeline<C> {
     fn add_checkpoint<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, here: Moment) {
         let (happened, told) = (world.happened(), world.told());
         if let Some(checkpoint) = world.checkpoint() {
-            self.branches[self.current].add_checkpoint(KeptCheckpoint {
+            self.branches[self.current].add_checkpoint(TimelineCheckpoint {
                 moment: here,
                 happened,
                 told,
@@ -437,12 +437,12 @@ impl<C> Timeline<C> {
     }
 
     /// Records before the first checkpoint belong to the beginning.
-    fn checkpoint_for(&self, told: u64) -> Option<KeptCheckpoint<C>> {
+    fn checkpoint_for(&self, told: u64) -> Option<TimelineCheckpoint<C>> {
         let kept = self.branch().checkpoint_before(|kept| kept.told <= told);
         kept.or_else(|| self.branch().kept.first().cloned())
     }
 
-    fn return_to<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, kept: &KeptCheckpoint<C>) -> bool {
+    fn return_to<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, kept: &TimelineCheckpoint<C>) -> bool {
         let has_returned = world.return_to(&kept.checkpoint);
         if has_returned {
             self.done = kept.moment.commands;

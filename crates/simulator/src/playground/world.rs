@@ -49,11 +49,11 @@ use raft_server::node::NodeSettings;
 
 use self::checks::SafetyChecks;
 use self::event_queue::EventQueue;
-pub use self::examiner::{ExaminationCounts, FindingSide, MachineFinding, StateContents};
+pub use self::examiner::{StateComparisonSide, StateContents, StateMachineCheckCounts, StateMachineFinding};
 use self::load::WorkloadState;
 use self::recorded::RecordingReplay;
+pub use self::reference_machine::AppliedStateChange;
 use self::reference_machine::ReferenceMachine;
-pub use self::reference_machine::StateChange;
 use super::clock::Clock;
 use super::cluster_view::{Condition, MessageId, NodeView};
 use super::host::{HostKind, HostRequest, HostResponse, ServerHosts, StepEffects, StoppedNode};
@@ -84,7 +84,7 @@ pub struct World<M> {
     workload: WorkloadState,
     /// Tokens of new servers that asked to join, with the node that they asked.
     joining: BTreeMap<JoinToken, NodeId>,
-    nodes: NodeMap<ServerState>,
+    nodes: NodeMap<SimulatedServerState>,
     network: SimulatedNetwork,
     host: ServerHosts<M>,
     /// Kind of the current host.
@@ -94,7 +94,7 @@ pub struct World<M> {
     /// History of client requests, if it is recorded.
     calls: Option<Calls>,
     /// Only the fuzzer has one.
-    audit: Option<audit::RequestAudit>,
+    audit: Option<audit::ClientAnswerAudit>,
     trace: TraceBuffer,
     delivered: u64,
     is_halted: bool,
@@ -146,7 +146,7 @@ pub fn earlier_and_latest_violations<M>(world: &World<M>) -> (&[Violation], &[Vi
 }
 
 /// Returns the mistake of the state machine that has stopped time.
-pub fn finding_in<M: Inspect + Default>(world: &mut World<M>) -> Option<Arc<MachineFinding>> {
+pub fn finding_in<M: Inspect + Default>(world: &mut World<M>) -> Option<Arc<StateMachineFinding>> {
     let violation = world.violation()?.clone();
 
     // If a rule of Raft is off, that is the likelier cause.
@@ -159,13 +159,13 @@ pub fn finding_in<M: Inspect + Default>(world: &mut World<M>) -> Option<Arc<Mach
 pub fn last_change_in<M: Inspect + Default>(
     world: &mut World<M>,
     node: &NodeView,
-) -> Option<Arc<StateChange>> {
+) -> Option<Arc<AppliedStateChange>> {
     world.reference_machine.last_change(node.id, node.applied)
 }
 
 /// Position in the event queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-struct QueueSlot {
+struct EventQueueSlot {
     at: VirtualTime,
     order: u64,
 }
@@ -186,7 +186,7 @@ enum ScheduledEvent {
 
 /// An event that a frozen node processes when it is thawed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-enum BacklogEvent {
+enum FrozenNodeEvent {
     Delivery(MessageId),
     Timer(Timer),
     Sync(WriteSequence),
@@ -195,7 +195,7 @@ enum BacklogEvent {
 }
 
 /// The world's state of a node.
-struct ServerState {
+struct SimulatedServerState {
     settings: NodeSettings,
     condition: Condition,
     clock: Clock,
@@ -206,10 +206,10 @@ struct ServerState {
     timer: Option<RunningTimer>,
     /// A second timer. Only programs let both kinds run at the same time.
     other_timer: Option<RunningTimer>,
-    syncs: BTreeMap<WriteSequence, QueueSlot>,
+    syncs: BTreeMap<WriteSequence, EventQueueSlot>,
     /// Last entry of the snapshot that the node is taking, and the position of its completion. The
     /// position is `None` if the snapshot is complete but the node is frozen.
-    taking: Option<(LogIndex, Option<QueueSlot>)>,
+    taking: Option<(LogIndex, Option<EventQueueSlot>)>,
     /// Number of election timers that expired in this term. It is part of the key of the next
     /// random timeout.
     attempt: u64,
@@ -218,16 +218,16 @@ struct ServerState {
     /// Current address.
     address: Address,
     /// The next round of gossip, if gossip is on.
-    gossip: Option<QueueSlot>,
+    gossip: Option<EventQueueSlot>,
     /// Number of rounds of gossip: the ordinal in the keys of random values.
     gossips: u64,
     /// Deadline of the first waiting client request, or `None` if none waits.
-    waits_due: Option<QueueSlot>,
+    waits_due: Option<EventQueueSlot>,
     /// Number of syncs: the ordinal in the keys of random values.
     syncs_begun: u64,
     last_sync_due: VirtualTime,
     disk: Option<DiskSettings>,
-    backlog: VecDeque<BacklogEvent>,
+    backlog: VecDeque<FrozenNodeEvent>,
     failure: Option<String>,
     /// Cached view of the stopped node, because reading its disk is slow.
     stopped_view: Option<NodeView>,
@@ -236,7 +236,7 @@ struct ServerState {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct RunningTimer {
     timer: Timer,
-    slot: QueueSlot,
+    slot: EventQueueSlot,
     duration: Duration,
 }
 
@@ -332,7 +332,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Returns the number of checks of a user's state machine.
-    pub(crate) fn examined(&self) -> ExaminationCounts {
+    pub(crate) fn examined(&self) -> StateMachineCheckCounts {
         self.reference_machine.examined
     }
 
@@ -404,7 +404,7 @@ impl<M: Inspect + Default> World<M> {
                 .as_mut()
                 .and_then(|stopped| stopped.mirror.as_mut());
             self.mirror_errors
-                .extend(mirror.and_then(super::mirror::FileMirror::sync));
+                .extend(mirror.and_then(super::mirror::DiskFileMirror::sync));
         }
     }
 
@@ -438,7 +438,7 @@ impl<M: Inspect + Default> World<M> {
             .map(|(id, _)| *id)
     }
 
-    fn server(&mut self, id: NodeId) -> &mut ServerState {
+    fn server(&mut self, id: NodeId) -> &mut SimulatedServerState {
         self.nodes
             .get_mut(&id)
             .expect("callers check that the node exists")
@@ -448,8 +448,8 @@ impl<M: Inspect + Default> World<M> {
         self.trace.record(self.now, what);
     }
 
-    fn schedule(&mut self, at: VirtualTime, event: ScheduledEvent) -> QueueSlot {
-        let slot = QueueSlot {
+    fn schedule(&mut self, at: VirtualTime, event: ScheduledEvent) -> EventQueueSlot {
+        let slot = EventQueueSlot {
             at,
             order: self.next_order,
         };

@@ -2,7 +2,7 @@
 
 use raft_consensus::types::{Message, NodeId, RequestVoteResponse, Term};
 use raft_consensus::{Event, Rule, Verdict};
-use raft_simulator::__private::explain::{CampaignObstacle, DecidingFactor, Feasibility, VoteProspect};
+use raft_simulator::__private::explain::{CampaignObstacle, Feasibility, UncertaintyFactor, VoteProspect};
 use raft_simulator::playground::{Command, NodeView, Record, RoleView, Timer, TraceEvent};
 
 use super::Court;
@@ -67,14 +67,14 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
         let is_true = match claim.chance {
             Feasibility::Yes => wins(&first) || (1..DRAWS).any(|draw| wins(&play(draw))),
             Feasibility::No => !wins(&first),
-            Feasibility::Depends(DecidingFactor::Loss) => links.any(|link| link.loss_ppm > 0),
-            Feasibility::Depends(DecidingFactor::Disk) => frame
+            Feasibility::Depends(UncertaintyFactor::Loss) => links.any(|link| link.loss_ppm > 0),
+            Feasibility::Depends(UncertaintyFactor::Disk) => frame
                 .seen
                 .nodes
                 .iter()
                 .any(|own| own.disk.syncs_fail || own.disk.room.is_some()),
             // It promises nothing, so only its share is limited.
-            Feasibility::Depends(DecidingFactor::Timing) => true,
+            Feasibility::Depends(UncertaintyFactor::Timing) => true,
         };
         court.judge("chance", claim.chance, (node.id, &claim.prospects), is_true);
         court.count("answers");

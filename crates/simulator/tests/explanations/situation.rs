@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use raft_consensus::types::NodeId;
 use raft_consensus::{Event, ReadWay};
 use raft_simulator::__private::explain::{
-    ClusterSituation, Feasibility, LostDirection, NoLeaderReason, ReachableVoters,
+    Feasibility, LeadershipSituation, LostContactDirection, NoLeaderReason, ReachableVoters,
 };
 use raft_simulator::playground::{Command, Condition, NodeView, Record, TraceEvent};
 
@@ -25,9 +25,9 @@ pub fn is_true_reach(frame: &Frame<'_>, leader: &NodeView, reach: &ReachableVote
 
     let both = &reached & &heard;
     let named = match reach.direction {
-        LostDirection::Out => &reached,
-        LostDirection::In => &heard,
-        LostDirection::Mixed => &both,
+        LostContactDirection::Out => &reached,
+        LostContactDirection::In => &heard,
+        LostContactDirection::Mixed => &both,
     };
     *named == reach.reached && reach.is_enough == is_quorum(members, |id| both.contains(&id))
 }
@@ -83,25 +83,25 @@ pub fn judge(frame: &Frame<'_>, court: &mut Court) {
     let situation = outlook.situation(&run.story, run.story.lines().len());
 
     let is_true = match &situation {
-        ClusterSituation::NoLeader(reason) => {
+        LeadershipSituation::NoLeader(reason) => {
             if let Some(reason) = reason {
                 court.judge("no leader", reason, (), is_leaderless(frame, *reason));
             }
             leaders.is_empty()
         }
-        ClusterSituation::Outdated(leader, term) => {
+        LeadershipSituation::Outdated(leader, term) => {
             *term > leader.term
                 && seen.nodes.iter().any(|node| node.term == *term)
                 && (!seen.broken.is_empty() || !takes_write(frame, leader))
         }
-        ClusterSituation::Frozen(leader) => {
+        LeadershipSituation::Frozen(leader) => {
             leader.condition == Condition::Frozen
                 && is_quorum(leader.log.configuration(), |id| {
                     seen.node(id).is_none_or(|own| own.term <= leader.term)
                 })
         }
-        ClusterSituation::Disturbed(_, id) => leaders.len() == 1 && is_outsider(frame, *id),
-        ClusterSituation::Led(all) => {
+        LeadershipSituation::Disturbed(_, id) => leaders.len() == 1 && is_outsider(frame, *id),
+        LeadershipSituation::Led(all) => {
             let holds = |(leader, reach): &(&NodeView, ReachableVoters)| {
                 is_true_reach(frame, leader, reach) && (reach.is_enough || !takes_write(frame, leader))
             };

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use raft_consensus::types::{Envelope, Message, NodeId, Term};
 use raft_consensus::{Event, IgnoreReason, Rule, VoteRefusal};
 use raft_simulator::__private::explain::{
-    ElectionFailure, ElectionFailureKind, EventReason, LeaderSilence, LostDirection, TimeoutReasons,
+    ElectionFailure, ElectionFailureKind, ElectionTimeoutReasons, EventReason, LostContactDirection,
+    MissedHeartbeatReason,
 };
 use raft_simulator::playground::{Command, Handling, Loss, Record, TraceEvent};
 
@@ -146,8 +147,8 @@ fn slow(records: &[Record]) -> impl Iterator<Item = &Envelope> {
 fn is_true_silence(
     past: &[Record],
     own: NodeId,
-    silence: LeaderSilence,
-    timeout: &TimeoutReasons,
+    silence: MissedHeartbeatReason,
+    timeout: &ElectionTimeoutReasons,
     blamed: Option<&Command>,
 ) -> bool {
     let is_heartbeat = |envelope: &Envelope| {
@@ -177,19 +178,23 @@ fn is_true_silence(
     let now = past[past.len() - 1].at;
 
     match silence {
-        LeaderSilence::NoLeaderYet => !has_event(past, |own| matches!(own, Event::BecameLeader { .. })),
-        LeaderSilence::Fired => has_command(&past[past.partition_point(|own| own.at < now)..], |own| {
-            matches!(own, Command::TieTimers(_))
-        }),
-        LeaderSilence::Down(leader) => has_led(leader) && has_stopped(past, leader),
-        LeaderSilence::Frozen(leader) => {
+        MissedHeartbeatReason::NoLeaderYet => {
+            !has_event(past, |own| matches!(own, Event::BecameLeader { .. }))
+        }
+        MissedHeartbeatReason::Fired => {
+            has_command(&past[past.partition_point(|own| own.at < now)..], |own| {
+                matches!(own, Command::TieTimers(_))
+            })
+        }
+        MissedHeartbeatReason::Down(leader) => has_led(leader) && has_stopped(past, leader),
+        MissedHeartbeatReason::Frozen(leader) => {
             has_led(leader)
                 && (has_command(quiet, |own| *own == Command::Thaw(leader))
                     || has_command(past, |own| *own == Command::Freeze(leader)))
         }
-        LeaderSilence::WasFrozen => has_command(quiet, |command| *command == Command::Thaw(own)),
-        LeaderSilence::WasLeader => has_led(own),
-        LeaderSilence::SteppedDown(leader) => {
+        MissedHeartbeatReason::WasFrozen => has_command(quiet, |command| *command == Command::Thaw(own)),
+        MissedHeartbeatReason::WasLeader => has_led(own),
+        MissedHeartbeatReason::SteppedDown(leader) => {
             let mut since_win = events_of(past, leader)
                 .rev()
                 .take_while(|own| !matches!(own, Event::BecameLeader { .. }));
@@ -201,17 +206,19 @@ fn is_true_silence(
                     )
                 })
         }
-        LeaderSilence::Cut(leader) => lost(quiet).any(|(own, loss)| {
+        MissedHeartbeatReason::Cut(leader) => lost(quiet).any(|(own, loss)| {
             own.from == leader && is_heartbeat(own) && blamed.is_none_or(|blamed| loses(blamed, own, loss))
         }),
-        LeaderSilence::Lost(leader, count) => missed(leader, |loss| loss == Loss::Chance) >= count as usize,
-        LeaderSilence::Intercepted(leader) => missed(leader, |loss| loss == Loss::ByHand) > 0,
-        LeaderSilence::Late(leader) => slow(quiet).any(|own| own.from == leader && is_heartbeat(own)),
-        LeaderSilence::Hasty(_) => {
+        MissedHeartbeatReason::Lost(leader, count) => {
+            missed(leader, |loss| loss == Loss::Chance) >= count as usize
+        }
+        MissedHeartbeatReason::Intercepted(leader) => missed(leader, |loss| loss == Loss::ByHand) > 0,
+        MissedHeartbeatReason::Late(leader) => slow(quiet).any(|own| own.from == leader && is_heartbeat(own)),
+        MissedHeartbeatReason::Hasty(_) => {
             timeout.waited < Some(ms(150))
                 || has_command(past, |own| matches!(own, Command::Heartbeat { .. }))
         }
-        LeaderSilence::Removed | LeaderSilence::RemovedUnconfirmed => was_removed(past, own),
+        MissedHeartbeatReason::Removed | MissedHeartbeatReason::RemovedUnconfirmed => was_removed(past, own),
     }
 }
 
@@ -327,9 +334,9 @@ fn is_true_failure(
                 let (is_reached, is_heard) =
                     (seen.contains(&(candidate, *id)), seen.contains(&(*id, candidate)));
                 match direction {
-                    LostDirection::Out => is_reached,
-                    LostDirection::In => is_heard,
-                    LostDirection::Mixed => is_reached && is_heard,
+                    LostContactDirection::Out => is_reached,
+                    LostContactDirection::In => is_heard,
+                    LostContactDirection::Mixed => is_reached && is_heard,
                 }
             };
             attempt.asked.iter().filter(|id| !has_contact(id)).count() == voters - reached

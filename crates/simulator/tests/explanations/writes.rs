@@ -3,7 +3,7 @@
 use raft_consensus::types::{Envelope, LogIndex, Message, NodeId};
 use raft_consensus::{Event, Rule};
 use raft_simulator::__private::explain::{
-    CommitProgress, ReplicationHoldup, ReplicationStage, RequestContent, WaitReason, WaitReasonKind,
+    NextCommitStatus, ReplicationDelayReason, ReplicationStage, RequestContent, WaitReason, WaitReasonKind,
 };
 use raft_simulator::__private::story::{RequestStatus, RowContent, TrackedRequest};
 use raft_simulator::playground::{
@@ -148,22 +148,22 @@ fn judge_commit(frame: &Frame<'_>, node: &NodeView, court: &mut Court) {
     let (claim, index) = (frame.outlook.commit(node), node.commit.next());
     let is_same = |id: &NodeId| frame.node(*id).log.term_at(index) == node.log.term_at(index);
     let is_true = match &claim {
-        CommitProgress::Complete => node.commit >= node.log.last_index(),
-        CommitProgress::Down => node.condition == Condition::Down,
-        CommitProgress::NoLeader => !matches!(
+        NextCommitStatus::Complete => node.commit >= node.log.last_index(),
+        NextCommitStatus::Down => node.condition == Condition::Down,
+        NextCommitStatus::NoLeader => !matches!(
             node.role,
             RoleView::Leader { .. } | RoleView::Follower { leader: Some(_) }
         ),
-        CommitProgress::Unannounced(_) => {
+        NextCommitStatus::Unannounced(_) => {
             frame.seen.is_committed(node, index) || !frame.seen.broken.is_empty()
         }
-        CommitProgress::AtLeader(id) => is_same(id) && !frame.seen.is_committed(node, index),
-        CommitProgress::Differs(id) => !is_same(id),
-        CommitProgress::EarlierTerm(own) => {
+        NextCommitStatus::AtLeader(id) => is_same(id) && !frame.seen.is_committed(node, index),
+        NextCommitStatus::Differs(id) => !is_same(id),
+        NextCommitStatus::EarlierTerm(own) => {
             node.log.term_at(index) < Some(node.term)
                 && own.is_none_or(|own| node.log.term_at(own) == Some(node.term))
         }
-        CommitProgress::Awaits(stages) => {
+        NextCommitStatus::Awaits(stages) => {
             for (&id, &stage) in stages {
                 court.judge(
                     "stage",
@@ -262,7 +262,7 @@ fn is_true_wait(frame: &Frame<'_>, request: &TrackedRequest, wait: &WaitReason) 
             forward.is_none() && (is_answer_lost || !frame.run.trace.iter().any(has_arrived))
         }
         WaitReasonKind::HeldUp(_, holdup) if entry.is_none() => {
-            holdup == ReplicationHoldup::SlowNetwork
+            holdup == ReplicationDelayReason::SlowNetwork
                 && forward.is_some_and(|own| own.due.since(own.sent) > ms(15))
         }
         WaitReasonKind::HeldUp(id, holdup) => {
@@ -292,7 +292,7 @@ fn holds_up(
     frame: &Frame<'_>,
     leader: &NodeView,
     id: NodeId,
-    holdup: ReplicationHoldup,
+    holdup: ReplicationDelayReason,
     blamed: Option<&Command>,
 ) -> bool {
     let voter = frame.node(id);
@@ -302,19 +302,19 @@ fn holds_up(
         .iter()
         .filter(|own| is_between(&own.envelope, leader, id));
     match holdup {
-        ReplicationHoldup::Blocked => !frame.delivers(leader.id, id) || !frame.delivers(id, leader.id),
-        ReplicationHoldup::LaterTerm => voter.term > leader.term,
-        ReplicationHoldup::IgnoredTerm => {
+        ReplicationDelayReason::Blocked => !frame.delivers(leader.id, id) || !frame.delivers(id, leader.id),
+        ReplicationDelayReason::LaterTerm => voter.term > leader.term,
+        ReplicationDelayReason::IgnoredTerm => {
             voter.term < leader.term && blamed == Some(&Command::Break(Rule::StepDownOnHigherTerm))
         }
-        ReplicationHoldup::Held => {
+        ReplicationDelayReason::Held => {
             messages.any(is_held) && blamed.is_none_or(|own| matches!(own, Command::Hold(_)))
         }
-        ReplicationHoldup::SlowNetwork => messages.any(|own| {
+        ReplicationDelayReason::SlowNetwork => messages.any(|own| {
             let ends = (own.envelope.from, own.envelope.to);
             own.due.since(own.sent) > ms(15) && blamed.is_none_or(|own| sets_link(own, ends, is_slow_link))
         }),
-        ReplicationHoldup::SlowDisk => {
+        ReplicationDelayReason::SlowDisk => {
             !voter.writes.is_empty()
                 && frame
                     .run
@@ -322,9 +322,9 @@ fn holds_up(
                     .iter()
                     .any(|own| blamed.is_some_and(|blamed| is_slow_sync(own, blamed, frame.seen.now)))
         }
-        ReplicationHoldup::Lost => losses(frame, leader, id)
+        ReplicationDelayReason::Lost => losses(frame, leader, id)
             .any(|(envelope, loss)| blamed.is_none_or(|own| loses(own, envelope, loss))),
-        ReplicationHoldup::Behind => voter.log.last_position() != leader.log.last_position(),
+        ReplicationDelayReason::Behind => voter.log.last_position() != leader.log.last_position(),
     }
 }
 

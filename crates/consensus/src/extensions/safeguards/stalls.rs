@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::extensions::setbacks::SnapshotSetbacks;
+use crate::extensions::setbacks::SnapshotSendBackoffs;
 use crate::raft::Raft;
 use crate::state::Role;
 use crate::types::{ChangeRefusal, LocalTime, NodeId};
@@ -30,7 +30,7 @@ impl Raft {
     pub(crate) fn forget_stalls(&mut self) {
         if let Some(safeguards) = &mut self.safeguards {
             safeguards.stalls.clear();
-            safeguards.setbacks = SnapshotSetbacks::default();
+            safeguards.setbacks = SnapshotSendBackoffs::default();
         }
     }
 

@@ -7,9 +7,9 @@ use raft_play_syntax::nearest::nearest;
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::fact::{duration, fact, node, words_of};
-use super::predicate::Predicate;
-use super::{Claim, ClaimTense, Condition, ConditionTiming, EntryPlace, Fact, PredicateClaim, servers};
-use crate::language::NameResolver;
+use super::predicate::ClusterPredicate;
+use super::{Claim, ClaimTense, Condition, ConditionClaim, ConditionTiming, EntryPlace, Fact, servers};
+use crate::language::ServerNameResolver;
 use crate::notation::scalar::brief;
 
 /// A text that is not a condition.
@@ -33,8 +33,14 @@ impl ConditionError {
     /// Returns the error for a claim.
     fn of(claim: &str) -> Self {
         let words: Vec<&str> = claim.split_whitespace().take(WORDS_MAX).collect();
-        let is_claim =
-            |text: &String| add_claim(text, NumberMeaning::Indices, &mut Vec::new(), &mut Vec::new());
+        let is_claim = |text: &String| {
+            add_claim(
+                text,
+                EntryNumberMeaning::Indices,
+                &mut Vec::new(),
+                &mut Vec::new(),
+            )
+        };
         let corrected = (0..words.len()).filter_map(|place| {
             let mut words = words.clone();
             words[place] = nearest(words[place], WORDS.split_whitespace())?;
@@ -55,7 +61,7 @@ impl ConditionError {
 
 /// The meaning of the number in `entry 3 committed`.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum NumberMeaning {
+enum EntryNumberMeaning {
     /// After a typed `until`.
     Indices,
     /// In a field of a file, where a released scene can mean the command `3`.
@@ -75,14 +81,14 @@ pub(crate) enum WrittenCondition {
 impl WrittenCondition {
     /// Returns the condition, or `None` if it needs names.
     pub(crate) fn usual(&self) -> Option<Condition> {
-        self.named(NameResolver::usual()).ok()
+        self.named(ServerNameResolver::usual()).ok()
     }
 
     /// Returns the condition for servers with these names.
-    pub(crate) fn named(&self, names: NameResolver<'_>) -> Result<Condition, ConditionError> {
+    pub(crate) fn named(&self, names: ServerNameResolver<'_>) -> Result<Condition, ConditionError> {
         match self {
             Self::Usual(condition) => Ok(condition.clone()),
-            Self::Text(text) => Condition::parse_named(text, NumberMeaning::IndicesOrCommands, |word| {
+            Self::Text(text) => Condition::parse_named(text, EntryNumberMeaning::IndicesOrCommands, |word| {
                 names.find(word, node(word).is_some())
             }),
         }
@@ -109,19 +115,19 @@ impl FromStr for Condition {
     type Err = ConditionError;
 
     fn from_str(text: &str) -> Result<Self, ConditionError> {
-        Self::parse(text, NumberMeaning::IndicesOrCommands)
+        Self::parse(text, EntryNumberMeaning::IndicesOrCommands)
     }
 }
 
 impl Condition {
     /// Parses the text after a typed `until`. `find` returns the server with a lecturer's own name.
     pub(crate) fn typed(text: &str, find: impl Fn(&str) -> Option<NodeId>) -> Result<Self, ConditionError> {
-        Self::parse_named(text, NumberMeaning::Indices, find)
+        Self::parse_named(text, EntryNumberMeaning::Indices, find)
     }
 
     fn parse_named(
         text: &str,
-        meaning: NumberMeaning,
+        meaning: EntryNumberMeaning,
         find: impl Fn(&str) -> Option<NodeId>,
     ) -> Result<Self, ConditionError> {
         let mut unknown = None;
@@ -153,7 +159,7 @@ impl Condition {
         })
     }
 
-    fn parse(text: &str, meaning: NumberMeaning) -> Result<Self, ConditionError> {
+    fn parse(text: &str, meaning: EntryNumberMeaning) -> Result<Self, ConditionError> {
         let timed = text
             .rsplit_once(',')
             .and_then(|(claims, rest)| Some((claims, Some(timing(rest)?))));
@@ -183,9 +189,9 @@ impl Condition {
 /// Parses one claim, and adds it to the list of its kind. Returns false if the text is no claim.
 fn add_claim(
     text: &str,
-    meaning: NumberMeaning,
+    meaning: EntryNumberMeaning,
     facts: &mut Vec<Claim>,
-    signs: &mut Vec<PredicateClaim>,
+    signs: &mut Vec<ConditionClaim>,
 ) -> bool {
     let negated = text.strip_prefix("not ").map(str::trim);
     let is_negated = negated.is_some();
@@ -202,7 +208,8 @@ fn add_claim(
         };
 
         // A fact comes first, so that the texts of the first release keep their meaning.
-        let is_meant = |fact: &Fact| meaning == NumberMeaning::IndicesOrCommands || index_in(fact).is_none();
+        let is_meant =
+            |fact: &Fact| meaning == EntryNumberMeaning::IndicesOrCommands || index_in(fact).is_none();
         if let Some(fact) = fact(present).filter(is_meant) {
             let fact = match tense {
                 ClaimTense::Now => fact,
@@ -212,8 +219,8 @@ fn add_claim(
             facts.push(Claim { fact, is_negated });
             return true;
         }
-        if let Some(predicate) = Predicate::parse(present) {
-            signs.push(PredicateClaim {
+        if let Some(predicate) = ClusterPredicate::parse(present) {
+            signs.push(ConditionClaim {
                 predicate,
                 tense,
                 is_negated,
@@ -225,14 +232,14 @@ fn add_claim(
 }
 
 /// Returns the meaning of a fact about an entry if its command is read as an index.
-pub(super) fn index_in(fact: &Fact) -> Option<Predicate> {
+pub(super) fn index_in(fact: &Fact) -> Option<ClusterPredicate> {
     let Fact::Entry(command, place) = fact else {
         return None;
     };
     let index = LogIndex::new(command.parse().ok()?);
     match *place {
-        EntryPlace::Committed => Some(Predicate::Committed(index)),
-        EntryPlace::At(id) => Some(Predicate::Stores(id, index)),
+        EntryPlace::Committed => Some(ClusterPredicate::Committed(index)),
+        EntryPlace::At(id) => Some(ClusterPredicate::Stores(id, index)),
         EntryPlace::Nowhere => None,
     }
 }

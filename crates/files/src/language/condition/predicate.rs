@@ -11,14 +11,14 @@ use super::has_entry;
 
 /// A fact about a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Predicate {
+pub(super) enum ClusterPredicate {
     NewLeader,
     /// This server campaigns, or any.
     Campaigns(Option<NodeId>),
     Follows(NodeId),
     Leads(NodeId),
     HasVotes(NodeId, usize),
-    Answers(NodeId, RpcAnswer),
+    Answers(NodeId, ExpectedRpcAnswer),
     LogsMatch,
     /// Without a second server, the first one is compared with the leader.
     Matches(NodeId, Option<NodeId>),
@@ -32,7 +32,7 @@ pub(super) enum Predicate {
 
 /// An answer to a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum RpcAnswer {
+pub(super) enum ExpectedRpcAnswer {
     /// A vote for this candidate, or for any.
     Vote(Option<NodeId>),
     Refusal,
@@ -55,7 +55,7 @@ impl StateAtWaitStart {
     }
 }
 
-impl Predicate {
+impl ClusterPredicate {
     pub(super) fn parse(text: &str) -> Option<Self> {
         let is_filler = |word: &&str| ["a", "an", "the", "all", "its", "is"].contains(word);
         let words: Vec<&str> = text.split_whitespace().filter(|word| !is_filler(word)).collect();
@@ -81,13 +81,13 @@ impl Predicate {
             ["candidate"] | ["becomes", "candidate"] | ["times", "out"] => Self::Campaigns(Some(id)),
             ["leader" | "wins" | "elected"] | ["becomes", "leader"] => Self::Leads(id),
             ["has", count, "vote" | "votes"] => Self::HasVotes(id, count.parse().ok()?),
-            ["votes"] => Self::Answers(id, RpcAnswer::Vote(None)),
-            ["votes", "for", candidate] => Self::Answers(id, RpcAnswer::Vote(Some(node(candidate)?))),
+            ["votes"] => Self::Answers(id, ExpectedRpcAnswer::Vote(None)),
+            ["votes", "for", candidate] => Self::Answers(id, ExpectedRpcAnswer::Vote(Some(node(candidate)?))),
             ["refuses" | "rejects" | "denies"] | ["refuses" | "rejects" | "denies", "vote"] => {
-                Self::Answers(id, RpcAnswer::Refusal)
+                Self::Answers(id, ExpectedRpcAnswer::Refusal)
             }
             ["sends", "to", other] => Self::Message(id, node(other)?),
-            ["accepts"] => Self::Answers(id, RpcAnswer::Acceptance),
+            ["accepts"] => Self::Answers(id, ExpectedRpcAnswer::Acceptance),
             ["matches", "leader"] | ["catches" | "caught", "up"] => Self::Matches(id, None),
             ["matches", other] => Self::Matches(id, Some(node(other)?)),
             _ => return None,
@@ -111,7 +111,7 @@ impl Predicate {
             | Self::Everywhere(_) => Vec::new(),
             Self::Campaigns(id) => Vec::from_iter(id),
             Self::Matches(id, Some(other))
-            | Self::Answers(id, RpcAnswer::Vote(Some(other)))
+            | Self::Answers(id, ExpectedRpcAnswer::Vote(Some(other)))
             | Self::Message(id, other) => {
                 vec![id, other]
             }
@@ -187,7 +187,7 @@ fn command_in(text: &str) -> Option<String> {
     Some(command.trim().to_owned())
 }
 
-impl fmt::Display for Predicate {
+impl fmt::Display for ClusterPredicate {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::NewLeader => formatter.write_str("a new leader"),
@@ -197,12 +197,12 @@ impl fmt::Display for Predicate {
             Self::Leads(id) => write!(formatter, "{id} is the leader"),
             Self::HasVotes(id, 1) => write!(formatter, "{id} has 1 vote"),
             Self::HasVotes(id, count) => write!(formatter, "{id} has {count} votes"),
-            Self::Answers(id, RpcAnswer::Vote(None)) => write!(formatter, "{id} votes"),
-            Self::Answers(id, RpcAnswer::Vote(Some(candidate))) => {
+            Self::Answers(id, ExpectedRpcAnswer::Vote(None)) => write!(formatter, "{id} votes"),
+            Self::Answers(id, ExpectedRpcAnswer::Vote(Some(candidate))) => {
                 write!(formatter, "{id} votes for {candidate}")
             }
-            Self::Answers(id, RpcAnswer::Refusal) => write!(formatter, "{id} refuses"),
-            Self::Answers(id, RpcAnswer::Acceptance) => write!(formatter, "{id} accepts"),
+            Self::Answers(id, ExpectedRpcAnswer::Refusal) => write!(formatter, "{id} refuses"),
+            Self::Answers(id, ExpectedRpcAnswer::Acceptance) => write!(formatter, "{id} accepts"),
             Self::LogsMatch => formatter.write_str("logs match"),
             Self::Matches(id, None) => write!(formatter, "{id} catches up"),
             Self::Matches(id, Some(other)) => write!(formatter, "{id} matches {other}"),
@@ -215,7 +215,7 @@ impl fmt::Display for Predicate {
     }
 }
 
-impl RpcAnswer {
+impl ExpectedRpcAnswer {
     /// True if a server has sent this answer since the waiting began.
     fn is_sent(self, id: NodeId, now: &ClusterView, before: &StateAtWaitStart) -> bool {
         let new = now

@@ -8,8 +8,8 @@ use raft_server::machine::KeyValueCommand;
 use raft_simulator::playground::{ClusterView, NodeView, RoleView, TimedCommand};
 
 use super::parse::index_in;
-use super::predicate::{Predicate, StateAtWaitStart};
-use super::{Claim, ClaimTense, Condition, ConditionTiming, EntryPlace, Fact, PredicateClaim};
+use super::predicate::{ClusterPredicate, StateAtWaitStart};
+use super::{Claim, ClaimTense, Condition, ConditionClaim, ConditionTiming, EntryPlace, Fact};
 use crate::language::command_kind::CommandKind;
 
 /// A condition, with the state that facts about durations need.
@@ -17,17 +17,17 @@ use crate::language::command_kind::CommandKind;
 pub struct Watch {
     condition: Condition,
     /// One for each claim.
-    histories: Vec<ClaimHistory>,
+    histories: Vec<ConditionClaimHistory>,
     /// The cluster at the first check.
     before: Option<StateAtWaitStart>,
     /// Leader of the highest term so far.
     leader: Option<(Term, NodeId)>,
-    timing_state: TimingState,
+    timing_state: ConditionTimingState,
 }
 
 /// The past of a claim.
 #[derive(Clone, Copy, Debug, Default)]
-struct ClaimHistory {
+struct ConditionClaimHistory {
     /// Since when it holds without interruption.
     since: Option<VirtualTime>,
     was_true: bool,
@@ -35,7 +35,7 @@ struct ClaimHistory {
     names_command: bool,
 }
 
-impl ClaimHistory {
+impl ConditionClaimHistory {
     /// Notes whether a claim holds now. Returns whether it is true in its tense, if it must hold for the time
     /// `lasting`.
     fn note(&mut self, holds: bool, now: VirtualTime, lasting: Duration, tense: ClaimTense) -> bool {
@@ -54,7 +54,7 @@ impl ClaimHistory {
 
 /// What the [`ConditionTiming`] of a condition needs to remember.
 #[derive(Clone, Debug, Default)]
-struct TimingState {
+struct ConditionTimingState {
     /// Since when all facts together are true.
     met_since: Option<VirtualTime>,
     /// The candidates of each term after that of the latest leader.
@@ -69,10 +69,10 @@ impl Watch {
         let claims = condition.facts().count() + condition.predicates().count();
         Self {
             condition,
-            histories: vec![ClaimHistory::default(); claims],
+            histories: vec![ConditionClaimHistory::default(); claims],
             before: None,
             leader: None,
-            timing_state: TimingState::default(),
+            timing_state: ConditionTimingState::default(),
         }
     }
 
@@ -91,7 +91,7 @@ impl Watch {
     /// with a duration must be true at each call.
     pub fn is_met(&mut self, cluster: &ClusterView, commands: &[TimedCommand]) -> bool {
         self.leader = latest_leader(cluster).max(self.leader);
-        let context = ClaimContext {
+        let context = ConditionEvalContext {
             cluster,
             commands,
             before: self.before.get_or_insert_with(|| StateAtWaitStart::of(cluster)),
@@ -154,7 +154,7 @@ impl Watch {
 }
 
 /// All that a claim can be about.
-struct ClaimContext<'a> {
+struct ConditionEvalContext<'a> {
     cluster: &'a ClusterView,
     commands: &'a [TimedCommand],
     before: &'a StateAtWaitStart,
@@ -162,8 +162,8 @@ struct ClaimContext<'a> {
     leader: Option<NodeId>,
 }
 
-impl ClaimContext<'_> {
-    fn has_fact(&self, claim: &Claim, history: &mut ClaimHistory) -> bool {
+impl ConditionEvalContext<'_> {
+    fn has_fact(&self, claim: &Claim, history: &mut ConditionClaimHistory) -> bool {
         let fact = claim.fact.plain();
         let by_index = self.index_meant(fact, history);
         let is_true = |fact: &Fact| holds(fact, self.cluster, self.commands);
@@ -191,7 +191,7 @@ impl ClaimContext<'_> {
     ///
     /// Released files mean the command `3` by it, or the index. Only that very command decides, and it
     /// decides for good: other writes can replace its entry, or move it into a snapshot.
-    fn index_meant(&self, fact: &Fact, history: &mut ClaimHistory) -> Option<Predicate> {
+    fn index_meant(&self, fact: &Fact, history: &mut ConditionClaimHistory) -> Option<ClusterPredicate> {
         let (Fact::Entry(command, _), Some(predicate)) = (fact, index_in(fact)) else {
             return None;
         };
@@ -202,7 +202,7 @@ impl ClaimContext<'_> {
         (!history.names_command).then_some(predicate)
     }
 
-    fn has_sign(&self, claim: &PredicateClaim, history: &mut ClaimHistory) -> bool {
+    fn has_sign(&self, claim: &ConditionClaim, history: &mut ConditionClaimHistory) -> bool {
         let holds = claim.predicate.shows(self.cluster, self.before);
         history.note(holds, self.cluster.now, Duration::ZERO, claim.tense) != claim.is_negated
     }
@@ -244,7 +244,7 @@ fn holds(fact: &Fact, cluster: &ClusterView, commands: &[TimedCommand]) -> bool 
         Fact::Time(time) => cluster.now.since(VirtualTime::default()) >= *time,
         Fact::AllUp => cluster.nodes.iter().all(NodeView::is_up),
         Fact::Is(id, condition) => of(cluster, *id).is_some_and(|node| node.condition == *condition),
-        // These need the past, so a `ClaimContext` handles them.
+        // These need the past, so a `ConditionEvalContext` handles them.
         Fact::LeaderIs(_) | Fact::FirstTime(_) | Fact::Earlier(_) => false,
         Fact::ReachedAt(term, id) => of(cluster, *id).is_some_and(|node| node.term >= *term),
         Fact::LeaderBefore(term) => leaders().iter().any(|leader| leader.term < *term),

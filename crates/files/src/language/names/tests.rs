@@ -25,7 +25,7 @@ fn usual(line: &str) -> Vec<Command> {
 
 fn typed_on_screen(own: [&str; 3], line: &str) -> Result<Vec<Command>, String> {
     let own = names(own);
-    let names = NameResolver::on_screen(&own);
+    let names = ServerNameResolver::on_screen(&own);
     cluster(ServerNames::default())
         .with_cluster(|context| commands_of(line, &ParseContext { names, ..*context }))
 }

@@ -1,27 +1,27 @@
 //! Finds entries that have their index beside their term, such as `[2:t3]`, and takes the indices away.
 
-use super::indices::IndexHeader;
-use super::label::{ServerAttribute, labelled};
+use super::indices::LogTableIndexHeader;
+use super::label::{ServerAttributeToken, labelled};
 use super::pieces;
-use super::row::RowError;
-use super::{ENTRIES_MAX, LogAmbiguity, TypedLogsError};
+use super::row::LogRowParseError;
+use super::{ENTRIES_MAX, LogNotationAmbiguity, TypedLogsError};
 use crate::notation::scalar::brief;
 
 const INDEX_LABELS: [&str; 5] = ["", "#", "i", "idx", "index"];
 const TERM_LABELS: [&str; 2] = ["t", "term"];
 
 /// An entry with its index.
-struct IndexedEntry<'a> {
+struct IndexedEntryToken<'a> {
     word: &'a str,
     index: u64,
     term: u64,
     command: &'a str,
-    ambiguity: EntryAmbiguity,
+    ambiguity: EntryTokenAmbiguity,
 }
 
 /// The other possible meaning of an entry.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum EntryAmbiguity {
+enum EntryTokenAmbiguity {
     /// `2:t3`: nothing.
     Certain,
     /// `2(t3)`: if it stands alone, a log of one entry and the server's current term.
@@ -30,25 +30,30 @@ enum EntryAmbiguity {
     Command,
 }
 
-enum RowToken<'a> {
-    Entry(IndexedEntry<'a>),
+enum LogRowToken<'a> {
+    Entry(IndexedEntryToken<'a>),
     Other(&'a str),
 }
 
 /// A row, divided into its label and the pieces of its log.
-struct TokenizedRow<'a> {
+struct TokenizedLogRow<'a> {
     label: &'a str,
-    tokens: Vec<RowToken<'a>>,
+    tokens: Vec<LogRowToken<'a>>,
 }
 
 /// Removes the indices from all entries, if the entries have any.
-pub(super) fn take(rows: &mut [String], header: IndexHeader) -> Result<IndexHeader, TypedLogsError> {
-    let tokenized_rows: Vec<TokenizedRow<'_>> = rows.iter().map(|row| TokenizedRow::of(row)).collect();
-    let entries = || tokenized_rows.iter().flat_map(TokenizedRow::entries);
-    let has_several = tokenized_rows
+pub(super) fn take(
+    rows: &mut [String],
+    header: LogTableIndexHeader,
+) -> Result<LogTableIndexHeader, TypedLogsError> {
+    let tokenized_log_rows: Vec<TokenizedLogRow<'_>> =
+        rows.iter().map(|row| TokenizedLogRow::of(row)).collect();
+    let entries = || tokenized_log_rows.iter().flat_map(TokenizedLogRow::entries);
+    let has_several = tokenized_log_rows
         .iter()
-        .any(|tokenized_row| tokenized_row.entries().count() > 1);
-    let is_telling = |entry: &IndexedEntry<'_>| has_several || entry.ambiguity != EntryAmbiguity::CurrentTerm;
+        .any(|tokenized_log_row| tokenized_log_row.entries().count() > 1);
+    let is_telling =
+        |entry: &IndexedEntryToken<'_>| has_several || entry.ambiguity != EntryTokenAmbiguity::CurrentTerm;
     let first = match entries().next() {
         Some(entry) if entries().any(is_telling) => entry.index,
         Some(_) | None => return Ok(header),
@@ -59,14 +64,19 @@ pub(super) fn take(rows: &mut [String], header: IndexHeader) -> Result<IndexHead
     } else {
         first
     };
-    let write = |((tokenized_row, row), id): ((&TokenizedRow<'_>, &String), u64)| {
-        tokenized_row
+    let write = |((tokenized_log_row, row), id): ((&TokenizedLogRow<'_>, &String), u64)| {
+        tokenized_log_row
             .without_indices(first)
             .map_err(|problem| TypedLogsError::in_row(row, id, problem))
     };
-    let written: Result<Vec<String>, _> = tokenized_rows.iter().zip(&*rows).zip(1..).map(write).collect();
+    let written: Result<Vec<String>, _> = tokenized_log_rows
+        .iter()
+        .zip(&*rows)
+        .zip(1..)
+        .map(write)
+        .collect();
 
-    let can_be_commands = entries().all(|entry| entry.ambiguity == EntryAmbiguity::Command);
+    let can_be_commands = entries().all(|entry| entry.ambiguity == EntryTokenAmbiguity::Command);
     if can_be_commands && (written.is_err() || entries().all(|entry| entry.index == entry.term)) {
         return Ok(header);
     }
@@ -75,28 +85,28 @@ pub(super) fn take(rows: &mut [String], header: IndexHeader) -> Result<IndexHead
     }
 
     rows.clone_from_slice(&written?);
-    Ok(IndexHeader {
+    Ok(LogTableIndexHeader {
         unwritten: first - 1,
         ambiguity: can_be_commands
-            .then_some(LogAmbiguity::ReadAsIndexAndTerm)
+            .then_some(LogNotationAmbiguity::ReadAsIndexAndTerm)
             .or(header.ambiguity),
     })
 }
 
 pub(super) fn is_entry(word: &str) -> bool {
-    IndexedEntry::of(word).is_some()
+    IndexedEntryToken::of(word).is_some()
 }
 
 /// True for `[1:t1] [2:t1]`, whose brackets are around entries and not around logs.
 pub(super) fn is_one_log(text: &str) -> bool {
-    let indices: Vec<u64> = TokenizedRow::of(text)
+    let indices: Vec<u64> = TokenizedLogRow::of(text)
         .entries()
         .map(|entry| entry.index)
         .collect();
     matches!(indices[..], [first, second, ..] if first < second)
 }
 
-impl<'a> TokenizedRow<'a> {
+impl<'a> TokenizedLogRow<'a> {
     fn of(row: &'a str) -> Self {
         let row = row.trim();
         let begins_with_entry = pieces::words(row).first().is_some_and(|word| is_entry(word));
@@ -112,7 +122,7 @@ impl<'a> TokenizedRow<'a> {
             let inner = inner.filter(|inner| inner.iter().take(2).all(|word| is_entry(word)));
             let words = inner.filter(|inner| inner.len() > 1 || !inner.is_empty() && !is_entry(word));
             for word in words.unwrap_or_else(|| vec![word]) {
-                tokens.push(IndexedEntry::of(word).map_or(RowToken::Other(word), RowToken::Entry));
+                tokens.push(IndexedEntryToken::of(word).map_or(LogRowToken::Other(word), LogRowToken::Entry));
             }
         }
         Self {
@@ -121,37 +131,37 @@ impl<'a> TokenizedRow<'a> {
         }
     }
 
-    fn entries(&self) -> impl Iterator<Item = &IndexedEntry<'a>> {
+    fn entries(&self) -> impl Iterator<Item = &IndexedEntryToken<'a>> {
         self.tokens.iter().filter_map(|token| match token {
-            RowToken::Entry(entry) => Some(entry),
-            RowToken::Other(_) => None,
+            LogRowToken::Entry(entry) => Some(entry),
+            LogRowToken::Other(_) => None,
         })
     }
 
-    fn without_indices(&self, first: u64) -> Result<String, RowError> {
+    fn without_indices(&self, first: u64) -> Result<String, LogRowParseError> {
         let mut words = vec![self.label.to_owned()];
         let (mut next, mut wants_number) = (first, false);
         for token in &self.tokens {
             match token {
-                RowToken::Entry(entry) if entry.index != next => {
-                    return Err(RowError::MisplacedIndex(brief(entry.word)));
+                LogRowToken::Entry(entry) if entry.index != next => {
+                    return Err(LogRowParseError::MisplacedIndex(brief(entry.word)));
                 }
-                RowToken::Entry(IndexedEntry { term, command, .. }) => {
+                LogRowToken::Entry(IndexedEntryToken { term, command, .. }) => {
                     next = next.saturating_add(1);
                     words.push(match *command {
                         "" => term.to_string(),
                         command => format!("({term}, \"{command}\")"),
                     });
                 }
-                RowToken::Other(word) => {
+                LogRowToken::Other(word) => {
                     let plain = word.trim_start_matches(['(', '[', '{']);
                     if plain.starts_with(|first: char| first.is_ascii_digit()) && !wants_number {
-                        return Err(RowError::MissingIndex(brief(word)));
+                        return Err(LogRowParseError::MissingIndex(brief(word)));
                     }
                     wants_number = *word == "="
                         || matches!(
-                            ServerAttribute::of(word),
-                            Some(ServerAttribute::Term("") | ServerAttribute::Commit(""))
+                            ServerAttributeToken::of(word),
+                            Some(ServerAttributeToken::Term("") | ServerAttributeToken::Commit(""))
                         );
                     words.push((*word).to_owned());
                 }
@@ -161,7 +171,7 @@ impl<'a> TokenizedRow<'a> {
     }
 }
 
-impl<'a> IndexedEntry<'a> {
+impl<'a> IndexedEntryToken<'a> {
     fn of(word: &'a str) -> Option<Self> {
         let inner = pieces::inside(word).unwrap_or(word);
         let (one_label, one, rest) = field(inner)?;
@@ -176,7 +186,7 @@ impl<'a> IndexedEntry<'a> {
                 index: one,
                 term,
                 command,
-                ambiguity: EntryAmbiguity::Certain,
+                ambiguity: EntryTokenAmbiguity::Certain,
             });
         }
 
@@ -198,10 +208,10 @@ impl<'a> IndexedEntry<'a> {
         }
 
         let ambiguity = match (index_label, joint, term_label) {
-            ("", ":", "T") => EntryAmbiguity::Command,
-            ("", "", _) => EntryAmbiguity::CurrentTerm,
-            ("", ",", _) if !word.starts_with('(') => EntryAmbiguity::CurrentTerm,
-            _ => EntryAmbiguity::Certain,
+            ("", ":", "T") => EntryTokenAmbiguity::Command,
+            ("", "", _) => EntryTokenAmbiguity::CurrentTerm,
+            ("", ",", _) if !word.starts_with('(') => EntryTokenAmbiguity::CurrentTerm,
+            _ => EntryTokenAmbiguity::Certain,
         };
         let command = rest.trim_matches([':', ',', ' ']);
         let command = pieces::inside(command).unwrap_or(command);

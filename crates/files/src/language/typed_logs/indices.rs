@@ -1,32 +1,32 @@
 //! Finds the row of indices. It counts up by one, but so does the log `1 2 3`.
 
-use super::label::{self, RowLabel};
+use super::label::{self, LogRowLabel};
 use super::names::number_in;
 use super::pieces::is_number;
-use super::row::{RowLimits, TypedRow};
-use super::{ENTRIES_MAX, LogAmbiguity, TypedLogsError};
+use super::row::{LogRowLimits, TypedLogRow};
+use super::{ENTRIES_MAX, LogNotationAmbiguity, TypedLogsError};
 
 /// The number of entries from which a log rarely counts up by chance.
 const TELLING: usize = 3;
 
 /// The meaning of the row of indices.
 #[derive(Default)]
-pub(super) struct IndexHeader {
+pub(super) struct LogTableIndexHeader {
     /// The number of entries before the first column.
     pub(super) unwritten: u64,
-    pub(super) ambiguity: Option<LogAmbiguity>,
+    pub(super) ambiguity: Option<LogNotationAmbiguity>,
 }
 
 /// A row whose numbers count up by one.
-struct CountingRow {
+struct CandidateIndexRow {
     first: u64,
     count: usize,
-    title: CountingTitle,
+    title: IndexRowTitle,
 }
 
 /// The words around such numbers.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum CountingTitle {
+enum IndexRowTitle {
     None,
     /// `index:`, `#`, or a remark such as `<- entry number`.
     OfIndices,
@@ -37,7 +37,7 @@ enum CountingTitle {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum CountingInterpretation {
+enum IndexRowInterpretation {
     Indices,
     ProbablyIndices,
     ProbablyLog,
@@ -45,36 +45,36 @@ enum CountingInterpretation {
 }
 
 /// Removes the row of indices, which stands above or below the logs.
-pub(super) fn take(rows: &mut Vec<String>, is_pasted: bool) -> Result<IndexHeader, TypedLogsError> {
-    let mut header = IndexHeader::default();
+pub(super) fn take(rows: &mut Vec<String>, is_pasted: bool) -> Result<LogTableIndexHeader, TypedLogsError> {
+    let mut header = LogTableIndexHeader::default();
     if rows.len() < 2 {
         return Ok(header);
     }
 
     for place in [0, rows.len() - 1] {
-        let Some(counting) = CountingRow::of(&rows[place]) else {
+        let Some(counting) = CandidateIndexRow::of(&rows[place]) else {
             continue;
         };
-        if place > 0 && counting.title != CountingTitle::OfIndices {
+        if place > 0 && counting.title != IndexRowTitle::OfIndices {
             continue;
         }
 
         // A row that can't be read gets its error later.
         let others = rows.iter().enumerate().filter(|(other, _)| *other != place);
-        let others: Vec<TypedRow> = others
-            .filter_map(|(_, text)| TypedRow::read(text, RowLimits::NONE).ok())
+        let others: Vec<TypedLogRow> = others
+            .filter_map(|(_, text)| TypedLogRow::read(text, LogRowLimits::NONE).ok())
             .collect();
         match counting.reading(&others, is_pasted)? {
-            CountingInterpretation::Log => {}
-            CountingInterpretation::ProbablyLog => header.ambiguity = Some(LogAmbiguity::ReadAsLog),
+            IndexRowInterpretation::Log => {}
+            IndexRowInterpretation::ProbablyLog => header.ambiguity = Some(LogNotationAmbiguity::ReadAsLog),
             interpretation => {
                 rows.remove(place);
-                return Ok(IndexHeader {
+                return Ok(LogTableIndexHeader {
                     unwritten: counting
                         .unwritten()
                         .ok_or(TypedLogsError::FirstIndex(counting.first))?,
-                    ambiguity: (interpretation == CountingInterpretation::ProbablyIndices)
-                        .then_some(LogAmbiguity::ReadAsIndices),
+                    ambiguity: (interpretation == IndexRowInterpretation::ProbablyIndices)
+                        .then_some(LogNotationAmbiguity::ReadAsIndices),
                 });
             }
         }
@@ -84,10 +84,10 @@ pub(super) fn take(rows: &mut Vec<String>, is_pasted: bool) -> Result<IndexHeade
 
 /// Returns the number of entries before a row that is known to have indices.
 pub(super) fn unwritten_before(row: &str) -> Option<u64> {
-    CountingRow::of(row)?.unwritten()
+    CandidateIndexRow::of(row)?.unwritten()
 }
 
-impl CountingRow {
+impl CandidateIndexRow {
     fn of(row: &str) -> Option<Self> {
         let (label, rest) = row.split_once([':', '=']).unwrap_or(("", row));
         let (rest, remark) = rest.split_at(
@@ -118,14 +118,14 @@ impl CountingRow {
             return None;
         }
 
-        let is_named = RowLabel::of(label).is_some_and(|label| label.name.is_some());
+        let is_named = LogRowLabel::of(label).is_some_and(|label| label.name.is_some());
         let title = match &*before.concat() {
-            "index" | "indices" | "indexes" | "idx" | "logindex" => CountingTitle::OfIndices,
-            title if title.contains('#') || (!after.is_empty() && !is_named) => CountingTitle::OfIndices,
+            "index" | "indices" | "indexes" | "idx" | "logindex" => IndexRowTitle::OfIndices,
+            title if title.contains('#') || (!after.is_empty() && !is_named) => IndexRowTitle::OfIndices,
             _ if !after.is_empty() => return None,
-            "" => CountingTitle::None,
-            _ if before.last().is_some_and(|word| word.chars().count() == 1) => CountingTitle::Letter,
-            _ => CountingTitle::Word,
+            "" => IndexRowTitle::None,
+            _ if before.last().is_some_and(|word| word.chars().count() == 1) => IndexRowTitle::Letter,
+            _ => IndexRowTitle::Word,
         };
         Some(Self {
             first,
@@ -141,9 +141,9 @@ impl CountingRow {
     /// Decides by the other rows.
     fn reading(
         &self,
-        others: &[TypedRow],
+        others: &[TypedLogRow],
         is_pasted: bool,
-    ) -> Result<CountingInterpretation, TypedLogsError> {
+    ) -> Result<IndexRowInterpretation, TypedLogsError> {
         let names = || others.iter().filter_map(|row| row.name.as_deref());
         let are_all_named = others.iter().all(|row| row.name.is_some() || row.leads);
         let are_numbered = names().all(|name| number_in(name).is_some());
@@ -154,49 +154,49 @@ impl CountingRow {
 
         // Indices span the longest log. As a log, the row would probably begin like another one.
         let spans_logs = others.iter().all(|row| row.entries.len() <= self.count);
-        let begins_like = |row: &TypedRow, least: usize| {
+        let begins_like = |row: &TypedLogRow, least: usize| {
             let terms = row.entries.iter().map(|entry| entry.term).take(2);
             row.entries.len() >= least && terms.zip(self.first..).all(|(term, own)| term == own)
         };
         let log_unless_alone = |least: usize| {
             let is_alone = !others.iter().any(|row| begins_like(row, least));
             if spans_logs && self.count >= TELLING && is_alone {
-                CountingInterpretation::ProbablyLog
+                IndexRowInterpretation::ProbablyLog
             } else {
-                CountingInterpretation::Log
+                IndexRowInterpretation::Log
             }
         };
 
         Ok(match self.title {
-            CountingTitle::OfIndices => CountingInterpretation::Indices,
-            CountingTitle::Word
+            IndexRowTitle::OfIndices => IndexRowInterpretation::Indices,
+            IndexRowTitle::Word
                 if !names().any(is_word) && ((spans_logs && self.count > 1) || self.first > 1) =>
             {
-                CountingInterpretation::ProbablyIndices
+                IndexRowInterpretation::ProbablyIndices
             }
-            CountingTitle::Word => log_unless_alone(2),
-            CountingTitle::Letter if are_numbered => log_unless_alone(2),
-            CountingTitle::Letter => CountingInterpretation::Log,
+            IndexRowTitle::Word => log_unless_alone(2),
+            IndexRowTitle::Letter if are_numbered => log_unless_alone(2),
+            IndexRowTitle::Letter => IndexRowInterpretation::Log,
 
-            CountingTitle::None if are_all_named && lacks_first_server => CountingInterpretation::Log,
-            CountingTitle::None if are_all_named && is_pasted && (spans_logs || self.first == 1) => {
-                CountingInterpretation::Indices
+            IndexRowTitle::None if are_all_named && lacks_first_server => IndexRowInterpretation::Log,
+            IndexRowTitle::None if are_all_named && is_pasted && (spans_logs || self.first == 1) => {
+                IndexRowInterpretation::Indices
             }
-            CountingTitle::None if are_all_named && are_numbered && (spans_logs || self.first > 1) => {
-                CountingInterpretation::Indices
+            IndexRowTitle::None if are_all_named && are_numbered && (spans_logs || self.first > 1) => {
+                IndexRowInterpretation::Indices
             }
             // Figure 7 has a log without a name above (a) to (f).
-            CountingTitle::None if are_all_named && spans_logs => {
+            IndexRowTitle::None if are_all_named && spans_logs => {
                 if others.iter().any(|row| begins_like(row, 2)) {
-                    CountingInterpretation::ProbablyLog
+                    IndexRowInterpretation::ProbablyLog
                 } else {
-                    CountingInterpretation::ProbablyIndices
+                    IndexRowInterpretation::ProbablyIndices
                 }
             }
-            CountingTitle::None if is_pasted && self.first == 1 && self.count > TELLING => {
+            IndexRowTitle::None if is_pasted && self.first == 1 && self.count > TELLING => {
                 return Err(TypedLogsError::TwoReadings);
             }
-            CountingTitle::None => log_unless_alone(1),
+            IndexRowTitle::None => log_unless_alone(1),
         })
     }
 }

@@ -3,12 +3,12 @@
 use raft_simulator::__private::is_name;
 
 use super::pieces::{self, is_number};
-use super::row::RowError;
+use super::row::LogRowParseError;
 use crate::notation::scalar::brief;
 
 /// A word that says something about the server.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum ServerAttribute<'a> {
+pub(super) enum ServerAttributeToken<'a> {
     End,
     Down,
     Leader,
@@ -20,7 +20,7 @@ pub(super) enum ServerAttribute<'a> {
     Commit(&'a str),
 }
 
-impl<'a> ServerAttribute<'a> {
+impl<'a> ServerAttributeToken<'a> {
     pub(super) fn of(word: &'a str) -> Option<Self> {
         let (name, digits) = word.split_at(word.trim_end_matches(|sign: char| sign.is_ascii_digit()).len());
         let name = name.trim_end_matches([':', '=']).to_lowercase();
@@ -41,7 +41,7 @@ impl<'a> ServerAttribute<'a> {
 }
 
 pub(super) fn is_attribute(word: &str) -> bool {
-    ServerAttribute::of(word).is_some_and(|attribute| attribute != ServerAttribute::Filler)
+    ServerAttributeToken::of(word).is_some_and(|attribute| attribute != ServerAttributeToken::Filler)
 }
 
 /// True for `C1` or `T1`. Directly after a term and a colon, that is a command.
@@ -50,18 +50,18 @@ pub(super) fn is_numbered_letter(word: &str) -> bool {
 }
 
 pub(super) fn is_leader(word: &str) -> bool {
-    ServerAttribute::of(word) == Some(ServerAttribute::Leader)
+    ServerAttributeToken::of(word) == Some(ServerAttributeToken::Leader)
 }
 
 /// The text before a log.
 #[derive(Default)]
-pub(super) struct RowLabel {
+pub(super) struct LogRowLabel {
     pub(super) name: Option<String>,
     /// Words about the server, as in `S3 (leader, term 6):`.
     pub(super) attributes: Vec<String>,
 }
 
-impl RowLabel {
+impl LogRowLabel {
     /// Returns `None` if the text is no label.
     pub(super) fn of(text: &str) -> Option<Self> {
         let text = text.trim();
@@ -85,7 +85,7 @@ impl RowLabel {
             };
             for word in pieces::words(&plain) {
                 let word = word.trim_end_matches("'s").trim_end_matches("’s");
-                let attribute = ServerAttribute::of(word);
+                let attribute = ServerAttributeToken::of(word);
                 let is_kind = ["server", "node", "follower", "peer", "log"].contains(&&*word.to_lowercase());
                 if is_kind {
                     has_kind = true;
@@ -99,7 +99,7 @@ impl RowLabel {
                 }
                 wants_number = matches!(
                     attribute,
-                    Some(ServerAttribute::Term("") | ServerAttribute::Commit(""))
+                    Some(ServerAttributeToken::Term("") | ServerAttributeToken::Commit(""))
                 );
             }
         }
@@ -113,7 +113,7 @@ fn is_letter_in_brackets(word: &str) -> bool {
 }
 
 /// Separates the label of a row from its log.
-pub(super) fn labelled(text: &str) -> Result<(RowLabel, &str), RowError> {
+pub(super) fn labelled(text: &str) -> Result<(LogRowLabel, &str), LogRowParseError> {
     let text = text.trim();
     if let Some((at, _)) = pieces::outside_brackets(text).find(|(_, sign)| ":=".contains(*sign)) {
         let (before, after) = (&text[..at], &text[at + 1..]);
@@ -125,9 +125,9 @@ pub(super) fn labelled(text: &str) -> Result<(RowLabel, &str), RowError> {
         let has_entries = pieces::words(before)
             .into_iter()
             .any(|word| word.starts_with(|first: char| first.is_ascii_digit() || "([{".contains(first)));
-        match RowLabel::of(before).or_else(|| parse_numbered_leader(before, after)) {
+        match LogRowLabel::of(before).or_else(|| parse_numbered_leader(before, after)) {
             Some(label) if !is_entry => return Ok((label, after)),
-            None if !has_entries => return Err(RowError::Name(brief(before.trim()))),
+            None if !has_entries => return Err(LogRowParseError::Name(brief(before.trim()))),
             Some(_) | None => {}
         }
     }
@@ -135,7 +135,7 @@ pub(super) fn labelled(text: &str) -> Result<(RowLabel, &str), RowError> {
     // A name needs no colon if it can't be anything else.
     let numbered = text.split_once(')').filter(|(number, _)| is_number(number));
     if let Some((number, rest)) = numbered {
-        return Ok((RowLabel::of(number).unwrap_or_default(), rest));
+        return Ok((LogRowLabel::of(number).unwrap_or_default(), rest));
     }
     let end = match text.find(')') {
         Some(at @ 1..=2)
@@ -152,22 +152,22 @@ pub(super) fn labelled(text: &str) -> Result<(RowLabel, &str), RowError> {
     let begins_with_letter = first.trim_start_matches('(').starts_with(char::is_alphabetic);
     if begins_with_letter
         && is_name(first)
-        && ServerAttribute::of(&pieces::without_brackets(first).replace(' ', "")).is_none()
+        && ServerAttributeToken::of(&pieces::without_brackets(first).replace(' ', "")).is_none()
     {
         let name = if first.starts_with('(') {
             first
         } else {
             first.trim_end_matches(')')
         };
-        return Ok((RowLabel::of(name).unwrap_or_default(), rest));
+        return Ok((LogRowLabel::of(name).unwrap_or_default(), rest));
     }
-    Ok((RowLabel::default(), text))
+    Ok((LogRowLabel::default(), text))
 }
 
 /// Reads the label of `Leader 1: 1 2`. `before` and `after` are the texts around the colon.
 ///
 /// If a command follows the colon, as in `leader 1:add`, the number is a term instead.
-fn parse_numbered_leader(before: &str, after: &str) -> Option<RowLabel> {
+fn parse_numbered_leader(before: &str, after: &str) -> Option<LogRowLabel> {
     let [word, number] = pieces::words(before)[..] else {
         return None;
     };
@@ -176,7 +176,7 @@ fn parse_numbered_leader(before: &str, after: &str) -> Option<RowLabel> {
             .trim_start()
             .starts_with(|first: char| first.is_alphabetic() || first == '"');
 
-    (is_leader(word) && is_number(number) && begins_log).then(|| RowLabel {
+    (is_leader(word) && is_number(number) && begins_log).then(|| LogRowLabel {
         name: Some(format!("S{number}")),
         attributes: vec![word.to_owned()],
     })

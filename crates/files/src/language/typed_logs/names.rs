@@ -3,12 +3,12 @@
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::ServerNames;
 
-use super::LogLabels;
+use super::LogTableLabels;
 use super::label::is_attribute;
 use super::pieces::is_number;
 use crate::language::{LEADER, number_of_node};
 
-impl LogLabels {
+impl LogTableLabels {
     /// True if a name also means a server without own names, as `S1`, `1` and `leader` do.
     pub(crate) fn hide_usual_names(&self) -> bool {
         let mut own = self.names.own();

@@ -6,11 +6,11 @@ use std::collections::BTreeSet;
 
 use raft_simulator::playground::NODES_MAX;
 
-use super::label::{self, ServerAttribute, is_attribute};
-use super::{LogAmbiguity, TypedLogsError, rows};
+use super::label::{self, ServerAttributeToken, is_attribute};
+use super::{LogNotationAmbiguity, TypedLogsError, rows};
 
 /// The numbers in a line that has no name.
-struct UnnamedRowNumbers {
+struct UnnamedLogRowNumbers {
     /// At least one.
     all: Vec<u64>,
     /// True for a row of indices, and for one that begins with `leader`. Neither needs a server's number.
@@ -20,11 +20,11 @@ struct UnnamedRowNumbers {
 }
 
 /// Refuses a first column that probably has the servers, and doubts one that may have them.
-pub(super) fn check(text: &str) -> Result<Option<LogAmbiguity>, TypedLogsError> {
+pub(super) fn check(text: &str) -> Result<Option<LogNotationAmbiguity>, TypedLogsError> {
     // Within several lines, `;` can be the separator of a spreadsheet.
     let separators: &[char] = if rows::is_pasted(text) { &[] } else { &['/', ';'] };
     let lines = rows::lines(text).flat_map(|line| line.split(separators));
-    let lines: Vec<UnnamedRowNumbers> = lines.filter_map(UnnamedRowNumbers::of).collect();
+    let lines: Vec<UnnamedLogRowNumbers> = lines.filter_map(UnnamedLogRowNumbers::of).collect();
 
     let rows = match &lines[..] {
         [first, rest @ ..] if first.may_be_header && rest.len() > 1 && !counts_servers(&lines) => rest,
@@ -48,30 +48,30 @@ pub(super) fn check(text: &str) -> Result<Option<LogAmbiguity>, TypedLogsError> 
     // One line is our own notation, in which people also ask about logs that can't occur.
     if !rows::is_pasted(text) && !is_table {
         let is_doubtful = counts_servers(rows) && rows.len() > 2 && has_falling_term;
-        return Ok(is_doubtful.then_some(LogAmbiguity::ReadAsTerms));
+        return Ok(is_doubtful.then_some(LogNotationAmbiguity::ReadAsTerms));
     }
     if are_servers {
         return Err(TypedLogsError::NumberedRows);
     }
-    Ok(counts_servers(rows).then_some(LogAmbiguity::ReadAsTerms))
+    Ok(counts_servers(rows).then_some(LogNotationAmbiguity::ReadAsTerms))
 }
 
-fn first_column(rows: &[UnnamedRowNumbers]) -> BTreeSet<u64> {
+fn first_column(rows: &[UnnamedLogRowNumbers]) -> BTreeSet<u64> {
     rows.iter().map(|row| row.all[0]).collect()
 }
 
 /// True if the rows begin with 1, 2, 3 and so on, in any order.
-fn counts_servers(rows: &[UnnamedRowNumbers]) -> bool {
+fn counts_servers(rows: &[UnnamedLogRowNumbers]) -> bool {
     first_column(rows).into_iter().eq(1..=rows.len() as u64)
 }
 
 /// Logs that begin differently never have the same term at the same index (§5.3).
-fn breaks_log_matching(rows: &[UnnamedRowNumbers]) -> bool {
+fn breaks_log_matching(rows: &[UnnamedLogRowNumbers]) -> bool {
     let entries = || rows.iter().flat_map(|row| row.all.iter().enumerate());
     entries().collect::<BTreeSet<_>>().len() < entries().count()
 }
 
-impl UnnamedRowNumbers {
+impl UnnamedLogRowNumbers {
     fn of(line: &str) -> Option<Self> {
         if label::name_in(line).is_some() {
             return None;
@@ -99,7 +99,7 @@ impl UnnamedRowNumbers {
 
 fn is_role(word: &str) -> bool {
     matches!(
-        ServerAttribute::of(word),
-        Some(ServerAttribute::Leader | ServerAttribute::Follower | ServerAttribute::Down)
+        ServerAttributeToken::of(word),
+        Some(ServerAttributeToken::Leader | ServerAttributeToken::Follower | ServerAttributeToken::Down)
     )
 }

@@ -1,6 +1,6 @@
 //! One row of a board: a name, the entries, and words about the server.
 
-use super::label::{ServerAttribute, is_attribute, is_numbered_letter, labelled};
+use super::label::{ServerAttributeToken, is_attribute, is_numbered_letter, labelled};
 use super::pieces::{self, is_number};
 use crate::notation::scalar::{brief, neutralised};
 
@@ -9,9 +9,9 @@ const COMMAND_MAX: usize = 100;
 
 /// A server as it was written.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct TypedRow {
+pub(crate) struct TypedLogRow {
     pub(super) name: Option<String>,
-    pub(crate) entries: Vec<RowEntry>,
+    pub(crate) entries: Vec<TypedLogEntry>,
     pub(crate) term: Option<u64>,
     pub(crate) commit: Option<u64>,
     pub(crate) leads: bool,
@@ -23,19 +23,19 @@ pub(crate) struct TypedRow {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct RowEntry {
+pub(crate) struct TypedLogEntry {
     pub(crate) term: u64,
     pub(crate) command: Option<String>,
 }
 
 /// The highest term, and the maximum number of entries.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct RowLimits {
+pub(super) struct LogRowLimits {
     pub(super) term: u64,
     pub(super) entries: u64,
 }
 
-impl RowLimits {
+impl LogRowLimits {
     pub(super) const NONE: Self = Self {
         term: u32::MAX as u64,
         entries: u64::MAX,
@@ -44,7 +44,7 @@ impl RowLimits {
 
 /// Why a row describes no server.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum RowError {
+pub(crate) enum LogRowParseError {
     #[error("its log is missing")]
     Missing,
     #[error("pairs such as (1,1) can mean index and term, or term and index. Write only the terms")]
@@ -77,17 +77,17 @@ pub(crate) enum RowError {
     CrashedLeader,
 }
 
-impl TypedRow {
-    pub(super) fn read(text: &str, limits: RowLimits) -> Result<Self, RowError> {
+impl TypedLogRow {
+    pub(super) fn read(text: &str, limits: LogRowLimits) -> Result<Self, LogRowParseError> {
         let (label, log) = labelled(text)?;
         if log.trim().is_empty() {
-            return Err(RowError::Missing);
+            return Err(LogRowParseError::Missing);
         }
         if has_pairs(log) || has_joined_pairs(log) {
-            return Err(RowError::Pairs);
+            return Err(LogRowParseError::Pairs);
         }
 
-        let mut reader = RowReader {
+        let mut reader = LogRowParser {
             row: Self {
                 name: label.name,
                 is_unknown: log.trim() == "?",
@@ -111,7 +111,7 @@ impl TypedRow {
 
         let row = reader.row;
         if row.leads && row.is_down {
-            return Err(RowError::CrashedLeader);
+            return Err(LogRowParseError::CrashedLeader);
         }
         Ok(row)
     }
@@ -137,9 +137,9 @@ impl TypedRow {
 }
 
 /// A row, as far as it has been read.
-struct RowReader {
-    row: TypedRow,
-    limits: RowLimits,
+struct LogRowParser {
+    row: TypedLogRow,
+    limits: LogRowLimits,
     /// True if no more entries may follow.
     has_ended: bool,
     /// True if the log was written, even if it is empty.
@@ -148,18 +148,18 @@ struct RowReader {
     has_numbers_as_commands: bool,
 }
 
-impl RowReader {
-    fn read(&mut self, text: &str) -> Result<(), RowError> {
+impl LogRowParser {
+    fn read(&mut self, text: &str) -> Result<(), LogRowParseError> {
         let mut words = pieces::words(text).into_iter().filter(|word| *word != "=");
         while let Some(word) = words.next() {
-            if let Some(attribute) = ServerAttribute::of(word) {
+            if let Some(attribute) = ServerAttributeToken::of(word) {
                 self.note(attribute, word, &mut words)?;
             } else if let Some((term, command)) = joined_entry(word) {
                 self.push(term)?;
                 self.add_command(command)?;
             } else if let Some((term, command)) = joined_numbers(word) {
                 if !self.has_numbers_as_commands {
-                    return Err(RowError::NumberAfterColon(brief(word)));
+                    return Err(LogRowParseError::NumberAfterColon(brief(word)));
                 }
                 self.push(term)?;
                 self.add_command(command)?;
@@ -179,10 +179,10 @@ impl RowReader {
 
     fn note<'w>(
         &mut self,
-        attribute: ServerAttribute<'w>,
+        attribute: ServerAttributeToken<'w>,
         word: &str,
         rest: &mut impl Iterator<Item = &'w str>,
-    ) -> Result<(), RowError> {
+    ) -> Result<(), LogRowParseError> {
         let mut value = |digits: &'w str, most: u64| {
             let digits = if digits.is_empty() {
                 rest.next().unwrap_or_default()
@@ -193,18 +193,22 @@ impl RowReader {
         };
 
         match attribute {
-            ServerAttribute::End => (self.has_ended, self.has_begun) = (true, true),
-            ServerAttribute::Down => self.row.is_down = true,
-            ServerAttribute::Leader => self.row.leads = true,
-            ServerAttribute::Follower | ServerAttribute::Filler => {}
-            ServerAttribute::Term(_) if self.row.term.is_some() || !self.has_begun => {
-                return Err(RowError::Term(brief(word)));
+            ServerAttributeToken::End => (self.has_ended, self.has_begun) = (true, true),
+            ServerAttributeToken::Down => self.row.is_down = true,
+            ServerAttributeToken::Leader => self.row.leads = true,
+            ServerAttributeToken::Follower | ServerAttributeToken::Filler => {}
+            ServerAttributeToken::Term(_) if self.row.term.is_some() || !self.has_begun => {
+                return Err(LogRowParseError::Term(brief(word)));
             }
-            ServerAttribute::Term(digits) => {
+            ServerAttributeToken::Term(digits) => {
                 (self.row.term, self.has_ended) = (Some(value(digits, self.limits.term)?), true);
             }
-            ServerAttribute::Commit(_) if self.row.commit.is_some() => return Err(RowError::TwoCommits),
-            ServerAttribute::Commit(digits) => self.row.commit = Some(value(digits, super::ENTRIES_MAX)?),
+            ServerAttributeToken::Commit(_) if self.row.commit.is_some() => {
+                return Err(LogRowParseError::TwoCommits);
+            }
+            ServerAttributeToken::Commit(digits) => {
+                self.row.commit = Some(value(digits, super::ENTRIES_MAX)?);
+            }
         }
         Ok(())
     }
@@ -219,7 +223,7 @@ impl RowReader {
     }
 
     /// Reads a term. A bracket can follow it without a space, as in `2(leader)`.
-    fn push_or_split(&mut self, word: &str) -> Result<(), RowError> {
+    fn push_or_split(&mut self, word: &str) -> Result<(), LogRowParseError> {
         match word.find(['(', '[', '{']).filter(|at| is_number(&word[..*at])) {
             Some(at) => {
                 self.push(&word[..at])?;
@@ -229,24 +233,24 @@ impl RowReader {
         }
     }
 
-    fn push(&mut self, word: &str) -> Result<(), RowError> {
+    fn push(&mut self, word: &str) -> Result<(), LogRowParseError> {
         if self.has_ended {
-            return Err(RowError::Gap(brief(word)));
+            return Err(LogRowParseError::Gap(brief(word)));
         }
         if self.row.entries.len() as u64 >= self.limits.entries {
-            return Err(RowError::TooLong);
+            return Err(LogRowParseError::TooLong);
         }
 
         let term = number(word, word, 1, self.limits.term)?;
-        self.row.entries.push(RowEntry { term, command: None });
+        self.row.entries.push(TypedLogEntry { term, command: None });
         self.has_begun = true;
         Ok(())
     }
 
-    fn add_command(&mut self, text: &str) -> Result<(), RowError> {
+    fn add_command(&mut self, text: &str) -> Result<(), LogRowParseError> {
         let command = text.trim().trim_matches(['"', '\'', '“', '”']);
         if command.chars().count() > COMMAND_MAX {
-            return Err(RowError::LongCommand);
+            return Err(LogRowParseError::LongCommand);
         }
 
         let entry = self.row.entries.last_mut().expect("a command follows its term");
@@ -255,12 +259,12 @@ impl RowReader {
     }
 }
 
-fn number(digits: &str, word: &str, least: u64, most: u64) -> Result<u64, RowError> {
+fn number(digits: &str, word: &str, least: u64, most: u64) -> Result<u64, LogRowParseError> {
     let number = digits
         .parse()
         .ok()
         .filter(|number| (least..=most).contains(number));
-    number.ok_or_else(|| RowError::Number(brief(word), least, most))
+    number.ok_or_else(|| LogRowParseError::Number(brief(word), least, most))
 }
 
 /// Returns the term and the command in `1:add`, `1(add)`, `(1, add)` or `(add, 1)`.
@@ -286,7 +290,7 @@ fn joined_entry(word: &str) -> Option<(&str, &str)> {
     };
     let first = *pieces::words(command).first()?;
     let is_command = !first.starts_with(|sign: char| sign.is_ascii_digit() || "([{".contains(sign))
-        && (ServerAttribute::of(first).is_none()
+        && (ServerAttributeToken::of(first).is_none()
             || word.ends_with(&format!(":{first}")) && is_numbered_letter(first));
     (is_number(term) && is_command).then_some((term, command))
 }

@@ -8,7 +8,7 @@ fn read(text: &str) -> String {
         Ok(logs) => logs,
         Err(error) => return error.to_string(),
     };
-    let row = |(row, id): (&TypedRow, u64)| {
+    let row = |(row, id): (&TypedLogRow, u64)| {
         let entries = row.entries.iter().map(|entry| match &entry.command {
             Some(command) => format!("{}<{command}>", entry.term),
             None => entry.term.to_string(),
@@ -253,7 +253,7 @@ fn names_on_the_screen_are_no_wider_than_the_usual_ones() {
         ("α β γ", "S1 S2 S3"),
     ] {
         let names: ServerNames = names.split(' ').map(|name| Some(name.to_owned())).collect();
-        let labels = super::LogLabels { names, unwritten: 0 };
+        let labels = super::LogTableLabels { names, unwritten: 0 };
         assert_eq!(labels.shown_names().shortened().apply("S1 S2 S3"), expected);
     }
 }

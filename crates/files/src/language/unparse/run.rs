@@ -11,10 +11,10 @@ use raft_simulator::playground::{ClusterView, Command, DiskFault, LinkSettings, 
 
 use super::{form_of, list, of_client, of_cluster, of_link, of_server};
 use crate::language::command_kind::CommandKind;
-use crate::language::{NameResolver, StoredCommand, command_in, verb_called};
+use crate::language::{ServerNameResolver, StoredCommand, command_in, verb_called};
 
 /// Spells the commands of one run, in their order.
-pub(crate) struct RunUnparser {
+pub(crate) struct RunCommandFormatter {
     /// The word for each server: its own name, or its number.
     words: ServerNames,
     /// The servers that exist at the end of the run.
@@ -27,20 +27,20 @@ pub(crate) struct RunUnparser {
 
 /// Returns the name of the verb that gives this command now.
 pub fn verb_of(command: &Command, cluster: &ClusterView) -> &'static str {
-    let unparser = RunUnparser {
+    let unparser = RunCommandFormatter {
         own: cluster.links.clone(),
-        ..RunUnparser::new(ServerNames::usual(), 0).with_common_link(cluster.settings.link)
+        ..RunCommandFormatter::new(ServerNames::usual(), 0).with_common_link(cluster.settings.link)
     };
     unparser.verb(command)
 }
 
-impl RunUnparser {
+impl RunCommandFormatter {
     /// Begins a run that ends with this number of servers. `names` are the typed ones.
     pub(crate) fn new(names: &ServerNames, servers: u64) -> Self {
         let words = if names.is_empty() {
             (1..=NODES_MAX).map(|number| Some(number.to_string())).collect()
         } else {
-            NameResolver::on_screen(names).spelled()
+            ServerNameResolver::on_screen(names).spelled()
         };
         Self {
             words,

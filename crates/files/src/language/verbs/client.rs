@@ -5,10 +5,10 @@ use raft_simulator::playground::Command;
 use super::super::arguments::optional;
 use super::super::client::{close_session, propose, propose_in, read, session, workload};
 use super::super::normalize::ArgumentForm;
-use super::{ClusterVerb, verb};
+use super::{ClusterCommandSpec, verb};
 use crate::language::command_kind::CommandKind;
 
-pub(super) static VERBS: &[ClusterVerb] = &[
+pub(super) static VERBS: &[ClusterCommandSpec] = &[
     verb(
         "propose",
         "propose TEXT",

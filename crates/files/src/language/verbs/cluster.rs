@@ -6,10 +6,10 @@ use super::super::arguments::{count, required, whole_span};
 use super::super::cluster::{about_node, break_rule, compact, keep_rule, promote, switch, voters};
 use super::super::node::snapshot;
 use super::super::normalize::ArgumentForm;
-use super::{ClusterVerb, several, verb};
+use super::{ClusterCommandSpec, several, verb};
 use crate::language::command_kind::CommandKind;
 
-pub(super) static VERBS: &[ClusterVerb] = &[
+pub(super) static VERBS: &[ClusterCommandSpec] = &[
     verb(
         "election-timeout",
         "election-timeout SPAN",

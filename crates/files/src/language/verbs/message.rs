@@ -6,10 +6,10 @@ use super::super::cluster::switch;
 use super::super::message::on_message;
 use super::super::node::node_command;
 use super::super::normalize::ArgumentForm;
-use super::{ClusterVerb, verb};
+use super::{ClusterCommandSpec, verb};
 use crate::language::command_kind::CommandKind;
 
-pub(super) static VERBS: &[ClusterVerb] = &[
+pub(super) static VERBS: &[ClusterCommandSpec] = &[
     verb(
         "drop",
         "drop ID",

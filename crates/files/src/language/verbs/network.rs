@@ -6,10 +6,10 @@ use super::super::arguments::{required, share, span};
 use super::super::network::{cut, heal, isolate, link_setting, mend};
 use super::super::normalize::ArgumentForm;
 use super::super::shape::shape;
-use super::{ClusterVerb, several, verb};
+use super::{ClusterCommandSpec, several, verb};
 use crate::language::command_kind::CommandKind;
 
-pub(super) static VERBS: &[ClusterVerb] = &[
+pub(super) static VERBS: &[ClusterCommandSpec] = &[
     verb(
         "partition",
         "partition GROUPS",

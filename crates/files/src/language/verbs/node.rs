@@ -5,10 +5,10 @@ use raft_simulator::playground::Command;
 use super::super::arguments::{bare, required};
 use super::super::node::{disk, drift, elect, is_alive, is_frozen, is_up, on_nodes, restart};
 use super::super::normalize::ArgumentForm;
-use super::{ClusterVerb, several, verb};
+use super::{ClusterCommandSpec, several, verb};
 use crate::language::command_kind::CommandKind;
 
-pub(super) static VERBS: &[ClusterVerb] = &[
+pub(super) static VERBS: &[ClusterCommandSpec] = &[
     several(
         "crash",
         "crash N",

@@ -6,7 +6,7 @@ use raft_consensus::types::{ProposalId, SerialNumber, SessionId, VirtualTime};
 use raft_simulator::playground::ClientSession;
 use serde::{Deserialize, Serialize};
 
-use crate::save::scalar::{CommandText, is_default};
+use crate::save::scalar::{TextOrBytes, is_default};
 
 /// Memory of the clients between their requests.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -34,7 +34,7 @@ pub(in crate::save) struct ClientsFile {
 #[serde(rename = "Last", deny_unknown_fields)]
 pub(in crate::save) struct LastCommandFile {
     /// The command.
-    pub(in crate::save) command: CommandText,
+    pub(in crate::save) command: TextOrBytes,
     /// Session and serial number, if it was proposed in a session.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) place: Option<(SessionId, SerialNumber)>,

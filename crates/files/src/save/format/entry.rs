@@ -11,7 +11,7 @@ use serde::de::value::{MapAccessDeserializer, SeqAccessDeserializer};
 use serde::de::{MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::super::scalar::{CommandText, List, Seconds, is_default};
+use super::super::scalar::{List, Seconds, TextOrBytes, is_default};
 use super::{MANY, NODES_MOST};
 
 #[derive(Clone, Debug, PartialEq)]
@@ -39,7 +39,7 @@ pub(in crate::save) struct SessionCommandFile {
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) acknowledged: Option<SerialNumber>,
     /// The command.
-    pub(in crate::save) command: CommandText,
+    pub(in crate::save) command: TextOrBytes,
 }
 
 /// A configuration.
@@ -126,7 +126,7 @@ impl Serialize for EntryFile {
             PayloadFile::Other(payload) => match payload {
                 Payload::Noop => return self.term.serialize(serializer),
                 Payload::Command(command) => {
-                    return (self.term, CommandText(command.clone())).serialize(serializer);
+                    return (self.term, TextOrBytes(command.clone())).serialize(serializer);
                 }
                 Payload::Configuration(configuration) => fields.members = Some((&**configuration).into()),
                 Payload::OpenSession { timeout } => fields.open_session = Some(Seconds::of(*timeout)),
@@ -165,7 +165,7 @@ impl<'de> Visitor<'de> for EntryVisitor {
     }
 
     fn visit_seq<A: SeqAccess<'de>>(self, sequence: A) -> Result<EntryFile, A::Error> {
-        let (term, CommandText(command)) = Deserialize::deserialize(SeqAccessDeserializer::new(sequence))?;
+        let (term, TextOrBytes(command)) = Deserialize::deserialize(SeqAccessDeserializer::new(sequence))?;
         let payload = PayloadFile::Other(Payload::Command(command));
         Ok(EntryFile { term, payload })
     }

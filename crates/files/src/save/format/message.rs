@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{ConfigurationFile, ENTRIES_MOST, EntryFile, MANY};
 use crate::save::from_file::{SaveProblem, configuration_of, ensure, entries_of};
-use crate::save::scalar::{CommandText, List, Seconds, is_default, plain};
+use crate::save::scalar::{List, Seconds, TextOrBytes, is_default, plain};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename = "Message", deny_unknown_fields)]
@@ -122,7 +122,7 @@ pub(in crate::save) enum MessageContentFile {
         offset: u64,
         /// Size of the whole snapshot, in bytes.
         total: u64,
-        data: CommandText,
+        data: TextOrBytes,
         #[serde(default, skip_serializing_if = "is_default")]
         round: Round,
     },
@@ -179,7 +179,7 @@ impl From<&Message> for MessageContentFile {
                 members: (&*chunk.configuration).into(),
                 offset: chunk.offset,
                 total: chunk.total,
-                data: CommandText(chunk.data),
+                data: TextOrBytes(chunk.data),
                 round: chunk.round,
             },
             Message::InstallSnapshotResponse(InstallSnapshotResponse::Received { last, bytes, round }) => {
@@ -266,7 +266,7 @@ impl MessageContentFile {
                 members,
                 offset,
                 total,
-                data: CommandText(data),
+                data: TextOrBytes(data),
                 round,
             } => Message::InstallSnapshot(InstallSnapshot {
                 last,

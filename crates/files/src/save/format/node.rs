@@ -20,7 +20,7 @@ use super::{
     DiskSettingsFile, ENTRIES_MOST, EntryFile, FollowerProgressFile, IncomingSnapshotFile, MANY,
     MessageContentFile, NODES_MOST, SnapshotFile,
 };
-use crate::language::typed_logs::{LogAmbiguity, LogLabels, TypedLogs};
+use crate::language::typed_logs::{LogNotationAmbiguity, LogTableLabels, TypedLogs};
 use crate::save::scalar::{List, Seconds, is_default, plain};
 
 /// The number of new nodes, a list of nodes, or their logs as a text.
@@ -33,7 +33,7 @@ pub(in crate::save) enum NodesFile {
 }
 
 impl NodesFile {
-    pub(in crate::save) fn labels(&self) -> Option<LogLabels> {
+    pub(in crate::save) fn labels(&self) -> Option<LogTableLabels> {
         match self {
             Self::Typed(logs) => Some(logs.labels.clone()),
             Self::Count(_) | Self::Each(_) => None,
@@ -79,7 +79,7 @@ impl<'de> Visitor<'de> for NodesVisitor {
         if let Some(ambiguity) = logs
             .ambiguities
             .iter()
-            .find(|ambiguity| **ambiguity != LogAmbiguity::ReadAsIndices)
+            .find(|ambiguity| **ambiguity != LogNotationAmbiguity::ReadAsIndices)
         {
             return Err(E::custom(ambiguity));
         }

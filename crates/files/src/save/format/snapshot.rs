@@ -5,7 +5,7 @@
 use raft_consensus::types::LogPosition;
 use serde::{Deserialize, Serialize};
 
-use super::super::scalar::{BoundedMap, CommandText, is_default};
+use super::super::scalar::{BoundedMap, TextOrBytes, is_default};
 use super::{ConfigurationFile, MANY};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -18,7 +18,7 @@ pub(in crate::save) struct SnapshotFile {
     pub(in crate::save) members: Option<ConfigurationFile>,
     /// Data of the snapshot.
     #[serde(default, skip_serializing_if = "is_default")]
-    pub(in crate::save) data: Option<CommandText>,
+    pub(in crate::save) data: Option<TextOrBytes>,
     /// Keys and values of the key-value store, instead of the data.
     #[serde(default, skip_serializing_if = "is_default")]
     pub(in crate::save) state: Option<BoundedMap<MANY>>,
@@ -35,5 +35,5 @@ pub(in crate::save) struct IncomingSnapshotFile {
     /// Size of the whole snapshot, in bytes.
     pub(in crate::save) total: u64,
     /// The received bytes, from the beginning.
-    pub(in crate::save) data: CommandText,
+    pub(in crate::save) data: TextOrBytes,
 }

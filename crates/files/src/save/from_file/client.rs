@@ -5,7 +5,7 @@ use raft_simulator::playground::{Clients, LastProposal, WorldImage};
 
 use super::{EventOrderCounter, SaveProblem, ensure_to_come};
 use crate::save::format::{ClientsFile, LastCommandFile};
-use crate::save::scalar::CommandText;
+use crate::save::scalar::TextOrBytes;
 
 /// Returns the time of the next request, if there is a workload.
 pub(super) fn next_of(
@@ -26,7 +26,7 @@ pub(super) fn next_of(
 
 pub(super) fn clients_of(file: ClientsFile) -> Clients {
     let last = |LastCommandFile {
-                    command: CommandText(command),
+                    command: TextOrBytes(command),
                     place,
                 }| LastProposal { command, place };
     Clients {

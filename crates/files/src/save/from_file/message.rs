@@ -6,13 +6,14 @@ use raft_consensus::types::{Envelope, NodeId, Term};
 use raft_simulator::playground::{CLUSTER, MessageId, MessageImage, WorldImage};
 
 use super::{
-    EventOrderCounter, LocatedProblem, MemberCount, SaveLocation, SaveProblem, ensure, ensure_to_come,
+    EventOrderCounter, LocatedSaveProblem, MemberCount, SaveProblem, SaveProblemLocation, ensure,
+    ensure_to_come,
 };
 use crate::save::format::MessageFile;
 use crate::save::scalar::{List, Seconds};
 
 /// The parts of a world that messages refer to.
-pub(super) struct MessageContext<'a> {
+pub(super) struct MessageRestoreContext<'a> {
     pub(super) image: &'a WorldImage,
     pub(super) members: MemberCount,
     /// Current term of each node.
@@ -24,9 +25,9 @@ pub(super) struct MessageContext<'a> {
 /// Converts the messages in flight.
 pub(super) fn in_flight<const MOST: usize>(
     files: List<MessageFile, MOST>,
-    context: &MessageContext<'_>,
+    context: &MessageRestoreContext<'_>,
     orders: &mut EventOrderCounter,
-) -> Result<Vec<MessageImage>, LocatedProblem> {
+) -> Result<Vec<MessageImage>, LocatedSaveProblem> {
     let named = files.iter().filter_map(|file| file.id);
     let mut next = named.map(|id| id + 1).max().unwrap_or_default();
     let mut messages = Vec::new();
@@ -35,7 +36,7 @@ pub(super) fn in_flight<const MOST: usize>(
         next = next.max(id + 1);
         let message = context.message(MessageId(id), file, orders);
         let at = |SaveProblem(what)| {
-            SaveProblem(format!("message {id}: {what}")).at(SaveLocation::Element("messages", place))
+            SaveProblem(format!("message {id}: {what}")).at(SaveProblemLocation::Element("messages", place))
         };
         messages.push(message.map_err(at)?);
     }
@@ -43,7 +44,7 @@ pub(super) fn in_flight<const MOST: usize>(
     Ok(messages)
 }
 
-impl MessageContext<'_> {
+impl MessageRestoreContext<'_> {
     fn message(
         &self,
         id: MessageId,

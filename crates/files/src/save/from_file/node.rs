@@ -10,11 +10,11 @@ use raft_simulator::playground::{BacklogImage, Condition, DiskSettings, MessageI
 
 use super::disk::disk_of;
 use super::entry::entries_of;
-use super::process::ProcessBuilder;
+use super::process::NodeProcessImageBuilder;
 use super::route::{gossip_of, routes_of};
 use super::snapshot::snapshot_of;
 use super::{EventOrderCounter, MemberCount, SaveProblem, ensure};
-use crate::language::typed_logs::{RowEntry, TypedLogs, TypedRow};
+use crate::language::typed_logs::{TypedLogEntry, TypedLogRow, TypedLogs};
 use crate::save::format::{EntryFile, NodeFile, PayloadFile};
 use crate::save::scalar::neutralised;
 
@@ -33,11 +33,11 @@ pub(super) fn term_of(file: &NodeFile) -> Term {
 
 /// Returns the nodes of typed logs. As in exams, a server without a term is in the last one that had a leader.
 pub(super) fn of_board(logs: &TypedLogs) -> Vec<NodeFile> {
-    let led = |row: &TypedRow| row.last().0.max(row.term.filter(|_| row.leads).unwrap_or(0));
+    let led = |row: &TypedLogRow| row.last().0.max(row.term.filter(|_| row.leads).unwrap_or(0));
     let last_term = logs.rows.iter().map(led).max().unwrap_or(0);
 
-    let node = |row: &TypedRow| {
-        let entry = |entry: &RowEntry| EntryFile {
+    let node = |row: &TypedLogRow| {
+        let entry = |entry: &TypedLogEntry| EntryFile {
             term: Term::new(entry.term),
             payload: PayloadFile::Other(match &entry.command {
                 Some(command) => Payload::Command(command.clone().into()),
@@ -116,7 +116,7 @@ pub(super) fn node_of(
     let process = match file.state {
         Condition::Down => None,
         Condition::Up | Condition::Frozen => {
-            let builder = ProcessBuilder {
+            let builder = NodeProcessImageBuilder {
                 id,
                 image,
                 now: clock.at(image.now),

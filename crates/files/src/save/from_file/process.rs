@@ -20,7 +20,7 @@ use crate::save::scalar::Seconds;
 use crate::save::seconds;
 
 /// Data for the memory of a running node.
-pub(super) struct ProcessBuilder<'a> {
+pub(super) struct NodeProcessImageBuilder<'a> {
     pub(super) id: NodeId,
     pub(super) image: &'a WorldImage,
     /// The node's clock reading.
@@ -29,7 +29,7 @@ pub(super) struct ProcessBuilder<'a> {
     pub(super) persistent: Persistent,
 }
 
-impl ProcessBuilder<'_> {
+impl NodeProcessImageBuilder<'_> {
     pub(super) fn process(
         self,
         file: NodeFile,

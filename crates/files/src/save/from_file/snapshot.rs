@@ -12,7 +12,7 @@ use raft_simulator::playground::WorldImage;
 use super::entry::configuration_of;
 use super::{SaveProblem, ensure};
 use crate::save::format::{IncomingSnapshotFile, SnapshotFile};
-use crate::save::scalar::CommandText;
+use crate::save::scalar::TextOrBytes;
 
 /// Converts a snapshot. It contains its data or the state, but not both.
 pub(super) fn snapshot_of(file: &SnapshotFile, image: &WorldImage) -> Result<Snapshot, SaveProblem> {
@@ -34,7 +34,7 @@ fn last_of(last: LogPosition) -> Result<LogPosition, SaveProblem> {
 
 fn data_of(file: &SnapshotFile) -> Result<Bytes, SaveProblem> {
     match (&file.data, &file.state) {
-        (Some(CommandText(data)), None) => Ok(data.clone()),
+        (Some(TextOrBytes(data)), None) => Ok(data.clone()),
         (None, state) => {
             let state = state.clone().unwrap_or_default();
             let state = KeyValue::snapshot_of(&state.0);

@@ -32,7 +32,7 @@ const FAR: u64 = 1 << 56;
 /// Returns the text of the same save in version 2.
 pub(in crate::save) fn migrate(text: &str) -> Option<String> {
     RonFields::changed(without_comments(text).trim(), |save| {
-        let mut migration = Save1Migration {
+        let mut migration = SaveV1ToV2Migration {
             now: save.get("now").unwrap_or("0").to_owned(),
             last_order: FAR,
             requests: BTreeMap::new(),
@@ -47,7 +47,7 @@ pub(in crate::save) fn migrate(text: &str) -> Option<String> {
     })
 }
 
-struct Save1Migration {
+struct SaveV1ToV2Migration {
     /// The time of the save, in seconds.
     now: String,
     /// The order of the last event for which the save states none.
@@ -56,7 +56,7 @@ struct Save1Migration {
     requests: BTreeMap<String, String>,
 }
 
-impl Save1Migration {
+impl SaveV1ToV2Migration {
     /// Joins the fields for the time and the order of an event.
     fn schedule(&mut self, fields: &mut RonFields, time: &str, order: &str) -> Option<()> {
         self.last_order += 1;

@@ -7,7 +7,7 @@ use raft_server::machine::Inspect;
 
 use super::{
     FormatError, SCRIPT_BYTES_MAX, SCRIPT_COMMANDS_MAX, SCRIPT_VERSION, Script, ScriptError, ScriptFile,
-    TaskBasis, VersionFile,
+    ScriptVersionHeader, SolvedTaskFingerprints,
 };
 use crate::language::{StoredCommandError, TimedStoredCommand, locate_orders};
 use crate::rehearsal::Rehearsal;
@@ -22,7 +22,7 @@ pub struct WrittenScript {
     pub script: Script,
     /// All commands, in the order of execution.
     pub orders: Vec<TimedStoredCommand>,
-    pub(crate) basis: Option<TaskBasis>,
+    pub(crate) basis: Option<SolvedTaskFingerprints>,
 }
 
 impl WrittenScript {
@@ -44,7 +44,7 @@ impl WrittenScript {
             return Err(FormatError::Large(SCRIPT_BYTES_MAX));
         }
         // A later version can contain unknown fields, so the version is checked first.
-        if let Ok(VersionFile { version: Some(found) }) = ron_options().from_str(text)
+        if let Ok(ScriptVersionHeader { version: Some(found) }) = ron_options().from_str(text)
             && !(1..=SCRIPT_VERSION).contains(&found)
         {
             return Err(FormatError::Version { found });

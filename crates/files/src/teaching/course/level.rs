@@ -13,7 +13,7 @@ pub struct CourseLevel {
     pub promise: RaftGuarantee,
     /// The event that ends a turn early, so that the learner can act at that moment. The milliseconds after
     /// it let the messages of that moment get on their way.
-    pub pause: Option<(TurnEnd, u32)>,
+    pub pause: Option<(TurnEndTrigger, u32)>,
     /// The first hint: the idea of the attack, without a move.
     pub idea: String,
     /// The condition of every win that a move can spoil. A hint names it if moves must be undone.
@@ -50,7 +50,7 @@ pub enum RaftGuarantee {
 /// An event that ends a turn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename = "Pause")]
-pub enum TurnEnd {
+pub enum TurnEndTrigger {
     /// A server wins an election.
     Win,
     /// A write reaches a second log.

@@ -5,7 +5,9 @@ use std::fmt;
 use raft_simulator::playground::node_names;
 use serde::Serialize;
 
-use super::case::{DrillCase, DrillFollower, DrillMessageBody, DrillOutcome, DrillRole, DrillServerState};
+use super::case::{
+    DrillCase, DrillFollowerProgress, DrillMessageBody, DrillOutcome, DrillRole, DrillServerState,
+};
 
 /// A server or a message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -13,22 +15,22 @@ pub struct DrillCard {
     /// What it is.
     pub title: String,
     /// Its fields.
-    pub fields: Vec<CardField>,
+    pub fields: Vec<DrillCardField>,
 }
 
 /// A row of a card.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct CardField {
+pub struct DrillCardField {
     /// The name in Figure 2.
     pub name: &'static str,
     /// The value.
-    pub value: CardValue,
+    pub value: DrillCardValue,
 }
 
 /// A value.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(untagged)]
-pub enum CardValue {
+pub enum DrillCardValue {
     /// Words or a number.
     Text(String),
     /// Entries. There is at least one.
@@ -40,7 +42,7 @@ pub enum CardValue {
     },
 }
 
-impl CardValue {
+impl DrillCardValue {
     pub(super) fn entries(terms: &[u64], commit: Option<u64>) -> Self {
         if terms.is_empty() {
             return Self::Text("none".to_owned());
@@ -52,10 +54,10 @@ impl CardValue {
     }
 }
 
-fn field(name: &'static str, value: impl fmt::Display) -> CardField {
-    CardField {
+fn field(name: &'static str, value: impl fmt::Display) -> DrillCardField {
+    DrillCardField {
         name,
-        value: CardValue::Text(value.to_string()),
+        value: DrillCardValue::Text(value.to_string()),
     }
 }
 
@@ -99,7 +101,7 @@ impl DrillCase {
     }
 
     fn card_of(&self, state: &DrillServerState) -> DrillCard {
-        let each = |value: fn(&DrillFollower) -> u64| {
+        let each = |value: fn(&DrillFollowerProgress) -> u64| {
             let pairs = state
                 .followers
                 .iter()
@@ -120,9 +122,9 @@ impl DrillCase {
                 field("matchIndex", each(|it| it.matched)),
             ]),
         }
-        fields.push(CardField {
+        fields.push(DrillCardField {
             name: "log",
-            value: CardValue::entries(&state.log, Some(state.commit)),
+            value: DrillCardValue::entries(&state.log, Some(state.commit)),
         });
 
         let title = match state.role {
@@ -158,9 +160,9 @@ pub(super) fn body_card(body: &DrillMessageBody, term: u64, way: &str) -> DrillC
             vec![
                 field("prevLogIndex", request.previous),
                 field("prevLogTerm", request.previous_term),
-                CardField {
+                DrillCardField {
                     name: "entries",
-                    value: CardValue::entries(&request.entries, None),
+                    value: DrillCardValue::entries(&request.entries, None),
                 },
                 field("leaderCommit", request.commit),
             ],
@@ -190,7 +192,7 @@ pub(super) fn body_card(body: &DrillMessageBody, term: u64, way: &str) -> DrillC
     }
 }
 
-impl fmt::Display for CardValue {
+impl fmt::Display for DrillCardValue {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Text(text) => formatter.write_str(text),
@@ -204,6 +206,6 @@ impl fmt::Display for DrillCard {
         formatter.write_str(&self.title)?;
         self.fields
             .iter()
-            .try_for_each(|CardField { name, value }| write!(formatter, "\n  {name:14}{value}"))
+            .try_for_each(|DrillCardField { name, value }| write!(formatter, "\n  {name:14}{value}"))
     }
 }

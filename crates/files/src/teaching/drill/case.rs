@@ -30,7 +30,7 @@ pub(super) struct DrillServerState {
     /// The votes of a candidate, with its own. Empty in other roles.
     pub(super) votes: BTreeSet<NodeId>,
     /// What a leader knows of each follower. Empty in other roles.
-    pub(super) followers: BTreeMap<NodeId, DrillFollower>,
+    pub(super) followers: BTreeMap<NodeId, DrillFollowerProgress>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -43,7 +43,7 @@ pub(super) enum DrillRole {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub(super) struct DrillFollower {
+pub(super) struct DrillFollowerProgress {
     #[serde(rename = "nextIndex")]
     pub(super) next: u64,
     #[serde(rename = "matchIndex")]

@@ -3,11 +3,11 @@
 use raft_consensus::__private::AnyRule;
 use raft_simulator::fuzz::Random;
 
-use super::card::CardValue;
+use super::card::DrillCardValue;
 use super::case::{DrillCase, DrillOutcome};
 use super::figure::{Figure2Step, mark};
 use super::kind::ExerciseKind;
-use super::mistake::StudentMistake;
+use super::mistake::DrillDistractorMistake;
 
 /// A question about a case.
 #[derive(Clone, Debug)]
@@ -27,21 +27,21 @@ pub struct DrillExercise {
     /// The rule whose story shows the harm of that mistake.
     pub story: Option<AnyRule>,
     #[cfg(test)]
-    pub(super) aspect: AskedAspect,
+    pub(super) aspect: DrillQuestionAspect,
 }
 
 /// A possible answer.
 #[derive(Clone, Debug)]
 pub struct AnswerChoice {
     /// The answer.
-    pub value: CardValue,
+    pub value: DrillCardValue,
     /// Why it is wrong, or `None` if it is right.
     pub mistake: Option<&'static str>,
 }
 
 /// The part of an outcome that a question is about.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum AskedAspect {
+pub(super) enum DrillQuestionAspect {
     Reply,
     Log,
     Commit,
@@ -50,7 +50,7 @@ pub(super) enum AskedAspect {
     Progress,
 }
 
-impl AskedAspect {
+impl DrillQuestionAspect {
     fn question(self) -> &'static str {
         match self {
             Self::Reply => "What do you reply?",
@@ -62,10 +62,10 @@ impl AskedAspect {
         }
     }
 
-    pub(super) fn of(self, case: &DrillCase, outcome: &DrillOutcome) -> Option<CardValue> {
+    pub(super) fn of(self, case: &DrillCase, outcome: &DrillOutcome) -> Option<DrillCardValue> {
         let state = &outcome.state;
-        Some(CardValue::Text(match self {
-            Self::Log => return Some(CardValue::entries(&state.log, None)),
+        Some(DrillCardValue::Text(match self {
+            Self::Log => return Some(DrillCardValue::entries(&state.log, None)),
             Self::Reply => case.reply_in_words(outcome.reply?, state.term),
             Self::Commit => format!("commitIndex {}", state.commit),
             Self::Timer if outcome.restarts_timer? => "It restarts".to_owned(),
@@ -89,8 +89,8 @@ impl DrillExercise {
     pub(super) fn new(
         kind: ExerciseKind,
         case: DrillCase,
-        (aspect, step): (AskedAspect, usize),
-        mistakes: &[StudentMistake],
+        (aspect, step): (DrillQuestionAspect, usize),
+        mistakes: &[DrillDistractorMistake],
         random: &mut Random,
     ) -> Self {
         let right = aspect

@@ -4,7 +4,9 @@ use raft_consensus::types;
 use raft_consensus::types::{AppendEntriesResponse, Envelope, RequestVoteResponse};
 use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 
-use super::case::{DrillCase, DrillFollower, DrillMessage, DrillMessageBody, DrillRole, DrillServerState};
+use super::case::{
+    DrillCase, DrillFollowerProgress, DrillMessage, DrillMessageBody, DrillRole, DrillServerState,
+};
 use super::figure::Figure2Step;
 
 /// Maximum index in a log for which the steps are given. A case has a term for each index.
@@ -87,7 +89,7 @@ fn state_of(node: &NodeView) -> DrillServerState {
             {
                 state.followers.insert(
                     *id,
-                    DrillFollower {
+                    DrillFollowerProgress {
                         next: peer.next.number(),
                         matched: peer.matched.number(),
                     },

@@ -7,10 +7,11 @@ use raft_consensus::types::NodeId;
 use raft_simulator::fuzz::Random;
 
 use super::case::{
-    DrillAppendEntries, DrillCase, DrillFollower, DrillMessage, DrillMessageBody, DrillRole, DrillServerState,
+    DrillAppendEntries, DrillCase, DrillFollowerProgress, DrillMessage, DrillMessageBody, DrillRole,
+    DrillServerState,
 };
-use super::exercise::{AskedAspect, DrillExercise};
-use super::mistake::StudentMistake;
+use super::exercise::{DrillExercise, DrillQuestionAspect};
+use super::mistake::DrillDistractorMistake;
 
 type ExerciseGenerator = fn(ExerciseDraft<'_>) -> DrillExercise;
 
@@ -163,56 +164,88 @@ impl ExerciseDraft<'_> {
         state.vote = Some(self.case.id);
         state.log.push(state.term);
         for (id, next) in [(self.from, self.shared + 1), (self.third, state.last())] {
-            state.followers.insert(id, DrillFollower { next, matched: 0 });
+            state
+                .followers
+                .insert(id, DrillFollowerProgress { next, matched: 0 });
         }
     }
 
     /// `step` is the deciding one, from 1.
-    fn ask(self, aspect: AskedAspect, step: usize, mistakes: &[StudentMistake]) -> DrillExercise {
+    fn ask(
+        self,
+        aspect: DrillQuestionAspect,
+        step: usize,
+        mistakes: &[DrillDistractorMistake],
+    ) -> DrillExercise {
         DrillExercise::new(self.kind, self.case, (aspect, step), mistakes, self.random)
     }
 }
 
 fn second_request(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let (vote, later, step, mistake) = draft.random.one_of(&[
-        (draft.third, 0, 2, StudentMistake::VotesTwice),
-        (draft.third, 0, 2, StudentMistake::VotesTwice),
-        (draft.from, 0, 2, StudentMistake::RefusesRepetition),
-        (draft.third, 1, 1, StudentMistake::KeepsOldVote),
+        (draft.third, 0, 2, DrillDistractorMistake::VotesTwice),
+        (draft.third, 0, 2, DrillDistractorMistake::VotesTwice),
+        (draft.from, 0, 2, DrillDistractorMistake::RefusesRepetition),
+        (draft.third, 1, 1, DrillDistractorMistake::KeepsOldVote),
     ]);
     draft.case.state.vote = Some(vote);
     draft.gets_request(draft.term() + later, draft.last() + 1, draft.old);
-    draft.ask(AskedAspect::Reply, step, &[mistake])
+    draft.ask(DrillQuestionAspect::Reply, step, &[mistake])
 }
 
 fn newer_log(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let (index, term, mistake) = draft.random.one_of(&[
-        (draft.last() + 2, draft.old - 1, StudentMistake::PrefersLength),
-        (draft.last() - 1, draft.old + 1, StudentMistake::PrefersLength),
-        (draft.last() - 1, draft.old, StudentMistake::VotesForAnyLog),
+        (
+            draft.last() + 2,
+            draft.old - 1,
+            DrillDistractorMistake::PrefersLength,
+        ),
+        (
+            draft.last() - 1,
+            draft.old + 1,
+            DrillDistractorMistake::PrefersLength,
+        ),
+        (
+            draft.last() - 1,
+            draft.old,
+            DrillDistractorMistake::VotesForAnyLog,
+        ),
     ]);
     draft.gets_request(draft.term() + 1, index, term);
-    draft.ask(AskedAspect::Reply, 3, &[mistake])
+    draft.ask(DrillQuestionAspect::Reply, 3, &[mistake])
 }
 
 fn previous_entry(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let (term, previous_term, step, mistake) = draft.random.one_of(&[
-        (draft.term(), draft.old + 1, 2, StudentMistake::SkipsCheck),
-        (draft.term() + 1, draft.old - 1, 2, StudentMistake::SkipsCheck),
-        (draft.term() - 1, draft.old, 1, StudentMistake::ObeysOldTerm),
+        (draft.term(), draft.old + 1, 2, DrillDistractorMistake::SkipsCheck),
+        (
+            draft.term() + 1,
+            draft.old - 1,
+            2,
+            DrillDistractorMistake::SkipsCheck,
+        ),
+        (
+            draft.term() - 1,
+            draft.old,
+            1,
+            DrillDistractorMistake::ObeysOldTerm,
+        ),
     ]);
     let entries = vec![term; draft.random.one_of(&[0, 1])];
     draft.gets_entries(term, (draft.last(), previous_term), &entries);
-    draft.ask(AskedAspect::Reply, step, &[mistake])
+    draft.ask(DrillQuestionAspect::Reply, step, &[mistake])
 }
 
 fn conflict(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let term = draft.random.one_of(&[draft.old + 1, draft.term()]);
     draft.gets_entries(draft.term(), (draft.shared, 1), &[term]);
     draft.ask(
-        AskedAspect::Log,
+        DrillQuestionAspect::Log,
         3,
-        &[StudentMistake::KeepsTail, StudentMistake::AppendsAtEnd],
+        &[
+            DrillDistractorMistake::KeepsTail,
+            DrillDistractorMistake::AppendsAtEnd,
+        ],
     )
 }
 
@@ -221,9 +254,12 @@ fn late_entries(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.case.state.vote = Some(draft.from);
     draft.gets_entries(draft.old, (draft.shared, 1), &[draft.old]);
     draft.ask(
-        AskedAspect::Log,
+        DrillQuestionAspect::Log,
         3,
-        &[StudentMistake::AlwaysTruncates, StudentMistake::AppendsAtEnd],
+        &[
+            DrillDistractorMistake::AlwaysTruncates,
+            DrillDistractorMistake::AppendsAtEnd,
+        ],
     )
 }
 
@@ -236,25 +272,41 @@ fn learned_commit(mut draft: ExerciseDraft<'_>) -> DrillExercise {
         commit,
     };
     draft.gets(draft.term(), DrillMessageBody::AppendEntries(heartbeat));
-    let waits = StudentMistake::Waits(
+    let waits = DrillDistractorMistake::Waits(
         "A heartbeat takes all five steps, too. Otherwise you would never apply the last write.",
     );
-    draft.ask(AskedAspect::Commit, 5, &[StudentMistake::CommitsUnchecked, waits])
+    draft.ask(
+        DrillQuestionAspect::Commit,
+        5,
+        &[DrillDistractorMistake::CommitsUnchecked, waits],
+    )
 }
 
 fn timer(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     match draft.random.below(3) {
         0 => {
             draft.gets_request(draft.term(), draft.shared, 1);
-            draft.ask(AskedAspect::Timer, 3, &[StudentMistake::RestartsAtRefusal])
+            draft.ask(
+                DrillQuestionAspect::Timer,
+                3,
+                &[DrillDistractorMistake::RestartsAtRefusal],
+            )
         }
         1 => {
             draft.gets_entries(draft.old, (draft.last(), draft.old), &[]);
-            draft.ask(AskedAspect::Timer, 1, &[StudentMistake::ObeysOldTerm])
+            draft.ask(
+                DrillQuestionAspect::Timer,
+                1,
+                &[DrillDistractorMistake::ObeysOldTerm],
+            )
         }
         _ => {
             draft.gets_entries(draft.term(), (draft.last() + 1, draft.term()), &[]);
-            draft.ask(AskedAspect::Timer, 1, &[StudentMistake::SleepsAtMismatch])
+            draft.ask(
+                DrillQuestionAspect::Timer,
+                1,
+                &[DrillDistractorMistake::SleepsAtMismatch],
+            )
         }
     }
 }
@@ -262,25 +314,30 @@ fn timer(mut draft: ExerciseDraft<'_>) -> DrillExercise {
 fn rival(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.campaigns();
     if draft.random.one_in(3) {
-        let waits =
-            StudentMistake::Waits("The votes of this term may all be given. Only a new term has new ones.");
-        return draft.ask(AskedAspect::Standing, 1, &[waits]);
+        let waits = DrillDistractorMistake::Waits(
+            "The votes of this term may all be given. Only a new term has new ones.",
+        );
+        return draft.ask(DrillQuestionAspect::Standing, 1, &[waits]);
     }
     draft.gets_entries(draft.term(), (draft.last(), draft.old), &[]);
-    let waits = StudentMistake::Waits(
+    let waits = DrillDistractorMistake::Waits(
         "Only a leader sends AppendEntries. Your term has its winner, so you can't win it any more.",
     );
-    draft.ask(AskedAspect::Standing, 1, &[StudentMistake::ClearsVote, waits])
+    draft.ask(
+        DrillQuestionAspect::Standing,
+        1,
+        &[DrillDistractorMistake::ClearsVote, waits],
+    )
 }
 
 fn tally(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.campaigns();
-    let waits = StudentMistake::Waits(
+    let waits = DrillDistractorMistake::Waits(
         "A majority is enough, and your own vote counts. The other servers may be down.",
     );
     let (from, earlier, step, mistake) = draft.random.one_of(&[
-        (draft.from, 1, 1, StudentMistake::ObeysOldTerm),
-        (draft.third, 0, 2, StudentMistake::CountsTwice),
+        (draft.from, 1, 1, DrillDistractorMistake::ObeysOldTerm),
+        (draft.third, 0, 2, DrillDistractorMistake::CountsTwice),
         (draft.from, 0, 3, waits),
     ]);
     draft.from = from;
@@ -288,7 +345,7 @@ fn tally(mut draft: ExerciseDraft<'_>) -> DrillExercise {
         draft.term() - earlier,
         DrillMessageBody::VoteReply { is_granted: true },
     );
-    draft.ask(AskedAspect::Standing, step, &[mistake])
+    draft.ask(DrillQuestionAspect::Standing, step, &[mistake])
 }
 
 fn next_index(mut draft: ExerciseDraft<'_>) -> DrillExercise {
@@ -296,11 +353,12 @@ fn next_index(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let is_success = draft.random.one_in(2);
     draft.gets_reply(draft.term(), is_success, 2);
     // The paper allows larger steps back, so no wrong choice has a lower `nextIndex` after a refusal.
-    let waits = StudentMistake::Waits("If nextIndex stayed, you would send the same request for ever.");
+    let waits =
+        DrillDistractorMistake::Waits("If nextIndex stayed, you would send the same request for ever.");
     draft.ask(
-        AskedAspect::Progress,
+        DrillQuestionAspect::Progress,
         2,
-        &[StudentMistake::MatchesWholeLog, waits],
+        &[DrillDistractorMistake::MatchesWholeLog, waits],
     )
 }
 
@@ -309,28 +367,35 @@ fn other_term(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     if draft.random.one_in(3) {
         draft.gets_reply(draft.term() + 1, false, 2);
         return draft.ask(
-            AskedAspect::Standing,
+            DrillQuestionAspect::Standing,
             1,
-            &[StudentMistake::KeepsTerm, StudentMistake::KeepsOldVote],
+            &[
+                DrillDistractorMistake::KeepsTerm,
+                DrillDistractorMistake::KeepsOldVote,
+            ],
         );
     }
     draft.gets_reply(draft.old, true, 2);
-    draft.ask(AskedAspect::Progress, 1, &[StudentMistake::TrustsOldReply])
+    draft.ask(
+        DrillQuestionAspect::Progress,
+        1,
+        &[DrillDistractorMistake::TrustsOldReply],
+    )
 }
 
 fn copies(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.leads();
     let count = draft.random.one_of(&[2, 2, 2, 2, 2, 3]);
     draft.gets_reply(draft.term(), true, count);
-    let waits = StudentMistake::Waits(
+    let waits = DrillDistractorMistake::Waits(
         "With your own copy, a majority has an entry of your term. That commits all entries before it, too.",
     );
     draft.ask(
-        AskedAspect::Commit,
+        DrillQuestionAspect::Commit,
         4,
         &[
-            StudentMistake::CommitsOldEntry,
-            StudentMistake::MatchesWholeLog,
+            DrillDistractorMistake::CommitsOldEntry,
+            DrillDistractorMistake::MatchesWholeLog,
             waits,
         ],
     )

@@ -6,7 +6,7 @@ use raft_consensus::{Rule, RuleSet};
 use super::case::{DrillCase, DrillMessageBody, DrillOutcome, DrillRole};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum StudentMistake {
+pub(super) enum DrillDistractorMistake {
     // The core can make these itself.
     VotesTwice,
     VotesForAnyLog,
@@ -44,7 +44,7 @@ pub(super) enum StudentMistake {
     LeadsEarly,
 }
 
-impl StudentMistake {
+impl DrillDistractorMistake {
     /// Returns the rule without which the core makes this mistake. Its story shows the harm.
     pub(super) fn rule(self) -> Option<AnyRule> {
         Some(match self {

@@ -7,7 +7,8 @@ use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::NODES_MAX;
 
 use super::case::{
-    DrillAppendEntries, DrillCase, DrillFollower, DrillMessage, DrillMessageBody, DrillRole, DrillServerState,
+    DrillAppendEntries, DrillCase, DrillFollowerProgress, DrillMessage, DrillMessageBody, DrillRole,
+    DrillServerState,
 };
 use super::names;
 use crate::language::typed_logs::terms_of_log;
@@ -55,7 +56,7 @@ const SERVER_SYNONYMS: &[(&str, &str)] = &[
 const MESSAGE_SYNONYMS: &[(&str, &str)] = &[("commit", "leadercommit")];
 
 /// The words before the first field, and the text of each field that has not been read yet.
-struct UnreadFields<'a> {
+struct UnparsedDrillFields<'a> {
     head: Vec<&'a str>,
     /// The names are those of Figure 2, in lower case.
     rest: BTreeMap<String, &'a str>,
@@ -69,7 +70,7 @@ fn words(text: &str) -> Vec<&str> {
     text.split(is_gap).filter(|word| !word.is_empty()).collect()
 }
 
-impl<'a> UnreadFields<'a> {
+impl<'a> UnparsedDrillFields<'a> {
     fn of(text: &'a str, synonyms: &[(&str, &str)]) -> Result<Self, DrillCaseError> {
         // The last word before each `=` is the name of the text after it. An entry's command can have
         // that sign, too, as in `(1, x=3)`.
@@ -220,8 +221,8 @@ impl DrillCase {
     ///
     /// If a field is wrong, or if Raft can't get into this situation.
     pub fn parse(own: &str, message: &str) -> Result<(Self, ServerNames), DrillCaseError> {
-        let mut fields = UnreadFields::of(own, SERVER_SYNONYMS)?;
-        let mut message = UnreadFields::of(message, MESSAGE_SYNONYMS)?;
+        let mut fields = UnparsedDrillFields::of(own, SERVER_SYNONYMS)?;
+        let mut message = UnparsedDrillFields::of(message, MESSAGE_SYNONYMS)?;
         fields
             .head
             .extend(fields.rest.remove("role").map(words).unwrap_or_default());
@@ -288,7 +289,7 @@ impl DrillCase {
 
     fn read_role(
         &mut self,
-        fields: &mut UnreadFields<'_>,
+        fields: &mut UnparsedDrillFields<'_>,
         names: &ServerNames,
     ) -> Result<(), DrillCaseError> {
         if self.state.role == DrillRole::Candidate {
@@ -312,7 +313,7 @@ impl DrillCase {
                 .zip(each("matchIndex", 0)?);
             self.state.followers = self
                 .others()
-                .zip(pairs.map(|(next, matched)| DrillFollower { next, matched }))
+                .zip(pairs.map(|(next, matched)| DrillFollowerProgress { next, matched }))
                 .collect();
         }
         Ok(())
@@ -328,7 +329,7 @@ impl DrillCase {
             .chain(&state.vote)
             .chain(&state.votes)
             .chain([&self.id]);
-        let is_ordered = |it: &DrillFollower| it.matched < it.next && it.next <= state.last() + 1;
+        let is_ordered = |it: &DrillFollowerProgress| it.matched < it.next && it.next <= state.last() + 1;
         let copied = state.copied_to(self.majority());
         let reason = first([
             (
@@ -417,7 +418,7 @@ impl DrillCase {
                 previous,
                 count,
             } if leads => {
-                let DrillFollower { next, matched } = state.followers[&from];
+                let DrillFollowerProgress { next, matched } = state.followers[&from];
                 first([
                     (
                         previous + count > state.last(),
@@ -441,7 +442,7 @@ fn first<const N: usize>(reasons: [(bool, &'static str); N]) -> Option<&'static 
 }
 
 fn message_of(
-    mut fields: UnreadFields<'_>,
+    mut fields: UnparsedDrillFields<'_>,
     names: &ServerNames,
 ) -> Result<Option<DrillMessage>, DrillCaseError> {
     let body = match &*fields.head.concat().to_lowercase().replace("response", "reply") {

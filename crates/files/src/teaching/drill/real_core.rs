@@ -13,7 +13,8 @@ use raft_consensus::{
 };
 
 use super::case::{
-    DrillCase, DrillFollower, DrillMessage, DrillMessageBody, DrillOutcome, DrillRole, DrillServerState,
+    DrillCase, DrillFollowerProgress, DrillMessage, DrillMessageBody, DrillOutcome, DrillRole,
+    DrillServerState,
 };
 
 impl DrillCase {
@@ -76,7 +77,7 @@ impl DrillCase {
         );
         state.volatile.commit = LogIndex::new(own.commit);
 
-        let progress = |follower: &DrillFollower| Progress {
+        let progress = |follower: &DrillFollowerProgress| Progress {
             matched: LogIndex::new(follower.matched),
             flow: ReplicationState::Probe(Probe::Awaiting),
             ..Progress::new(LogIndex::new(follower.next), LocalTime::default())
@@ -195,7 +196,7 @@ impl DrillCase {
                 for (id, peer) in leader.peers.iter() {
                     state.followers.insert(
                         *id,
-                        DrillFollower {
+                        DrillFollowerProgress {
                             next: peer.next.number(),
                             matched: peer.matched.number(),
                         },

@@ -11,14 +11,14 @@ use super::case::{DrillAppendEntries, DrillCase, DrillMessageBody};
 
 /// A request, and all servers that get it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct DrillRequest {
+pub struct DrillOutgoingRequest {
     to: Vec<NodeId>,
     term: u64,
     #[serde(flatten)]
     body: DrillMessageBody,
 }
 
-impl DrillRequest {
+impl DrillOutgoingRequest {
     /// Returns it with the names of Figure 2.
     pub fn card(&self) -> DrillCard {
         body_card(&self.body, self.term, &format!("to {}", node_names(&self.to)))
@@ -27,17 +27,17 @@ impl DrillRequest {
 
 impl DrillCase {
     /// Returns the requests that a correct server sends at once.
-    pub fn requests(&self) -> Vec<DrillRequest> {
+    pub fn requests(&self) -> Vec<DrillOutgoingRequest> {
         let (_, output) = self.handled_with(RuleSet::sound());
 
-        let mut requests: Vec<DrillRequest> = Vec::new();
+        let mut requests: Vec<DrillOutgoingRequest> = Vec::new();
         for envelope in output.messages.iter().map(peek_held_value) {
             let Some(body) = DrillMessageBody::of_request(&envelope.message) else {
                 continue;
             };
             match requests.iter_mut().find(|known| known.body == body) {
                 Some(known) => known.to.push(envelope.to),
-                None => requests.push(DrillRequest {
+                None => requests.push(DrillOutgoingRequest {
                     to: vec![envelope.to],
                     term: envelope.term.number(),
                     body,

@@ -2,9 +2,10 @@ use std::collections::BTreeMap;
 
 use raft_simulator::fuzz::Random;
 
-use super::card::CardValue;
+use super::card::DrillCardValue;
 use super::case::{
-    DrillCase, DrillFollower, DrillMessage, DrillMessageBody, DrillOutcome, DrillRole, DrillServerState,
+    DrillCase, DrillFollowerProgress, DrillMessage, DrillMessageBody, DrillOutcome, DrillRole,
+    DrillServerState,
 };
 use super::exercise::DrillExercise;
 use super::kind::ExerciseKind;
@@ -75,7 +76,7 @@ fn receive(case: &DrillCase, state: &mut DrillServerState, message: &DrillMessag
         DrillMessageBody::VoteReply { is_granted: true } if state.role == DrillRole::Candidate => {
             state.votes.insert(message.from);
             if is_majority(state.votes.len()) {
-                let initial = DrillFollower {
+                let initial = DrillFollowerProgress {
                     next: state.last() + 1,
                     matched: 0,
                 };
@@ -225,7 +226,7 @@ fn logs_grow_and_requests_succeed_in_the_drill() {
     for DrillExercise { case, choices, .. } in drawn {
         let right = choices.iter().find(|choice| choice.mistake.is_none()).unwrap();
         grows += usize::from(
-            matches!(&right.value, CardValue::Entries { terms, .. } if terms.len() > case.state.log.len()),
+            matches!(&right.value, DrillCardValue::Entries { terms, .. } if terms.len() > case.state.log.len()),
         );
         succeeds += usize::from(right.value.to_string().ends_with("success true"));
     }

@@ -11,7 +11,7 @@ use super::score::PointScore;
 use crate::language::condition::condition_with_names;
 use crate::lesson::{Condition, ConditionError, text_or_fields};
 use crate::save::scalar::neutralised;
-use crate::save::start_labels::{StartCondition, StartLabels};
+use crate::save::start_labels::{ConditionWithServerNames, StartStateLabels};
 
 /// A goal of a task.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -81,25 +81,25 @@ struct GoalFile {
     #[serde(default)]
     text: String,
     #[serde(default)]
-    reach: Option<StartCondition>,
+    reach: Option<ConditionWithServerNames>,
     #[serde(default)]
-    keep: Option<StartCondition>,
+    keep: Option<ConditionWithServerNames>,
     #[serde(default)]
-    end: Option<StartCondition>,
+    end: Option<ConditionWithServerNames>,
     #[serde(default)]
     points: Option<PointScore>,
 }
 
 /// A goal before the names of the servers are known.
-pub(super) struct WrittenGoal {
+pub(super) struct UnresolvedTaskGoal {
     text: String,
     aim: fn(Condition) -> Aim,
-    condition: StartCondition,
+    condition: ConditionWithServerNames,
     points: u32,
 }
 
-impl WrittenGoal {
-    pub(super) fn for_start(&self, labels: &StartLabels) -> Result<Goal, ConditionError> {
+impl UnresolvedTaskGoal {
+    pub(super) fn for_start(&self, labels: &StartStateLabels) -> Result<Goal, ConditionError> {
         let mut goal = Goal {
             text: self.text.clone(),
             aim: (self.aim)(self.condition.for_start(labels)?),
@@ -114,10 +114,10 @@ impl WrittenGoal {
     }
 }
 
-impl<'de> Deserialize<'de> for WrittenGoal {
+impl<'de> Deserialize<'de> for UnresolvedTaskGoal {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let of_text = |text: &str| {
-            let condition = StartCondition::deserialize(StrDeserializer::<value::Error>::new(text));
+            let condition = ConditionWithServerNames::deserialize(StrDeserializer::<value::Error>::new(text));
             Ok(Self {
                 text: String::new(),
                 aim: Aim::Reach,
@@ -147,9 +147,9 @@ impl<'de> Deserialize<'de> for WrittenGoal {
 
 impl<'de> Deserialize<'de> for Goal {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let written = WrittenGoal::deserialize(deserializer)?;
+        let written = UnresolvedTaskGoal::deserialize(deserializer)?;
         written
-            .for_start(&StartLabels::default())
+            .for_start(&StartStateLabels::default())
             .map_err(D::Error::custom)
     }
 }

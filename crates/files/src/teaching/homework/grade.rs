@@ -6,7 +6,7 @@ use raft_simulator::playground::{Command, HostKind, ImageError, TimedCommand, Wo
 
 use super::{Aim, Task, plain_name};
 use crate::lesson::Watch;
-use crate::player::{CommandPlayer, PlayerStep, StopReason};
+use crate::player::{CommandPlayer, PlayerStep, PlayerStopReason};
 use crate::save::Fingerprint;
 use crate::save::scalar::neutralised;
 use crate::save::script::Script;
@@ -293,11 +293,13 @@ impl GradingRun<'_> {
             let problem =
                 problem.or_else(
                     || match self.follow(world, CommandPlayer::giving([timed.clone()])) {
-                        StopReason::Refused(_, error) => {
+                        PlayerStopReason::Refused(_, error) => {
                             Some(self.task.variant.labels.shown_names().apply(&error.to_string()))
                         }
-                        StopReason::Interrupted => Some("the run was stopped before".to_owned()),
-                        StopReason::Goal | StopReason::Limit | StopReason::Violation => None,
+                        PlayerStopReason::Interrupted => Some("the run was stopped before".to_owned()),
+                        PlayerStopReason::Goal | PlayerStopReason::Limit | PlayerStopReason::Violation => {
+                            None
+                        }
                     },
                 );
             if let Some(problem) = problem {
@@ -308,9 +310,9 @@ impl GradingRun<'_> {
     }
 
     /// Plays on, and checks the goals after each step.
-    fn follow(&mut self, world: &mut World<KeyValue>, mut player: CommandPlayer) -> StopReason {
+    fn follow(&mut self, world: &mut World<KeyValue>, mut player: CommandPlayer) -> PlayerStopReason {
         if self.is_over {
-            return StopReason::Interrupted;
+            return PlayerStopReason::Interrupted;
         }
 
         player.play_while(world, |world, step| {

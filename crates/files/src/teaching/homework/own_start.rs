@@ -12,7 +12,7 @@ use crate::save::{self, BYTES_MAX, DocumentError, Template};
 
 #[derive(Deserialize)]
 #[serde(rename = "Task")]
-struct OwnStartFile<'a> {
+struct RawTaskStartField<'a> {
     #[serde(borrow)]
     start: &'a RawValue,
 }
@@ -20,7 +20,7 @@ struct OwnStartFile<'a> {
 /// If `start` names a file beside the task, returns the task with that file's content in its place.
 pub(super) fn inserted(text: &str, task: &Path) -> Result<Option<String>, DocumentError> {
     // `Task::check` reports a mistake in the text.
-    let Ok(OwnStartFile { start }) = save::ron_options().from_str(text) else {
+    let Ok(RawTaskStartField { start }) = save::ron_options().from_str(text) else {
         return Ok(None);
     };
     let file = start.into_rust::<String>().unwrap_or_default();

@@ -5,7 +5,7 @@ use raft_simulator::__private::ServerNames;
 use raft_simulator::playground::Command;
 
 use super::Task;
-use crate::language::{RunUnparser, verb_called, verbs};
+use crate::language::{RunCommandFormatter, verb_called, verbs};
 use crate::lesson::CommandKind;
 
 /// The commands of one typed line or one key. A task allows all of them, or none.
@@ -44,7 +44,7 @@ impl<'a> AttemptedCommands<'a> {
             });
         }
 
-        let unparser = RunUnparser::new(ServerNames::usual(), 0).with_links_of(&task.start.image);
+        let unparser = RunCommandFormatter::new(ServerNames::usual(), 0).with_links_of(&task.start.image);
         let needed = unparser.verb(forbidden);
         let typed = self.verb.unwrap_or(needed);
         // `heal all` can restart servers, and `restart` can thaw one. The list would contradict their names.

@@ -11,13 +11,13 @@ use crate::save::Save;
 
 /// A task that a script continues.
 #[derive(Clone, Debug)]
-pub struct TaskReferee {
+pub struct TaskLimitEnforcer {
     task: Task,
     /// The number of commands before the script.
     before: usize,
 }
 
-impl TaskReferee {
+impl TaskLimitEnforcer {
     /// For a script that begins at the start of a task.
     pub const fn new(task: Task) -> Self {
         Self { task, before: 0 }

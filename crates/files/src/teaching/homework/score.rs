@@ -18,7 +18,7 @@ pub struct PointScore(u32);
 /// A text that is no [`PointScore`].
 #[derive(Debug, thiserror::Error)]
 #[error("points are a number from 0 to 65535 with up to two decimals, such as 2 or 0.5")]
-pub struct ScoreError;
+pub struct PointScoreParseError;
 
 impl PointScore {
     /// Returns a whole number of points.
@@ -50,19 +50,19 @@ impl fmt::Display for PointScore {
 
 /// Also reads a decimal comma, which spreadsheets write in many languages.
 impl FromStr for PointScore {
-    type Err = ScoreError;
+    type Err = PointScoreParseError;
 
-    fn from_str(text: &str) -> Result<Self, ScoreError> {
+    fn from_str(text: &str) -> Result<Self, PointScoreParseError> {
         let (whole, part) = text.split_once(['.', ',']).unwrap_or((text, ""));
         let digits = format!("{whole}{part}");
         if digits.is_empty() || part.len() > 2 || !digits.bytes().all(|digit| digit.is_ascii_digit()) {
-            return Err(ScoreError);
+            return Err(PointScoreParseError);
         }
 
         let score = format!("{whole}{part:0<2}").parse().ok().map(Self);
         score
             .filter(|score| *score <= Self::whole(u16::MAX.into()))
-            .ok_or(ScoreError)
+            .ok_or(PointScoreParseError)
     }
 }
 
@@ -88,7 +88,7 @@ impl<'de> Deserialize<'de> for PointScore {
 /// The exact points of a task. The fields of [`Task`] have only whole ones.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename = "Task")]
-pub struct GradingScale {
+pub struct TaskPointAllocation {
     /// The points of each goal.
     #[serde(deserialize_with = "scores")]
     pub goals: Vec<PointScore>,
@@ -97,7 +97,7 @@ pub struct GradingScale {
     pub questions: Vec<PointScore>,
 }
 
-impl GradingScale {
+impl TaskPointAllocation {
     /// Returns the scale of a task that was read from this text.
     pub fn of(task: &Task, text: &TaskText) -> Self {
         let read = |text| save::ron_options().from_str(&task.variant.fill(text)).ok();

@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::path::Path;
 
 use super::task::Task;
-use super::variant::{NameSpelling, placeholder_in};
+use super::variant::{StudentNameMatching, placeholder_in};
 use crate::included;
 use crate::save::document::{DocumentKind, path_named};
 use crate::save::revision::{Included, earlier};
@@ -114,12 +114,12 @@ impl TaskText {
     ///
     /// If the text is not a valid task.
     pub fn task(&self, student: Option<&str>) -> Result<Task, DocumentError> {
-        self.variant(student.map(|name| (name, NameSpelling::Any)), None)
+        self.variant(student.map(|name| (name, StudentNameMatching::Any)), None)
     }
 
     fn variant(
         &self,
-        student: Option<(&str, NameSpelling)>,
+        student: Option<(&str, StudentNameMatching)>,
         key: Option<&str>,
     ) -> Result<Task, DocumentError> {
         // The title of a revision never changes, so it is the key.
@@ -161,13 +161,13 @@ impl TaskText {
         };
         // The releases drew variants from the name as it was typed.
         if solution.is_of_first_release() {
-            return spelled(NameSpelling::Typed);
+            return spelled(StudentNameMatching::Typed);
         }
-        let task = spelled(NameSpelling::Any)?;
+        let task = spelled(StudentNameMatching::Any)?;
         if task.is_start_of(solution) != Some(false) {
             return Ok(task);
         }
-        let typed = spelled(NameSpelling::Typed)?;
+        let typed = spelled(StudentNameMatching::Typed)?;
         Ok(if typed.is_start_of(solution) == Some(true) {
             typed
         } else {

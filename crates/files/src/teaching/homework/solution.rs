@@ -27,7 +27,7 @@ use crate::language::{StoredCommandError, TimedStoredCommand, verb_in};
 use crate::rehearsal::Rehearsal;
 use crate::save::scalar::brief;
 use crate::save::script::written::WrittenScript;
-use crate::save::script::{FormatError, Script, ScriptError, TaskBasis};
+use crate::save::script::{FormatError, Script, ScriptError, SolvedTaskFingerprints};
 use crate::save::text::read_text;
 use crate::save::{self, DocumentError, Fingerprint};
 
@@ -70,7 +70,7 @@ pub struct Solution {
     /// The commands and the answers.
     pub script: Script,
     /// `None` for scripts of earlier releases, and for those that a person wrote.
-    basis: Option<TaskBasis>,
+    basis: Option<SolvedTaskFingerprints>,
     /// All commands, if some are typed. `script` lacks those until the task is known.
     typed: Option<Vec<TimedStoredCommand>>,
 }
@@ -84,7 +84,7 @@ impl Solution {
             }
         }
         let values = task.variant.values();
-        let basis = TaskBasis {
+        let basis = SolvedTaskFingerprints {
             program: env!("CARGO_PKG_VERSION").to_owned(),
             seed: task.variant.seed,
             state: state_of(task, &values),
@@ -236,7 +236,7 @@ impl Solution {
     }
 
     /// True if the student had this task. A teacher's handout can have another name than her own file.
-    fn is_of(&self, task: &Task, basis: &TaskBasis) -> bool {
+    fn is_of(&self, task: &Task, basis: &SolvedTaskFingerprints) -> bool {
         let has_question = questions_of(task).iter().any(|own| basis.questions.contains(own));
         let is_renamed = task.revision.is_none() && (basis.goals == goals_of(task) || has_question);
         is_renamed || self.script.task.as_ref() == Some(&task.name)
@@ -264,7 +264,7 @@ impl Solution {
     }
 
     /// Says what a teacher's task asks for that it did not ask of the student.
-    fn other_demands(&self, task: &Task, basis: &TaskBasis) -> Option<String> {
+    fn other_demands(&self, task: &Task, basis: &SolvedTaskFingerprints) -> Option<String> {
         let is_forbidden = |timed: &TimedCommand| task.permits(&timed.command).is_err();
         let (had, has) = (basis.questions.len(), task.questions.len());
         if task.revision.is_some() {
@@ -325,7 +325,7 @@ fn allowed_commands(
 }
 
 /// Says why an answer may no longer stand at its question or its choice.
-fn misplaced_answer(task: &Task, answers: &[String], basis: &TaskBasis) -> Option<String> {
+fn misplaced_answer(task: &Task, answers: &[String], basis: &SolvedTaskFingerprints) -> Option<String> {
     let pairs = || task.questions.iter().zip(answers);
     let is_gone = |(question, answer): &(&Question, &String)| {
         !question.choices.is_empty() && question.check(answer).is_err()
@@ -349,7 +349,7 @@ fn misplaced_answer(task: &Task, answers: &[String], basis: &TaskBasis) -> Optio
 }
 
 /// Says why the task does not start as it did for the student.
-fn other_start(task: &Task, basis: &TaskBasis) -> Option<String> {
+fn other_start(task: &Task, basis: &SolvedTaskFingerprints) -> Option<String> {
     let values = task.variant.values();
     match basis
         .values

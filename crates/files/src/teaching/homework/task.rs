@@ -11,18 +11,18 @@ use ron::value::RawValue;
 use serde::de::{Error as _, IgnoredAny};
 use serde::{Deserialize, Deserializer};
 
-use super::goal::{Aim, Goal, WrittenGoal};
+use super::goal::{Aim, Goal, UnresolvedTaskGoal};
 use super::permit::every_action;
 use super::question::Question;
 use super::shipped::{KIND, TASKS};
-use super::variant::{NameSpelling, Variant, placeholder_in};
+use super::variant::{StudentNameMatching, Variant, placeholder_in};
 use crate::digest::digest;
-use crate::language::NameResolver;
+use crate::language::ServerNameResolver;
 use crate::lesson::{CommandKind, Condition, NEEDS_SCENE, Step, StepFile};
-use crate::save::locate::SaveLocation;
+use crate::save::locate::SaveProblemLocation;
 use crate::save::scalar::{List, Seconds, neutralised};
 use crate::save::script::Script;
-use crate::save::start_labels::StartLabels;
+use crate::save::start_labels::StartStateLabels;
 use crate::save::{self, DocumentError, SCENES, Save, SyntaxError, Template, revision};
 
 /// The shortest valid task.
@@ -102,21 +102,21 @@ struct TaskFile<'a> {
     #[serde(borrow)]
     start: &'a RawValue,
     #[serde(default)]
-    permit: Option<List<TaskPermit, ITEMS_MAX>>,
+    permit: Option<List<PermittedCommandKind, ITEMS_MAX>>,
     #[serde(default)]
     rules: List<Rule, ITEMS_MAX>,
     #[serde(default)]
     most: Option<u32>,
     #[serde(default)]
     time: Option<Seconds>,
-    goals: List<WrittenGoal, ITEMS_MAX>,
+    goals: List<UnresolvedTaskGoal, ITEMS_MAX>,
     #[serde(default)]
     questions: List<Question, ITEMS_MAX>,
 }
 
-struct TaskPermit(CommandKind);
+struct PermittedCommandKind(CommandKind);
 
-impl<'de> Deserialize<'de> for TaskPermit {
+impl<'de> Deserialize<'de> for PermittedCommandKind {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let word = String::deserialize(deserializer)?;
         word.parse().map(Self).map_err(D::Error::custom)
@@ -140,14 +140,19 @@ impl Task {
     ///
     /// Those of [`parse`](Self::parse).
     pub fn parse_for(text: &str, name: &str, student: Option<&str>) -> Result<Self, DocumentError> {
-        Self::parse_with(text, name, student.map(|name| (name, NameSpelling::Any)), None)
+        Self::parse_with(
+            text,
+            name,
+            student.map(|name| (name, StudentNameMatching::Any)),
+            None,
+        )
     }
 
     /// Like [`parse_for`](Self::parse_for). `key` selects the variant in place of the title.
     pub(super) fn parse_with(
         text: &str,
         name: &str,
-        student: Option<(&str, NameSpelling)>,
+        student: Option<(&str, StudentNameMatching)>,
         key: Option<&str>,
     ) -> Result<Self, DocumentError> {
         let header = TaskHeader::of(text, name)?;
@@ -208,7 +213,7 @@ impl Task {
         }
         let file: TaskFile<'_> = task_part(text, name)?;
         let start = Template::parse_start(file.start, text, name)?;
-        variant.labels = StartLabels::of(&start);
+        variant.labels = StartStateLabels::of(&start);
         let (goals, notes) = file
             .goals_and_notes(&variant.labels)
             .map_err(|(location, problem)| DocumentError::Part {
@@ -333,7 +338,7 @@ impl Task {
 }
 
 /// Returns the names of a task's servers, and its first index.
-pub const fn labels_of_task(task: &Task) -> &StartLabels {
+pub const fn labels_of_task(task: &Task) -> &StartStateLabels {
     &task.variant.labels
 }
 
@@ -399,18 +404,20 @@ impl TaskFile<'_> {
     /// Reads the conditions with the names of the start, or returns the invalid element and the reason.
     fn goals_and_notes(
         &self,
-        labels: &StartLabels,
-    ) -> Result<(Vec<Goal>, Vec<Step>), (SaveLocation, String)> {
+        labels: &StartStateLabels,
+    ) -> Result<(Vec<Goal>, Vec<Step>), (SaveProblemLocation, String)> {
         let mut goals = Vec::new();
         for (place, goal) in self.goals.iter().enumerate() {
             let goal = goal.for_start(labels);
-            goals.push(goal.map_err(|error| (SaveLocation::Element("goals", place), error.to_string()))?);
+            goals.push(
+                goal.map_err(|error| (SaveProblemLocation::Element("goals", place), error.to_string()))?,
+            );
         }
 
         let mut notes = Vec::new();
         for (place, mut note) in self.notes.iter().cloned().enumerate() {
-            let location = SaveLocation::Element("notes", place);
-            if let Err(error) = note.name_servers(NameResolver::in_file(labels.names())) {
+            let location = SaveProblemLocation::Element("notes", place);
+            if let Err(error) = note.name_servers(ServerNameResolver::in_file(labels.names())) {
                 return Err((location, error.to_string()));
             }
             if note.is_typed() {
@@ -432,7 +439,7 @@ impl TaskFile<'_> {
     ) -> Result<Task, (&'static str, String)> {
         let permit = self
             .permit
-            .map(|permit| permit.into_iter().map(|TaskPermit(kind)| kind));
+            .map(|permit| permit.into_iter().map(|PermittedCommandKind(kind)| kind));
         let permit: Option<Vec<CommandKind>> = permit.map(Iterator::collect);
         // Only an author who lists `join` expects more servers than those at the start.
         let founders = start.image.nodes.len() as u64;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use unicode_normalization::UnicodeNormalization as _;
 
 use crate::digest::number_below;
-use crate::save::start_labels::StartLabels;
+use crate::save::start_labels::StartStateLabels;
 
 /// Upper limit of seeds, so that they are easy to read out and to type.
 const SEEDS: u64 = 1_000_000;
@@ -26,12 +26,12 @@ pub struct Variant {
     /// The placeholders, such as `{n}`, and their values.
     values: Vec<(String, String)>,
     /// The labels of the start, which can contain placeholders, too.
-    pub(super) labels: StartLabels,
+    pub(super) labels: StartStateLabels,
 }
 
 /// The form of a name that selects a variant.
 #[derive(Clone, Copy, Debug)]
-pub(super) enum NameSpelling {
+pub(super) enum StudentNameMatching {
     /// All names with the same [`plain_name`] have the same variant.
     Any,
     /// The exact letters.
@@ -59,12 +59,12 @@ impl Variant {
     pub(super) fn of(
         key: &str,
         variants: &BTreeMap<String, Vec<String>>,
-        student: Option<(&str, NameSpelling)>,
+        student: Option<(&str, StudentNameMatching)>,
     ) -> Result<Self, String> {
         let name = student.map(|(name, _)| name.trim().to_owned());
         let student = student.map(|(name, spelling)| match spelling {
-            NameSpelling::Any => plain_name(name),
-            NameSpelling::Typed => name.trim().to_owned(),
+            StudentNameMatching::Any => plain_name(name),
+            StudentNameMatching::Typed => name.trim().to_owned(),
         });
         let student = student.as_deref();
         let place = |name: &str, count: usize| {
@@ -78,7 +78,7 @@ impl Variant {
             key: student.map(|_| key.to_owned()),
             seed: student.map(|student| number_below(SEEDS, &format!("{key}\n{student}"))),
             values: values(variants, place)?,
-            labels: StartLabels::default(),
+            labels: StartStateLabels::default(),
         })
     }
 
@@ -193,7 +193,12 @@ mod tests {
             ("v".to_owned(), ["7", "8"].map(str::to_owned).to_vec()),
         ]);
         let of = |student: Option<&str>| {
-            Variant::of("A task", &variants, student.map(|name| (name, NameSpelling::Any))).unwrap()
+            Variant::of(
+                "A task",
+                &variants,
+                student.map(|name| (name, StudentNameMatching::Any)),
+            )
+            .unwrap()
         };
         assert_eq!(of(None).fill("S{n} has {v}, {other}"), "S1 has 7, {other}");
         assert_eq!(of(None).seed, None);

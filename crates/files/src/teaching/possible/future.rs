@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use super::SearchBudget;
 use super::log::{Entry, Log};
-use super::state::{State, TermRound, majority_for};
+use super::state::{State, TermTransition, majority_for};
 
 /// The outcome that is asked for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum FutureGoal {
+pub(super) enum ElectionSearchGoal {
     /// The server at this position wins the next election.
     Leads(usize),
     /// A leader lacks the entry, and replaces it everywhere.
@@ -17,7 +17,7 @@ pub(super) enum FutureGoal {
     Committed(Entry),
 }
 
-impl FutureGoal {
+impl ElectionSearchGoal {
     /// True if the goal follows once this server wins with this log.
     pub(super) fn is_met_by(self, place: usize, log: &Log) -> bool {
         match self {
@@ -43,17 +43,17 @@ impl FutureGoal {
 
 /// Logs, and the rounds that led to them.
 #[derive(Clone, Debug)]
-struct SearchPath<'a> {
+struct ElectionSearchPath<'a> {
     /// The beginning.
     state: &'a State,
     logs: Vec<Log>,
-    rounds: Vec<TermRound>,
+    rounds: Vec<TermTransition>,
 }
 
 /// A leader that can begin a round.
 struct PossibleLeader {
     /// The round, in which no follower gets anything.
-    round: TermRound,
+    round: TermTransition,
     /// The servers that accept its entries.
     followers: Vec<usize>,
 }
@@ -61,17 +61,17 @@ struct PossibleLeader {
 /// Returns rounds that reach the goal, or else the number of elections that were searched completely.
 pub(super) fn search(
     state: &State,
-    goal: FutureGoal,
+    goal: ElectionSearchGoal,
     budget: &mut SearchBudget<'_>,
-) -> Result<Vec<TermRound>, usize> {
-    let start = SearchPath {
+) -> Result<Vec<TermTransition>, usize> {
+    let start = ElectionSearchPath {
         state,
         logs: state.logs(),
         rounds: Vec::new(),
     };
     let mut in_office = state.those(|server| server.leads);
     in_office.sort_by_key(|place| state.servers[*place].term);
-    let possible_leader = |leader: usize, path: &SearchPath<'_>| {
+    let possible_leader = |leader: usize, path: &ElectionSearchPath<'_>| {
         let term = state.servers[leader].term;
         let log = state.servers[leader].log.clone();
         let log = if log.last().term == term {
@@ -83,7 +83,7 @@ pub(super) fn search(
             state.those(|server| server.term <= term && !(server.leads && server.term == term));
         followers.retain(|place| !state.is_absent(*place));
         PossibleLeader::new(
-            TermRound {
+            TermTransition {
                 term,
                 leader,
                 voters: Vec::new(),
@@ -109,12 +109,12 @@ pub(super) fn search(
     {
         return Ok(rounds);
     }
-    if matches!(goal, FutureGoal::Leads(_)) {
+    if matches!(goal, ElectionSearchGoal::Leads(_)) {
         return Err(1);
     }
     let lengths = goal.lengths(&start.logs);
     let mut seen = BTreeSet::new();
-    let two_more = |path: &SearchPath<'_>, term: u64| {
+    let two_more = |path: &ElectionSearchPath<'_>, term: u64| {
         path.offices(term)
             .find_map(|possible_leader| path.prepare(&possible_leader, goal, term + 1))
     };
@@ -124,7 +124,8 @@ pub(super) fn search(
         let next = level
             .iter()
             .flat_map(|path| path.successors(possible_leader(leader, path), &lengths));
-        let next: Vec<SearchPath<'_>> = next.take_while(|path| budget.spend(path.logs.len())).collect();
+        let next: Vec<ElectionSearchPath<'_>> =
+            next.take_while(|path| budget.spend(path.logs.len())).collect();
         level.extend(next);
     }
     if let Some(rounds) = level
@@ -161,23 +162,23 @@ pub(super) fn search(
 }
 
 impl PossibleLeader {
-    fn new(mut round: TermRound, followers: Vec<usize>) -> Self {
+    fn new(mut round: TermTransition, followers: Vec<usize>) -> Self {
         round.after[round.leader] = round.log.clone();
         Self { round, followers }
     }
 
     /// Returns the round in which all followers get the whole log, if that reaches the goal.
-    fn finishes(self, goal: FutureGoal, state: &State) -> Option<TermRound> {
+    fn finishes(self, goal: ElectionSearchGoal, state: &State) -> Option<TermTransition> {
         let Self { mut round, followers } = self;
         for follower in &followers {
             round.after[*follower] = round.log.clone();
         }
         let is_met = match goal {
-            FutureGoal::Leads(_) => false,
-            FutureGoal::Lost(entry) => {
+            ElectionSearchGoal::Leads(_) => false,
+            ElectionSearchGoal::Lost(entry) => {
                 (0..round.after.len()).all(|place| state.is_absent(place) || !round.after[place].has(entry))
             }
-            FutureGoal::Committed(entry) => {
+            ElectionSearchGoal::Committed(entry) => {
                 round.log.has(entry) && 2 * (followers.len() + 1) > round.after.len()
             }
         };
@@ -185,8 +186,8 @@ impl PossibleLeader {
     }
 }
 
-impl SearchPath<'_> {
-    fn with(&self, round: TermRound) -> Self {
+impl ElectionSearchPath<'_> {
+    fn with(&self, round: TermTransition) -> Self {
         Self {
             state: self.state,
             logs: round.after.clone(),
@@ -204,7 +205,7 @@ impl SearchPath<'_> {
                 &self.state.voters_for(&self.logs[leader], &self.logs),
                 count,
             )?;
-            let round = TermRound {
+            let round = TermTransition {
                 term,
                 leader,
                 voters,
@@ -219,11 +220,11 @@ impl SearchPath<'_> {
     }
 
     /// Returns all rounds so far and one more, if one election reaches the goal.
-    fn elect(&self, goal: FutureGoal, term: u64) -> Option<Vec<TermRound>> {
+    fn elect(&self, goal: ElectionSearchGoal, term: u64) -> Option<Vec<TermTransition>> {
         let leader = self
             .offices(term)
             .find(|leader| goal.is_met_by(leader.round.leader, &self.logs[leader.round.leader]))?;
-        let round = if matches!(goal, FutureGoal::Leads(_)) {
+        let round = if matches!(goal, ElectionSearchGoal::Leads(_)) {
             leader.round
         } else {
             leader.finishes(goal, self.state)?
@@ -233,12 +234,17 @@ impl SearchPath<'_> {
 
     /// Lets a leader help some candidate, whose election then reaches the goal. The best help is to make
     /// the other logs as old as possible.
-    fn prepare(&self, leader: &PossibleLeader, goal: FutureGoal, term: u64) -> Option<Vec<TermRound>> {
+    fn prepare(
+        &self,
+        leader: &PossibleLeader,
+        goal: ElectionSearchGoal,
+        term: u64,
+    ) -> Option<Vec<TermTransition>> {
         let PossibleLeader { round, followers } = leader;
         let mut candidates = (0..self.logs.len()).filter(|place| goal.is_met_by(*place, &self.logs[*place]));
         candidates.find_map(|candidate| {
             let mut round = round.clone();
-            if matches!(goal, FutureGoal::Leads(_))
+            if matches!(goal, ElectionSearchGoal::Leads(_))
                 && followers.contains(&candidate)
                 && round.log.last() > self.logs[candidate].last()
             {
@@ -290,7 +296,7 @@ impl SearchPath<'_> {
                 number /= logs.len();
                 log
             };
-            self.with(TermRound {
+            self.with(TermTransition {
                 after: options.iter().map(choose).collect(),
                 ..round.clone()
             })

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use raft_simulator::playground::ClusterView;
 
-use super::future::{self, FutureGoal};
+use super::future::{self, ElectionSearchGoal};
 use super::log::Entry;
 use super::obstacle::committed_by;
-use super::play::{self, Run, RunRecorder};
-use super::present::{self, CommitStatus, PresentState};
-use super::state::{State, TermRound};
+use super::play::{self, Run, WitnessRunRecorder};
+use super::present::{self, CommitStatus, SearchStartState};
+use super::state::{State, TermTransition};
 use super::{
     Answer, Question, STEPS_AT_ONCE, SearchBudget, Verdict, elections, leaders, obstacle, proof, shown,
     world_of,
@@ -17,22 +17,22 @@ use super::{
 use crate::save::Save;
 
 /// The moment that a question is about.
-pub(super) struct AskedMoment<'a> {
+pub(super) struct QueriedClusterMoment<'a> {
     pub(super) save: &'a Save,
     pub(super) seen: &'a ClusterView,
-    pub(super) present: &'a PresentState,
+    pub(super) present: &'a SearchStartState,
 }
 
 /// A way to a goal.
-struct GoalPlan {
+struct ElectionSequencePlan {
     /// The servers whose power fails at first.
     failing: Vec<usize>,
     /// The crashed servers that restart.
     needed: Vec<usize>,
-    rounds: Vec<TermRound>,
+    rounds: Vec<TermTransition>,
 }
 
-impl AskedMoment<'_> {
+impl QueriedClusterMoment<'_> {
     /// Answers a question about one server or one entry.
     pub(super) fn answer(&self, question: Question, budget: &mut SearchBudget<'_>) -> Result<Answer, String> {
         let state = &self.present.state;
@@ -41,16 +41,16 @@ impl AskedMoment<'_> {
                 let place = state.servers.iter().position(|server| server.id == id);
                 let voters = state.names(0..state.servers.len());
                 let place = place.ok_or_else(|| format!("{id} is not a voter. The voters are {voters}"))?;
-                return Ok(self.reach(FutureGoal::Leads(place), budget));
+                return Ok(self.reach(ElectionSearchGoal::Leads(place), budget));
             }
             Question::IsCommitted(entry) => return self.is_committed(entry, budget),
-            Question::Lost(entry) => (entry, FutureGoal::Lost(entry)),
-            Question::Committed(entry) => (entry, FutureGoal::Committed(entry)),
+            Question::Lost(entry) => (entry, ElectionSearchGoal::Lost(entry)),
+            Question::Committed(entry) => (entry, ElectionSearchGoal::Committed(entry)),
             Question::Occurs | Question::All | Question::WhileDown(_) => unreachable!("`ask` answers these"),
         };
         let never = |reason| Ok(Answer::without_run(Verdict::Never, reason));
         match (present::commit_status(self.seen, entry), goal) {
-            (CommitStatus::Committed, FutureGoal::Committed(_)) if obstacle(self.seen).is_none() => {
+            (CommitStatus::Committed, ElectionSearchGoal::Committed(_)) if obstacle(self.seen).is_none() => {
                 let steps = vec![(
                     format!("Nothing has to happen: {entry} is committed."),
                     self.seen.now,
@@ -64,10 +64,12 @@ impl AskedMoment<'_> {
                 );
                 Ok(shown(&[], "It is committed already.".to_owned(), Some(run)))
             }
-            (CommitStatus::Committed, FutureGoal::Lost(_)) if present::floor(self.seen).index > 0 => never(
-                format!("All later leaders have {entry}, because it is committed (§5.4.3)."),
-            ),
-            (CommitStatus::Replaced, FutureGoal::Committed(_)) => never(format!(
+            (CommitStatus::Committed, ElectionSearchGoal::Lost(_)) if present::floor(self.seen).index > 0 => {
+                never(format!(
+                    "All later leaders have {entry}, because it is committed (§5.4.3)."
+                ))
+            }
+            (CommitStatus::Replaced, ElectionSearchGoal::Committed(_)) => never(format!(
                 "A snapshot has another entry at index {}, and that one is committed (§5.4.3).",
                 entry.index
             )),
@@ -102,13 +104,15 @@ impl AskedMoment<'_> {
         Ok(answer)
     }
 
-    fn reach(&self, goal: FutureGoal, budget: &mut SearchBudget<'_>) -> Answer {
+    fn reach(&self, goal: ElectionSearchGoal, budget: &mut SearchBudget<'_>) -> Answer {
         let state = &self.present.state;
-        let is_gone = matches!(goal, FutureGoal::Lost(entry) if is_gone(state, entry));
+        let is_gone = matches!(goal, ElectionSearchGoal::Lost(entry) if is_gone(state, entry));
         if let Some(reason) = proof::never(self.present, goal, budget).filter(|_| !is_gone) {
             let may_be_committed =
                 |entry| committed_by(state, &state.leaders_logs(), entry, u64::MAX).is_some();
-            if state.stays_down && matches!(goal, FutureGoal::Committed(entry) if may_be_committed(entry)) {
+            if state.stays_down
+                && matches!(goal, ElectionSearchGoal::Committed(entry) if may_be_committed(entry))
+            {
                 let reason = format!("It may be committed already. If not, it never will be. {reason}");
                 return Answer::without_run(Verdict::Unknown, reason);
             }
@@ -118,15 +122,18 @@ impl AskedMoment<'_> {
             Ok(plan) => plan,
             Err(elections) => return self.not_found(elections),
         };
-        let GoalPlan {
+        let ElectionSequencePlan {
             failing,
             needed,
             rounds,
         } = &plan;
-        let needs_help = matches!(goal, FutureGoal::Leads(_)) && (rounds.len() > 1 || !failing.is_empty());
+        let needs_help =
+            matches!(goal, ElectionSearchGoal::Leads(_)) && (rounds.len() > 1 || !failing.is_empty());
         let lack = match goal {
-            FutureGoal::Leads(place) if needs_help => lack_of_votes(state, place),
-            FutureGoal::Leads(_) | FutureGoal::Lost(_) | FutureGoal::Committed(_) => None,
+            ElectionSearchGoal::Leads(place) if needs_help => lack_of_votes(state, place),
+            ElectionSearchGoal::Leads(_) | ElectionSearchGoal::Lost(_) | ElectionSearchGoal::Committed(_) => {
+                None
+            }
         };
         let is_later = lack.is_some();
         let sentences = [
@@ -138,9 +145,11 @@ impl AskedMoment<'_> {
             (!rounds.is_empty()).then(|| leaders(state, rounds)),
             match goal {
                 _ if rounds.is_empty() => None,
-                FutureGoal::Leads(_) => None,
-                FutureGoal::Lost(_) => Some("That leader lacks the entry, and replaces it.".to_owned()),
-                FutureGoal::Committed(_) => {
+                ElectionSearchGoal::Leads(_) => None,
+                ElectionSearchGoal::Lost(_) => {
+                    Some("That leader lacks the entry, and replaces it.".to_owned())
+                }
+                ElectionSearchGoal::Committed(_) => {
                     Some("That leader has the entry, and gets its log to a majority.".to_owned())
                 }
             },
@@ -176,25 +185,25 @@ impl AskedMoment<'_> {
     /// Returns the run if the simulator reaches the goal.
     fn play(
         &self,
-        GoalPlan {
+        ElectionSequencePlan {
             failing,
             needed,
             rounds,
-        }: &GoalPlan,
-        goal: FutureGoal,
+        }: &ElectionSequencePlan,
+        goal: ElectionSearchGoal,
     ) -> Option<Run> {
         let state = &self.present.state;
-        let mut recorder = RunRecorder::new(world_of(self.save).ok()?, state, failing, needed)?;
+        let mut recorder = WitnessRunRecorder::new(world_of(self.save).ok()?, state, failing, needed)?;
         rounds.iter().try_for_each(|round| recorder.round(round))?;
-        if let FutureGoal::Lost(entry) = goal {
+        if let ElectionSearchGoal::Lost(entry) = goal {
             recorder.reach_learners(entry)?;
         }
         recorder.finish(|seen| match goal {
-            FutureGoal::Leads(place) => seen
+            ElectionSearchGoal::Leads(place) => seen
                 .leaders()
                 .first()
                 .is_some_and(|leader| leader.id == state.servers[place].id),
-            FutureGoal::Lost(entry) => {
+            ElectionSearchGoal::Lost(entry) => {
                 let mut nodes = seen.nodes.iter().filter(|node| node.is_up() || !state.stays_down);
                 nodes.all(|node| !present::has(&node.log, entry))
                     && matches!(
@@ -202,15 +211,21 @@ impl AskedMoment<'_> {
                         CommitStatus::Open | CommitStatus::Replaced
                     )
             }
-            FutureGoal::Committed(entry) => present::commit_status(seen, entry) == CommitStatus::Committed,
+            ElectionSearchGoal::Committed(entry) => {
+                present::commit_status(seen, entry) == CommitStatus::Committed
+            }
         })
     }
 
     /// Returns the plan with the fewest elections. Of equal ones, it prefers one without failures and restarts.
-    fn plan(&self, goal: FutureGoal, budget: &mut SearchBudget<'_>) -> Result<GoalPlan, usize> {
+    fn plan(
+        &self,
+        goal: ElectionSearchGoal,
+        budget: &mut SearchBudget<'_>,
+    ) -> Result<ElectionSequencePlan, usize> {
         let state = &self.present.state;
         let briefly = |state: &State| match goal {
-            FutureGoal::Lost(entry) if is_gone(state, entry) => Some(Vec::new()),
+            ElectionSearchGoal::Lost(entry) if is_gone(state, entry) => Some(Vec::new()),
             _ => future::search(state, goal, &mut SearchBudget::new(STEPS_AT_ONCE, &mut || true)).ok(),
         };
         let (failing, weakened) = self.present.after_power_failure();
@@ -225,13 +240,14 @@ impl AskedMoment<'_> {
         };
         let takes_part = |place: &usize| {
             rounds.iter().any(|round| {
-                let has_all = round.after[*place] == round.log && !matches!(goal, FutureGoal::Leads(_));
+                let has_all =
+                    round.after[*place] == round.log && !matches!(goal, ElectionSearchGoal::Leads(_));
                 round.voters.contains(place) || round.after[*place] != from.servers[*place].log || has_all
             })
         };
         let mut needed = from.those(|server| server.is_down && !from.stays_down);
         needed.retain(takes_part);
-        let keeps_entry = matches!(goal, FutureGoal::Lost(entry) if needed.iter().any(|place| from.servers[*place].log.has(entry)));
+        let keeps_entry = matches!(goal, ElectionSearchGoal::Lost(entry) if needed.iter().any(|place| from.servers[*place].log.has(entry)));
         let running = (!needed.is_empty() && !keeps_entry).then(|| {
             briefly(&State {
                 stays_down: true,
@@ -243,12 +259,12 @@ impl AskedMoment<'_> {
                 .flatten()
                 .filter(|other| elections(other) <= elections(&rounds))
             {
-                Some(rounds) => GoalPlan {
+                Some(rounds) => ElectionSequencePlan {
                     failing,
                     needed: Vec::new(),
                     rounds,
                 },
-                None => GoalPlan {
+                None => ElectionSequencePlan {
                     failing,
                     needed,
                     rounds,

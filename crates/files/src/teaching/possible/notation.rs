@@ -8,8 +8,8 @@ use raft_consensus::types::NodeId;
 
 use super::log::Entry;
 use super::repair;
-use super::state::{GivenDetail, Server, State};
-use crate::language::typed_logs::{FIGURE_2, RowEntry, TypedLogs, TypedRow};
+use super::state::{KnownServerDetail, Server, State};
+use crate::language::typed_logs::{FIGURE_2, TypedLogEntry, TypedLogRow, TypedLogs};
 
 impl FromStr for State {
     type Err = String;
@@ -30,16 +30,16 @@ impl FromStr for State {
         }
 
         for (server, is_open) in state.servers.iter_mut().zip(is_open) {
-            if is_open && server.given == GivenDetail::All {
-                server.given = GivenDetail::Log;
+            if is_open && server.given == KnownServerDetail::All {
+                server.given = KnownServerDetail::Log;
             }
         }
         Ok(state)
     }
 }
 
-fn server_of((row, id): (&TypedRow, u64)) -> Server {
-    let command = |(entry, index): (&RowEntry, u64)| {
+fn server_of((row, id): (&TypedLogRow, u64)) -> Server {
+    let command = |(entry, index): (&TypedLogEntry, u64)| {
         let place = Entry {
             term: entry.term,
             index,
@@ -58,9 +58,9 @@ fn server_of((row, id): (&TypedRow, u64)) -> Server {
         is_down: row.is_down,
         commands: Arc::new(row.entries.iter().zip(1..).filter_map(command).collect()),
         given: if row.is_unknown {
-            GivenDetail::Nothing
+            KnownServerDetail::Nothing
         } else {
-            GivenDetail::All
+            KnownServerDetail::All
         },
         ..server
     }
@@ -90,7 +90,7 @@ impl fmt::Display for State {
 }
 
 fn row_of(server: &Server, unwritten: u64, has_commands: bool) -> String {
-    if server.given == GivenDetail::Nothing {
+    if server.given == KnownServerDetail::Nothing {
         return "?".to_owned();
     }
 
@@ -114,7 +114,7 @@ fn row_of(server: &Server, unwritten: u64, has_commands: bool) -> String {
         words.push("-".to_owned());
     }
 
-    words.extend((server.given == GivenDetail::All).then(|| format!("t{}", server.term)));
+    words.extend((server.given == KnownServerDetail::All).then(|| format!("t{}", server.term)));
     words.extend((server.commit > 0).then(|| format!("c{}", server.commit)));
     match (server.is_down, server.leads) {
         (true, _) => words.push("down".to_owned()),

@@ -4,9 +4,9 @@ use raft_consensus::types::LogIndex;
 use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 
 use super::log::{Entry, Log};
-use super::play::RunRecorder;
+use super::play::WitnessRunRecorder;
 use super::repair::StateSyntax;
-use super::state::{Server, State, TermRound};
+use super::state::{Server, State, TermTransition};
 use super::{
     Answer, SearchBudget, Verdict, leaders, obstacle, past, plain_state, present, refutation, shown, world_of,
 };
@@ -83,7 +83,7 @@ fn search(state: &State, syntax: StateSyntax, budget: &mut SearchBudget<'_>) -> 
     let commands = state.commands();
 
     // A no-op is the first entry of its term. If the logs have no room for it, the run does without.
-    let has_no_op = |round: &TermRound| {
+    let has_no_op = |round: &TermTransition| {
         let first = Entry {
             term: round.term,
             index: round.log.before(round.term).last().index + 1,
@@ -98,7 +98,7 @@ fn search(state: &State, syntax: StateSyntax, budget: &mut SearchBudget<'_>) -> 
 
     let mut commits = Vec::new();
     let run = start.and_then(|start| {
-        let mut recorder = RunRecorder::new(world_of(&start).ok()?, state, &[], &[])?;
+        let mut recorder = WitnessRunRecorder::new(world_of(&start).ok()?, state, &[], &[])?;
         recorder.commands = commands;
         recorder.history(&rounds)?;
         let run = recorder.finish(|seen| {
@@ -126,8 +126,9 @@ fn search(state: &State, syntax: StateSyntax, budget: &mut SearchBudget<'_>) -> 
             "If no server is in a term after {last}, the state can't occur."
         ));
     }
-    let loses =
-        |round: &TermRound| round.log.last().term == round.term && round.after[round.leader] != round.log;
+    let loses = |round: &TermTransition| {
+        round.log.last().term == round.term && round.after[round.leader] != round.log
+    };
     if rounds.iter().any(loses) {
         sentences.push(
             "A leader loses entries that it has sent before its own disk had them (thesis §10.2.1)."

@@ -10,14 +10,14 @@ use std::collections::BTreeMap;
 use super::SearchBudget;
 use super::log::{Entry, Log};
 use super::obstacle::committed_by;
-use super::state::{State, TermRound, majority_for};
+use super::state::{State, TermTransition, majority_for};
 
 /// Maximum number of leaders that have left no entry.
 const TRACELESS_MAX: usize = 4;
 
 /// A chosen leader.
 #[derive(Clone, Debug)]
-struct ChosenLeader {
+struct AssumedPastLeader {
     term: u64,
     leader: usize,
     /// Its log at the election.
@@ -26,7 +26,7 @@ struct ChosenLeader {
     log: Log,
 }
 
-struct PastSearch<'a> {
+struct LeaderHistorySearch<'a> {
     state: &'a State,
     leaders: BTreeMap<u64, Log>,
     /// The entry whose copies have committed all that the servers call committed.
@@ -34,11 +34,11 @@ struct PastSearch<'a> {
     /// True if a leader can lose entries that are not on its disk yet (thesis §10.2.1).
     loses_entries: bool,
     /// The leaders so far, earliest first.
-    chosen_leaders: Vec<ChosenLeader>,
+    assumed_past_leaders: Vec<AssumedPastLeader>,
 }
 
 /// Returns rounds that lead to the state, with as few leaders as it finds. The state has no obstacle.
-pub(super) fn history(state: &State, budget: &mut SearchBudget<'_>) -> Option<Vec<TermRound>> {
+pub(super) fn history(state: &State, budget: &mut SearchBudget<'_>) -> Option<Vec<TermTransition>> {
     let leaders = state.leaders_logs();
     let highest = state
         .servers
@@ -46,12 +46,12 @@ pub(super) fn history(state: &State, budget: &mut SearchBudget<'_>) -> Option<Ve
         .filter_map(|server| Some((server.log.at(server.commit)?, server.term)))
         .max();
     let committed = highest.and_then(|(entry, term)| committed_by(state, &leaders, entry, term));
-    let mut search = PastSearch {
+    let mut search = LeaderHistorySearch {
         state,
         leaders,
         committed: committed.unwrap_or_default(),
         loses_entries: false,
-        chosen_leaders: Vec::new(),
+        assumed_past_leaders: Vec::new(),
     };
     let attempts = (0..=TRACELESS_MAX).flat_map(|traceless| [(traceless, false), (traceless, true)]);
     attempts.into_iter().find_map(|(traceless, loses_entries)| {
@@ -60,15 +60,15 @@ pub(super) fn history(state: &State, budget: &mut SearchBudget<'_>) -> Option<Ve
     })
 }
 
-impl PastSearch<'_> {
+impl LeaderHistorySearch<'_> {
     /// Chooses the leaders of the terms before `end`. Exactly `traceless` of them leave no entry.
     fn before(
         &mut self,
         end: u64,
         traceless: usize,
         budget: &mut SearchBudget<'_>,
-    ) -> Option<Vec<TermRound>> {
-        if !budget.spend(self.state.servers.len() * (self.chosen_leaders.len() + 1)) {
+    ) -> Option<Vec<TermTransition>> {
+        if !budget.spend(self.state.servers.len() * (self.assumed_past_leaders.len() + 1)) {
             return None;
         }
         let (starts, rounds) = self.rounds()?;
@@ -91,9 +91,9 @@ impl PastSearch<'_> {
             candidates.retain(|place| in_office.is_empty() || in_office.contains(place));
             candidates.sort_by_key(|place| starts[*place] != log);
             for leader in candidates {
-                self.chosen_leaders.insert(
+                self.assumed_past_leaders.insert(
                     0,
-                    ChosenLeader {
+                    AssumedPastLeader {
                         term,
                         leader,
                         before: log.before(term),
@@ -101,7 +101,7 @@ impl PastSearch<'_> {
                     },
                 );
                 let found = self.before(term, traceless, budget);
-                self.chosen_leaders.remove(0);
+                self.assumed_past_leaders.remove(0);
                 if found.is_some() {
                     return found;
                 }
@@ -112,12 +112,12 @@ impl PastSearch<'_> {
 
     /// Returns the logs that the chosen leaders need at the beginning, and their rounds. Returns `None` if
     /// the choice is impossible. Earlier leaders never make it possible again.
-    fn rounds(&self) -> Option<(Vec<Log>, Vec<TermRound>)> {
+    fn rounds(&self) -> Option<(Vec<Log>, Vec<TermTransition>)> {
         let count = self.state.servers.len();
         let lives: Vec<Vec<Log>> = (0..count).map(|place| self.life(place)).collect::<Option<_>>()?;
         let logs_at = |moment: usize| lives.iter().map(|life| life[moment].clone()).collect();
         let mut rounds = Vec::new();
-        for (moment, chosen) in self.chosen_leaders.iter().enumerate() {
+        for (moment, chosen) in self.assumed_past_leaders.iter().enumerate() {
             let id = self.state.servers[chosen.leader].id;
             let may_vote = |place: &usize| {
                 let server = &self.state.servers[*place];
@@ -141,7 +141,7 @@ impl PastSearch<'_> {
             voters.extend(known);
             voters.sort_unstable();
             voters.dedup();
-            rounds.push(TermRound {
+            rounds.push(TermTransition {
                 term: chosen.term,
                 leader: chosen.leader,
                 voters,
@@ -156,19 +156,24 @@ impl PastSearch<'_> {
     fn life(&self, place: usize) -> Option<Vec<Log>> {
         let server = &self.state.servers[place];
         let own = self
-            .chosen_leaders
+            .assumed_past_leaders
             .iter()
             .enumerate()
             .filter(|(_, chosen)| chosen.leader == place);
         let needs = own
             .map(|(moment, chosen)| (moment, &chosen.before))
-            .chain([(self.chosen_leaders.len(), &server.log)]);
+            .chain([(self.assumed_past_leaders.len(), &server.log)]);
         let mut life: Vec<Log> = Vec::new();
         for (moment, needed) in needs {
-            let between = &self.chosen_leaders[life.len()..moment];
-            let sends = |chosen: &ChosenLeader| chosen.term <= server.term && chosen.log.begins_with(needed);
+            let between = &self.assumed_past_leaders[life.len()..moment];
+            let sends =
+                |chosen: &AssumedPastLeader| chosen.term <= server.term && chosen.log.begins_with(needed);
             let sender = between.iter().rposition(sends);
-            let mut log = match life.len().checked_sub(1).map(|led| &self.chosen_leaders[led]) {
+            let mut log = match life
+                .len()
+                .checked_sub(1)
+                .map(|led| &self.assumed_past_leaders[led])
+            {
                 None if sender.is_some() => Log::default(),
                 None => needed.clone(),
                 Some(led) if !self.loses_entries => led.log.clone(),
@@ -193,7 +198,7 @@ impl PastSearch<'_> {
             }
         }
         // A majority gets the committed entry in its own term. All later leaders have it, so no vote changes.
-        let rounds = self.chosen_leaders.iter().zip(&mut life[1..]);
+        let rounds = self.assumed_past_leaders.iter().zip(&mut life[1..]);
         for (_, log) in rounds.filter(|(chosen, _)| chosen.term >= self.committed.term) {
             if server.log.has(self.committed) && !log.has(self.committed) {
                 *log = server.log.up_to(self.committed.index);

@@ -13,7 +13,7 @@ use raft_simulator::playground::{
 
 use super::log::{Entry, Log};
 use super::present::{entry_of, has};
-use super::state::{State, TermRound};
+use super::state::{State, TermTransition};
 use crate::lesson::Step;
 use crate::player::CommandPlayer;
 
@@ -46,7 +46,7 @@ impl Run {
 
 /// Gives commands to a world and records them. A method returns `None` if the world does something else
 /// than planned.
-pub(super) struct RunRecorder<'a> {
+pub(super) struct WitnessRunRecorder<'a> {
     world: World<KeyValue>,
     state: &'a State,
     /// The settings to restore at the end.
@@ -57,7 +57,7 @@ pub(super) struct RunRecorder<'a> {
     pub(super) commands: BTreeMap<Entry, String>,
 }
 
-impl<'a> RunRecorder<'a> {
+impl<'a> WitnessRunRecorder<'a> {
     /// Prepares a world in which nothing happens by itself, and describes that as the first step. The power
     /// of the servers at the positions `failing` fails, and the crashed ones in `needed` restart.
     pub(super) fn new(
@@ -248,7 +248,7 @@ impl<'a> RunRecorder<'a> {
     }
 
     /// Plays a round.
-    pub(super) fn round(&mut self, round: &TermRound) -> Option<()> {
+    pub(super) fn round(&mut self, round: &TermTransition) -> Option<()> {
         let (id, term) = (self.state.servers[round.leader].id, round.term);
         let kept = &round.after[round.leader];
         let text = if round.voters.is_empty() {
@@ -292,7 +292,7 @@ impl<'a> RunRecorder<'a> {
         (self.last(id)? == kept.last()).then_some(())
     }
 
-    fn elect(&mut self, round: &TermRound) -> Option<String> {
+    fn elect(&mut self, round: &TermTransition) -> Option<String> {
         let (id, term, voters) = (
             self.state.servers[round.leader].id,
             round.term,
@@ -334,7 +334,7 @@ impl<'a> RunRecorder<'a> {
     }
 
     /// Sends one entry after the other, and cuts each link when its follower has enough.
-    fn replicate(&mut self, round: &TermRound) -> Option<()> {
+    fn replicate(&mut self, round: &TermTransition) -> Option<()> {
         let id = self.state.servers[round.leader].id;
         let mut waiting = Vec::new();
         for (place, (server, log)) in self.state.servers.iter().zip(&round.after).enumerate() {
@@ -399,7 +399,7 @@ impl<'a> RunRecorder<'a> {
     }
 
     /// Plays the rounds, and the elections without a winner that the votes of the state need.
-    pub(super) fn history(&mut self, rounds: &[TermRound]) -> Option<()> {
+    pub(super) fn history(&mut self, rounds: &[TermTransition]) -> Option<()> {
         let mut lost: BTreeMap<(u64, NodeId), Vec<NodeId>> = BTreeMap::new();
         for server in &self.state.servers {
             let round = rounds.iter().find(|round| round.term == server.term);

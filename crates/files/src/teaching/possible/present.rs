@@ -12,12 +12,12 @@ use super::state::{Server, State};
 
 /// A moment of a run.
 #[derive(Clone, Debug)]
-pub(super) struct PresentState {
+pub(super) struct SearchStartState {
     pub(super) state: State,
     /// The term and the log that each voter has after a power failure.
     pub(super) disks: Vec<(u64, Log)>,
     /// Leaders in office, and entries in flight.
-    pub(super) senders: Vec<EntrySender>,
+    pub(super) senders: Vec<PendingEntrySource>,
     /// Candidates that can still win with votes that were cast before the logs changed.
     pub(super) late: Vec<usize>,
     /// A voter whose disk can end up in a state that `disks` does not know.
@@ -28,7 +28,7 @@ pub(super) struct PresentState {
 
 /// A source of entries in a term that exists already.
 #[derive(Clone, Debug)]
-pub(super) struct EntrySender {
+pub(super) struct PendingEntrySource {
     pub(super) term: u64,
     /// The sender's log, up to the last entry that it can send.
     pub(super) log: Log,
@@ -36,7 +36,7 @@ pub(super) struct EntrySender {
     pub(super) to: Option<usize>,
 }
 
-impl PresentState {
+impl SearchStartState {
     /// Returns a moment in which nothing is under way.
     pub(super) fn calm(state: State) -> Self {
         let disks = state
@@ -85,7 +85,7 @@ impl PresentState {
             let is_late = has_old_vote(node, cluster)
                 || misses_voters && matches!(node.role, RoleView::Candidate { .. });
             if is_late || matches!(node.role, RoleView::Leader { .. }) {
-                present.senders.push(EntrySender {
+                present.senders.push(PendingEntrySource {
                     term,
                     log: log.with(term, 1),
                     to: None,
@@ -139,7 +139,7 @@ impl PresentState {
                 (previous.index < floor(cluster).index).then(|| Log::default().with(0, previous.index));
             if let Some(log) = known.map(|log| log.up_to(previous.index)).or(covered) {
                 let log = terms.into_iter().fold(log, |log, term| log.with(term, 1));
-                present.senders.push(EntrySender {
+                present.senders.push(PendingEntrySource {
                     term,
                     log,
                     to: Some(to),

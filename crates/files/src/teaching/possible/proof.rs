@@ -9,9 +9,9 @@
 use std::collections::BTreeSet;
 
 use super::SearchBudget;
-use super::future::FutureGoal;
+use super::future::ElectionSearchGoal;
 use super::log::{Entry, Log};
-use super::present::{EntrySender, PresentState};
+use super::present::{PendingEntrySource, SearchStartState};
 use super::state::State;
 
 /// Stands for all terms that do not exist yet.
@@ -19,11 +19,11 @@ const LATER: u64 = u64::MAX;
 
 /// Returns why the goal is never reached, or `None` if that is not proved.
 pub(super) fn never(
-    present: &PresentState,
-    goal: FutureGoal,
+    present: &SearchStartState,
+    goal: ElectionSearchGoal,
     budget: &mut SearchBudget<'_>,
 ) -> Option<String> {
-    let PresentState {
+    let SearchStartState {
         state,
         disks,
         senders,
@@ -33,7 +33,7 @@ pub(super) fn never(
     } = present;
     let is_late_winner = |place: &usize| goal.is_met_by(*place, &state.servers[*place].log);
     // Without a majority, there is no election, but a leader in office can still replace entries.
-    let is_replaceable = matches!(goal, FutureGoal::Lost(entry) if state.stays_down && senders.iter().any(|sender| !sender.log.has(entry)) && guard(state, entry).is_none());
+    let is_replaceable = matches!(goal, ElectionSearchGoal::Lost(entry) if state.stays_down && senders.iter().any(|sender| !sender.log.has(entry)) && guard(state, entry).is_none());
     if unsettled.is_some()
         || *can_change_voters
         || is_replaceable
@@ -75,7 +75,7 @@ pub(super) fn never(
     loop {
         let before = senders.len() + attainable.iter().map(BTreeSet::len).sum::<usize>();
         for (place, logs) in attainable.iter_mut().enumerate() {
-            let reaches = |sender: &&EntrySender| {
+            let reaches = |sender: &&PendingEntrySource| {
                 sender.term >= disks[place].0 && sender.to.is_none_or(|to| to == place)
             };
             for sender in senders.iter().filter(reaches) {
@@ -101,11 +101,11 @@ pub(super) fn never(
                 if goal.is_met_by(place, log) {
                     return None;
                 }
-                if !matches!(goal, FutureGoal::Leads(_))
+                if !matches!(goal, ElectionSearchGoal::Leads(_))
                     && log.last().term != LATER
                     && leaders.insert(log.clone())
                 {
-                    senders.push(EntrySender {
+                    senders.push(PendingEntrySource {
                         term: LATER,
                         log: log.clone().with(LATER, 1),
                         to: None,
@@ -132,8 +132,8 @@ fn receive(logs: &mut BTreeSet<Log>, sent: &Log, lengths: &BTreeSet<u64>) {
 }
 
 /// True if a leader in office has the entry, and can still get the acknowledgements of a majority.
-fn may_commit_in_office(present: &PresentState, goal: FutureGoal) -> bool {
-    let FutureGoal::Committed(entry) = goal else {
+fn may_commit_in_office(present: &SearchStartState, goal: ElectionSearchGoal) -> bool {
+    let ElectionSearchGoal::Committed(entry) = goal else {
         return false;
     };
     present
@@ -154,7 +154,7 @@ fn may_commit_in_office(present: &PresentState, goal: FutureGoal) -> bool {
 }
 
 /// Words the proof.
-fn reason(state: &State, goal: FutureGoal) -> String {
+fn reason(state: &State, goal: ElectionSearchGoal) -> String {
     let (all, majority) = (state.servers.len(), state.majority());
     let votes = |place: usize| {
         let log = &state.servers[place].log;
@@ -175,17 +175,17 @@ fn reason(state: &State, goal: FutureGoal) -> String {
         if absent.len() == 1 { "is" } else { "are" },
     );
     match goal {
-        FutureGoal::Leads(place) if absent.contains(&place) => {
+        ElectionSearchGoal::Leads(place) if absent.contains(&place) => {
             format!("{} is down.", state.servers[place].id)
         }
         _ if all - absent.len() < majority => format!(
             "{down} {are} down. So only {} of {all} servers run, and an election or a commit needs {majority} (§5.2).",
             all - absent.len()
         ),
-        FutureGoal::Committed(entry) if !absent.is_empty() => format!(
+        ElectionSearchGoal::Committed(entry) if !absent.is_empty() => format!(
             "Only a leader that has {entry} can commit it. No running server that has it gets {majority} votes without {down} (§5.4.1)."
         ),
-        FutureGoal::Leads(place) if !absent.is_empty() => {
+        ElectionSearchGoal::Leads(place) if !absent.is_empty() => {
             let willing = state.voters_for(&state.servers[place].log, &state.logs());
             format!(
                 "Only {} would vote for {}, but it needs {majority} votes. {down} {are} down, and the others have more up-to-date logs (§5.4.1).",
@@ -193,7 +193,7 @@ fn reason(state: &State, goal: FutureGoal) -> String {
                 state.servers[place].id
             )
         }
-        FutureGoal::Leads(place) => {
+        ElectionSearchGoal::Leads(place) => {
             let (id, (count, ahead)) = (state.servers[place].id, votes(place));
             let is_calm = state.servers.iter().all(|server| !server.leads);
             let calm = if is_calm {
@@ -205,10 +205,10 @@ fn reason(state: &State, goal: FutureGoal) -> String {
                 "{ahead} than {id}. So it gets at most {count} of {all} votes, and needs {majority} (§5.4.1).{calm}"
             )
         }
-        FutureGoal::Lost(entry) if state.copies(entry) == all => {
+        ElectionSearchGoal::Lost(entry) if state.copies(entry) == all => {
             format!("All servers have {entry}. So every leader has it, and never replaces it (§5.3).")
         }
-        FutureGoal::Lost(entry) => match guard(state, entry) {
+        ElectionSearchGoal::Lost(entry) => match guard(state, entry) {
             Some(guard) => {
                 let holders = state.names(state.those(|server| server.log.has(guard)));
                 let which = if guard == entry {
@@ -224,7 +224,7 @@ fn reason(state: &State, goal: FutureGoal) -> String {
                 "No server without {entry} gets a majority of the votes, whatever other leaders repair before. So every leader has it (§5.4.1)."
             ),
         },
-        FutureGoal::Committed(entry) => {
+        ElectionSearchGoal::Committed(entry) => {
             let holders = state.those(|server| server.log.has(entry));
             let best = holders
                 .iter()

@@ -38,14 +38,14 @@ pub enum Question {
 
 /// The meaning of a typed question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ParsedQuestion {
+pub struct ParsedPossibilityQuestion {
     /// The question. It is for all answers if the text is not understood.
     pub question: Question,
     /// True if the text means this question.
     pub is_understood: bool,
 }
 
-impl ParsedQuestion {
+impl ParsedPossibilityQuestion {
     /// Tells the user why the answer is to another question.
     pub fn remark(self) -> Option<&'static str> {
         (!self.is_understood).then_some(
@@ -167,7 +167,7 @@ impl State {
     }
 
     /// Like [`question`](Self::question), but a text that is not understood asks for all answers.
-    pub(super) fn asked(&self, text: &str) -> Result<ParsedQuestion, String> {
+    pub(super) fn asked(&self, text: &str) -> Result<ParsedPossibilityQuestion, String> {
         let lower = text
             .to_lowercase()
             .replace(['?', '.', ',', '"', '\'', '“', '”', '(', ')'], " ");
@@ -190,7 +190,7 @@ impl State {
         };
         let is_understood = question.is_some();
         let question = question.unwrap_or(Question::All);
-        Ok(ParsedQuestion {
+        Ok(ParsedPossibilityQuestion {
             question: if stays_down {
                 question.while_down()?
             } else {

@@ -23,11 +23,11 @@ pub(super) enum StateSyntax {
 }
 
 /// Searches with limited work.
-struct LimitedSearches {
+struct BoundedReachabilityChecker {
     steps: usize,
 }
 
-impl LimitedSearches {
+impl BoundedReachabilityChecker {
     fn is_possible(&mut self, state: &State) -> bool {
         self.steps = self
             .steps
@@ -87,7 +87,7 @@ pub(super) fn with_fitting_terms(state: &State, is_open: &[bool]) -> State {
         }
         fitting
     };
-    let fitting = LimitedSearches { steps: STEPS_MAX }
+    let fitting = BoundedReachabilityChecker { steps: STEPS_MAX }
         .raised(state, is_open)
         .map(with_usual);
     fitting.unwrap_or_else(|| {
@@ -98,7 +98,7 @@ pub(super) fn with_fitting_terms(state: &State, is_open: &[bool]) -> State {
 
 /// Describes a small change that makes the state possible, or returns `None` if it finds none.
 pub(super) fn repair(state: &State, syntax: StateSyntax) -> Option<String> {
-    let mut searches = LimitedSearches { steps: STEPS_MAX };
+    let mut searches = BoundedReachabilityChecker { steps: STEPS_MAX };
     let highest = state
         .servers
         .iter()

@@ -7,7 +7,7 @@ use raft_consensus::types::NodeId;
 use raft_simulator::playground::{Switch, node_names};
 
 use super::log::{Entry, Log};
-use crate::language::typed_logs::{LogAmbiguity, LogLabels};
+use crate::language::typed_logs::{LogNotationAmbiguity, LogTableLabels};
 use crate::save::{self, Save, SaveError};
 
 /// The title of a cluster with typed logs.
@@ -21,11 +21,11 @@ pub struct State {
     pub servers: Vec<Server>,
     /// True if crashed servers never restart.
     pub(super) stays_down: bool,
-    pub(super) labels: LogLabels,
+    pub(super) labels: LogTableLabels,
     /// True if the servers follow plain Figure 2.
     pub(super) is_figure_2: bool,
     /// The readings of typed logs that the user may not have meant.
-    pub(super) ambiguities: Vec<LogAmbiguity>,
+    pub(super) ambiguities: Vec<LogNotationAmbiguity>,
 }
 
 /// A voter.
@@ -52,12 +52,12 @@ pub struct Server {
     pub(super) commands: Arc<BTreeMap<Entry, String>>,
     /// The last term in the logs, if its term was not given, and only a later one makes the state possible.
     pub(super) usual_term: Option<u64>,
-    pub(super) given: GivenDetail,
+    pub(super) given: KnownServerDetail,
 }
 
 /// What the user has said about a server. It is `All` for each one unless some log is unknown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum GivenDetail {
+pub(super) enum KnownServerDetail {
     All,
     Log,
     Nothing,
@@ -77,7 +77,7 @@ impl Server {
             is_down: false,
             commands: Arc::default(),
             usual_term: None,
-            given: GivenDetail::All,
+            given: KnownServerDetail::All,
         }
     }
 }
@@ -85,7 +85,7 @@ impl Server {
 /// All that happens in one term. A message has an effect only in its own term, so any run can be sorted
 /// into such rounds.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct TermRound {
+pub(super) struct TermTransition {
     pub(super) term: u64,
     pub(super) leader: usize,
     /// A majority that elects the leader. Empty if the leader is in office already.
@@ -133,8 +133,8 @@ impl State {
     /// Says which server has which name of the typed logs: `A is S1, B is S2`. `None` if there are no names.
     pub fn legend(&self) -> Option<String> {
         let pair = |server: &Server| match server.given {
-            GivenDetail::Nothing => Some(format!("{} starts empty for `?`", server.id)),
-            GivenDetail::All | GivenDetail::Log => Some(format!(
+            KnownServerDetail::Nothing => Some(format!("{} starts empty for `?`", server.id)),
+            KnownServerDetail::All | KnownServerDetail::Log => Some(format!(
                 "{} is {}",
                 self.labels.names.own_name(server.id)?,
                 server.id
@@ -165,7 +165,7 @@ impl State {
     pub(super) fn has_unknown_log(&self) -> bool {
         self.servers
             .iter()
-            .any(|server| server.given == GivenDetail::Nothing)
+            .any(|server| server.given == KnownServerDetail::Nothing)
     }
 
     /// True if the server at this position can't take part in anything.

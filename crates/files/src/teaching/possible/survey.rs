@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
-use super::happens::AskedMoment;
+use super::happens::QueriedClusterMoment;
 use super::log::Entry;
 use super::state::State;
 use super::{Answer, Question, STEPS_MAX, SearchBudget, Verdict};
@@ -14,13 +14,13 @@ const STEPS: usize = STEPS_MAX / 20;
 
 /// The answers as data.
 #[derive(Clone, Debug, Serialize)]
-pub(crate) struct LogSurvey {
-    servers: Vec<SurveyedServer>,
-    entries: Vec<SurveyedEntries>,
+pub(crate) struct LogOutcomeReport {
+    servers: Vec<ServerElectability>,
+    entries: Vec<EntryRangeFate>,
 }
 
 #[derive(Clone, Debug, Serialize)]
-struct SurveyedServer {
+struct ServerElectability {
     server: String,
     /// The servers that would vote for it now.
     votes: Vec<String>,
@@ -29,17 +29,17 @@ struct SurveyedServer {
 
 /// Consecutive entries of one term that have the same fate.
 #[derive(Clone, Debug, Serialize)]
-struct SurveyedEntries {
+struct EntryRangeFate {
     first: u64,
     last: u64,
     term: u64,
-    fate: SurveyedFate,
+    fate: EntryCommitFate,
 }
 
 /// The future of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum SurveyedFate {
+pub(crate) enum EntryCommitFate {
     /// It can't be lost.
     Committed,
     /// It can be committed, and it can be lost.
@@ -51,7 +51,7 @@ pub(crate) enum SurveyedFate {
     Unknown,
 }
 
-impl SurveyedFate {
+impl EntryCommitFate {
     /// Returns the fate of an entry from the answers if it can be lost, and if it can be committed.
     pub(crate) fn of(lost: Verdict, committed: Verdict) -> Self {
         match (lost, committed) {
@@ -74,10 +74,10 @@ impl SurveyedFate {
     }
 }
 
-impl LogSurvey {
+impl LogOutcomeReport {
     /// Uses the names of typed logs.
     pub(super) fn rename(&mut self, state: &State) {
-        for SurveyedServer { server, votes, .. } in &mut self.servers {
+        for ServerElectability { server, votes, .. } in &mut self.servers {
             for name in votes.iter_mut().chain([server]) {
                 *name = state.named(name);
             }
@@ -85,7 +85,7 @@ impl LogSurvey {
     }
 }
 
-pub(super) fn of(moment: &AskedMoment<'_>, budget: &mut SearchBudget<'_>) -> Answer {
+pub(super) fn of(moment: &QueriedClusterMoment<'_>, budget: &mut SearchBudget<'_>) -> Answer {
     let state = &moment.present.state;
     let mut verdict = |question| {
         let mut goes_on = || budget.steps > 0 && (budget.goes_on)();
@@ -121,20 +121,20 @@ pub(super) fn of(moment: &AskedMoment<'_>, budget: &mut SearchBudget<'_>) -> Ans
             .iter()
             .map(|voter| state.servers[*voter].id.to_string())
             .collect();
-        servers.push(SurveyedServer {
+        servers.push(ServerElectability {
             server: server.id.to_string(),
             votes: names,
             leads_next,
         });
     }
     let mut fate = |entry| {
-        SurveyedFate::of(
+        EntryCommitFate::of(
             verdict(Question::Lost(entry)),
             verdict(Question::Committed(entry)),
         )
     };
     let entries = stretches(state, &mut fate);
-    for &SurveyedEntries {
+    for &EntryRangeFate {
         first,
         last,
         term,
@@ -142,7 +142,7 @@ pub(super) fn of(moment: &AskedMoment<'_>, budget: &mut SearchBudget<'_>) -> Ans
     } in &entries
     {
         // Crashed servers can hide a rival, so an entry that only survives is not called committed.
-        let words = if state.stays_down && fate == SurveyedFate::Committed {
+        let words = if state.stays_down && fate == EntryCommitFate::Committed {
             "can't be lost"
         } else {
             fate.words()
@@ -157,9 +157,9 @@ pub(super) fn of(moment: &AskedMoment<'_>, budget: &mut SearchBudget<'_>) -> Ans
     let is_complete = servers.iter().all(|server| server.leads_next != Verdict::Unknown)
         && entries
             .iter()
-            .all(|surveyed_entries| surveyed_entries.fate != SurveyedFate::Unknown);
+            .all(|entry_range_fate| entry_range_fate.fate != EntryCommitFate::Unknown);
     Answer {
-        survey: Some(LogSurvey { servers, entries }),
+        survey: Some(LogOutcomeReport { servers, entries }),
         ..Answer::without_run(
             if is_complete {
                 Verdict::Yes
@@ -172,7 +172,7 @@ pub(super) fn of(moment: &AskedMoment<'_>, budget: &mut SearchBudget<'_>) -> Ans
 }
 
 /// Divides the entries of each term. A later entry is never safer than an earlier one, so bisection is enough.
-fn stretches(state: &State, fate: &mut impl FnMut(Entry) -> SurveyedFate) -> Vec<SurveyedEntries> {
+fn stretches(state: &State, fate: &mut impl FnMut(Entry) -> EntryCommitFate) -> Vec<EntryRangeFate> {
     let mut terms: BTreeMap<u64, (u64, u64)> = BTreeMap::new();
     for (first, last) in state
         .servers
@@ -196,7 +196,7 @@ fn stretches(state: &State, fate: &mut impl FnMut(Entry) -> SurveyedFate) -> Vec
                     beyond = index;
                 }
             }
-            stretches.push(SurveyedEntries {
+            stretches.push(EntryRangeFate {
                 first,
                 last,
                 term,

@@ -4,10 +4,10 @@ use raft_consensus::types::NodeId;
 use raft_simulator::__private::ServerNames;
 
 use super::log::Log;
-use super::question::ParsedQuestion;
-use super::state::{GivenDetail, Server, State};
+use super::question::ParsedPossibilityQuestion;
+use super::state::{KnownServerDetail, Server, State};
 use super::{Answer, Question, obstacle, unknown};
-use crate::language::typed_logs::LogLabels;
+use crate::language::typed_logs::LogTableLabels;
 use crate::save::Save;
 
 /// True for the logs of several servers. Their reader takes any word for a name, even one in a broken save.
@@ -22,15 +22,15 @@ pub fn is_logs(text: &str) -> bool {
 }
 
 /// Returns the labels of typed logs.
-pub fn labels_of(state: &State) -> LogLabels {
-    LogLabels {
+pub fn labels_of(state: &State) -> LogTableLabels {
+    LogTableLabels {
         unwritten: state.unwritten(),
         ..state.labels.clone()
     }
 }
 
 /// Returns a state with these labels.
-pub fn with_labels(state: State, labels: LogLabels) -> State {
+pub fn with_labels(state: State, labels: LogTableLabels) -> State {
     State { labels, ..state }
 }
 
@@ -74,7 +74,7 @@ pub fn is_part_of_a_cluster(state: &State) -> bool {
     const SMALLEST_CLUSTER: u64 = 3;
 
     let missing = (state.servers.len() as u64 + 1..=SMALLEST_CLUSTER).map(|id| Server {
-        given: GivenDetail::Nothing,
+        given: KnownServerDetail::Nothing,
         ..Server::new(NodeId::new(id), Log::default())
     });
     let mut whole = state.clone();
@@ -93,7 +93,7 @@ pub fn screen_legend(state: &State) -> Option<String> {
         }
     };
 
-    let unknown = state.those(|server| server.given == GivenDetail::Nothing);
+    let unknown = state.those(|server| server.given == KnownServerDetail::Nothing);
     let parts: Vec<String> = unknown.into_iter().map(sentence).collect();
     (!parts.is_empty()).then(|| format!("{}.", parts.join(", ")))
 }
@@ -103,7 +103,7 @@ pub fn screen_legend(state: &State) -> Option<String> {
 /// # Errors
 ///
 /// If the parts of the question contradict each other, or if the state has no table of all answers.
-pub fn asked_of(state: &State, text: &str) -> Result<ParsedQuestion, String> {
+pub fn asked_of(state: &State, text: &str) -> Result<ParsedPossibilityQuestion, String> {
     let parsed = state.asked(text)?;
     if state.has_unknown_log() && parsed.question.plain() == Question::All {
         state.question(text)?;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::log::Log;
-use super::state::{GivenDetail, State};
+use super::state::{KnownServerDetail, State};
 use super::{Answer, Question, Verdict, ask_of_logs, obstacle, repair};
 
 /// Maximum number of ways to fill the unknown logs that are looked at.
@@ -44,7 +44,7 @@ pub(super) fn ways(state: &State) -> impl Iterator<Item = State> {
         beginnings.extend((1..=log.last().index).map(|index| log.up_to(index)));
     }
     let beginnings = beginnings.into_iter().collect::<Vec<_>>();
-    let unknown = state.those(|server| server.given == GivenDetail::Nothing);
+    let unknown = state.those(|server| server.given == KnownServerDetail::Nothing);
 
     // Unknown servers are alike, so their choices need only one order. Equal logs often do.
     let (kinds, count) = (beginnings.len(), unknown.len());
@@ -65,10 +65,10 @@ pub(super) fn ways(state: &State) -> impl Iterator<Item = State> {
         let is_open: Vec<bool> = state
             .servers
             .iter()
-            .map(|server| server.given != GivenDetail::All)
+            .map(|server| server.given != KnownServerDetail::All)
             .collect();
         for server in &mut filled.servers {
-            server.given = GivenDetail::All;
+            server.given = KnownServerDetail::All;
         }
         let filled = repair::raised_by(&filled, &is_open, 0);
         obstacle::obstacle(&filled).is_none().then_some(filled)

@@ -9,7 +9,7 @@ use super::printed::sentence_of;
 use super::{Exercise, Item, Plan, TRIES, TRIES_MAX, candidate, rule_of_thumb};
 use crate::teaching::drill::kind::ExerciseKind;
 use crate::teaching::possible;
-use crate::teaching::possible::{Answer, Question, State, SurveyedFate, Verdict};
+use crate::teaching::possible::{Answer, EntryCommitFate, Question, State, Verdict};
 use crate::teaching::without::{Difficulty, Harm, Story};
 
 /// An assumption that the first printed questions lack.
@@ -68,7 +68,7 @@ impl Form {
 }
 
 /// One try to make a question.
-struct QuestionAttempt<'a> {
+struct QuizQuestionGenerator<'a> {
     random: &'a mut Random,
     plan: Plan,
     /// For a question of the form `Server`.
@@ -109,7 +109,7 @@ pub(super) fn items(plan: Plan, forms: &[Form], count: usize) -> Vec<Item> {
             } else {
                 level
             };
-            let item = QuestionAttempt {
+            let item = QuizQuestionGenerator {
                 plan,
                 kind: kinds[place / forms.len() % kinds.len()],
                 random,
@@ -131,7 +131,7 @@ fn ask(state: &State, question: Question) -> Option<Answer> {
     possible::ask_of_logs(state, question, &mut || false).ok()
 }
 
-impl QuestionAttempt<'_> {
+impl QuizQuestionGenerator<'_> {
     fn make(&mut self, form: Form) -> Option<Item> {
         let size = match self.level {
             Difficulty::Easy => (3, 3),
@@ -240,8 +240,12 @@ impl QuestionAttempt<'_> {
             ask(&state, Question::Lost(entry))?,
             ask(&state, Question::Committed(entry))?,
         );
-        (SurveyedFate::of(lost.answer, committed.answer)
-            == [SurveyedFate::Committed, SurveyedFate::Open, SurveyedFate::Doomed][right])
+        (EntryCommitFate::of(lost.answer, committed.answer)
+            == [
+                EntryCommitFate::Committed,
+                EntryCommitFate::Open,
+                EntryCommitFate::Doomed,
+            ][right])
             .then_some(())?;
         Some(Item {
             text: format!("What is true of {entry}?"),

@@ -1,7 +1,7 @@
 //! The terms that a question wants, and their weights.
 
-use super::spelling::TypedWords;
-use super::terms::{TermCounts, synonyms};
+use super::spelling::UnstemmedQueryWords;
+use super::terms::{SearchTermCounts, synonyms};
 use super::{ArticleName, SearchArticle, real};
 
 /// The weight of two neighbouring words, besides their own.
@@ -9,7 +9,7 @@ const PAIR: f64 = 0.2;
 
 /// A question, with the weights that its terms have among certain articles.
 pub(super) struct SearchQuery {
-    terms: TermCounts,
+    terms: SearchTermCounts,
     words: Vec<QueryTerm>,
     pairs: Vec<QueryTerm>,
 }
@@ -23,10 +23,10 @@ pub(super) struct QueryTerm {
 
 impl SearchQuery {
     pub(super) fn new(text: &str, articles: &[&SearchArticle]) -> Self {
-        let terms = TermCounts::of(text);
-        let typed_words = TypedWords::of(text);
+        let terms = SearchTermCounts::of(text);
+        let unstemmed_query_words = UnstemmedQueryWords::of(text);
 
-        let word = |term| QueryTerm::new(typed_words.forms_of(term, articles), 1.0, articles);
+        let word = |term| QueryTerm::new(unstemmed_query_words.forms_of(term, articles), 1.0, articles);
         let pair = |term| QueryTerm::new(synonyms(term), PAIR, articles);
         Self {
             words: terms.words().map(word).collect(),
@@ -83,11 +83,11 @@ impl QueryTerm {
         query_term
     }
 
-    pub(super) fn count_in(&self, terms: &TermCounts) -> usize {
+    pub(super) fn count_in(&self, terms: &SearchTermCounts) -> usize {
         self.forms.iter().map(|form| terms.count(form)).sum()
     }
 
-    pub(super) fn is_in(&self, terms: &TermCounts) -> bool {
+    pub(super) fn is_in(&self, terms: &SearchTermCounts) -> bool {
         self.count_in(terms) > 0
     }
 

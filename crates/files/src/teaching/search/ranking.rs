@@ -4,7 +4,7 @@
 //! because a short sentence about S1 can have all words of a question, and still not answer it.
 
 use super::question::{QueryTerm, SearchQuery};
-use super::terms::TermCounts;
+use super::terms::SearchTermCounts;
 use super::{ArticleKind, ArticlePassage, SearchArticle, SearchTarget, real};
 
 /// The number of occurrences that give a term half of its weight: k1 in BM25.
@@ -116,7 +116,7 @@ fn excerpt(sentences: &[String], query: &SearchQuery) -> String {
             text = format!("{text} {next}");
         }
 
-        let terms = TermCounts::of(&text);
+        let terms = SearchTermCounts::of(&text);
         let present = query.wanted().filter(|query_term| query_term.is_in(&terms));
         let weight = present.map(|query_term| query_term.weight).sum();
         if weight > best_weight {

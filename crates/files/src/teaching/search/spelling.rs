@@ -6,7 +6,7 @@ use std::ops::Range;
 use raft_play_syntax::nearest::nearest;
 
 use super::SearchArticle;
-use super::terms::{TermCounts, synonyms, term_of};
+use super::terms::{SearchTermCounts, synonyms, term_of};
 
 /// The length from which an unknown term can be short for a word, like `ack` or `config`.
 const SHORTENED_FROM: usize = 3;
@@ -16,13 +16,13 @@ const REPAIRED: Range<usize> = 5..16;
 const MISTYPED_FROM: usize = 8;
 
 /// The words of a question as they were typed. A mistake can keep the stemmer from finding their endings.
-pub(super) struct TypedWords {
+pub(super) struct UnstemmedQueryWords {
     by_term: BTreeMap<String, String>,
     /// The word that the user may still be typing.
     last: String,
 }
 
-impl TypedWords {
+impl UnstemmedQueryWords {
     pub(super) fn of(text: &str) -> Self {
         let text = text.to_lowercase();
         let mut by_term = BTreeMap::new();
@@ -42,7 +42,7 @@ impl TypedWords {
         }
 
         let mut similar = BTreeSet::new();
-        let known = texts().flat_map(TermCounts::words);
+        let known = texts().flat_map(SearchTermCounts::words);
         similar.extend(known.filter(|word| begin_alike(word, term, 1)));
 
         let is_last = term == term_of(&self.last);
@@ -116,7 +116,8 @@ mod tests {
     #[test]
     fn slips_are_repaired_but_other_words_stay() {
         let article = SearchArticle::control("", "force the election of a leader, after a timeout");
-        let forms = |word: &str| TypedWords::of(&format!("{word}?")).forms_of(&term_of(word), &[&article]);
+        let forms =
+            |word: &str| UnstemmedQueryWords::of(&format!("{word}?")).forms_of(&term_of(word), &[&article]);
 
         for (typed, meant) in [
             ("Elction", "election"),

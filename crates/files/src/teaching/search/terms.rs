@@ -26,12 +26,12 @@ const FILLERS: &str = "\
 
 /// The terms of a text, and how often it has each.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct TermCounts {
+pub(super) struct SearchTermCounts {
     words: BTreeMap<String, usize>,
     pairs: BTreeMap<String, usize>,
 }
 
-impl TermCounts {
+impl SearchTermCounts {
     pub(super) fn of(text: &str) -> Self {
         let mut terms = Self::default();
         terms.add(text);
@@ -167,11 +167,11 @@ mod tests {
         ] {
             let term = term_of(spellings[0]);
             for spelling in spellings {
-                assert!(TermCounts::of(spelling).count(&term) > 0, "{spelling}");
+                assert!(SearchTermCounts::of(spelling).count(&term) > 0, "{spelling}");
             }
         }
         assert_eq!(
-            TermCounts::of("They match. Index 3 is next.").count(&term_of("matchIndex")),
+            SearchTermCounts::of("They match. Index 3 is next.").count(&term_of("matchIndex")),
             0
         );
     }

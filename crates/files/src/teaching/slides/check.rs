@@ -7,7 +7,7 @@ use crate::language::{StoredCommand, StoredCommandError, TimedStoredCommand, amb
 use crate::lesson::LectureNote;
 use crate::rehearsal::{Rehearsal, RehearsalError};
 use crate::save::Save;
-use crate::save::locate::{SaveLocation, locate};
+use crate::save::locate::{SaveProblemLocation, locate};
 use crate::teaching::lecture::notes_of;
 
 /// Returns the line of a note in the text of a scene, or 1 if it is not found. `note` is an index.
@@ -16,7 +16,7 @@ pub fn line_of_note(text: &str, note: usize) -> usize {
 }
 
 fn line_of(text: &str, list: &'static str, index: usize) -> usize {
-    locate(text, SaveLocation::Element(list, index)).map_or(1, |(line, _)| line)
+    locate(text, SaveProblemLocation::Element(list, index)).map_or(1, |(line, _)| line)
 }
 
 /// Plays the scheduled commands of a scene, and its notes as a lecture does. `text` is its file.
@@ -32,7 +32,7 @@ pub fn check_scene(scene: &Save, text: &str, is_in_lecture: bool) -> Result<Vec<
         scene.then.iter().cloned().map(TimedStoredCommand::from).collect();
     let mut findings = check_script(Rehearsal::of(&bare)?, &scheduled);
     for finding in &mut findings {
-        finding.line = locate(text, SaveLocation::Field("then")).map_or(1, |(line, _)| line);
+        finding.line = locate(text, SaveProblemLocation::Field("then")).map_or(1, |(line, _)| line);
     }
 
     for (place, step) in scene.notes.iter().enumerate() {

@@ -10,48 +10,50 @@ use std::sync::Arc;
 use raft_server::machine::{Inspect, KeyValue};
 
 pub use self::block::ClusterSetup;
-pub(super) use self::block::IncludedSlides;
-use self::block::PlayedBlock;
-use self::parts::PartDraft;
-pub use self::script::{PlainScript, PlayedScript, StatusForm, StatusPrint};
-use super::markdown::{BlockLine, HiddenElementKind, MarkdownElement, MarkdownOutline, outline, plain};
+pub(super) use self::block::ClusterSlideSource;
+use self::block::PlayedCommandBlock;
+use self::parts::LecturePartDraft;
+pub use self::script::{ParsedCommandScript, PlayedScript, ScriptStatusRequest, StatusOutputFormat};
+use super::markdown::{
+    CommandBlockLine, HiddenElementKind, MarkdownElement, MarkdownOutline, outline, plain,
+};
 use super::recipe::RunRecipe;
-use super::slide::{ClusterStart, SlideSetup};
-use super::stamp::{BlockStamp, TranscriptHash};
+use super::slide::{InitialClusterState, SlideClusterSetup};
+use super::stamp::{CommandBlockChecksum, CommandLinesHash};
 use super::{
-    AuthorFinding, CompileEnvironment, CompiledLecture, ContentLoss, LESSON_BYTES_MAX, LINES_MAX,
-    MISTAKES_TOLD, PARTS_MAX, SLIDES_MAX,
+    AuthorFinding, CompiledLecture, LESSON_BYTES_MAX, LINES_MAX, LectureCompileHost, MISTAKES_TOLD,
+    PARTS_MAX, SLIDES_MAX, SlideContentProblem,
 };
 use crate::rehearsal::{EVENTS_MAX, Rehearsal};
 use crate::save::SavedRun;
 use crate::save::scalar::brief;
-use crate::teaching::homework::referee::TaskReferee;
+use crate::teaching::homework::referee::TaskLimitEnforcer;
 
 /// A lesson while it is being rehearsed.
 pub(super) struct LectureCompiler<'a, M = KeyValue> {
-    surroundings: &'a dyn CompileEnvironment,
+    surroundings: &'a dyn LectureCompileHost,
     lecture: CompiledLecture,
-    pub(super) current_cluster: CurrentCluster<M>,
-    draft: PartDraft,
+    pub(super) lecture_cluster_state: LectureClusterState<M>,
+    draft: LecturePartDraft,
     /// The commands for the view since the last `#` or `##`.
     view: Vec<String>,
-    statuses: Vec<StatusPrint>,
+    statuses: Vec<ScriptStatusRequest>,
     /// The task that limits the commands of a script.
-    referee: Option<Box<TaskReferee>>,
+    referee: Option<Box<TaskLimitEnforcer>>,
 }
 
 /// The current cluster of a lesson.
-pub(super) struct CurrentCluster<M = KeyValue> {
+pub(super) struct LectureClusterState<M = KeyValue> {
     pub(super) recipe: RunRecipe,
-    start: Arc<ClusterStart>,
+    start: Arc<InitialClusterState>,
     pub(super) rehearsal: Rehearsal<M>,
     is_story: bool,
     /// True after a failed `until`. Later commands expect its result, so their errors would only confuse.
     is_derailed: bool,
-    transcript: TranscriptHash,
+    transcript: CommandLinesHash,
 }
 
-impl CurrentCluster {
+impl LectureClusterState {
     fn new(recipe: RunRecipe, run: SavedRun, budget: u64) -> Result<Self, String> {
         let (mut save, labels) = (run.save, run.labels);
         let names = labels.clone().unwrap_or_default().names;
@@ -61,17 +63,17 @@ impl CurrentCluster {
         (save.then, save.notes, save.title, save.solution) = (Vec::new(), Vec::new(), None, None);
         Ok(Self {
             recipe,
-            start: Arc::new(ClusterStart { save, labels }),
+            start: Arc::new(InitialClusterState { save, labels }),
             rehearsal: rehearsal.named(names).up_to(budget),
             is_story: false,
             is_derailed: false,
-            transcript: TranscriptHash::default(),
+            transcript: CommandLinesHash::default(),
         })
     }
 
     /// Returns the way to this moment.
-    pub(super) fn setup(&self) -> SlideSetup {
-        SlideSetup {
+    pub(super) fn setup(&self) -> SlideClusterSetup {
+        SlideClusterSetup {
             start: Arc::clone(&self.start),
             run: self.rehearsal.run_after(0),
             is_story: self.is_story,
@@ -79,7 +81,7 @@ impl CurrentCluster {
     }
 }
 
-pub(super) fn compile(text: &str, name: &str, surroundings: &dyn CompileEnvironment) -> CompiledLecture {
+pub(super) fn compile(text: &str, name: &str, surroundings: &dyn LectureCompileHost) -> CompiledLecture {
     let mut lecture = CompiledLecture {
         title: plain(name),
         ..CompiledLecture::default()
@@ -150,15 +152,15 @@ fn beyond_limits(outline: &MarkdownOutline) -> Option<AuthorFinding> {
 }
 
 impl<'a> LectureCompiler<'a> {
-    fn new(lecture: CompiledLecture, surroundings: &'a dyn CompileEnvironment) -> Self {
+    fn new(lecture: CompiledLecture, surroundings: &'a dyn LectureCompileHost) -> Self {
         let recipe = RunRecipe::default();
-        let current_cluster = recipe
+        let lecture_cluster_state = recipe
             .cluster()
-            .and_then(|run| CurrentCluster::new(recipe, run, EVENTS_MAX));
+            .and_then(|run| LectureClusterState::new(recipe, run, EVENTS_MAX));
         Self {
             surroundings,
-            current_cluster: current_cluster.expect("five new servers start"),
-            draft: PartDraft::new(lecture.title.clone()),
+            lecture_cluster_state: lecture_cluster_state.expect("five new servers start"),
+            draft: LecturePartDraft::new(lecture.title.clone()),
             lecture,
             view: Vec::new(),
             statuses: Vec::new(),
@@ -201,7 +203,7 @@ impl<'a> LectureCompiler<'a> {
 
 impl<M: Inspect + Default> LectureCompiler<'_, M> {
     fn gives_up(&self) -> bool {
-        let is_exhausted = self.current_cluster.rehearsal.budget() == 0;
+        let is_exhausted = self.lecture_cluster_state.rehearsal.budget() == 0;
         self.lecture.mistakes().count() >= if is_exhausted { 1 } else { MISTAKES_TOLD }
     }
 
@@ -209,7 +211,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         self.lecture.findings.push(AuthorFinding::mistake(line, problem));
     }
 
-    fn refuse_line(&mut self, line: &BlockLine, problem: impl std::fmt::Display) {
+    fn refuse_line(&mut self, line: &CommandBlockLine, problem: impl std::fmt::Display) {
         self.refuse(line.number, format!("`{}`: {problem}", brief(&line.text)));
     }
 
@@ -219,18 +221,21 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
 }
 
 impl LectureCompiler<'_> {
-    fn play(&mut self, lines: &[BlockLine], line: usize, ends_part: bool) {
+    fn play(&mut self, lines: &[CommandBlockLine], line: usize, ends_part: bool) {
         let is_unseen = self.prepare_block(line);
-        let PlayedBlock {
+        let PlayedCommandBlock {
             mut setup,
             run,
             mut included,
         } = self.rehearse(lines, is_unseen);
-        self.current_cluster.transcript.add(lines);
+        self.lecture_cluster_state.transcript.add(lines);
 
         if let Some(rule) = self.saved_story(&included).filter(|_| ends_part) {
-            self.current_cluster.is_story = true;
-            (setup, included) = (Some(self.current_cluster.setup()), IncludedSlides::Story(rule));
+            self.lecture_cluster_state.is_story = true;
+            (setup, included) = (
+                Some(self.lecture_cluster_state.setup()),
+                ClusterSlideSource::Story(rule),
+            );
         }
 
         if is_unseen {
@@ -241,7 +246,7 @@ impl LectureCompiler<'_> {
         self.tell(included, line, ends_part);
     }
 
-    fn check_stamp(&mut self, stamp: Option<(usize, BlockStamp)>) {
+    fn check_stamp(&mut self, stamp: Option<(usize, CommandBlockChecksum)>) {
         const SHIFTED: &str = "This block ends differently than when it was recorded. \
             Check the slides from here on, and then delete the lines with `# recorded`";
 
@@ -249,25 +254,28 @@ impl LectureCompiler<'_> {
         let Some((line, recorded)) = stamp.filter(|_| self.lecture.mistakes().next().is_none()) else {
             return;
         };
-        if BlockStamp::new(
-            self.current_cluster.transcript,
-            &self.current_cluster.rehearsal.snapshot(),
+        if CommandBlockChecksum::new(
+            self.lecture_cluster_state.transcript,
+            &self.lecture_cluster_state.rehearsal.snapshot(),
         )
         .contradicts(recorded)
         {
-            self.lecture
-                .findings
-                .push(AuthorFinding::of_loss(ContentLoss::Shifted, line, SHIFTED));
+            self.lecture.findings.push(AuthorFinding::of_loss(
+                SlideContentProblem::Shifted,
+                line,
+                SHIFTED,
+            ));
 
             // All later blocks on this cluster differ for the same reason.
-            self.current_cluster.transcript = TranscriptHash::default();
+            self.lecture_cluster_state.transcript = CommandLinesHash::default();
         }
     }
 
     /// Replaces the cluster.
     pub(super) fn begin(&mut self, recipe: RunRecipe, run: SavedRun, is_story: bool) -> Result<(), String> {
-        self.current_cluster = CurrentCluster::new(recipe, run, self.current_cluster.rehearsal.budget())?;
-        self.current_cluster.is_story = is_story;
+        self.lecture_cluster_state =
+            LectureClusterState::new(recipe, run, self.lecture_cluster_state.rehearsal.budget())?;
+        self.lecture_cluster_state.is_story = is_story;
         Ok(())
     }
 }

@@ -14,12 +14,12 @@ pub struct AuthorFinding {
     /// Names the problem and its remedy.
     pub text: String,
     /// Its effect on the audience, if the lecturer must hear of it.
-    pub loss: Option<ContentLoss>,
+    pub loss: Option<SlideContentProblem>,
 }
 
 /// A difference between a lesson and what its audience sees.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ContentLoss {
+pub enum SlideContentProblem {
     /// Something is left out, or appears as its source.
     Unshown,
     /// The audience sees something that the author has hidden.
@@ -54,7 +54,7 @@ impl AuthorFinding {
     }
 
     /// Returns a remark that the lecturer must hear of.
-    pub fn of_loss(loss: ContentLoss, line: usize, text: impl fmt::Display) -> Self {
+    pub fn of_loss(loss: SlideContentProblem, line: usize, text: impl fmt::Display) -> Self {
         Self {
             loss: Some(loss),
             ..Self::remark(line, text)
@@ -68,7 +68,7 @@ impl fmt::Display for AuthorFinding {
     }
 }
 
-impl ContentLoss {
+impl SlideContentProblem {
     const ALL: [Self; 6] = [
         Self::Shifted,
         Self::Exposed,

@@ -2,7 +2,7 @@
 
 use raft_consensus::__private::AnyRule;
 
-use super::compile::{IncludedSlides, LectureCompiler};
+use super::compile::{ClusterSlideSource, LectureCompiler};
 use super::content::TextSpan;
 use super::markdown::plain;
 use super::recipe::{ClusterOrigin, RunRecipe};
@@ -22,11 +22,11 @@ pub(super) fn story_start(rule: AnyRule) -> Result<RunRecipe, String> {
 impl LectureCompiler<'_> {
     /// Adds the slides that come with the cluster which has just begun. A scene shows its own notes only if
     /// the lesson has none for it.
-    pub(super) fn tell(&mut self, included: IncludedSlides, line: usize, ends_part: bool) {
+    pub(super) fn tell(&mut self, included: ClusterSlideSource, line: usize, ends_part: bool) {
         let told = match included {
-            IncludedSlides::Scene(notes) if ends_part => self.tell_scene(&notes, line),
-            IncludedSlides::Story(rule) => self.tell_story(rule, line),
-            IncludedSlides::Scene(_) | IncludedSlides::None => Ok(()),
+            ClusterSlideSource::Scene(notes) if ends_part => self.tell_scene(&notes, line),
+            ClusterSlideSource::Story(rule) => self.tell_story(rule, line),
+            ClusterSlideSource::Scene(_) | ClusterSlideSource::None => Ok(()),
         };
         if let Err(problem) = told {
             self.refuse(line, problem);
@@ -34,9 +34,9 @@ impl LectureCompiler<'_> {
     }
 
     /// Returns the rule if the scene that has just begun was written by `without --save`.
-    pub(super) fn saved_story(&self, included: &IncludedSlides) -> Option<AnyRule> {
-        let recipe = &self.current_cluster.recipe;
-        let (IncludedSlides::Scene(_), ClusterOrigin::File(..)) = (included, &recipe.origin) else {
+    pub(super) fn saved_story(&self, included: &ClusterSlideSource) -> Option<AnyRule> {
+        let recipe = &self.lecture_cluster_state.recipe;
+        let (ClusterSlideSource::Scene(_), ClusterOrigin::File(..)) = (included, &recipe.origin) else {
             return None;
         };
         story_in(&recipe.cluster().ok()?.save)
@@ -109,12 +109,12 @@ impl LectureCompiler<'_> {
     /// Lets the `PgDn` after the last slide play a note.
     fn play_note(&mut self, note: &LectureNote, is_story: bool) -> Result<(), String> {
         if note.again {
-            let recipe = self.current_cluster.recipe.clone();
+            let recipe = self.lecture_cluster_state.recipe.clone();
             self.begin(recipe.clone(), recipe.cluster()?, is_story)?;
         }
-        let beginning = note.again.then(|| self.current_cluster.setup());
+        let beginning = note.again.then(|| self.lecture_cluster_state.setup());
 
-        let rehearsal = &mut self.current_cluster.rehearsal;
+        let rehearsal = &mut self.lecture_cluster_state.rehearsal;
         let skipped = rehearsal.commands();
         let played = rehearsal.play_note(note, |rehearsal| {
             note.commands
@@ -127,9 +127,9 @@ impl LectureCompiler<'_> {
 
         if is_story && note.again {
             // The class has watched these actions before.
-            self.attach(Some(self.current_cluster.setup()), None);
+            self.attach(Some(self.lecture_cluster_state.setup()), None);
         } else {
-            let run = self.current_cluster.rehearsal.run_after(skipped);
+            let run = self.lecture_cluster_state.rehearsal.run_after(skipped);
             self.attach(beginning, Some(run));
         }
         Ok(())

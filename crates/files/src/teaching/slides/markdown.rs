@@ -27,7 +27,7 @@ use self::reader::MarkdownReader;
 use super::AuthorFinding;
 use super::content::{RichText, TextBlock};
 use super::picture::{PictureCache, ReadFileFn};
-use super::stamp::BlockStamp;
+use super::stamp::CommandBlockChecksum;
 use crate::save::scalar::{is_unsafe, is_variation};
 
 const OPTIONS: Options = Options::ENABLE_TASKLISTS
@@ -58,7 +58,7 @@ pub(super) enum MarkdownElement {
     /// The place of an element that 0.1.7 showed, and that is among the speaker notes now.
     Placeholder(HiddenElementKind),
     /// The lines of a block marked `raft`, and its stamp with that line.
-    Commands(Vec<BlockLine>, Option<(usize, BlockStamp)>),
+    Commands(Vec<CommandBlockLine>, Option<(usize, CommandBlockChecksum)>),
 }
 
 /// The kind of an element that is no longer shown. Printed links still count the slides that it began.
@@ -71,7 +71,7 @@ pub(super) enum HiddenElementKind {
 
 /// A command in a block, without `:` and its comment.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct BlockLine {
+pub(super) struct CommandBlockLine {
     /// From 1.
     pub(super) number: usize,
     pub(super) text: String,
@@ -129,11 +129,14 @@ pub(super) fn outline(text: &str, read_file: ReadFileFn<'_>) -> MarkdownOutline 
 }
 
 /// Returns the commands in the content of a block. `first` is the number of its first line.
-pub(super) fn lines_of(content: &str, first: usize) -> Vec<BlockLine> {
-    let lines = content.lines().zip(first..).map(|(text, number)| BlockLine {
-        number,
-        text: command_of(text),
-    });
+pub(super) fn lines_of(content: &str, first: usize) -> Vec<CommandBlockLine> {
+    let lines = content
+        .lines()
+        .zip(first..)
+        .map(|(text, number)| CommandBlockLine {
+            number,
+            text: command_of(text),
+        });
     lines.filter(|line| !line.text.is_empty()).collect()
 }
 

@@ -19,12 +19,12 @@ pub struct SlidePicture {
     /// Its description, or else the name of its file.
     pub description: String,
     /// `None` if it can't be shown.
-    pub file: Option<Arc<PictureFile>>,
+    pub file: Option<Arc<PictureData>>,
 }
 
 /// The content of a picture.
 #[derive(Debug, PartialEq, Eq)]
-pub struct PictureFile {
+pub struct PictureData {
     media_type: &'static str,
     bytes: Vec<u8>,
 }
@@ -61,7 +61,7 @@ pub(super) type ReadFileFn<'a> = &'a dyn Fn(&Path) -> Result<Vec<u8>, PictureErr
 /// Loads each picture of a lesson once.
 pub(super) struct PictureCache<'a> {
     read: ReadFileFn<'a>,
-    known: BTreeMap<String, Result<Arc<PictureFile>, PictureError>>,
+    known: BTreeMap<String, Result<Arc<PictureData>, PictureError>>,
     bytes: usize,
 }
 
@@ -75,7 +75,7 @@ impl SlidePicture {
     }
 }
 
-impl PictureFile {
+impl PictureData {
     /// Returns its size.
     pub const fn bytes(&self) -> usize {
         self.bytes.len()
@@ -115,12 +115,12 @@ impl<'a> PictureCache<'a> {
     }
 
     /// Returns the picture at an address in the Markdown.
-    pub(super) fn load(&mut self, source: &str) -> Result<Arc<PictureFile>, PictureError> {
+    pub(super) fn load(&mut self, source: &str) -> Result<Arc<PictureData>, PictureError> {
         if self.bytes > ALL_BYTES_MAX {
             return Err(PictureError::TooMany);
         }
         if !self.known.contains_key(source) {
-            let file = self.bytes_of(source).and_then(PictureFile::of);
+            let file = self.bytes_of(source).and_then(PictureData::of);
             self.known.insert(source.to_owned(), file.map(Arc::new));
         }
 

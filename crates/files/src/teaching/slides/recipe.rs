@@ -4,7 +4,7 @@ use raft_consensus::__private::{is_plain_figure_2, with_plain_figure_2};
 use raft_server::machine::KeyValue;
 use raft_simulator::playground::{HostKind, Settings, World, WorldOptions};
 
-use crate::language::typed_logs::LogLabels;
+use crate::language::typed_logs::LogTableLabels;
 use crate::rehearsal::Rehearsal;
 use crate::save::{self, Save, SavedRun, Template};
 use crate::teaching::possible;
@@ -95,7 +95,7 @@ impl RunRecipe {
     }
 
     /// Returns the `nodes` or the `logs` that give exactly this cluster, or `None` if there are none.
-    pub(super) fn of(save: &Save, labels: Option<&LogLabels>) -> Option<Self> {
+    pub(super) fn of(save: &Save, labels: Option<&LogTableLabels>) -> Option<Self> {
         let cluster = Rehearsal::of(save).ok()?.snapshot();
         let typed = possible::plain_state(&cluster).ok().and_then(|state| {
             let state = with_labels(state, labels.cloned().unwrap_or_default());
@@ -156,7 +156,7 @@ pub(super) fn fresh(nodes: u64, seed: u64) -> Result<Save, String> {
 /// one.
 pub fn reseeded(
     start: Save,
-    labels: Option<&LogLabels>,
+    labels: Option<&LogTableLabels>,
     scene: Option<String>,
     seed: u64,
 ) -> Result<Save, String> {

@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use super::content::{QuestionChoice, RichText, TextBlock, TextSpan, words_of};
-use crate::language::typed_logs::LogLabels;
+use crate::language::typed_logs::LogTableLabels;
 use crate::lesson::{LectureNote, Step};
 use crate::rehearsal::RunSegment;
 use crate::save::Save;
@@ -21,7 +21,7 @@ pub struct LecturePart {
     /// At least one slide.
     pub slides: Vec<LectureSlide>,
     /// The cluster at the first slide. `None` if the lecture or the course opens it.
-    pub setup: Option<SlideSetup>,
+    pub setup: Option<SlideClusterSetup>,
     /// The count of earlier numbers that no part has. 0.1.6 showed Slidev's settings as slides, and its links
     /// count them.
     pub unused_numbers: usize,
@@ -50,18 +50,18 @@ pub enum ClusterVisibility {
 
 /// A new cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ClusterStart {
+pub struct InitialClusterState {
     /// Its state. It has no scheduled commands.
     pub save: Save,
     /// The labels of typed logs.
-    pub labels: Option<LogLabels>,
+    pub labels: Option<LogTableLabels>,
 }
 
 /// A cluster, and the part of its run that the audience does not watch.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct SlideSetup {
+pub struct SlideClusterSetup {
     /// The cluster.
-    pub start: Arc<ClusterStart>,
+    pub start: Arc<InitialClusterState>,
     /// The run from there.
     pub run: RunSegment,
     /// True in a story. It names its harm itself, so the checker's message is not shown.
@@ -74,7 +74,7 @@ pub struct LectureSlide {
     /// The texts. Its commands and its goal are played if there is no `run`.
     pub note: LectureNote,
     /// The cluster that `PgDn` opens. If there is one, `note.again` is true.
-    pub setup: Option<SlideSetup>,
+    pub setup: Option<SlideClusterSetup>,
     /// The run that `PgDn` plays.
     pub run: Option<RunSegment>,
     /// The next text, if it answers this one.
@@ -125,7 +125,7 @@ impl LecturePart {
     }
 
     /// Returns the cluster as it last began within the first `played` slides.
-    pub fn beginning_after(&self, played: usize) -> Option<&SlideSetup> {
+    pub fn beginning_after(&self, played: usize) -> Option<&SlideClusterSetup> {
         let mut slides = self.slides.iter().take(played).rev();
         slides
             .find_map(|slide| slide.setup.as_ref())

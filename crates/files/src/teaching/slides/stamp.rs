@@ -8,32 +8,32 @@ use std::fmt;
 
 use raft_simulator::playground::ClusterView;
 
-use super::markdown::BlockLine;
+use super::markdown::CommandBlockLine;
 use crate::save::Fingerprint;
 
 const PREFIX: &str = "# recorded ";
 
 /// A hash of all lines since a cluster began.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct TranscriptHash(u64);
+pub(super) struct CommandLinesHash(u64);
 
 /// The commands up to the end of a block, and their result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct BlockStamp {
-    transcript: TranscriptHash,
+pub(super) struct CommandBlockChecksum {
+    transcript: CommandLinesHash,
     state: u64,
 }
 
-impl TranscriptHash {
-    pub(super) fn add(&mut self, lines: &[BlockLine]) {
+impl CommandLinesHash {
+    pub(super) fn add(&mut self, lines: &[CommandBlockLine]) {
         for line in lines {
             self.0 = Fingerprint::of_text(&format!("{} {}", self.0, line.text)).number();
         }
     }
 }
 
-impl BlockStamp {
-    pub(super) fn new(transcript: TranscriptHash, cluster: &ClusterView) -> Self {
+impl CommandBlockChecksum {
+    pub(super) fn new(transcript: CommandLinesHash, cluster: &ClusterView) -> Self {
         Self {
             transcript,
             state: Fingerprint::of(cluster).number(),
@@ -44,7 +44,7 @@ impl BlockStamp {
     pub(super) fn in_line(line: &str) -> Option<Self> {
         let (transcript, state) = line.trim().strip_prefix(PREFIX)?.split_once('-')?;
         Some(Self {
-            transcript: TranscriptHash(u64::from_str_radix(transcript, 16).ok()?),
+            transcript: CommandLinesHash(u64::from_str_radix(transcript, 16).ok()?),
             state: u64::from_str_radix(state, 16).ok()?,
         })
     }
@@ -55,7 +55,7 @@ impl BlockStamp {
     }
 }
 
-impl fmt::Display for BlockStamp {
+impl fmt::Display for CommandBlockChecksum {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{PREFIX}{:08x}-{:08x}", self.transcript.0, self.state)
     }

@@ -9,7 +9,7 @@ use super::markdown::{MarkdownElement, outline};
 
 /// The words of a slide and of its speaker notes.
 #[derive(Default)]
-pub(crate) struct SpokenText {
+pub(crate) struct SlideTranscript {
     pub(crate) paragraphs: Vec<String>,
     /// The right choice, if it asks a question.
     pub(crate) solution: Option<String>,
@@ -18,13 +18,13 @@ pub(crate) struct SpokenText {
 }
 
 /// Returns the title and the slides of each part.
-pub(crate) fn transcript(text: &str) -> Vec<(String, Vec<SpokenText>)> {
-    let mut parts: Vec<(String, Vec<SpokenText>)> = Vec::new();
+pub(crate) fn transcript(text: &str) -> Vec<(String, Vec<SlideTranscript>)> {
+    let mut parts: Vec<(String, Vec<SlideTranscript>)> = Vec::new();
     for (_, element) in outline(text, &|_| Err(PictureError::Missing)).elements {
         match (element, parts.last_mut()) {
             (MarkdownElement::Heading(_, title), _) => parts.push((words_of(&title), Vec::new())),
             (MarkdownElement::Paragraph(text), Some((_, slides))) => {
-                slides.push(SpokenText::default());
+                slides.push(SlideTranscript::default());
                 current(slides).add(&TextBlock::Paragraph(text));
             }
             (MarkdownElement::Content(block), Some((_, slides))) => current(slides).add(&block),
@@ -46,14 +46,14 @@ pub(crate) fn transcript(text: &str) -> Vec<(String, Vec<SpokenText>)> {
     parts
 }
 
-fn current(slides: &mut Vec<SpokenText>) -> &mut SpokenText {
+fn current(slides: &mut Vec<SlideTranscript>) -> &mut SlideTranscript {
     if slides.is_empty() {
-        slides.push(SpokenText::default());
+        slides.push(SlideTranscript::default());
     }
     slides.last_mut().expect("there is a slide now")
 }
 
-impl SpokenText {
+impl SlideTranscript {
     fn add(&mut self, block: &TextBlock) {
         match block {
             TextBlock::Paragraph(text) => self.paragraphs.push(words_of(text)),

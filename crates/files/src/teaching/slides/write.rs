@@ -11,9 +11,9 @@ use super::content::TextSpan;
 use super::markdown::{MarkdownElement, lines_of, outline, plain};
 use super::picture::PictureError;
 use super::recipe::{ClusterOrigin, RunRecipe, fresh};
-use super::stamp::{BlockStamp, TranscriptHash};
+use super::stamp::{CommandBlockChecksum, CommandLinesHash};
 use crate::language::WaitCommand;
-use crate::language::typed_logs::LogLabels;
+use crate::language::typed_logs::LogTableLabels;
 use crate::lesson::CommandKind;
 use crate::rehearsal::{Rehearsal, RehearsalError, comes_first};
 use crate::save::past::{Begun, Position};
@@ -24,7 +24,7 @@ const AT_ONCE: WaitCommand = WaitCommand::For(Duration::ZERO);
 
 /// The text of a lesson.
 #[derive(Clone, Debug)]
-pub struct WrittenLesson {
+pub struct ExportedLecture {
     /// The Markdown.
     pub text: String,
     /// The name and the content of a save that must lie beside it, if no line can describe the start.
@@ -43,7 +43,7 @@ pub enum FirstSlideMoment {
 /// Why a run can't become a lesson.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
-pub enum LessonWriteError {
+pub enum LectureExportError {
     /// The run solves a task, or its past is unknown.
     #[error("This run has no start that a lecture can open")]
     NoStart,
@@ -52,21 +52,21 @@ pub enum LessonWriteError {
     Unrepeatable(String),
 }
 
-impl From<RehearsalError> for LessonWriteError {
+impl From<RehearsalError> for LectureExportError {
     fn from(error: RehearsalError) -> Self {
         Self::Unrepeatable(error.to_string())
     }
 }
 
 /// The shown branch of a past, from its start.
-struct ShownBranch {
+struct ExportedRunBranch {
     commands: Vec<TimedCommand>,
     /// The bookmarks, in order.
     marks: Vec<(String, Moment)>,
     end: Moment,
 }
 
-impl ShownBranch {
+impl ExportedRunBranch {
     fn of(past: &Past) -> Self {
         // An undone command is no longer part of the run.
         let whole = Position {
@@ -118,28 +118,28 @@ impl ShownBranch {
 
 /// True if the shown branch of a past has a bookmark.
 pub fn has_marks(past: &Past) -> bool {
-    !past.bookmarks.is_empty() && past.start.is_some() && !ShownBranch::of(past).marks.is_empty()
+    !past.bookmarks.is_empty() && past.start.is_some() && !ExportedRunBranch::of(past).marks.is_empty()
 }
 
 /// Returns the lesson that plays the shown branch of a past. `name` is that of its file.
 pub fn write_lesson(
     past: &Past,
-    labels: Option<&LogLabels>,
+    labels: Option<&LogTableLabels>,
     name: &str,
     first: FirstSlideMoment,
-) -> Result<WrittenLesson, LessonWriteError> {
+) -> Result<ExportedLecture, LectureExportError> {
     let stem = Path::new(name).file_stem().unwrap_or_default().to_string_lossy();
     let recipe = recipe_of(past, labels, &stem)?;
-    let start = recipe.cluster().map_err(LessonWriteError::Unrepeatable)?;
+    let start = recipe.cluster().map_err(LectureExportError::Unrepeatable)?;
 
     let rehearsal =
-        Rehearsal::of(&start.save).map_err(|error| LessonWriteError::Unrepeatable(error.to_string()))?;
+        Rehearsal::of(&start.save).map_err(|error| LectureExportError::Unrepeatable(error.to_string()))?;
     let mut rehearsal = rehearsal.named(start.labels.clone().unwrap_or_default().names);
-    let ShownBranch {
+    let ExportedRunBranch {
         commands,
         mut marks,
         end,
-    } = ShownBranch::of(past);
+    } = ExportedRunBranch::of(past);
 
     let title = plain(&stem);
     let (at, after) = rehearsal.moment();
@@ -157,7 +157,7 @@ pub fn write_lesson(
 
     let mut sections = vec![format!("# {}", escaped(&title))];
     let mut lines = recipe.lines();
-    let mut transcript = TranscriptHash::default();
+    let mut transcript = CommandLinesHash::default();
     let mut done = 0;
     let stops = marks.into_iter().map(|(text, moment)| (Some(text), moment));
     for (text, moment) in stops.chain([(None, end)]) {
@@ -167,7 +167,7 @@ pub fn write_lesson(
 
         transcript.add(&lines_of(&lines.join("\n"), 1));
         if is_timed {
-            lines.push(BlockStamp::new(transcript, &rehearsal.snapshot()).to_string());
+            lines.push(CommandBlockChecksum::new(transcript, &rehearsal.snapshot()).to_string());
         }
         if !lines.is_empty() {
             sections.push(format!("```raft\n{}\n```", std::mem::take(&mut lines).join("\n")));
@@ -175,7 +175,7 @@ pub fn write_lesson(
         sections.extend(text.map(|text| escaped(&text)));
     }
 
-    Ok(WrittenLesson {
+    Ok(ExportedLecture {
         text: sections.join("\n\n") + "\n",
         start: match recipe.origin {
             ClusterOrigin::File(name, run) => Some((name, *run)),
@@ -184,10 +184,14 @@ pub fn write_lesson(
     })
 }
 
-fn recipe_of(past: &Past, labels: Option<&LogLabels>, stem: &str) -> Result<RunRecipe, LessonWriteError> {
-    let save = match past.start.as_ref().ok_or(LessonWriteError::NoStart)? {
+fn recipe_of(
+    past: &Past,
+    labels: Option<&LogTableLabels>,
+    stem: &str,
+) -> Result<RunRecipe, LectureExportError> {
+    let save = match past.start.as_ref().ok_or(LectureExportError::NoStart)? {
         Begun::Shipped(name) => return Ok(ClusterOrigin::Scene(name.clone()).into()),
-        &Begun::Fresh { nodes, seed } => fresh(nodes, seed).map_err(LessonWriteError::Unrepeatable)?,
+        &Begun::Fresh { nodes, seed } => fresh(nodes, seed).map_err(LectureExportError::Unrepeatable)?,
         Begun::Save(save) => (**save).clone(),
     };
 

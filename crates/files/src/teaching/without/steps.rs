@@ -9,7 +9,7 @@ use crate::teaching::course::{Chapter, Choice, Course, CourseStep, Start, glossa
 
 /// The end of a story, as a place in [`Harm::choices`].
 #[derive(Clone, Copy)]
-enum StoryEnd {
+enum CounterexampleOutcome {
     Works,
     Harm,
     Waits,
@@ -106,7 +106,7 @@ pub fn story_as_course(story: &Story) -> Result<Course, String> {
 }
 
 impl Story {
-    fn choices(&self, right: StoryEnd) -> Vec<Choice> {
+    fn choices(&self, right: CounterexampleOutcome) -> Vec<Choice> {
         let choice = |(place, text): (usize, &&str)| {
             if place == right as usize {
                 Choice::Right((*text).to_owned())
@@ -139,7 +139,7 @@ impl Story {
                 self.actions[number - 1].text,
                 self.harm.question()
             ),
-            choices: self.choices(StoryEnd::Harm),
+            choices: self.choices(CounterexampleOutcome::Harm),
             until,
             then: Some(self.result.clone()),
             breaks: Some(self.harm.sentence().to_owned()),
@@ -156,9 +156,9 @@ impl Story {
                 self.harm.question()
             ),
             choices: self.choices(if self.waits {
-                StoryEnd::Waits
+                CounterexampleOutcome::Waits
             } else {
-                StoryEnd::Works
+                CounterexampleOutcome::Works
             }),
             switches: true,
             commands: vec![Command::Keep(self.rule)],

@@ -16,14 +16,14 @@ static POINTS: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// The comment of an earlier run.
-pub(super) struct EarlierComment {
+pub(super) struct PreviousGradeComment {
     /// Its place in the cell. `None` if it has no brackets, and its end is unclear.
     pub(super) place: Option<Range<usize>>,
     /// The part of all points that it gives.
     pub(super) share: f64,
 }
 
-impl EarlierComment {
+impl PreviousGradeComment {
     pub(super) fn find(cell: &str, graded: &GradedSolution) -> Option<Self> {
         // Release 0.1.4 wrote no brackets. Its comment is still known if it is the same as today.
         let is_known = |graded: &GradedSolution| {

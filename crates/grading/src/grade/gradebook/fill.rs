@@ -2,15 +2,15 @@
 
 use std::collections::BTreeMap;
 
-use super::comment::{self, EarlierComment};
-use super::{Gradebook, GradebookColumns, MaximumLocation};
-use crate::grade::graded::{GradedSolution, SubmissionRow};
+use super::comment::{self, PreviousGradeComment};
+use super::{Gradebook, GradebookColumns, MaxGradeSource};
+use crate::grade::graded::{GradedSolution, SubmissionGradeRow};
 use crate::grade::line_of;
-use crate::grade::roster::{NameMatch, RosterPerson};
+use crate::grade::roster::{AuthorNameMatch, RosterPerson};
 
 /// What the teacher must know after the grades are entered.
 #[derive(Default)]
-pub struct FillReport {
+pub struct GradebookFillReport {
     pub remarks: Vec<String>,
     /// A sentence for each submission that has no place in the gradebook.
     pub lost: Vec<String>,
@@ -22,7 +22,7 @@ pub struct FillReport {
 
 /// Why a cell stays as it was.
 #[derive(Debug, thiserror::Error)]
-enum SkipReason<'a> {
+enum GradeWithheldReason<'a> {
     #[error("it is a solution of another task, or an edited copy")]
     OtherTask,
     #[error("it has the name of a classmate")]
@@ -46,20 +46,25 @@ enum SkipReason<'a> {
 }
 
 /// A submission, and the people who get its grade.
-struct GradeClaim<'a> {
-    row: &'a SubmissionRow,
+struct SubmissionRecipients<'a> {
+    row: &'a SubmissionGradeRow,
     people: Vec<&'a RosterPerson>,
 }
 
 impl Gradebook {
     /// Fills in the points, scaled to the maximum. With `only_final`, a grade waits for all its marks.
     /// With `replaces`, it also takes the place of a grade that may be the teacher's.
-    pub fn fill(&mut self, rows: &[SubmissionRow], only_final: bool, replaces: bool) -> FillReport {
-        let mut report = FillReport::default();
+    pub fn fill(
+        &mut self,
+        rows: &[SubmissionGradeRow],
+        only_final: bool,
+        replaces: bool,
+    ) -> GradebookFillReport {
+        let mut report = GradebookFillReport::default();
         let mut claims = Vec::new();
         for row in rows {
             match self.roster.find(row.owner.as_ref()) {
-                Ok(people) => claims.push(GradeClaim { row, people }),
+                Ok(people) => claims.push(SubmissionRecipients { row, people }),
                 Err(mismatch) => {
                     report
                         .lost
@@ -69,7 +74,7 @@ impl Gradebook {
         }
 
         let mut claims_of_row = BTreeMap::<usize, usize>::new();
-        let mut by_author = BTreeMap::<_, Vec<&GradeClaim<'_>>>::new();
+        let mut by_author = BTreeMap::<_, Vec<&SubmissionRecipients<'_>>>::new();
         for claim in &claims {
             for person in &claim.people {
                 *claims_of_row.entry(person.row).or_default() += 1;
@@ -80,7 +85,7 @@ impl Gradebook {
         }
 
         let mut open = 0;
-        for claim @ GradeClaim { row, people } in &claims {
+        for claim @ SubmissionRecipients { row, people } in &claims {
             let graded = match &row.result {
                 Ok(graded) => graded,
                 Err(error) => {
@@ -91,10 +96,10 @@ impl Gradebook {
             let namesakes = row.author.as_ref().map_or(&[][..], |author| &by_author[author]);
             let is_second = people.iter().any(|person| claims_of_row[&person.row] > 1);
             let reason = is_second
-                .then_some(SkipReason::Second)
+                .then_some(GradeWithheldReason::Second)
                 .or_else(|| claim.doubt(graded, namesakes));
             match reason {
-                Some(SkipReason::Unclear) if only_final => {}
+                Some(GradeWithheldReason::Unclear) if only_final => {}
                 Some(reason) => {
                     report.leave(&format!("{}: {reason}{}", row.file, worth(row)));
                     continue;
@@ -124,7 +129,7 @@ impl Gradebook {
     }
 }
 
-impl FillReport {
+impl GradebookFillReport {
     fn leave(&mut self, reason: &str) {
         self.needs_person = true;
         self.remarks
@@ -157,19 +162,19 @@ impl FillReport {
     }
 }
 
-impl<'a> GradeClaim<'a> {
+impl<'a> SubmissionRecipients<'a> {
     /// `namesakes` are the submissions with the same name in them.
-    fn doubt(&self, graded: &'a GradedSolution, namesakes: &[&Self]) -> Option<SkipReason<'a>> {
+    fn doubt(&self, graded: &'a GradedSolution, namesakes: &[&Self]) -> Option<GradeWithheldReason<'a>> {
         if graded.is_of_other_task {
-            return Some(SkipReason::OtherTask);
+            return Some(GradeWithheldReason::OtherTask);
         }
         if graded.has_other_start {
-            return Some(SkipReason::OtherStart);
+            return Some(GradeWithheldReason::OtherStart);
         }
         match self.row.name_match {
-            NameMatch::Classmate => return Some(SkipReason::Classmate),
-            NameMatch::Stranger => return Some(SkipReason::Stranger),
-            NameMatch::Own | NameMatch::Unknown => {}
+            AuthorNameMatch::Classmate => return Some(GradeWithheldReason::Classmate),
+            AuthorNameMatch::Stranger => return Some(GradeWithheldReason::Stranger),
+            AuthorNameMatch::Own | AuthorNameMatch::Unknown => {}
         }
 
         // Moodle 3 gives each member of a group a copy of its file.
@@ -189,9 +194,9 @@ impl<'a> GradeClaim<'a> {
                 continue;
             }
             if row.name_match < self.row.name_match {
-                return Some(SkipReason::Classmate);
+                return Some(GradeWithheldReason::Classmate);
             } else if row.name_match == self.row.name_match && is_equal {
-                return Some(SkipReason::Copy(&row.file));
+                return Some(GradeWithheldReason::Copy(&row.file));
             }
         }
 
@@ -199,7 +204,7 @@ impl<'a> GradeClaim<'a> {
             .grade
             .unrepeatable
             .as_deref()
-            .map_or(SkipReason::Unclear, SkipReason::Unrepeatable);
+            .map_or(GradeWithheldReason::Unclear, GradeWithheldReason::Unrepeatable);
         graded.verdict().is_none().then_some(reason)
     }
 }
@@ -212,15 +217,15 @@ impl GradebookColumns {
         file: &str,
         graded: &GradedSolution,
         replaces: bool,
-        report: &mut FillReport,
+        report: &mut GradebookFillReport,
     ) {
         let file = line_of(file);
         if self.lock.is_some_and(|place| cells[place].trim() == "No") {
-            return report.leave(&format!("{file}: {}", SkipReason::Locked));
+            return report.leave(&format!("{file}: {}", GradeWithheldReason::Locked));
         }
         let maximum = match &self.maximum {
-            MaximumLocation::ForAll(maximum) => maximum,
-            MaximumLocation::InColumn(place) => &cells[*place],
+            MaxGradeSource::ForAll(maximum) => maximum,
+            MaxGradeSource::InColumn(place) => &cells[*place],
         };
         let Some(most) = number(maximum).filter(|most| *most > 0.0) else {
             return report.lost.push(format!(
@@ -235,7 +240,7 @@ impl GradebookColumns {
         // A grade is ours to replace if it has the points of our comment beside it.
         let earlier = self
             .feedback
-            .and_then(|place| EarlierComment::find(&cells[place], graded));
+            .and_then(|place| PreviousGradeComment::find(&cells[place], graded));
         let given = line_of(cells[self.grade].trim());
         let is_ours = earlier
             .as_ref()
@@ -249,7 +254,10 @@ impl GradebookColumns {
             return report.remarks.push(remark);
         }
         if earlier.as_ref().is_some_and(|own| own.place.is_none()) {
-            return report.leave(&format!("{file}: {} (grade: {grade})", SkipReason::OtherPoints));
+            return report.leave(&format!(
+                "{file}: {} (grade: {grade})",
+                GradeWithheldReason::OtherPoints
+            ));
         }
 
         if differs {
@@ -271,7 +279,7 @@ fn number(text: &str) -> Option<f64> {
 }
 
 /// Tells the teacher the points of a solution that she may want to enter herself.
-fn worth(row: &SubmissionRow) -> String {
+fn worth(row: &SubmissionGradeRow) -> String {
     let graded = row.result.as_ref().ok().filter(|graded| !graded.is_of_other_task);
     graded
         .map(|graded| format!(" (points: {})", graded.points()))

@@ -1,13 +1,13 @@
 //! Stages 1 to 3: votes, elections and heartbeats.
 
-use super::{LabSituation, LabStage};
+use super::{LabStage, LabTestSituation};
 
 pub(super) const VOTE: LabStage = LabStage {
     title: "Vote (§5.2)",
     task: "Answer RequestVote. Your program is S3, and S1 and S2 are servers of raft-play.",
     random_runs: 0,
     situations: &[
-        LabSituation {
+        LabTestSituation {
             expected: "S3 votes for the only candidate",
             since: 1,
             rule: "Figure 2, RequestVote: a server grants its vote if it has not voted for another \
@@ -19,7 +19,7 @@ pub(super) const VOTE: LabStage = LabStage {
                 (at: 0.02, do: FireTimer(1))",
             facts: &[(100, "S1 leads term 1")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "S3 votes for one of two candidates",
             since: 1,
             rule: "§5.2: each server votes for at most one candidate in a given term.",
@@ -28,7 +28,7 @@ pub(super) const VOTE: LabStage = LabStage {
             commands: "(at: 0.02, do: TieTimers([1, 2]))",
             facts: &[(100, "1 leaders")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "S3 votes again in a later term",
             since: 1,
             rule: "Figure 2: votedFor is the candidate that received the vote in the current term, or null. \
@@ -40,7 +40,7 @@ pub(super) const VOTE: LabStage = LabStage {
                 (at: 0.06, do: FireTimer(2))",
             facts: &[(130, "S2 leads term 2")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "S3 remembers its vote after a power failure",
             since: 1,
             rule: "Figure 2: currentTerm, votedFor and log are saved before the server responds.",
@@ -59,7 +59,7 @@ pub(super) const ELECT: LabStage = LabStage {
     task: "Begin elections and count votes. From now on, all servers run your program.",
     random_runs: 0,
     situations: &[
-        LabSituation {
+        LabTestSituation {
             expected: "A server becomes leader when its election timer runs out",
             since: 1,
             rule: "Figure 2, candidates: increment currentTerm, vote for yourself, and send RequestVote to \
@@ -69,7 +69,7 @@ pub(super) const ELECT: LabStage = LabStage {
             commands: "(at: 0.02, do: FireTimer(1))",
             facts: &[(100, "S1 leads term 1")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "Two servers of three are enough, also at the second attempt",
             since: 1,
             rule: "Figure 2, candidates: if the election timer runs out again, start a new election.",
@@ -79,7 +79,7 @@ pub(super) const ELECT: LabStage = LabStage {
                 (at: 0.05, do: Restart(2)), (at: 0.06, do: FireTimer(1))",
             facts: &[(130, "S1 leads term 2")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "One server of three is not enough",
             since: 1,
             rule: "§5.2: a candidate needs the votes of a majority of all servers, not only of those that \
@@ -89,7 +89,7 @@ pub(super) const ELECT: LabStage = LabStage {
             commands: "(at: 0, do: Crash(1)), (at: 0, do: Crash(2))",
             facts: &[(2_000, "0 leaders")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "Two servers of four are not enough",
             since: 1,
             rule: "§5.2: a majority is more than half of all servers, with the candidate itself.",
@@ -98,7 +98,7 @@ pub(super) const ELECT: LabStage = LabStage {
             commands: "(at: 0, do: Crash(1)), (at: 0, do: Crash(2))",
             facts: &[(2_000, "0 leaders")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A vote of an earlier term does not count",
             since: 2,
             rule: "§5.2: a candidate needs votes of a majority for the same term.",
@@ -110,7 +110,7 @@ pub(super) const ELECT: LabStage = LabStage {
                 (at: 0.02, do: FireTimer(1)), (at: 0.06, do: Crash(2)), (at: 0.07, do: FireTimer(1))",
             facts: &[(200, "0 leaders")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A vote that arrives twice counts once",
             since: 2,
             rule: "§5.2: a candidate needs the votes of a majority of the servers. The network can \
@@ -121,7 +121,7 @@ pub(super) const ELECT: LabStage = LabStage {
                 (at: 0, do: Link(settings: (duplication_ppm: 1000000))), (at: 0.02, do: FireTimer(1))",
             facts: &[(140, "0 leaders")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A refusal is no vote",
             since: 3,
             rule: "Figure 2, RequestVote: a response counts only if voteGranted is true.",
@@ -130,7 +130,7 @@ pub(super) const ELECT: LabStage = LabStage {
             commands: "(at: 0, do: Crash(3)), (at: 0.02, do: FireTimer(1)), (at: 0.02, do: FireTimer(2))",
             facts: &[(100, "0 leaders")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "Each election begins without the votes of the last one",
             since: 3,
             rule: "§5.2: a candidate needs votes of a majority for the same term.",
@@ -149,7 +149,7 @@ pub(super) const KEEP: LabStage = LabStage {
     task: "Send heartbeats, and step down if there is a newer term.",
     random_runs: 0,
     situations: &[
-        LabSituation {
+        LabTestSituation {
             expected: "Heartbeats prevent further elections",
             since: 1,
             rule: "Figure 2, leaders: send heartbeats. Followers restart their election timer when they \
@@ -159,7 +159,7 @@ pub(super) const KEEP: LabStage = LabStage {
             commands: "(at: 0.02, do: FireTimer(1))",
             facts: &[(100, "S1 leads term 1"), (3_000, "S1 leads term 1 and 1 leaders")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "The others replace a leader that crashed, and it returns as a follower",
             since: 1,
             rule: "§5.2: a follower that hears nothing from a leader begins an election.",
@@ -172,7 +172,7 @@ pub(super) const KEEP: LabStage = LabStage {
                 (4_500, "1 leaders"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A leader that was disconnected steps down when it returns",
             since: 1,
             rule: "Figure 2, all servers: a message with a newer term makes a server a follower.",
@@ -182,7 +182,7 @@ pub(super) const KEEP: LabStage = LabStage {
                 (at: 3.5, do: Heal)",
             facts: &[(400, "S1 leads term 1"), (3_400, "term 2"), (4_500, "1 leaders")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "An old leader steps down when it reads a newer term in a response",
             since: 1,
             rule: "Figure 2, all servers: this rule is for requests and for responses.",
@@ -198,7 +198,7 @@ pub(super) const KEEP: LabStage = LabStage {
                 (1_000, "S2 leads term 2 and 1 leaders"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A refused vote does not delay the next election",
             since: 1,
             rule: "Figure 2, followers: only a message of the current leader and a granted vote restart the \
@@ -223,7 +223,7 @@ pub(super) const KEEP: LabStage = LabStage {
                 (at: 1.4, do: Heal), (at: 1.9, do: ElectionTimeout(min_ms: 150, max_ms: 300))",
             facts: &[(250, "S1 leads term 1"), (3_500, "S2 leads")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A granted vote restarts the election timer",
             since: 2,
             rule: "Figure 2, followers: a server begins an election only if it has neither heard from \
@@ -235,7 +235,7 @@ pub(super) const KEEP: LabStage = LabStage {
                 (at: 0, do: CutOneWay(from: 3, to: 1)), (at: 0.8, do: FireTimer(1))",
             facts: &[(1_500, "term 1 at S3 and not term 2")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A candidate follows the leader of its term",
             since: 2,
             rule: "Figure 2, candidates: if AppendEntries arrives from a new leader, convert to \
@@ -247,7 +247,7 @@ pub(super) const KEEP: LabStage = LabStage {
             facts: &[(1_000, "S1 leads term 1 and not 1 candidates")],
         },
         OLD_CANDIDATE,
-        LabSituation {
+        LabTestSituation {
             expected: "A candidate does not follow the leader of an earlier term",
             since: 3,
             rule: "§5.2: if the term in AppendEntries is smaller than the candidate's, it refuses, and stays \
@@ -261,7 +261,7 @@ pub(super) const KEEP: LabStage = LabStage {
                 (at: 0.4, do: FireTimer(2))",
             facts: &[(250, "S1 leads term 1"), (700, "S2 leads term 2")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "Servers that have restarted elect a leader",
             since: 3,
             rule: "§5.2: a server starts as a follower, with a running election timer. That holds after a \
@@ -275,7 +275,7 @@ pub(super) const KEEP: LabStage = LabStage {
     ],
 };
 
-pub(super) const OLD_CANDIDATE: LabSituation = LabSituation {
+pub(super) const OLD_CANDIDATE: LabTestSituation = LabTestSituation {
     expected: "A server refuses a candidate of an earlier term",
     since: 2,
     rule: "Figure 2, RequestVote 1: reply false if term < currentTerm.",

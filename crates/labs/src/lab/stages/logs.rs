@@ -1,14 +1,14 @@
 //! Stages 4 to 6: replication, repair, and the disk.
 
 use super::elections::OLD_CANDIDATE;
-use super::{LabSituation, LabStage};
+use super::{LabStage, LabTestSituation};
 
 pub(super) const REPLICATE: LabStage = LabStage {
     title: "Replicate the log (§5.3)",
     task: "Append commands, send them to the others, and commit what a majority has.",
     random_runs: 0,
     situations: &[
-        LabSituation {
+        LabTestSituation {
             expected: "All servers apply three commands in the same order",
             since: 1,
             rule: "§5.3: the leader appends each command to its log, sends it to the others, and commits it \
@@ -23,7 +23,7 @@ pub(super) const REPLICATE: LabStage = LabStage {
                 (1_500, "x is abc at S1 and x is abc at S2 and x is abc at S3"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A leader without a majority keeps a command, but does not commit it",
             since: 1,
             rule: "§5.3: an entry is committed when the leader has replicated it on a majority of the servers.",
@@ -33,7 +33,7 @@ pub(super) const REPLICATE: LabStage = LabStage {
                 (at: 0.31, do: Propose(to: Some(1), command: \"x=1\"))",
             facts: &[(250, "S1 leads term 1"), (800, "entry x=1 at S1")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "Two servers of four do not commit",
             since: 2,
             rule: "§5.3: a majority is more than half of all servers.",
@@ -46,7 +46,7 @@ pub(super) const REPLICATE: LabStage = LabStage {
                 (800, "entry x=1 at S2 and not entry x=1 committed"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "An acknowledgement that arrives twice counts once",
             since: 2,
             rule: "Figure 2, leaders: count the servers whose matchIndex has reached the entry.",
@@ -57,7 +57,7 @@ pub(super) const REPLICATE: LabStage = LabStage {
                 (at: 0.35, do: Propose(to: 1, command: \"x=1\"))",
             facts: &[(250, "S1 leads term 1"), (500, "not entry x=1 committed")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A follower does not accept commands",
             since: 2,
             rule: "§5.3: only the leader appends commands of clients to its log.",
@@ -66,7 +66,7 @@ pub(super) const REPLICATE: LabStage = LabStage {
             commands: "(at: 0.02, do: FireTimer(1)), (at: 0.3, do: Propose(to: 2, command: \"x=1\"))",
             facts: &[(250, "S1 leads term 1"), (500, "entry x=1 nowhere")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A candidate does not accept commands",
             since: 3,
             rule: "§5.3: only the leader appends commands of clients to its log.",
@@ -76,7 +76,7 @@ pub(super) const REPLICATE: LabStage = LabStage {
                 (at: 0.05, do: Propose(to: 1, command: \"x=1\"))",
             facts: &[(100, "entry x=1 nowhere")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "Three servers of five commit, also if one of them is ahead",
             since: 3,
             rule: "Figure 2, leaders: commit N if a majority has matchIndex ≥ N. The leader's own log counts.",
@@ -92,7 +92,7 @@ pub(super) const REPLICATE: LabStage = LabStage {
                 (1_800, "x is 1 at S1 and not entry y=2 committed"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "Entries restart the election timer, as heartbeats do",
             since: 3,
             rule: "Figure 2, followers: each AppendEntries of the current leader restarts the election timer.",
@@ -114,7 +114,7 @@ pub(super) const REPAIR: LabStage = LabStage {
     task: "Find the last entry that a follower shares with the leader, and replace what comes after it.",
     random_runs: 0,
     situations: &[
-        LabSituation {
+        LabTestSituation {
             expected: "A new leader finds out where another log ends, and sends the rest",
             since: 1,
             rule: "Figure 2, leaders: if AppendEntries fails because of log inconsistency, decrement \
@@ -127,7 +127,7 @@ pub(super) const REPAIR: LabStage = LabStage {
                 (at: 3, do: Propose(command: \"z=3\"))",
             facts: &[(250, "S1 leads term 1"), (5_000, "x is 1 at S3 and y is 2 at S3")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A leader that was disconnected gives up what it could not commit",
             since: 1,
             rule: "Figure 2, AppendEntries 3: if an existing entry conflicts with a new one, delete the \
@@ -142,7 +142,7 @@ pub(super) const REPAIR: LabStage = LabStage {
                 (6_000, "x is 2 at S1 and entry x=1 nowhere"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "Late and duplicated messages delete nothing",
             since: 1,
             rule: "Figure 2, AppendEntries 3: only a conflict deletes entries. A late message can end before \
@@ -164,7 +164,7 @@ pub(super) const REPAIR: LabStage = LabStage {
                 ),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A leader that is elected again begins with new match indices",
             since: 2,
             rule: "Figure 2, state of leaders: nextIndex and matchIndex are initialized after each \
@@ -195,7 +195,7 @@ pub(super) const REPAIR: LabStage = LabStage {
                 (3_500, "not entry c=1 committed"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A leader ignores responses of its earlier terms",
             since: 2,
             rule: "§5.1: a response says something only about the term of its request.",
@@ -226,7 +226,7 @@ pub(super) const REPAIR: LabStage = LabStage {
             ],
         },
         REFUSED_ENTRIES,
-        LabSituation {
+        LabTestSituation {
             expected: "A follower compares the term of the previous entry, also in a heartbeat",
             since: 3,
             rule: "Figure 2, AppendEntries 2: reply false if the log has no entry at prevLogIndex whose term \
@@ -249,7 +249,7 @@ pub(super) const REPAIR: LabStage = LabStage {
     ],
 };
 
-const REFUSED_ENTRIES: LabSituation = LabSituation {
+const REFUSED_ENTRIES: LabTestSituation = LabTestSituation {
     expected: "A follower that refuses the leader's entries restarts its election timer all the same",
     since: 3,
     rule: "Figure 2, followers: each AppendEntries of the current leader restarts the election timer, \
@@ -271,7 +271,7 @@ pub(super) const SURVIVE: LabStage = LabStage {
     task: "Save the term, the vote and the log before you answer.",
     random_runs: 0,
     situations: &[
-        LabSituation {
+        LabTestSituation {
             expected: "A committed command survives a power failure of all servers",
             since: 1,
             rule: "Figure 2: currentTerm, votedFor and log are saved before the server responds.",
@@ -286,7 +286,7 @@ pub(super) const SURVIVE: LabStage = LabStage {
                 (6_000, "x is 1 at S1 and x is 1 at S2 and x is 1 at S3"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A leader saves its own entries",
             since: 2,
             rule: "Figure 2: the log is saved before the server responds. A leader counts its own copy, \
@@ -298,7 +298,7 @@ pub(super) const SURVIVE: LabStage = LabStage {
                 (at: 0.7, do: Crash(2)), (at: 0.8, do: Restart(1)), (at: 0.8, do: Restart(3))",
             facts: &[(650, "x is 1 at S1"), (900, "entry x=1 at S1")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A candidate saves its term and its vote",
             since: 2,
             rule: "Figure 2: currentTerm and votedFor are saved before the server sends a message.",
@@ -308,7 +308,7 @@ pub(super) const SURVIVE: LabStage = LabStage {
                 (at: 0.06, do: CutPower(1)), (at: 0.07, do: Restart(1))",
             facts: &[(100, "term 1 at S1")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "Replaced entries stay replaced after a power failure",
             since: 2,
             rule: "Figure 2: the log is saved before the server responds, also if its length stays the \
@@ -328,19 +328,19 @@ pub(super) const SURVIVE: LabStage = LabStage {
                 (1_700, "entry b=1 at S1 and entry a=1 nowhere"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A server saves a new term, also if it refuses the request",
             since: 3,
             rule: "Figure 2: currentTerm is saved before the server responds.",
             ..REFUSED_ENTRIES
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A server saves a vote, also in a term that it knew before",
             since: 3,
             rule: "Figure 2: votedFor is saved before the server responds.",
             ..OLD_CANDIDATE
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A server saves a log that changes but keeps its length",
             since: 4,
             rule: "Figure 2: the log is saved before the server responds, also if its length stays the same.",

@@ -1,6 +1,6 @@
 //! Stages 7 and 8: safe commitment, and snapshots.
 
-use super::{LabSituation, LabStage};
+use super::{LabStage, LabTestSituation};
 
 pub(super) const COMMIT: LabStage = LabStage {
     title: "Commit safely (§5.4, Figure 8)",
@@ -8,7 +8,7 @@ pub(super) const COMMIT: LabStage = LabStage {
         together with one of the current term.",
     random_runs: 100,
     situations: &[
-        LabSituation {
+        LabTestSituation {
             expected: "A server with an outdated log does not win",
             since: 1,
             rule: "§5.4.1: a server refuses its vote if its own log is more up-to-date than the candidate's.",
@@ -19,7 +19,7 @@ pub(super) const COMMIT: LabStage = LabStage {
                 (at: 1.05, do: Restart(3)), (at: 1.06, do: FireTimer(3)), (at: 8, do: Propose(command: \"y=2\"))",
             facts: &[(250, "S1 leads term 1"), (9_000, "x is 1 at S3 and y is 2 at S3")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A follower commits only entries that the leader has checked",
             since: 1,
             rule: "Figure 2, AppendEntries 5: commitIndex = min(leaderCommit, index of last new entry). After \
@@ -41,7 +41,7 @@ pub(super) const COMMIT: LabStage = LabStage {
                 (2_500, "b is 3 at S3 and entry a=1 nowhere"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "An entry of an earlier term is not committed by counting its copies",
             since: 1,
             rule: "§5.4.2: only entries of the leader's current term are committed by counting. Figure 8 shows \
@@ -70,7 +70,7 @@ pub(super) const COMMIT: LabStage = LabStage {
                 (10_000, "c is 1 at S1 and c is 1 at S2 and c is 1 at S3"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A later last term wins against a longer log",
             since: 2,
             rule: "§5.4.1: the log with the later last term is more up-to-date. The length decides only \
@@ -100,7 +100,7 @@ pub(super) const SNAPSHOTS: LabStage = LabStage {
     task: "Replace the beginning of the log by a snapshot, and send it to servers that need it.",
     random_runs: 100,
     situations: &[
-        LabSituation {
+        LabTestSituation {
             expected: "Each server replaces the beginning of its log by a snapshot",
             since: 1,
             rule: "§7: the log begins after lastIncludedIndex. The indices of its entries stay the same.",
@@ -116,7 +116,7 @@ pub(super) const SNAPSHOTS: LabStage = LabStage {
                 (1_600, "x is abc at S1 and x is abc at S2 and x is abc at S3"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A server that missed deleted entries gets the snapshot",
             since: 1,
             rule: "§7: the leader sends InstallSnapshot if it has already discarded the next entry that it \
@@ -133,7 +133,7 @@ pub(super) const SNAPSHOTS: LabStage = LabStage {
                 (5_000, "x is abcd at S3 and snapshot at S3"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A snapshot survives a power failure of all servers",
             since: 1,
             rule: "§7: the snapshot replaces entries that were saved, so it must be saved as well.",
@@ -150,7 +150,7 @@ pub(super) const SNAPSHOTS: LabStage = LabStage {
                 (6_000, "x is abcd at S1 and x is abcd at S2 and x is abcd at S3"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A snapshot replaces a log that conflicts with it",
             since: 2,
             rule: "Figure 13, 7: without an entry that matches the end of the snapshot, discard the \
@@ -173,7 +173,7 @@ pub(super) const SNAPSHOTS: LabStage = LabStage {
                 (2_200, "b is 1 at S1 and c is 1 at S1 and entry a=6 nowhere"),
             ],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A snapshot keeps the entries after it",
             since: 2,
             rule: "Figure 13, 6: if an entry has the index and term of the end of the snapshot, retain \
@@ -192,7 +192,7 @@ pub(super) const SNAPSHOTS: LabStage = LabStage {
                 (at: 1.5, do: Link(from: 3, to: 1, settings: ()))",
             facts: &[(250, "S1 leads term 1"), (3_000, "a is 1 at S3 and b is 1 at S3")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A snapshot that arrives twice changes nothing",
             since: 2,
             rule: "Figure 13: a server must not go back to a snapshot that it has passed.",
@@ -206,7 +206,7 @@ pub(super) const SNAPSHOTS: LabStage = LabStage {
                 (at: 0.8, do: Propose(to: 1, command: \"c=1\"))",
             facts: &[(250, "S1 leads term 1"), (2_500, "a is 1 at S3 and c is 1 at S3")],
         },
-        LabSituation {
+        LabTestSituation {
             expected: "A snapshot of an earlier term is refused",
             since: 2,
             rule: "Figure 13, 1: reply immediately if term < currentTerm.",

@@ -8,7 +8,7 @@ use std::collections::VecDeque;
 use raft_consensus::types::NodeId;
 
 use super::game::{LevelMove, LevelSetup, LevelTurn, MOVES_MAX};
-use super::hint::HintAdvice;
+use super::hint::HintReply;
 use crate::cluster::session::{Playable, Session};
 use crate::state::course::Tool;
 
@@ -23,7 +23,7 @@ pub(super) struct LevelAttempt {
     /// The number of lines in the Story before the first move.
     pub(super) prepared: usize,
     /// The last answer to a request for a hint.
-    pub(super) advice: Option<HintAdvice>,
+    pub(super) advice: Option<HintReply>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,10 +1,10 @@
 //! Questions about one server and one message. The story of the tempting mistake can follow each.
 
-use raft_play_files::__private::drill::{DrillExercise, ExerciseKind, FieldDefinition, of_step};
+use raft_play_files::__private::drill::{DrillExercise, DrillGlossaryEntry, ExerciseKind, of_step};
 use raft_play_files::__private::drill_plan;
 use raft_play_files::quiz::Plan;
 
-use super::{CourseActivity, CourseSubject, StepPhase};
+use super::{CourseActivity, CourseActivityKind, CourseStepPhase};
 use crate::state::course::{Button, DrillPanel, Panel, ParagraphKind};
 use crate::state::opening::Opening;
 
@@ -16,11 +16,11 @@ impl CourseActivity {
     /// True in a story, also in one that follows an exercise.
     pub(super) fn is_story(&self) -> bool {
         let follows_exercise = self.playback.at.note > 0 && of_step(&self.chapter().steps[0]).is_some();
-        follows_exercise || matches!(self.subject, CourseSubject::Story(_))
+        follows_exercise || matches!(self.subject, CourseActivityKind::Story(_))
     }
 
     /// Returns the names of Figure 2 in the first questions, in the order in which they appear.
-    pub(super) fn meanings(&self, questions: usize) -> Vec<FieldDefinition> {
+    pub(super) fn meanings(&self, questions: usize) -> Vec<DrillGlossaryEntry> {
         let chapters = self.course().chapters.iter().take(questions);
         let exercises = chapters.filter_map(|chapter| of_step(&chapter.steps[0]));
 
@@ -52,7 +52,7 @@ impl CourseActivity {
 
     pub(super) fn drill_panel(&self, exercise: &DrillExercise, mut panel: Panel) -> Panel {
         let choices = &exercise.choices;
-        let is_answered = self.phase() != StepPhase::Predicting;
+        let is_answered = self.phase() != CourseStepPhase::Predicting;
         let (number, count) = panel.chapter;
         panel.title = format!("Question {number} of {count}");
         panel.buttons = vec![Button::new("w", "Words"), Button::new("x", "Leave")];

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use raft_consensus::types::{NodeId, SerialNumber, SessionId, VirtualTime};
 use raft_play_files::__private::language::RunSegment;
-use raft_play_files::__private::player::{CommandPlayer, StopReason};
-use raft_play_files::__private::{CourseLevel, RaftGuarantee, TurnEnd};
+use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason};
+use raft_play_files::__private::{CourseLevel, RaftGuarantee, TurnEndTrigger};
 use raft_play_files::course::Chapter;
 use raft_server::machine::KeyValue;
 use raft_simulator::check::Property;
@@ -21,7 +21,7 @@ use raft_simulator::playground::{
 
 use super::super::context::highest_proposed;
 use super::harm::{self, BrokenGuarantee};
-use super::turn_events::{GameMoment, TurnJournal};
+use super::turn_events::{ClusterWithRequests, LevelEventJournal};
 use crate::state::course::Tool;
 
 /// Enough for an election and its first entry.
@@ -70,13 +70,13 @@ pub(super) struct LevelTurn {
     /// All requests so far.
     pub(super) requests: Vec<ClientBar>,
     /// The news of all moves so far.
-    pub(super) journal: TurnJournal,
+    pub(super) journal: LevelEventJournal,
     /// True if it has ended early.
     pub(super) is_paused: bool,
     pub(super) harm: Option<BrokenGuarantee>,
 }
 
-pub(super) struct LevelGame<'s> {
+pub(super) struct LevelSimulation<'s> {
     setup: &'s LevelSetup,
     world: World<KeyValue>,
     /// The highest value of `x` at the start.
@@ -176,7 +176,7 @@ impl LevelSetup {
     /// Returns the turn before the first move, and that of each move. With the rule, one more turn follows, so
     /// that the learner sees that the harm does not come later either.
     pub(super) fn play(&self, moves: &[LevelMove]) -> Vec<LevelTurn> {
-        let (mut game, first) = LevelGame::begin(self);
+        let (mut game, first) = LevelSimulation::begin(self);
         let mut turns = vec![first];
         for (place, &meant) in moves.iter().enumerate() {
             let made = self.redirected(meant, &turns[place].seen);
@@ -205,7 +205,7 @@ impl LevelSetup {
     }
 }
 
-impl<'s> LevelGame<'s> {
+impl<'s> LevelSimulation<'s> {
     /// Plays the turn before the first move, in which leaders find their followers.
     pub(super) fn begin(setup: &'s LevelSetup) -> (Self, LevelTurn) {
         let world = World::restore(setup.start.clone(), HostKind::Inline, None);
@@ -325,7 +325,7 @@ impl<'s> LevelGame<'s> {
     /// Lets time pass, also after a violation. Returns true if `stops` has ended it early, after an event.
     fn run(&mut self, until: VirtualTime, mut stops: impl FnMut(&mut World<KeyValue>) -> bool) -> bool {
         CommandPlayer::through(until).play_while(&mut self.world, |world, _| !stops(world))
-            == StopReason::Interrupted
+            == PlayerStopReason::Interrupted
     }
 
     fn run_for(&mut self, milliseconds: u32) {
@@ -349,14 +349,14 @@ impl<'s> LevelGame<'s> {
         self.world.drain_records_into(&mut records);
         self.records.extend(records);
 
-        let now = GameMoment {
+        let now = ClusterWithRequests {
             seen: &seen,
             requests: &requests,
         };
         let journal = last.map_or_else(
-            || TurnJournal::of(&seen),
+            || LevelEventJournal::of(&seen),
             |last| {
-                let before = GameMoment {
+                let before = ClusterWithRequests {
                     seen: &last.seen,
                     requests: &last.requests,
                 };
@@ -393,15 +393,15 @@ fn shows_harm(guarantee: RaftGuarantee, world: &mut World<KeyValue>) -> bool {
         guarantee,
         &world.snapshot(),
         &requests_of(world),
-        &TurnJournal::default(),
+        &LevelEventJournal::default(),
     )
     .is_some()
 }
 
 /// Returns a number that grows with each such event.
-fn occurrences(pause: TurnEnd, world: &mut World<KeyValue>) -> u64 {
+fn occurrences(pause: TurnEndTrigger, world: &mut World<KeyValue>) -> u64 {
     let seen = world.snapshot();
-    if pause == TurnEnd::Win {
+    if pause == TurnEndTrigger::Win {
         // A winner's term is higher than that of a leader that it displaces.
         return seen.leaders().iter().map(|leader| leader.term.number()).sum();
     }

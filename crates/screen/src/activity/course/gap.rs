@@ -12,26 +12,28 @@ use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, Place
 
 use super::game::{LevelMove, LevelTurn};
 use super::harm::{self, connected_majority, is_majority};
-use super::report::MarkedSentence;
-use super::turn_events::{CarriedData, CrashEffect, EntryArrival, TurnEvent, TurnJournal};
-use super::wording::{NamedLevelEntry, list, with_verb};
+use super::report::SentenceWithLogMarks;
+use super::turn_events::{
+    EntryArrivalKind, LevelEventJournal, MessageOrDiskPayload, TurnEvent, UnsavedDataOutcome,
+};
+use super::wording::{CourseLogEntry, list, with_verb};
 use crate::describe::request;
 use crate::state::course::Tool;
 
 /// Returns the reason why a turn has not won.
-pub(super) fn of(guarantee: RaftGuarantee, turn: &LevelTurn) -> MarkedSentence {
+pub(super) fn of(guarantee: RaftGuarantee, turn: &LevelTurn) -> SentenceWithLogMarks {
     let reason = match guarantee {
         RaftGuarantee::KeepsWrites => kept_write(turn),
-        RaftGuarantee::OneLeader => MarkedSentence::new(single_leader(turn)),
+        RaftGuarantee::OneLeader => SentenceWithLogMarks::new(single_leader(turn)),
         RaftGuarantee::CompleteLeader => complete_leader(turn),
         RaftGuarantee::SameEntries => same_entries(turn),
         RaftGuarantee::FreshReads => fresh_read(turn),
         RaftGuarantee::Once => single_write(turn),
-        RaftGuarantee::Elects => MarkedSentence::new(no_tie(turn)),
-        RaftGuarantee::Answers => MarkedSentence::new(no_stall(turn)),
-        RaftGuarantee::HasRoom => MarkedSentence::new(no_full_disk(turn)),
+        RaftGuarantee::Elects => SentenceWithLogMarks::new(no_tie(turn)),
+        RaftGuarantee::Answers => SentenceWithLogMarks::new(no_stall(turn)),
+        RaftGuarantee::HasRoom => SentenceWithLogMarks::new(no_full_disk(turn)),
     };
-    MarkedSentence {
+    SentenceWithLogMarks {
         text: format!("Not yet: {}", reason.text),
         ..reason
     }
@@ -45,18 +47,18 @@ fn last_write(turn: &LevelTurn) -> Option<&ClientBar> {
     turn.requests.iter().rfind(|bar| bar.way.is_none())
 }
 
-fn nothing_confirmed(turn: &LevelTurn) -> MarkedSentence {
-    MarkedSentence::new(match last_write(turn) {
+fn nothing_confirmed(turn: &LevelTurn) -> SentenceWithLogMarks {
+    SentenceWithLogMarks::new(match last_write(turn) {
         Some(write) => format!("{} has not got “ok”, so nothing is promised.", write.words),
         None => "you have not written anything, so nothing is promised.".to_owned(),
     })
 }
 
-fn kept_write(turn: &LevelTurn) -> MarkedSentence {
+fn kept_write(turn: &LevelTurn) -> SentenceWithLogMarks {
     let seen = &turn.seen;
     let running: Vec<&NodeView> = seen.nodes.iter().filter(|node| node.is_up()).collect();
-    let holders = |entry: &NamedLevelEntry| ids(running.iter().copied().filter(|node| entry.is_in(node)));
-    let writes: Vec<NamedLevelEntry> = harm::confirmed_entries(&turn.journal).cloned().collect();
+    let holders = |entry: &CourseLogEntry| ids(running.iter().copied().filter(|node| entry.is_in(node)));
+    let writes: Vec<CourseLogEntry> = harm::confirmed_entries(&turn.journal).cloned().collect();
     let Some(write) = writes.iter().rev().min_by_key(|entry| holders(entry).len()) else {
         return nothing_confirmed(turn);
     };
@@ -66,7 +68,7 @@ fn kept_write(turn: &LevelTurn) -> MarkedSentence {
     let (holders, state) = match holders(write) {
         none if none.is_empty() && is_majority(&lacking, seen) => {
             let down = ids(lacking.iter().copied().filter(|node| !node.is_up()));
-            return MarkedSentence::new(format!(
+            return SentenceWithLogMarks::new(format!(
                 "{} lack {write} and are a majority, but {} down.",
                 list(ids(lacking)),
                 with_verb(&down, "is", "are")
@@ -96,11 +98,11 @@ fn kept_write(turn: &LevelTurn) -> MarkedSentence {
         .or_else(|| outsiders(&holders, &lacking, seen))
         .or_else(|| last_copy(write, turn));
     let more = more.map(|text| format!(" {text}")).unwrap_or_default();
-    MarkedSentence::new(state + &more).marking(&holders, from_ref(write))
+    SentenceWithLogMarks::new(state + &more).marking(&holders, from_ref(write))
 }
 
 /// Says so if the last move has made a server campaign that has the write.
-fn harmless_candidate(write: &NamedLevelEntry, turn: &LevelTurn) -> Option<String> {
+fn harmless_candidate(write: &CourseLogEntry, turn: &LevelTurn) -> Option<String> {
     let id = turn.made.filter(|made| made.tool == Tool::Timer)?.id;
     let mut elections = turn.journal.elections();
     let has_campaigned = elections.any(|(number, own)| number == turn.journal.moves() && own.candidate == id);
@@ -146,7 +148,7 @@ fn outsiders(holders: &[NodeId], lacking: &[&NodeView], seen: &ClusterView) -> O
 }
 
 /// Says why nothing has kept a write from the followers that got it last. The report tells the last move.
-fn last_copy(write: &NamedLevelEntry, LevelTurn { journal, seen, .. }: &LevelTurn) -> Option<String> {
+fn last_copy(write: &CourseLogEntry, LevelTurn { journal, seen, .. }: &LevelTurn) -> Option<String> {
     let (number, leader, followers) = journal.all().rev().find_map(|(number, event)| match event {
         TurnEvent::Copied {
             leader,
@@ -174,13 +176,13 @@ fn last_copy(write: &NamedLevelEntry, LevelTurn { journal, seen, .. }: &LevelTur
 }
 
 /// Returns the move in which a write has got its answer.
-fn confirmed_in(write: &NamedLevelEntry, journal: &TurnJournal) -> Option<usize> {
+fn confirmed_in(write: &CourseLogEntry, journal: &LevelEventJournal) -> Option<usize> {
     let is_answer = |(_, event): &(usize, &TurnEvent)| matches!(event, TurnEvent::Confirmed { entry, .. } if entry == write);
     journal.all().find(is_answer).map(|(number, _)| number)
 }
 
 /// Says why a message that was stuck at the start has not deleted a write.
-fn stuck_message(write: &NamedLevelEntry, turn: &LevelTurn) -> Option<String> {
+fn stuck_message(write: &CourseLogEntry, turn: &LevelTurn) -> Option<String> {
     if Tool::Deliver.obstacle(NodeId::new(1), &turn.seen).is_none() {
         return Some("The old message is still stuck.".to_owned());
     }
@@ -201,7 +203,7 @@ fn stuck_message(write: &NamedLevelEntry, turn: &LevelTurn) -> Option<String> {
 }
 
 /// Says why a follower has a write although the learner has acted against that. The report tells the last move.
-fn origin(server: NodeId, write: &NamedLevelEntry, journal: &TurnJournal) -> Option<String> {
+fn origin(server: NodeId, write: &CourseLogEntry, journal: &LevelEventJournal) -> Option<String> {
     let confirmed = confirmed_in(write, journal)?;
     let (number, text) = journal.all().rev().find_map(|(number, event)| {
         let text = match event {
@@ -211,24 +213,24 @@ fn origin(server: NodeId, write: &NamedLevelEntry, journal: &TurnJournal) -> Opt
                 entries,
                 how,
             } if followers.contains(&server) && entries.contains(write) => match how {
-                EntryArrival::Again => format!("{leader} sent it to {server} again in move {number}."),
+                EntryArrivalKind::Again => format!("{leader} sent it to {server} again in move {number}."),
                 _ if number > confirmed => {
                     format!("{leader} sent it to {} in move {number}.", list(followers))
                 }
-                EntryArrival::Ordinary | EntryArrival::AfterStop => return None,
+                EntryArrivalKind::Ordinary | EntryArrivalKind::AfterStop => return None,
             },
             TurnEvent::Stopped {
                 server: own,
                 data,
                 effect,
             } if *own == server && data.entries().contains(write) => match effect {
-                CrashEffect::SavedInTime => {
+                UnsavedDataOutcome::SavedInTime => {
                     format!("{server} had saved it before its power failed in move {number}.")
                 }
-                CrashEffect::SavedAfterCrash => {
+                UnsavedDataOutcome::SavedAfterCrash => {
                     format!("The crash in move {number} did not stop {server}'s disk.")
                 }
-                CrashEffect::Erased => return None,
+                UnsavedDataOutcome::Erased => return None,
             },
             _ => return None,
         };
@@ -273,26 +275,26 @@ fn single_leader(turn: &LevelTurn) -> String {
 }
 
 /// Says why a server still knows its vote for the winner, although it has stopped since.
-fn kept_vote(winner: NodeId, journal: &TurnJournal) -> Option<String> {
+fn kept_vote(winner: NodeId, journal: &LevelEventJournal) -> Option<String> {
     let (number, server, effect) = journal.all().rev().find_map(|(number, event)| match event {
-        TurnEvent::Stopped { server, data, effect } if *data == CarriedData::Vote(winner) => {
+        TurnEvent::Stopped { server, data, effect } if *data == MessageOrDiskPayload::Vote(winner) => {
             Some((number, server, effect))
         }
         _ => None,
     })?;
     match effect {
         _ if number == journal.moves() => None,
-        CrashEffect::SavedInTime => Some(format!(
+        UnsavedDataOutcome::SavedInTime => Some(format!(
             "{server} had saved its vote before its power failed in move {number}."
         )),
-        CrashEffect::SavedAfterCrash => Some(format!(
+        UnsavedDataOutcome::SavedAfterCrash => Some(format!(
             "The crash in move {number} did not keep {server} from saving its vote."
         )),
-        CrashEffect::Erased => None,
+        UnsavedDataOutcome::Erased => None,
     }
 }
 
-fn complete_leader(turn: &LevelTurn) -> MarkedSentence {
+fn complete_leader(turn: &LevelTurn) -> SentenceWithLogMarks {
     let seen = &turn.seen;
     // A server that lacks only later entries has just been away, and is no threat.
     let oldest = harm::committed_entries(seen).into_iter().find_map(|entry| {
@@ -300,7 +302,7 @@ fn complete_leader(turn: &LevelTurn) -> MarkedSentence {
         Some((entry, first))
     });
     let Some((missing, first)) = oldest else {
-        return MarkedSentence::new("every server has all committed entries.");
+        return SentenceWithLogMarks::new("every server has all committed entries.");
     };
 
     let lacking = ids(seen.nodes.iter().filter(|node| !missing.is_in(node)));
@@ -333,13 +335,13 @@ fn complete_leader(turn: &LevelTurn) -> MarkedSentence {
             first.id
         )
     };
-    MarkedSentence::new(text).marking(&lacking, from_ref(&missing))
+    SentenceWithLogMarks::new(text).marking(&lacking, from_ref(&missing))
 }
 
-fn same_entries(turn: &LevelTurn) -> MarkedSentence {
+fn same_entries(turn: &LevelTurn) -> SentenceWithLogMarks {
     let seen = &turn.seen;
     let differences = harm::differences(seen);
-    let unmarked = |(node, entry): &(&NodeView, NamedLevelEntry)| node.commit < entry.position.index;
+    let unmarked = |(node, entry): &(&NodeView, CourseLogEntry)| node.commit < entry.position.index;
     let nearest = differences
         .iter()
         .min_by_key(|pair| pair.iter().filter(|own| unmarked(own)).count());
@@ -349,7 +351,7 @@ fn same_entries(turn: &LevelTurn) -> MarkedSentence {
             TurnEvent::Deleted { leader, entries, .. } => Some((number, leader, entries.first()?)),
             _ => None,
         });
-        return MarkedSentence::new(match deleted {
+        return SentenceWithLogMarks::new(match deleted {
             Some((number, leader, entry)) => format!(
                 "{leader}'s message in move {number} included index {}, so it overwrote {entry}. \
                  The missing check is only about the entry before those that are sent.",
@@ -365,10 +367,10 @@ fn same_entries(turn: &LevelTurn) -> MarkedSentence {
         "{} and {} differ at index {index}, but {} has not marked {entry} as committed.",
         one.id, other.id, node.id
     );
-    MarkedSentence::new(text).marking(&[one.id, other.id], from_ref(theirs))
+    SentenceWithLogMarks::new(text).marking(&[one.id, other.id], from_ref(theirs))
 }
 
-fn fresh_read(turn: &LevelTurn) -> MarkedSentence {
+fn fresh_read(turn: &LevelTurn) -> SentenceWithLogMarks {
     let Some(write) = harm::confirmed_entries(&turn.journal).next_back() else {
         return nothing_confirmed(turn);
     };
@@ -378,7 +380,7 @@ fn fresh_read(turn: &LevelTurn) -> MarkedSentence {
             "{} leads without {write}, but no read has asked it since that “ok”.",
             old.id
         );
-        return MarkedSentence::new(text).marking(&[old.id], from_ref(write));
+        return SentenceWithLogMarks::new(text).marking(&[old.id], from_ref(write));
     }
 
     let deposed = turn.journal.all().rev().find_map(|(number, event)| match event {
@@ -391,16 +393,16 @@ fn fresh_read(turn: &LevelTurn) -> MarkedSentence {
         [only] => format!("only {only} leads, and it has {write}."),
         _ => format!("each leader has {write}."),
     };
-    MarkedSentence::new(text + &deposed.unwrap_or_default()).marking(&leaders, from_ref(write))
+    SentenceWithLogMarks::new(text + &deposed.unwrap_or_default()).marking(&leaders, from_ref(write))
 }
 
-fn single_write(turn: &LevelTurn) -> MarkedSentence {
+fn single_write(turn: &LevelTurn) -> SentenceWithLogMarks {
     let Some(write) = last_write(turn) else {
-        return MarkedSentence::new("you have not written anything.");
+        return SentenceWithLogMarks::new("you have not written anything.");
     };
     let name = request::sent(write).replace(" again", "");
-    let copies = |node: &NodeView| -> Vec<NamedLevelEntry> {
-        NamedLevelEntry::all_of(node)
+    let copies = |node: &NodeView| -> Vec<CourseLogEntry> {
+        CourseLogEntry::all_of(node)
             .filter(|entry| entry.to_string() == name)
             .collect()
     };
@@ -411,7 +413,7 @@ fn single_write(turn: &LevelTurn) -> MarkedSentence {
             "{}'s log has {name} more than once, but only committed entries count.",
             node.id
         );
-        return MarkedSentence::new(text).marking(&[node.id], &copies(node));
+        return SentenceWithLogMarks::new(text).marking(&[node.id], &copies(node));
     }
     if matches!(write.end, BarEnd::Answered { .. }) {
         let is_retry = turn
@@ -426,7 +428,7 @@ fn single_write(turn: &LevelTurn) -> MarkedSentence {
         } else {
             ""
         };
-        return MarkedSentence::new(format!(
+        return SentenceWithLogMarks::new(format!(
             "{name} has its answer, so the client never sends it again.{once}"
         ));
     }
@@ -438,20 +440,20 @@ fn single_write(turn: &LevelTurn) -> MarkedSentence {
     });
     if let Some((number, entry)) = answered.filter(|_| turn.made.is_some_and(|made| made.tool == Tool::Write))
     {
-        return MarkedSentence::new(format!(
+        return SentenceWithLogMarks::new(format!(
             "{entry} got its answer in move {number}, so {name} is a new write."
         ));
     }
 
     match seen.current_leader().map(|leader| (leader.id, copies(leader))) {
-        Some((id, own)) if own.is_empty() => MarkedSentence::new(format!(
+        Some((id, own)) if own.is_empty() => SentenceWithLogMarks::new(format!(
             "{name} has no answer, but the leader {id} lacks it. Sent again, it would count once."
         )),
-        Some((id, own)) => MarkedSentence::new(format!(
+        Some((id, own)) => SentenceWithLogMarks::new(format!(
             "the write {name} has no answer, and is in {id}'s log only once."
         ))
         .marking(&[id], &own),
-        None => MarkedSentence::new(format!("{name} has no answer, but no leader can take it again.")),
+        None => SentenceWithLogMarks::new(format!("{name} has no answer, but no leader can take it again.")),
     }
 }
 

@@ -9,17 +9,17 @@ use raft_simulator::__private::explain::{ClusterOutlook, VoterDecision};
 use raft_simulator::check::Property;
 use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, RoleView};
 
-use super::report::MarkedSentence;
-use super::turn_events::{TurnEvent, TurnJournal};
-use super::wording::{NamedLevelEntry, list};
+use super::report::SentenceWithLogMarks;
+use super::turn_events::{LevelEventJournal, TurnEvent};
+use super::wording::{CourseLogEntry, list};
 use crate::describe::request;
 
 /// A broken promise.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct BrokenGuarantee {
-    pub(super) sentence: MarkedSentence,
+    pub(super) sentence: SentenceWithLogMarks,
     /// The entry that it is about, if that is a single one.
-    pub(super) entry: Option<NamedLevelEntry>,
+    pub(super) entry: Option<CourseLogEntry>,
     /// The requests whose answers are wrong, as the picture names them, each with what is wrong.
     pub(super) wrong: Vec<(String, String)>,
 }
@@ -27,7 +27,7 @@ pub(super) struct BrokenGuarantee {
 impl BrokenGuarantee {
     fn new(text: impl Into<String>) -> Self {
         Self {
-            sentence: MarkedSentence::new(text),
+            sentence: SentenceWithLogMarks::new(text),
             entry: None,
             wrong: Vec::new(),
         }
@@ -38,13 +38,13 @@ impl BrokenGuarantee {
         self
     }
 
-    fn marking(mut self, servers: &[NodeId], entries: &[NamedLevelEntry]) -> Self {
+    fn marking(mut self, servers: &[NodeId], entries: &[CourseLogEntry]) -> Self {
         self.sentence = self.sentence.marking(servers, entries);
         self
     }
 
     /// Marks an entry in the logs that have it, and its place in those of the servers that are `lacking` it.
-    fn about(self, entry: Option<&NamedLevelEntry>, lacking: &[NodeId], seen: &ClusterView) -> Self {
+    fn about(self, entry: Option<&CourseLogEntry>, lacking: &[NodeId], seen: &ClusterView) -> Self {
         let Some(entry) = entry else { return self };
         let holders = seen.nodes.iter().filter(|node| entry.is_in(node));
         let servers: Vec<NodeId> = holders
@@ -61,7 +61,7 @@ impl BrokenGuarantee {
 /// A way to win a level: its words in the goal, and the test that ticks them.
 type WinCondition = (
     &'static str,
-    fn(&ClusterView, &[ClientBar], &TurnJournal) -> Option<BrokenGuarantee>,
+    fn(&ClusterView, &[ClientBar], &LevelEventJournal) -> Option<BrokenGuarantee>,
 );
 
 const fn ways(guarantee: RaftGuarantee) -> &'static [WinCondition] {
@@ -111,7 +111,7 @@ pub(super) fn find(
     guarantee: RaftGuarantee,
     seen: &ClusterView,
     requests: &[ClientBar],
-    journal: &TurnJournal,
+    journal: &LevelEventJournal,
 ) -> Option<BrokenGuarantee> {
     ways(guarantee)
         .iter()
@@ -130,7 +130,9 @@ fn confirmed(requests: &[ClientBar]) -> impl Iterator<Item = &ClientBar> {
 }
 
 /// Returns the entries of the writes that have got their answers, oldest first.
-pub(super) fn confirmed_entries(journal: &TurnJournal) -> impl DoubleEndedIterator<Item = &NamedLevelEntry> {
+pub(super) fn confirmed_entries(
+    journal: &LevelEventJournal,
+) -> impl DoubleEndedIterator<Item = &CourseLogEntry> {
     journal.all().filter_map(|(_, event)| match event {
         TurnEvent::Confirmed { entry, .. } => Some(entry),
         _ => None,
@@ -138,8 +140,8 @@ pub(super) fn confirmed_entries(journal: &TurnJournal) -> impl DoubleEndedIterat
 }
 
 /// Returns the entry of a write, if a log still has it.
-fn entry_of(write: &ClientBar, seen: &ClusterView) -> Option<NamedLevelEntry> {
-    let mut entries = seen.nodes.iter().flat_map(NamedLevelEntry::all_of);
+fn entry_of(write: &ClientBar, seen: &ClusterView) -> Option<CourseLogEntry> {
+    let mut entries = seen.nodes.iter().flat_map(CourseLogEntry::all_of);
     entries.find(|entry| entry.to_string() == write.words)
 }
 
@@ -156,7 +158,7 @@ pub(super) fn connected_majority(seen: &ClusterView) -> Option<Vec<&NodeView>> {
         .find(|group| is_majority(group, seen))
 }
 
-fn two_leaders(seen: &ClusterView, journal: &TurnJournal) -> Option<BrokenGuarantee> {
+fn two_leaders(seen: &ClusterView, journal: &LevelEventJournal) -> Option<BrokenGuarantee> {
     let wins: Vec<_> = journal
         .elections()
         .map(|(_, own)| own)
@@ -174,17 +176,17 @@ fn two_leaders(seen: &ClusterView, journal: &TurnJournal) -> Option<BrokenGuaran
         list(leaders)
     ));
     let first_entry =
-        |id: &NodeId| NamedLevelEntry::all_of(seen.node(*id)?).find(|entry| entry.position.term == term);
+        |id: &NodeId| CourseLogEntry::all_of(seen.node(*id)?).find(|entry| entry.position.term == term);
     let marked = leaders.iter().filter_map(|id| Some((*id, first_entry(id)?)));
     Some(marked.fold(harm, |harm, (id, entry)| harm.marking(&[id], &[entry])))
 }
 
 /// Returns the entries that any server has ever committed, in the order of their indices.
-pub(super) fn committed_entries(seen: &ClusterView) -> Vec<NamedLevelEntry> {
+pub(super) fn committed_entries(seen: &ClusterView) -> Vec<CourseLogEntry> {
     let of_node = |node| {
-        NamedLevelEntry::all_of(node).filter(move |entry| seen.is_committed(node, entry.position.index))
+        CourseLogEntry::all_of(node).filter(move |entry| seen.is_committed(node, entry.position.index))
     };
-    let mut entries: Vec<NamedLevelEntry> = seen.nodes.iter().flat_map(of_node).collect();
+    let mut entries: Vec<CourseLogEntry> = seen.nodes.iter().flat_map(of_node).collect();
     entries.sort_by_key(|entry| (entry.position.index, entry.position.term));
     entries.dedup();
     entries
@@ -195,7 +197,7 @@ fn incomplete_leader(seen: &ClusterView) -> Option<BrokenGuarantee> {
     let committed = committed_entries(seen);
     seen.leaders().into_iter().find_map(|leader| {
         // A leader may lack what is written after its election.
-        let is_missing = |entry: &&NamedLevelEntry| entry.position.term < leader.term && !entry.is_in(leader);
+        let is_missing = |entry: &&CourseLogEntry| entry.position.term < leader.term && !entry.is_in(leader);
         let entry = committed.iter().find(is_missing)?;
         let harm = BrokenGuarantee::new(format!(
             "The new leader {} lacks the committed entry {entry}.",
@@ -206,12 +208,12 @@ fn incomplete_leader(seen: &ClusterView) -> Option<BrokenGuarantee> {
 }
 
 /// Returns each pair of servers with the different entries that they have at one index.
-pub(super) fn differences(seen: &ClusterView) -> Vec<[(&NodeView, NamedLevelEntry); 2]> {
+pub(super) fn differences(seen: &ClusterView) -> Vec<[(&NodeView, CourseLogEntry); 2]> {
     let mut pairs = Vec::new();
     for (place, one) in seen.nodes.iter().enumerate() {
         for other in &seen.nodes[place + 1..] {
-            let entries = NamedLevelEntry::all_of(one)
-                .filter_map(|own| Some((NamedLevelEntry::at(other, own.position.index)?, own)));
+            let entries = CourseLogEntry::all_of(one)
+                .filter_map(|own| Some((CourseLogEntry::at(other, own.position.index)?, own)));
             let different = entries.filter(|(theirs, own)| own != theirs);
             pairs.extend(different.map(|(theirs, own)| [(one, own), (other, theirs)]));
         }
@@ -226,7 +228,7 @@ fn different_entries(seen: &ClusterView) -> Option<BrokenGuarantee> {
 
     // A server that has crashed since has forgotten its marks, but not its entries.
     let is_committed =
-        |(node, entry): &(&NodeView, NamedLevelEntry)| seen.is_committed(node, entry.position.index);
+        |(node, entry): &(&NodeView, CourseLogEntry)| seen.is_committed(node, entry.position.index);
     let pair = differences(seen)
         .into_iter()
         .find(|pair| pair.iter().all(is_committed));
@@ -246,7 +248,7 @@ fn different_entries(seen: &ClusterView) -> Option<BrokenGuarantee> {
 fn lacked_by_leader(
     seen: &ClusterView,
     requests: &[ClientBar],
-    journal: &TurnJournal,
+    journal: &LevelEventJournal,
 ) -> Option<BrokenGuarantee> {
     let leader = seen.current_leader()?;
     let loss = format!("the leader {} lacks it", leader.id);
@@ -257,7 +259,7 @@ fn lacked_by_leader(
 fn lacked_by_all(
     seen: &ClusterView,
     requests: &[ClientBar],
-    journal: &TurnJournal,
+    journal: &LevelEventJournal,
 ) -> Option<BrokenGuarantee> {
     let running: Vec<&NodeView> = seen.nodes.iter().filter(|node| node.is_up()).collect();
     if running.len() < 2 {
@@ -277,7 +279,7 @@ fn lacked_writes(
     (loss, mark): (&str, &str),
     seen: &ClusterView,
     requests: &[ClientBar],
-    journal: &TurnJournal,
+    journal: &LevelEventJournal,
 ) -> Option<BrokenGuarantee> {
     let is_lacked = |write: &&ClientBar| {
         let entries = servers.iter().flat_map(|node| node.log.iter());
@@ -299,7 +301,11 @@ fn lacked_writes(
 }
 
 /// Each write has a higher value than all earlier ones.
-fn old_read(seen: &ClusterView, requests: &[ClientBar], journal: &TurnJournal) -> Option<BrokenGuarantee> {
+fn old_read(
+    seen: &ClusterView,
+    requests: &[ClientBar],
+    journal: &LevelEventJournal,
+) -> Option<BrokenGuarantee> {
     let read = requests.last().filter(|bar| bar.way.is_some())?;
     let BarEnd::Answered { answer, .. } = &read.end else {
         return None;
@@ -329,10 +335,10 @@ fn repeated_write(seen: &ClusterView, requests: &[ClientBar]) -> Option<BrokenGu
         Some((node, values.find(has_letter_twice)?))
     })?;
 
-    let writes: Vec<NamedLevelEntry> = NamedLevelEntry::all_of(node)
+    let writes: Vec<CourseLogEntry> = CourseLogEntry::all_of(node)
         .filter(|entry| entry.has_effect)
         .collect();
-    let copies = |write: &NamedLevelEntry| -> Vec<NamedLevelEntry> {
+    let copies = |write: &CourseLogEntry| -> Vec<CourseLogEntry> {
         writes.iter().filter(|own| own.is_like(write)).cloned().collect()
     };
     let twice = writes.iter().map(copies).find(|copies| copies.len() > 1)?;
@@ -375,7 +381,10 @@ fn endless_tie(seen: &ClusterView) -> Option<BrokenGuarantee> {
 }
 
 /// Returns the connected majority if it has no leader, and one of its servers has ignored another's election.
-pub(super) fn failed_election<'s>(seen: &'s ClusterView, journal: &TurnJournal) -> Option<Vec<&'s NodeView>> {
+pub(super) fn failed_election<'s>(
+    seen: &'s ClusterView,
+    journal: &LevelEventJournal,
+) -> Option<Vec<&'s NodeView>> {
     let group = connected_majority(seen)?;
     let has = |id: NodeId| group.iter().any(|node| node.id == id);
     let is_ignored = journal.elections().any(|(_, election)| {
@@ -398,7 +407,7 @@ pub(super) fn waiting_at(server: NodeId, requests: &[ClientBar]) -> Option<&Clie
 fn stalled_write(
     seen: &ClusterView,
     requests: &[ClientBar],
-    journal: &TurnJournal,
+    journal: &LevelEventJournal,
 ) -> Option<BrokenGuarantee> {
     if let Some(group) = failed_election(seen, journal) {
         let write = requests

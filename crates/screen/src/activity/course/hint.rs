@@ -11,7 +11,7 @@ use std::rc::Rc;
 
 use raft_simulator::playground::{Checkpoint, ClusterView, NodeView, RoleView};
 
-use super::game::{LevelGame, LevelMove, LevelSetup, LevelTurn, MOVES_MAX};
+use super::game::{LevelMove, LevelSetup, LevelSimulation, LevelTurn, MOVES_MAX};
 use super::harm::connected_majority;
 use super::{reason, report};
 use crate::state::course::Tool;
@@ -35,7 +35,7 @@ pub(super) enum MoveHint {
 
 /// An answer to a request for a hint.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum HintAdvice {
+pub(super) enum HintReply {
     /// The idea of the level, without a move.
     Idea,
     /// The next step, and its words with the reason.
@@ -43,15 +43,15 @@ pub(super) enum HintAdvice {
 }
 
 /// The cluster after some moves.
-struct GamePosition {
+struct HintSearchPosition {
     moves: Vec<LevelMove>,
     turn: LevelTurn,
     checkpoint: Checkpoint,
 }
 
 /// A move that the search has not made yet.
-struct UntriedMove {
-    from: Rc<GamePosition>,
+struct QueuedSearchMove {
+    from: Rc<HintSearchPosition>,
     made: LevelMove,
     /// The place of the next tool in the solution. `None` before the first one.
     place: Option<usize>,
@@ -66,7 +66,7 @@ struct HintSearch<'s> {
     /// The outlines of the positions so far, each with its place in the solution.
     known: BTreeSet<(Option<usize>, String)>,
     /// The cheapest ones come first. The tools of the solution cost nothing, and neither do repairs before them.
-    open: BTreeMap<usize, VecDeque<UntriedMove>>,
+    open: BTreeMap<usize, VecDeque<QueuedSearchMove>>,
 }
 
 impl MoveHint {
@@ -80,7 +80,7 @@ impl MoveHint {
     }
 }
 
-impl HintAdvice {
+impl HintReply {
     /// Returns the next step from the moves that are made to a win.
     pub(super) fn towards(setup: &LevelSetup, win: &[LevelMove], made: &[LevelMove]) -> Self {
         let (hint, promise) = (MoveHint::towards(win, made), setup.level.promise);
@@ -116,9 +116,9 @@ pub(super) fn win_after(setup: &LevelSetup, made: &[LevelMove], known: &[LevelMo
         return known.to_vec();
     }
 
-    let (mut game, first) = LevelGame::begin(setup);
+    let (mut game, first) = LevelSimulation::begin(setup);
     let start = first.seen.clone();
-    let mut positions: Vec<GamePosition> = GamePosition::of(&mut game, Vec::new(), first)
+    let mut positions: Vec<HintSearchPosition> = HintSearchPosition::of(&mut game, Vec::new(), first)
         .into_iter()
         .collect();
     for next in made {
@@ -168,7 +168,7 @@ fn shared(one: &[LevelMove], other: &[LevelMove]) -> usize {
 }
 
 impl<'s> HintSearch<'s> {
-    fn begin(setup: &'s LevelSetup, start: &'s ClusterView, from: GamePosition) -> Self {
+    fn begin(setup: &'s LevelSetup, start: &'s ClusterView, from: HintSearchPosition) -> Self {
         let mut search = Self {
             setup,
             start,
@@ -181,7 +181,7 @@ impl<'s> HintSearch<'s> {
     }
 
     /// Returns the moves of the first win.
-    fn run(mut self, game: &mut LevelGame<'_>, turns: usize) -> Option<Vec<LevelMove>> {
+    fn run(mut self, game: &mut LevelSimulation<'_>, turns: usize) -> Option<Vec<LevelMove>> {
         for _ in 0..turns {
             let mut cheapest = self.open.iter_mut();
             let (cost, next) = cheapest.find_map(|(cost, tries)| Some((*cost, tries.pop_front()?)))?;
@@ -196,7 +196,7 @@ impl<'s> HintSearch<'s> {
     }
 
     /// Adds the moves after a position. `place` is that of the next tool in the solution.
-    fn reach(&mut self, position: GamePosition, place: Option<usize>, cost: usize) {
+    fn reach(&mut self, position: HintSearchPosition, place: Option<usize>, cost: usize) {
         let solution = &self.setup.solution;
         if position.moves.len() >= MOVES_MAX || !self.known.insert((place, position.outline())) {
             return;
@@ -222,7 +222,7 @@ impl<'s> HintSearch<'s> {
                 self.open
                     .entry(cost + more)
                     .or_default()
-                    .push_back(UntriedMove { from, made, place });
+                    .push_back(QueuedSearchMove { from, made, place });
             };
             let mut places = (0..solution.len()).filter(|own| solution[*own].tool == made.tool);
             match place {
@@ -259,8 +259,8 @@ fn is_repair(LevelMove { tool, id }: LevelMove, start: &ClusterView) -> bool {
     }
 }
 
-impl GamePosition {
-    fn of(game: &mut LevelGame<'_>, moves: Vec<LevelMove>, turn: LevelTurn) -> Option<Self> {
+impl HintSearchPosition {
+    fn of(game: &mut LevelSimulation<'_>, moves: Vec<LevelMove>, turn: LevelTurn) -> Option<Self> {
         Some(Self {
             moves,
             turn,
@@ -268,7 +268,7 @@ impl GamePosition {
         })
     }
 
-    fn after(&self, next: LevelMove, game: &mut LevelGame<'_>) -> Option<Self> {
+    fn after(&self, next: LevelMove, game: &mut LevelSimulation<'_>) -> Option<Self> {
         game.return_to(&self.checkpoint);
         let turn = game.make(next, &self.turn);
         Self::of(game, [&self.moves[..], &[next]].concat(), turn)

@@ -5,7 +5,7 @@ use super::super::playback::SlidePosition;
 use super::CourseActivity;
 use super::attack::{AttemptState, LevelAttempt};
 use super::game::{LevelMove, LevelSetup};
-use super::hint::{self, HintAdvice, MoveHint};
+use super::hint::{self, HintReply, MoveHint};
 use crate::cluster::session::Playable;
 use crate::describe::request;
 use crate::state::course::{Learn, Tool};
@@ -106,15 +106,15 @@ impl CourseActivity {
 
         // A learner who has been given a step has read the idea. Asking twice in a row shows it again.
         let knows_idea = self.advised.is_some();
-        if !shown.map_or(knows_idea, |shown| shown == HintAdvice::Idea) {
-            attempt.advice = Some(HintAdvice::Idea);
+        if !shown.map_or(knows_idea, |shown| shown == HintReply::Idea) {
+            attempt.advice = Some(HintReply::Idea);
             return;
         }
 
         let known = self.advised.as_deref().unwrap_or(&attempt.setup.solution);
         let win = hint::win_after(&attempt.setup, &made, known);
-        let advice = HintAdvice::towards(&attempt.setup, &win, &made);
-        if let HintAdvice::Step(MoveHint::Make(LevelMove { tool, id }), _) = advice
+        let advice = HintReply::towards(&attempt.setup, &win, &made);
+        if let HintReply::Step(MoveHint::Make(LevelMove { tool, id }), _) = advice
             && tool.needs_server()
         {
             cx.view.selection = Selection::Node(id);
@@ -124,7 +124,7 @@ impl CourseActivity {
     }
 
     /// Returns the hint that is on the screen.
-    pub(super) fn advice(&self) -> Option<&HintAdvice> {
+    pub(super) fn advice(&self) -> Option<&HintReply> {
         self.attempt.as_ref()?.advice.as_ref().filter(|_| self.shows_hint)
     }
 

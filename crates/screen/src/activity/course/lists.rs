@@ -6,7 +6,7 @@ use raft_play_files::__private::{CourseLesson, CourseLevel};
 use raft_play_files::course::Chapter;
 
 use super::CourseActivity;
-use crate::describe::beginner::LearnerVocabulary;
+use crate::describe::beginner::IntroducedVocabulary;
 use crate::state::course::List;
 
 const PAPER: &str = "https://raft.github.io/raft.pdf";
@@ -109,7 +109,7 @@ impl CourseActivity {
         );
     }
 
-    pub(super) fn shown_list(&self, knows: &LearnerVocabulary) -> Option<List> {
+    pub(super) fn shown_list(&self, knows: &IntroducedVocabulary) -> Option<List> {
         let (kind, chosen) = self.list?;
         let (title, legend, rows) = match kind {
             CourseListKind::Words => ("Words".to_owned(), "", self.words(knows)),
@@ -139,7 +139,7 @@ impl CourseActivity {
         })
     }
 
-    fn words(&self, knows: &LearnerVocabulary) -> Vec<(String, String)> {
+    fn words(&self, knows: &IntroducedVocabulary) -> Vec<(String, String)> {
         let met = self
             .course()
             .words

@@ -4,24 +4,25 @@ use raft_consensus::types::{LogIndex, NodeId};
 use raft_play_files::__private::{LogFocus, marks_decision};
 use raft_simulator::playground::{ClusterView, RoleView};
 
-use super::{CourseActivity, StepPhase};
+use super::{CourseActivity, CourseStepPhase};
 use crate::cluster::story::Story;
-use crate::describe::decision::{ColumnPointer, DecisionDisplay, LogMark};
+use crate::describe::decision::{DecisionAnnotations, LogColumnCaption, LogMark};
 
 impl CourseActivity {
     /// Returns the entries that the text is about, or at the end of the step those that have decided.
-    pub(super) fn marks(&self, cluster: &ClusterView, story: &Story) -> Option<DecisionDisplay> {
+    pub(super) fn marks(&self, cluster: &ClusterView, story: &Story) -> Option<DecisionAnnotations> {
         let focus = LogFocus::of(self.step());
         let entries = match self.phase() {
-            StepPhase::Done => {
+            CourseStepPhase::Done => {
                 let mut lines = (0..story.len()).rev().filter(|_| marks_decision(self.step()));
-                return lines.find_map(|line| DecisionDisplay::at(line, cluster, story));
+                return lines.find_map(|line| DecisionAnnotations::at(line, cluster, story));
             }
             // A step can replace the marked entries.
-            StepPhase::Playing => &[][..],
-            StepPhase::Reading | StepPhase::Predicting | StepPhase::Acting(..) | StepPhase::Starting => {
-                &focus.entries
-            }
+            CourseStepPhase::Playing => &[][..],
+            CourseStepPhase::Reading
+            | CourseStepPhase::Predicting
+            | CourseStepPhase::Acting(..)
+            | CourseStepPhase::Starting => &focus.entries,
         };
 
         let marks: Vec<LogMark> = entries
@@ -30,15 +31,15 @@ impl CourseActivity {
             .collect();
         let pointer = focus.next_index.and_then(|follower| {
             let index = next_index(follower, cluster)?;
-            Some(ColumnPointer::at_next_index(story.names().of(follower), index))
+            Some(LogColumnCaption::at_next_index(story.names().of(follower), index))
         });
 
         // No log is dimmed, because the learner must count the copies in all of them.
-        (!marks.is_empty() || pointer.is_some()).then(|| DecisionDisplay {
+        (!marks.is_empty() || pointer.is_some()).then(|| DecisionAnnotations {
             servers: cluster.nodes.iter().map(|node| node.id).collect(),
             marks,
             pointer,
-            ..DecisionDisplay::default()
+            ..DecisionAnnotations::default()
         })
     }
 }

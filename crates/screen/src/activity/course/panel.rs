@@ -10,8 +10,8 @@ use raft_play_files::course::CourseStep;
 use super::super::playback::SlidePosition;
 use super::attack::AttemptState;
 use super::lists::CourseListKind;
-use super::{CourseActivity, CourseSubject, StepPhase, tool_of};
-use crate::describe::beginner::LearnerVocabulary;
+use super::{CourseActivity, CourseActivityKind, CourseStepPhase, tool_of};
+use crate::describe::beginner::IntroducedVocabulary;
 use crate::state::course::{Button, Panel, Paragraph, ParagraphKind, Tool};
 
 /// Returns the panel. `is_disturbed` is true if the learner has tried something else.
@@ -44,7 +44,7 @@ fn frame(course_activity: &CourseActivity, is_paused: bool) -> Panel {
     } else {
         course.known_at((at.scene, at.note), at.is_played)
     };
-    let knows = LearnerVocabulary {
+    let knows = IntroducedVocabulary {
         words,
         has_only_terms: is_quiz,
     };
@@ -93,26 +93,29 @@ fn of_step(course: &CourseActivity, selected: Option<NodeId>, is_disturbed: bool
         paragraphs.push(hint(step, phase, next, selected));
     }
 
-    let played = at.note + usize::from(at.is_played || phase == StepPhase::Playing);
+    let played = at.note + usize::from(at.is_played || phase == CourseStepPhase::Playing);
     let (earlier, future) = course.chapter().steps.split_at(played);
     let shown = earlier
         .last()
-        .filter(|_| !is_disturbed && phase != StepPhase::Playing);
-    let choices = step.choices.iter().filter(|_| phase == StepPhase::Predicting);
+        .filter(|_| !is_disturbed && phase != CourseStepPhase::Playing);
+    let choices = step
+        .choices
+        .iter()
+        .filter(|_| phase == CourseStepPhase::Predicting);
     let wanted = match phase {
-        StepPhase::Acting(tool, id) if !is_disturbed && (id.is_none() || id == selected) => {
+        CourseStepPhase::Acting(tool, id) if !is_disturbed && (id.is_none() || id == selected) => {
             Some(tool.button().key)
         }
         _ => None,
     };
-    let is_acting = matches!(phase, StepPhase::Acting(..)) && !is_disturbed;
+    let is_acting = matches!(phase, CourseStepPhase::Acting(..)) && !is_disturbed;
     let task = step.task.as_deref().filter(|_| is_acting);
     let (heading, part) = match (course.lesson(), course.subject) {
         (Some(lesson), _) => {
             let part = at.scene + 1 - lesson.chapters.start;
             (lesson.title.as_str(), Some((part, lesson.chapters.len())))
         }
-        (None, CourseSubject::Quiz(_)) if !course.is_story() => ("Quiz", None),
+        (None, CourseActivityKind::Quiz(_)) if !course.is_story() => ("Quiz", None),
         (None, _) => ("What goes wrong", Some(frame.step)),
     };
 
@@ -135,20 +138,20 @@ fn of_step(course: &CourseActivity, selected: Option<NodeId>, is_disturbed: bool
 fn next(course: &CourseActivity) -> Option<&str> {
     let is_last = course.is_last_chapter();
     Some(match course.phase() {
-        StepPhase::Predicting | StepPhase::Acting(..) => return None,
-        StepPhase::Starting => return course.step().task.as_deref(),
-        StepPhase::Playing => "Skip",
-        StepPhase::Reading if course.playback.is_to_play() => "Watch",
-        StepPhase::Reading | StepPhase::Done => match (course.subject, course.ends_chapter()) {
-            (CourseSubject::Course | CourseSubject::Story(_), false) => "Next",
-            (CourseSubject::Course, true) if is_last => "To the map",
-            (CourseSubject::Course, true) => "Next part: a new run",
-            (CourseSubject::Story(_), true) if course.lecture.is_some() => "Back to the lecture",
-            (CourseSubject::Story(_), true) => "Open it in the playground",
-            (CourseSubject::Quiz(_), false) if course.is_story() => "Next",
-            (CourseSubject::Quiz(_), false) => "See the run",
-            (CourseSubject::Quiz(_), true) if is_last => "New questions",
-            (CourseSubject::Quiz(_), true) => "Next question",
+        CourseStepPhase::Predicting | CourseStepPhase::Acting(..) => return None,
+        CourseStepPhase::Starting => return course.step().task.as_deref(),
+        CourseStepPhase::Playing => "Skip",
+        CourseStepPhase::Reading if course.playback.is_to_play() => "Watch",
+        CourseStepPhase::Reading | CourseStepPhase::Done => match (course.subject, course.ends_chapter()) {
+            (CourseActivityKind::Course | CourseActivityKind::Story(_), false) => "Next",
+            (CourseActivityKind::Course, true) if is_last => "To the map",
+            (CourseActivityKind::Course, true) => "Next part: a new run",
+            (CourseActivityKind::Story(_), true) if course.lecture.is_some() => "Back to the lecture",
+            (CourseActivityKind::Story(_), true) => "Open it in the playground",
+            (CourseActivityKind::Quiz(_), false) if course.is_story() => "Next",
+            (CourseActivityKind::Quiz(_), false) => "See the run",
+            (CourseActivityKind::Quiz(_), true) if is_last => "New questions",
+            (CourseActivityKind::Quiz(_), true) => "Next question",
         },
     })
 }
@@ -208,12 +211,12 @@ fn result(step: &CourseStep) -> Vec<Paragraph> {
 fn paragraphs(course: &CourseActivity) -> Vec<Paragraph> {
     let step = course.step();
     let phase = course.phase();
-    if phase != StepPhase::Done {
+    if phase != CourseStepPhase::Done {
         let text = step.text.lines().map(|line| ParagraphKind::Text.with(line));
         let task = step
             .task
             .iter()
-            .filter(|_| matches!(phase, StepPhase::Acting(..)));
+            .filter(|_| matches!(phase, CourseStepPhase::Acting(..)));
         return text
             .chain(task.map(|task| ParagraphKind::Task.with(format!("{task}."))))
             .collect();
@@ -255,10 +258,15 @@ fn verdict(course: &CourseActivity) -> Option<Paragraph> {
     })
 }
 
-fn hint(step: &CourseStep, phase: StepPhase, next: Option<&str>, selected: Option<NodeId>) -> Paragraph {
+fn hint(
+    step: &CourseStep,
+    phase: CourseStepPhase,
+    next: Option<&str>,
+    selected: Option<NodeId>,
+) -> Paragraph {
     let (for_keys, for_buttons) = match (phase, next) {
         (_, Some(next)) => (format!("Press Enter: {next}."), format!("Press “{next}”.")),
-        (StepPhase::Acting(tool, id), None) => {
+        (CourseStepPhase::Acting(tool, id), None) => {
             let Button { key, label } = tool.button();
             match id.filter(|_| id != selected) {
                 Some(id) => (

@@ -8,13 +8,13 @@ use raft_simulator::playground::{ClusterView, NodeView};
 use super::game::{LevelMove, LevelTurn};
 use super::harm;
 use super::tools::has_rare_heartbeats;
-use super::turn_events::{CarriedData, CrashEffect, EntryArrival, TurnEvent};
-use super::wording::{self, NamedLevelEntry, list, with_verb};
+use super::turn_events::{EntryArrivalKind, MessageOrDiskPayload, TurnEvent, UnsavedDataOutcome};
+use super::wording::{self, CourseLogEntry, list, with_verb};
 use crate::describe::request;
 use crate::state::course::Tool;
 
 /// A move in a win.
-struct WinningStep<'a> {
+struct WinningMoveContext<'a> {
     guarantee: RaftGuarantee,
     /// The server of the move.
     id: NodeId,
@@ -30,7 +30,7 @@ pub(super) fn of(guarantee: RaftGuarantee, LevelMove { tool, id }: LevelMove, tu
     let [before, turn, later @ ..] = turns else {
         unreachable!("a win has a turn for each move, and one before them")
     };
-    let step = WinningStep {
+    let step = WinningMoveContext {
         guarantee,
         id,
         before: &before.seen,
@@ -48,7 +48,7 @@ pub(super) fn of(guarantee: RaftGuarantee, LevelMove { tool, id }: LevelMove, tu
     }
 }
 
-impl<'a> WinningStep<'a> {
+impl<'a> WinningMoveContext<'a> {
     fn find<T>(&self, pick: impl FnMut(&'a TurnEvent) -> Option<T>) -> Option<T> {
         self.turn.journal.latest().iter().find_map(pick)
     }
@@ -76,7 +76,7 @@ impl<'a> WinningStep<'a> {
     }
 
     /// Returns the write that the win loses or misses, if it has got its answer by now.
-    fn promised(&self) -> Option<&'a NamedLevelEntry> {
+    fn promised(&self) -> Option<&'a CourseLogEntry> {
         let mut confirmed = harm::confirmed_entries(&self.turn.journal);
         confirmed.rfind(|entry| {
             self.end()
@@ -91,13 +91,13 @@ impl<'a> WinningStep<'a> {
         let Some(node) = seen.node(id).filter(|_| self.leads(self.before)) else {
             return "No server of the majority can become its leader, so the write fails.".to_owned();
         };
-        let Some(entry) = NamedLevelEntry::all_of(node)
+        let Some(entry) = CourseLogEntry::all_of(node)
             .filter(|entry| entry.has_effect)
             .last()
         else {
             return format!("{id} takes it into its log.");
         };
-        if NamedLevelEntry::all_of(node)
+        if CourseLogEntry::all_of(node)
             .filter(|own| own.is_like(&entry))
             .count()
             > 1
@@ -152,7 +152,7 @@ impl<'a> WinningStep<'a> {
         let at_once = self.find(|event| match event {
             TurnEvent::Stopped {
                 data,
-                effect: CrashEffect::Erased,
+                effect: UnsavedDataOutcome::Erased,
                 ..
             } => Some(format!(
                 "{id} has not saved {} yet, so the power failure erases it.",
@@ -160,7 +160,7 @@ impl<'a> WinningStep<'a> {
             )),
             TurnEvent::Lost {
                 to,
-                data: CarriedData::Entries(entries),
+                data: MessageOrDiskPayload::Entries(entries),
                 ..
             } => Some(format!(
                 "That stops {} on its way. Otherwise, {to}'s log would be too new to vote for a rival.",
@@ -412,7 +412,7 @@ impl<'a> WinningStep<'a> {
                 leader,
                 followers,
                 entries,
-                how: EntryArrival::Ordinary | EntryArrival::Again,
+                how: EntryArrivalKind::Ordinary | EntryArrivalKind::Again,
             } => Some(format!(
                 "{leader} can then send {} to {}.",
                 wording::entries(entries),

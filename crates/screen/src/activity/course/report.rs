@@ -14,8 +14,8 @@ use raft_simulator::playground::{BarEnd, ClientBar, ClusterView, NodeView, Where
 use super::game::{LevelMove, LevelTurn};
 use super::harm;
 use super::tools::{has_rare_heartbeats, timers_stand_still};
-use super::turn_events::{CarriedData, CrashEffect, EntryArrival, TurnEvent};
-use super::wording::{self, NamedLevelEntry, capital, list, with_verb};
+use super::turn_events::{EntryArrivalKind, MessageOrDiskPayload, TurnEvent, UnsavedDataOutcome};
+use super::wording::{self, CourseLogEntry, capital, list, with_verb};
 use crate::describe::decision::LogMark;
 use crate::describe::request;
 use crate::state::course::Tool;
@@ -25,7 +25,7 @@ const SENTENCES: usize = 3;
 
 /// A sentence, with the places in the logs that it is about.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct MarkedSentence {
+pub(super) struct SentenceWithLogMarks {
     pub(super) text: String,
     pub(super) marks: Vec<LogMark>,
 }
@@ -50,16 +50,16 @@ enum SentenceImportance {
 pub(super) enum PreventableEvent {
     Saving {
         server: NodeId,
-        data: CarriedData,
+        data: MessageOrDiskPayload,
     },
     Travelling {
         from: NodeId,
         to: Vec<NodeId>,
-        data: CarriedData,
+        data: MessageOrDiskPayload,
     },
 }
 
-impl MarkedSentence {
+impl SentenceWithLogMarks {
     pub(super) fn new(text: impl Into<String>) -> Self {
         Self {
             text: text.into(),
@@ -68,7 +68,7 @@ impl MarkedSentence {
     }
 
     /// Marks the places of entries in the logs of servers, whether they have them or not.
-    pub(super) fn marking(mut self, servers: &[NodeId], entries: &[NamedLevelEntry]) -> Self {
+    pub(super) fn marking(mut self, servers: &[NodeId], entries: &[CourseLogEntry]) -> Self {
         // A long run is known by its ends, and the logs have no room for more.
         let ends = entries.first().into_iter().chain(entries.last());
         for index in ends.map(|entry| entry.position.index) {
@@ -96,14 +96,14 @@ pub(super) fn of(
     turn: &LevelTurn,
     is_open: bool,
     fits: impl Fn(&str) -> bool,
-) -> MarkedSentence {
+) -> SentenceWithLogMarks {
     let mut told = weighed(guarantee, turn);
     if is_open {
         told.insert(
             0,
             (
                 SentenceImportance::Filler,
-                MarkedSentence::new(effect(made, &turn.seen)),
+                SentenceWithLogMarks::new(effect(made, &turn.seen)),
             ),
         );
         told.extend(leaderless(made, &turn.seen).map(|sentence| (SentenceImportance::Minor, sentence)));
@@ -122,7 +122,7 @@ pub(super) fn of(
             > 1;
     told.retain(|(importance, _)| !is_full || *importance < SentenceImportance::Filler);
     loop {
-        let report = MarkedSentence::join(told.iter().map(|(_, sentence)| sentence.clone()));
+        let report = SentenceWithLogMarks::join(told.iter().map(|(_, sentence)| sentence.clone()));
         let least = (0..told.len()).max_by_key(|place| told[*place].0);
         match least {
             Some(place) if told.len() > SENTENCES || !fits(&report.text) => drop(told.remove(place)),
@@ -132,17 +132,17 @@ pub(super) fn of(
 }
 
 /// Returns the one thing that has mattered most in the last move.
-pub(super) fn gist(guarantee: RaftGuarantee, made: LevelMove, turn: &LevelTurn) -> MarkedSentence {
+pub(super) fn gist(guarantee: RaftGuarantee, made: LevelMove, turn: &LevelTurn) -> SentenceWithLogMarks {
     let most = weighed(guarantee, turn)
         .into_iter()
         .min_by_key(|(importance, _)| *importance);
     most.map_or_else(
-        || MarkedSentence::new(effect(made, &turn.seen)),
+        || SentenceWithLogMarks::new(effect(made, &turn.seen)),
         |(_, sentence)| sentence,
     )
 }
 
-fn weighed(guarantee: RaftGuarantee, turn: &LevelTurn) -> Vec<(SentenceImportance, MarkedSentence)> {
+fn weighed(guarantee: RaftGuarantee, turn: &LevelTurn) -> Vec<(SentenceImportance, SentenceWithLogMarks)> {
     let news = turn.journal.latest();
     // Timers that run out by themselves start many elections. Only the most complete one is reported.
     let elections = news.iter().filter_map(|own| match own {
@@ -157,7 +157,7 @@ fn weighed(guarantee: RaftGuarantee, turn: &LevelTurn) -> Vec<(SentenceImportanc
         )
     });
 
-    let is_replacement = |id: &NodeId, entries: &[NamedLevelEntry]| {
+    let is_replacement = |id: &NodeId, entries: &[CourseLogEntry]| {
         news.iter().any(|own| {
             matches!(own, TurnEvent::Deleted { follower, replacement: Some(entry), .. } if follower == id && entries.contains(entry))
         })
@@ -186,12 +186,12 @@ fn weight(guarantee: RaftGuarantee, event: &TurnEvent) -> Option<SentenceImporta
     let is_about_votes = guarantee == RaftGuarantee::OneLeader;
     Some(match event {
         TurnEvent::Stopped { data, .. } | TurnEvent::Saved { data, .. } => match (data, is_about_votes) {
-            (CarriedData::Vote(_), false) => return None,
-            (CarriedData::Entries(_), true) => SentenceImportance::Filler,
+            (MessageOrDiskPayload::Vote(_), false) => return None,
+            (MessageOrDiskPayload::Entries(_), true) => SentenceImportance::Filler,
             _ => SentenceImportance::Decisive,
         },
         TurnEvent::Copied {
-            how: EntryArrival::Again | EntryArrival::AfterStop,
+            how: EntryArrivalKind::Again | EntryArrivalKind::AfterStop,
             ..
         }
         | TurnEvent::Deleted { .. }
@@ -204,7 +204,7 @@ fn weight(guarantee: RaftGuarantee, event: &TurnEvent) -> Option<SentenceImporta
             SentenceImportance::Minor
         }
         TurnEvent::Lost {
-            data: CarriedData::Confirmation(_),
+            data: MessageOrDiskPayload::Confirmation(_),
             ..
         } => SentenceImportance::Minor,
         TurnEvent::Copied { .. }
@@ -217,7 +217,7 @@ fn weight(guarantee: RaftGuarantee, event: &TurnEvent) -> Option<SentenceImporta
     })
 }
 
-fn sentence(event: &TurnEvent, turn: &LevelTurn) -> MarkedSentence {
+fn sentence(event: &TurnEvent, turn: &LevelTurn) -> SentenceWithLogMarks {
     match event {
         TurnEvent::Copied {
             leader,
@@ -229,10 +229,10 @@ fn sentence(event: &TurnEvent, turn: &LevelTurn) -> MarkedSentence {
             let reasons = list(wording::absences(servers));
             let ids: Vec<NodeId> = servers.iter().map(|(id, _)| *id).collect();
             let subject = if ids.len() == 1 { "it" } else { "they" };
-            MarkedSentence::new(format!("{reasons}, so {subject} missed {entry}."))
+            SentenceWithLogMarks::new(format!("{reasons}, so {subject} missed {entry}."))
                 .marking(&ids, std::slice::from_ref(entry))
         }
-        TurnEvent::Unstuck { to, loss } => MarkedSentence::new(match loss {
+        TurnEvent::Unstuck { to, loss } => SentenceWithLogMarks::new(match loss {
             Some(why) => format!(
                 "The stuck message is lost, because {}.",
                 wording::absences(&[(*to, *why)]).concat()
@@ -241,7 +241,7 @@ fn sentence(event: &TurnEvent, turn: &LevelTurn) -> MarkedSentence {
         }),
         TurnEvent::Lost { from, to, data, why } => {
             let what = data.words(&format!("{from}'s"));
-            MarkedSentence::new(if *why == UnreachableReason::Down {
+            SentenceWithLogMarks::new(if *why == UnreachableReason::Down {
                 format!("{to} stopped before {what} arrived.")
             } else {
                 format!("The cut stopped {what} on its way to {to}.")
@@ -255,7 +255,7 @@ fn sentence(event: &TurnEvent, turn: &LevelTurn) -> MarkedSentence {
             replacement,
         } => {
             let deleted = wording::entries(entries);
-            MarkedSentence::new(match replacement {
+            SentenceWithLogMarks::new(match replacement {
                 Some(entry) => {
                     format!("{leader} sent {entry} to {follower}, which deleted {deleted} for it.")
                 }
@@ -264,35 +264,37 @@ fn sentence(event: &TurnEvent, turn: &LevelTurn) -> MarkedSentence {
             .marking(&[*follower], entries)
         }
         TurnEvent::Installed { leader, follower } => {
-            MarkedSentence::new(format!("{leader} sent {follower} a snapshot."))
+            SentenceWithLogMarks::new(format!("{leader} sent {follower} a snapshot."))
         }
         TurnEvent::Saved { server, data } => {
-            MarkedSentence::new(format!("{server} has now saved {}.", data.words("its")))
+            SentenceWithLogMarks::new(format!("{server} has now saved {}.", data.words("its")))
                 .marking(&[*server], data.entries())
         }
         TurnEvent::Stopped { server, data, effect } => {
             let what = data.words("its");
-            MarkedSentence::new(match effect {
-                CrashEffect::Erased => {
+            SentenceWithLogMarks::new(match effect {
+                UnsavedDataOutcome::Erased => {
                     format!("{server} had not saved {what}, so the power failure erased it.")
                 }
-                CrashEffect::SavedInTime => format!("{server} had saved {what} before its power failed."),
-                CrashEffect::SavedAfterCrash => {
+                UnsavedDataOutcome::SavedInTime => {
+                    format!("{server} had saved {what} before its power failed.")
+                }
+                UnsavedDataOutcome::SavedAfterCrash => {
                     format!("A crash does not stop the disk, so {server} still saved {what}.")
                 }
             })
             .marking(&[*server], data.entries())
         }
         TurnEvent::DiskFull { server } => {
-            MarkedSentence::new(format!("The log filled {server}'s disk, so {server} stopped."))
+            SentenceWithLogMarks::new(format!("The log filled {server}'s disk, so {server} stopped."))
         }
         TurnEvent::Confirmed { leader, entry, by } => confirmed(*leader, entry, by.as_deref(), turn),
-        TurnEvent::Ended { server, request } => MarkedSentence::new(ended(*server, request)),
+        TurnEvent::Ended { server, request } => SentenceWithLogMarks::new(ended(*server, request)),
         TurnEvent::Election(own) => election(own, turn),
-        TurnEvent::GaveWay { leader, from, term } => MarkedSentence::new(format!(
+        TurnEvent::GaveWay { leader, from, term } => SentenceWithLogMarks::new(format!(
             "{leader} heard of term {term} from {from}, and stepped down."
         )),
-        TurnEvent::Rejoined { server } => MarkedSentence::new(format!(
+        TurnEvent::Rejoined { server } => SentenceWithLogMarks::new(format!(
             "Only one server can be cut off at a time, so {server} is connected again."
         )),
     }
@@ -300,15 +302,15 @@ fn sentence(event: &TurnEvent, turn: &LevelTurn) -> MarkedSentence {
 
 fn confirmed(
     leader: NodeId,
-    entry: &NamedLevelEntry,
+    entry: &CourseLogEntry,
     by: Option<&[NodeId]>,
     turn: &LevelTurn,
-) -> MarkedSentence {
+) -> SentenceWithLogMarks {
     // The answer to a numbered write is the new value of x.
     let is_numbered = turn.requests.iter().any(|bar| bar.serial.is_some());
     let answers = if is_numbered { "answered" } else { "said “ok”" };
 
-    MarkedSentence::new(match by {
+    SentenceWithLogMarks::new(match by {
         None => format!("{leader} learned that {entry} is committed, and {answers}."),
         Some([]) => {
             format!("{leader} committed {entry} and {answers}, though no other server had confirmed it.")
@@ -327,18 +329,18 @@ fn confirmed(
 fn copied(
     leader: NodeId,
     followers: &[NodeId],
-    entries: &[NamedLevelEntry],
-    how: EntryArrival,
-) -> MarkedSentence {
+    entries: &[CourseLogEntry],
+    how: EntryArrivalKind,
+) -> SentenceWithLogMarks {
     let (what, receivers) = (wording::entries(entries), list(followers));
     let pronoun = if entries.len() == 1 { "it" } else { "them" };
-    MarkedSentence::new(match how {
-        EntryArrival::Ordinary => format!("{leader} sent {what} to {receivers}."),
-        EntryArrival::Again => {
+    SentenceWithLogMarks::new(match how {
+        EntryArrivalKind::Ordinary => format!("{leader} sent {what} to {receivers}."),
+        EntryArrivalKind::Again => {
             let have = with_verb(followers, "has", "have");
             format!("{leader} sent {what} to {receivers} again, so {have} {pronoun} back.")
         }
-        EntryArrival::AfterStop => format!(
+        EntryArrivalKind::AfterStop => format!(
             "{} had left {leader} before it stopped, and still reached {receivers}.",
             capital(&what)
         ),
@@ -358,12 +360,12 @@ fn ended(server: NodeId, bar: &ClientBar) -> String {
     }
 }
 
-fn election(election: &ElectionAttempt, LevelTurn { journal, seen, .. }: &LevelTurn) -> MarkedSentence {
+fn election(election: &ElectionAttempt, LevelTurn { journal, seen, .. }: &LevelTurn) -> SentenceWithLogMarks {
     let ElectionAttempt { candidate, term, .. } = *election;
     if election.is_won {
         let supporters = election.supporters();
         let votes = if supporters.len() == 1 { "vote" } else { "votes" };
-        return MarkedSentence::new(format!(
+        return SentenceWithLogMarks::new(format!(
             "{candidate} won term {term} with the {votes} of {}.",
             list(supporters)
         ));
@@ -392,7 +394,7 @@ fn election(election: &ElectionAttempt, LevelTurn { journal, seen, .. }: &LevelT
                 // A snapshot can have replaced the voter's last entry.
                 let last = seen
                     .node(voter)
-                    .and_then(|node| NamedLevelEntry::at(node, own.index));
+                    .and_then(|node| CourseLogEntry::at(node, own.index));
                 let Some(entry) = last.filter(|entry| entry.position == own) else {
                     reasons.push(format!("{voter}'s log is more up-to-date"));
                     continue;
@@ -419,7 +421,7 @@ fn election(election: &ElectionAttempt, LevelTurn { journal, seen, .. }: &LevelT
             reasons.join(", and ")
         )
     };
-    MarkedSentence { text, marks }
+    SentenceWithLogMarks { text, marks }
 }
 
 /// Says what the move itself has done.
@@ -442,17 +444,17 @@ fn effect(LevelMove { tool, id }: LevelMove, seen: &ClusterView) -> String {
 }
 
 /// In the core, an election would follow by itself.
-fn leaderless(made: LevelMove, seen: &ClusterView) -> Option<MarkedSentence> {
+fn leaderless(made: LevelMove, seen: &ClusterView) -> Option<SentenceWithLogMarks> {
     let can_ask = |node: &NodeView| Tool::Timer.obstacle(node.id, seen).is_none();
     let waits = made.tool != Tool::Timer
         && seen.nodes.iter().any(can_ask)
         && seen.leaders().is_empty()
         && timers_stand_still(seen);
-    waits.then(|| MarkedSentence::new("No server leads, and here only “Timer” starts an election."))
+    waits.then(|| SentenceWithLogMarks::new("No server leads, and here only “Timer” starts an election."))
 }
 
 /// In the core, the next heartbeat would show the leader what its followers lack.
-fn unrepaired(turn: &LevelTurn) -> Option<MarkedSentence> {
+fn unrepaired(turn: &LevelTurn) -> Option<SentenceWithLogMarks> {
     let seen = &turn.seen;
     let leader = seen.current_leader().filter(|_| has_rare_heartbeats(seen))?;
     let is_behind = |node: &&NodeView| {
@@ -465,7 +467,7 @@ fn unrepaired(turn: &LevelTurn) -> Option<MarkedSentence> {
     }
 
     let waiting = harm::waiting_at(leader.id, &turn.requests).map(|write| format!("{} waits: ", write.words));
-    Some(MarkedSentence::new(format!(
+    Some(SentenceWithLogMarks::new(format!(
         "{}{} has not yet noticed what {}, because in this level its heartbeats are {} seconds apart.",
         waiting.unwrap_or_default(),
         leader.id,
@@ -483,12 +485,12 @@ pub(super) fn pending(guarantee: RaftGuarantee, turn: &LevelTurn) -> Vec<Prevent
             turn.journal
                 .finder
                 .unsaved_vote(node.id, seen.now)
-                .map(CarriedData::Vote)
+                .map(MessageOrDiskPayload::Vote)
         } else {
-            let unsaved: Vec<NamedLevelEntry> = NamedLevelEntry::all_of(node)
+            let unsaved: Vec<CourseLogEntry> = CourseLogEntry::all_of(node)
                 .filter(|own| own.position.index > node.durable)
                 .collect();
-            (!unsaved.is_empty()).then_some(CarriedData::Entries(unsaved))
+            (!unsaved.is_empty()).then_some(MessageOrDiskPayload::Entries(unsaved))
         };
         pending.extend(data.map(|data| PreventableEvent::Saving {
             server: node.id,
@@ -502,7 +504,7 @@ pub(super) fn pending(guarantee: RaftGuarantee, turn: &LevelTurn) -> Vec<Prevent
         .filter(|own| own.whereabouts == Whereabouts::OnTheWire)
     {
         let (sender, receiver) = (message.envelope.from, message.envelope.to);
-        let Some(own) = CarriedData::of(&message.envelope, seen)
+        let Some(own) = MessageOrDiskPayload::of(&message.envelope, seen)
             .filter(|_| ClusterOutlook::of(seen).absence(receiver, sender).is_none())
         else {
             continue;
@@ -524,8 +526,8 @@ pub(super) fn pending(guarantee: RaftGuarantee, turn: &LevelTurn) -> Vec<Prevent
     pending
 }
 
-fn timing(guarantee: RaftGuarantee, turn: &LevelTurn) -> Option<MarkedSentence> {
-    let mut told = MarkedSentence::default();
+fn timing(guarantee: RaftGuarantee, turn: &LevelTurn) -> Option<SentenceWithLogMarks> {
+    let mut told = SentenceWithLogMarks::default();
     let mut clauses = Vec::new();
     let mut confirmations = Vec::new();
     for own in pending(guarantee, turn) {
@@ -536,7 +538,7 @@ fn timing(guarantee: RaftGuarantee, turn: &LevelTurn) -> Option<MarkedSentence> 
             }
             PreventableEvent::Travelling {
                 to,
-                data: CarriedData::Confirmation(entry),
+                data: MessageOrDiskPayload::Confirmation(entry),
                 ..
             } => confirmations.push(format!("{} hears that {entry} has arrived", list(to))),
             PreventableEvent::Travelling { from, to, data } => {

@@ -5,17 +5,17 @@ mod reader;
 use std::collections::BTreeMap;
 
 use raft_consensus::types::{AppendEntriesResponse, Envelope, LogPosition, Message, NodeId, Term};
-use raft_simulator::__private::explain::{EffectFinder, ElectionAttempt, UnreachableReason};
+use raft_simulator::__private::explain::{ElectionAttempt, ServerEffectExtractor, UnreachableReason};
 use raft_simulator::playground::{ClientBar, ClusterView, Record};
 
-use super::wording::{self, NamedLevelEntry};
+use super::wording::{self, CourseLogEntry};
 
 /// The news of all moves of a try.
 #[derive(Clone, Debug, Default)]
-pub(super) struct TurnJournal {
+pub(super) struct LevelEventJournal {
     moves: Vec<MoveEvents>,
     /// It has read all records so far.
-    pub(super) finder: EffectFinder,
+    pub(super) finder: ServerEffectExtractor,
 }
 
 /// The part of a journal that is about one move.
@@ -29,7 +29,7 @@ struct MoveEvents {
 
 /// A cluster with all requests so far.
 #[derive(Clone, Copy)]
-pub(super) struct GameMoment<'a> {
+pub(super) struct ClusterWithRequests<'a> {
     pub(super) seen: &'a ClusterView,
     pub(super) requests: &'a [ClientBar],
 }
@@ -41,19 +41,19 @@ pub(super) enum TurnEvent {
     Copied {
         leader: NodeId,
         followers: Vec<NodeId>,
-        entries: Vec<NamedLevelEntry>,
-        how: EntryArrival,
+        entries: Vec<CourseLogEntry>,
+        how: EntryArrivalKind,
     },
     /// A new write has not reached these servers.
     Missed {
-        entry: NamedLevelEntry,
+        entry: CourseLogEntry,
         servers: Vec<(NodeId, UnreachableReason)>,
     },
     /// A message that was on its way before the move is lost.
     Lost {
         from: NodeId,
         to: NodeId,
-        data: CarriedData,
+        data: MessageOrDiskPayload,
         why: UnreachableReason,
     },
     /// A message is no longer stuck. It has arrived, unless this has prevented it.
@@ -65,9 +65,9 @@ pub(super) enum TurnEvent {
     Deleted {
         leader: NodeId,
         follower: NodeId,
-        entries: Vec<NamedLevelEntry>,
+        entries: Vec<CourseLogEntry>,
         /// The entry that has taken the place of the first one.
-        replacement: Option<NamedLevelEntry>,
+        replacement: Option<CourseLogEntry>,
     },
     /// A follower has got a snapshot.
     Installed {
@@ -77,13 +77,13 @@ pub(super) enum TurnEvent {
     /// A disk has saved something that it was still saving before the move.
     Saved {
         server: NodeId,
-        data: CarriedData,
+        data: MessageOrDiskPayload,
     },
     /// A server has stopped. `data` is its newest data.
     Stopped {
         server: NodeId,
-        data: CarriedData,
-        effect: CrashEffect,
+        data: MessageOrDiskPayload,
+        effect: UnsavedDataOutcome,
     },
     /// A server has stopped, because its disk is full.
     DiskFull {
@@ -92,7 +92,7 @@ pub(super) enum TurnEvent {
     /// A leader has committed a write, and has answered its client.
     Confirmed {
         leader: NodeId,
-        entry: NamedLevelEntry,
+        entry: CourseLogEntry,
         /// The followers that had confirmed it to the leader. `None` if a later leader has committed it.
         by: Option<Vec<NodeId>>,
     },
@@ -116,7 +116,7 @@ pub(super) enum TurnEvent {
 
 /// The way in which entries have reached a follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum EntryArrival {
+pub(super) enum EntryArrivalKind {
     Ordinary,
     /// The follower had had them before, and had lost them.
     Again,
@@ -126,16 +126,16 @@ pub(super) enum EntryArrival {
 
 /// The content of a message, or of a write to a disk.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum CarriedData {
-    Entries(Vec<NamedLevelEntry>),
+pub(super) enum MessageOrDiskPayload {
+    Entries(Vec<CourseLogEntry>),
     /// A follower's answer that it has this entry.
-    Confirmation(NamedLevelEntry),
+    Confirmation(CourseLogEntry),
     Vote(NodeId),
 }
 
 /// The effect of a crash or a power failure on data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum CrashEffect {
+pub(super) enum UnsavedDataOutcome {
     /// It was not saved, and the power failed.
     Erased,
     /// It was saved before the power failed.
@@ -144,12 +144,12 @@ pub(super) enum CrashEffect {
     SavedAfterCrash,
 }
 
-impl TurnJournal {
+impl LevelEventJournal {
     /// Begins before the first move.
     pub(super) fn of(seen: &ClusterView) -> Self {
         Self {
             moves: Vec::new(),
-            finder: EffectFinder::of(seen),
+            finder: ServerEffectExtractor::of(seen),
         }
     }
 
@@ -158,8 +158,8 @@ impl TurnJournal {
         &self,
         is_move: bool,
         records: &[Record],
-        before: GameMoment<'_>,
-        now: GameMoment<'_>,
+        before: ClusterWithRequests<'_>,
+        now: ClusterWithRequests<'_>,
     ) -> Self {
         let (news, finder) = reader::read(self, records, before, now);
         let mut moves = self.moves.clone();
@@ -198,7 +198,11 @@ impl TurnJournal {
     }
 
     /// Returns the last move in which an entry has reached a follower, and how it did.
-    pub(super) fn arrival(&self, follower: NodeId, entry: &NamedLevelEntry) -> Option<(usize, EntryArrival)> {
+    pub(super) fn arrival(
+        &self,
+        follower: NodeId,
+        entry: &CourseLogEntry,
+    ) -> Option<(usize, EntryArrivalKind)> {
         self.all().rev().find_map(|(number, event)| match event {
             TurnEvent::Copied {
                 followers,
@@ -212,7 +216,7 @@ impl TurnJournal {
 
     /// Returns the arrival that has made a voter's log more up-to-date than that of the last move's
     /// candidate. `None` if it was ahead from the start, or has got there by its own entries.
-    pub(super) fn overtaking(&self, voter: NodeId, candidate: NodeId) -> Option<(usize, &NamedLevelEntry)> {
+    pub(super) fn overtaking(&self, voter: NodeId, candidate: NodeId) -> Option<(usize, &CourseLogEntry)> {
         let theirs = *self.moves.last()?.ends.get(&candidate)?;
         let was_not_ahead =
             |move_events: &MoveEvents| move_events.ends.get(&voter).is_some_and(|own| *own <= theirs);
@@ -236,7 +240,7 @@ impl TurnJournal {
     }
 }
 
-impl CarriedData {
+impl MessageOrDiskPayload {
     /// Returns the content of a message. `None` if it can't change anything, as with a heartbeat.
     pub(super) fn of(envelope: &Envelope, seen: &ClusterView) -> Option<Self> {
         let receiver = seen.node(envelope.to)?;
@@ -245,13 +249,13 @@ impl CarriedData {
                 let entries = request
                     .entries
                     .iter()
-                    .map(|(index, entry)| NamedLevelEntry::new(index, entry));
-                let new: Vec<NamedLevelEntry> = entries.filter(|entry| !entry.is_in(receiver)).collect();
+                    .map(|(index, entry)| CourseLogEntry::new(index, entry));
+                let new: Vec<CourseLogEntry> = entries.filter(|entry| !entry.is_in(receiver)).collect();
                 (!new.is_empty()).then_some(Self::Entries(new))
             }
             Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
                 let is_awaited = receiver.is_up() && *through > receiver.commit;
-                NamedLevelEntry::at(receiver, *through)
+                CourseLogEntry::at(receiver, *through)
                     .filter(|_| is_awaited)
                     .map(Self::Confirmation)
             }
@@ -268,7 +272,7 @@ impl CarriedData {
         }
     }
 
-    pub(super) fn entries(&self) -> &[NamedLevelEntry] {
+    pub(super) fn entries(&self) -> &[CourseLogEntry] {
         match self {
             Self::Entries(entries) => entries,
             Self::Confirmation(entry) => std::slice::from_ref(entry),

@@ -7,22 +7,22 @@ use raft_consensus::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
 use raft_simulator::__private::explain::UnreachableReason;
 use raft_simulator::playground::NodeView;
 
-use crate::describe::beginner::LearnerVocabulary;
+use crate::describe::beginner::IntroducedVocabulary;
 
 /// An entry, with the name that it has in the picture.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct NamedLevelEntry {
+pub(super) struct CourseLogEntry {
     pub(super) position: LogPosition,
     /// False for an entry that is like a no-op.
     pub(super) has_effect: bool,
     name: String,
 }
 
-impl NamedLevelEntry {
+impl CourseLogEntry {
     pub(super) fn new(index: LogIndex, entry: &Entry) -> Self {
-        let knows = LearnerVocabulary {
+        let knows = IntroducedVocabulary {
             words: BTreeSet::from(["voter".to_owned()]),
-            ..LearnerVocabulary::default()
+            ..IntroducedVocabulary::default()
         };
         let shown = knows.entry(&entry.payload);
         let has_effect =
@@ -59,7 +59,7 @@ impl NamedLevelEntry {
     }
 }
 
-impl Display for NamedLevelEntry {
+impl Display for CourseLogEntry {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.name.fmt(formatter)
     }
@@ -84,7 +84,7 @@ pub(super) fn with_verb(servers: &[impl Display], one: &str, several: &str) -> S
 }
 
 /// Lists a few entries, and counts many.
-pub(super) fn entries(entries: &[NamedLevelEntry]) -> String {
+pub(super) fn entries(entries: &[CourseLogEntry]) -> String {
     match entries {
         [_, _, _, ..] => match entries.iter().rfind(|entry| entry.has_effect) {
             Some(write) if entries.len() <= 4 => format!("{write} and {} more entries", entries.len() - 1),

@@ -1,6 +1,6 @@
 //! A look at a result of the search, and the way back to the user's own run.
 
-use super::{LeftScreen, OpeningHistory};
+use super::{NavigationHistory, SuspendedScreen};
 use crate::activity::UserActivity;
 use crate::activity::lecture::LectureActivity;
 use crate::app::App;
@@ -11,18 +11,18 @@ use crate::state::action::Action;
 
 /// The stage of a look at a result.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum ResultVisit {
+pub(super) enum SearchResultVisitStage {
     Opening,
     Shown,
 }
 
-/// The part of the [`OpeningHistory`] that leads back from a result.
-pub(super) struct ReturnPath {
-    left: Vec<LeftScreen>,
+/// The part of the [`NavigationHistory`] that leads back from a result.
+pub(super) struct SearchResultReturnPath {
+    left: Vec<SuspendedScreen>,
     commands_of_slide: usize,
 }
 
-impl LeftScreen {
+impl SuspendedScreen {
     /// Returns the screen on which the first search began.
     pub(super) fn origin(&self) -> &Self {
         let earlier = self
@@ -33,10 +33,10 @@ impl LeftScreen {
     }
 }
 
-impl OpeningHistory {
+impl NavigationHistory {
     /// Makes the screen a result again, after the user has returned to it.
-    pub(super) fn resume_look(&mut self, return_path: ReturnPath) {
-        self.visit = Some(ResultVisit::Shown);
+    pub(super) fn resume_look(&mut self, return_path: SearchResultReturnPath) {
+        self.visit = Some(SearchResultVisitStage::Shown);
         self.left = return_path.left;
         self.commands_of_slide = return_path.commands_of_slide;
     }
@@ -56,8 +56,8 @@ impl<W: Playable> App<W> {
             course.finish_step(&mut cx);
         }
 
-        let visit = self.openings.visit.replace(ResultVisit::Opening);
-        let earlier = ReturnPath {
+        let visit = self.openings.visit.replace(SearchResultVisitStage::Opening);
+        let earlier = SearchResultReturnPath {
             left: std::mem::take(&mut self.openings.left),
             commands_of_slide: self.openings.commands_of_slide,
         };
@@ -70,7 +70,7 @@ impl<W: Playable> App<W> {
             return;
         };
 
-        self.openings.visit = Some(ResultVisit::Shown);
+        self.openings.visit = Some(SearchResultVisitStage::Shown);
         if was_unchanged {
             self.openings.left = earlier.left;
             self.hold_own_lecture();

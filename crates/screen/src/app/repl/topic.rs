@@ -1,13 +1,13 @@
 //! Decides what the prompt prints for a line.
 
 use crate::state::action::{Action, Question};
-use crate::state::intent::TypedIntent;
+use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::view::{Pane, Tab};
 
 /// The kind of a line's answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum ReplyTopic {
+pub(super) enum ReplReplyKind {
     /// It changes the run or a file. The answer is the new rows of the Story, and the messages.
     Change,
     /// It goes to another moment.
@@ -35,23 +35,23 @@ pub(super) enum PrintedPane {
     Window,
 }
 
-impl ReplyTopic {
-    pub(super) fn of(intent: &TypedIntent) -> Self {
+impl ReplReplyKind {
+    pub(super) fn of(intent: &PaletteIntent) -> Self {
         match intent {
-            TypedIntent::Action(action) => Self::of_action(action),
-            TypedIntent::Each(_)
-            | TypedIntent::EndFaults
-            | TypedIntent::Open(Opening::New(..) | Opening::Lecture(..))
-            | TypedIntent::Figure2(_)
-            | TypedIntent::Wait(_)
-            | TypedIntent::Seed(_)
-            | TypedIntent::Note(_) => Self::Change,
-            TypedIntent::Row(_) => Self::Moment,
-            TypedIntent::Report => Self::Sheet(PrintedPane::Json),
-            TypedIntent::Help(search) => Self::Sheet(PrintedPane::Help(Some(search.clone()))),
-            TypedIntent::Possible(_) => Self::Sheet(PrintedPane::Window),
+            PaletteIntent::Action(action) => Self::of_action(action),
+            PaletteIntent::Each(_)
+            | PaletteIntent::EndFaults
+            | PaletteIntent::Open(Opening::New(..) | Opening::Lecture(..))
+            | PaletteIntent::Figure2(_)
+            | PaletteIntent::Wait(_)
+            | PaletteIntent::Seed(_)
+            | PaletteIntent::Note(_) => Self::Change,
+            PaletteIntent::Row(_) => Self::Moment,
+            PaletteIntent::Report => Self::Sheet(PrintedPane::Json),
+            PaletteIntent::Help(search) => Self::Sheet(PrintedPane::Help(Some(search.clone()))),
+            PaletteIntent::Possible(_) => Self::Sheet(PrintedPane::Window),
             // These are parts of the course.
-            TypedIntent::Open(_) => Self::NeedsScreen,
+            PaletteIntent::Open(_) => Self::NeedsScreen,
         }
     }
 

@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use raft_consensus::types::{LogIndex, LogPosition, Message, NodeId, Term};
-use raft_simulator::__private::explain::{ConsistencyResult, ServerDecision};
+use raft_simulator::__private::explain::{ConsistencyCheckResult, ServerDecision};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{ClusterView, NodeView, RoleView};
 
 use super::outcomes::actions;
-use crate::describe::decision::{DecisionDisplay, LogMark};
+use crate::describe::decision::{DecisionAnnotations, LogMark};
 use crate::describe::prediction::acknowledged;
 use crate::draw::text::width;
 use crate::state::action::Action;
@@ -21,7 +21,7 @@ struct Step<'a> {
     before: &'a ClusterView,
     after: &'a ClusterView,
     id: NodeId,
-    decision_display: DecisionDisplay,
+    decision_annotations: DecisionAnnotations,
 }
 
 impl Step<'_> {
@@ -31,7 +31,7 @@ impl Step<'_> {
 
     fn mark(&self, server: NodeId) -> Option<LogIndex> {
         let mark = self
-            .decision_display
+            .decision_annotations
             .marks
             .iter()
             .find(|mark| mark.server == server);
@@ -43,7 +43,7 @@ impl Step<'_> {
     }
 
     fn is_refusal(&self) -> bool {
-        self.decision_display
+        self.decision_annotations
             .comparison
             .as_ref()
             .is_some_and(|own| own.is_refusal)
@@ -68,7 +68,9 @@ impl Step<'_> {
             }
             ServerDecision::StaleTerm { theirs, .. } => {
                 assert!(
-                    *theirs < self.node().term && self.is_refusal() && self.decision_display.marks.is_empty()
+                    *theirs < self.node().term
+                        && self.is_refusal()
+                        && self.decision_annotations.marks.is_empty()
                 );
                 Some("stale term")
             }
@@ -76,7 +78,7 @@ impl Step<'_> {
                 let RoleView::Leader { peers, .. } = &self.node().role else {
                     panic!("only a leader retries");
                 };
-                let pointed = self.decision_display.pointer.as_ref().unwrap().index;
+                let pointed = self.decision_annotations.pointer.as_ref().unwrap().index;
                 (*next >= self.node().log.first_index())
                     .then(|| assert_eq!(pointed, peers[follower].next))?;
                 Some("retry")
@@ -85,18 +87,18 @@ impl Step<'_> {
         }
     }
 
-    fn check_append(&self, leader: NodeId, result: &ConsistencyResult) -> Option<&'static str> {
+    fn check_append(&self, leader: NodeId, result: &ConsistencyCheckResult) -> Option<&'static str> {
         let index = self
             .mark(leader)
             .filter(|index| *index >= self.node().log.base().index)?;
         assert_eq!(self.mark(self.id), Some(index));
         assert_eq!(
-            self.decision_display.pointer.as_ref().unwrap().index,
+            self.decision_annotations.pointer.as_ref().unwrap().index,
             index.next()
         );
 
         let are_equal = self.term_at_mark(self.id) == self.term_at_mark(leader);
-        if matches!(result, ConsistencyResult::Saved(_)) {
+        if matches!(result, ConsistencyCheckResult::Saved(_)) {
             return are_equal.then_some("saved");
         }
         assert_eq!(self.is_refusal(), !are_equal);
@@ -106,7 +108,7 @@ impl Step<'_> {
         let is_unchanged = self.before.node(self.id)?.log.last_position() == self.node().log.last_position();
         assert_eq!(
             are_equal && is_unchanged,
-            matches!(result, ConsistencyResult::Kept(_))
+            matches!(result, ConsistencyCheckResult::Kept(_))
         );
         Some(if are_equal { "accepted" } else { "refused" })
     }
@@ -124,7 +126,10 @@ impl Step<'_> {
     }
 
     fn check_count(&self) -> Option<&'static str> {
-        let (node, index) = (self.node(), self.decision_display.pointer.as_ref().unwrap().index);
+        let (node, index) = (
+            self.node(),
+            self.decision_annotations.pointer.as_ref().unwrap().index,
+        );
         let voters = node.log.configuration().all_voters();
         if self.before.node(self.id)?.log.configuration() != node.log.configuration() {
             return None;
@@ -143,7 +148,7 @@ impl Step<'_> {
             .filter(has_it)
             .map(|&server| LogMark { server, index })
             .collect();
-        assert_eq!(self.decision_display.marks, expected);
+        assert_eq!(self.decision_annotations.marks, expected);
         assert!(known.len() > node.log.configuration().voters.len() / 2);
 
         assert_eq!(node.commit >= index, term == node.term);
@@ -179,19 +184,22 @@ fn marks_agree_with_the_decisions_of_seeded_runs() {
             }
 
             let input = app.scene();
-            let Some(decision_display) = input.decision_display() else {
+            let Some(decision_annotations) = input.decision_annotations() else {
                 continue;
             };
             let line = app.session.here().unwrap();
             assert!(
-                decision_display.sentences.iter().any(|text| width(text) <= 77),
-                "{decision_display:?}"
+                decision_annotations
+                    .sentences
+                    .iter()
+                    .any(|text| width(text) <= 77),
+                "{decision_annotations:?}"
             );
             let step = Step {
                 before: &before,
                 after: input.snapshot,
                 id: input.story[line].node.unwrap(),
-                decision_display,
+                decision_annotations,
             };
             let decision = input.story.meaning(line).decision.as_ref().unwrap();
             if let Some(case) = step.check(decision) {

@@ -264,10 +264,10 @@ fn a_joint_configuration_is_committed_by_old_and_new_voters() {
     let mut keyboard = after(&["voters 1,2,5 force"]);
     let commits = (0..60).find_map(|_| {
         keyboard.app.update(Action::NextLine);
-        let decision_display = keyboard.wait(1_000).app.scene().decision_display()?;
-        decision_display.sentences[0]
+        let decision_annotations = keyboard.wait(1_000).app.scene().decision_annotations()?;
+        decision_annotations.sentences[0]
             .contains("commits")
-            .then_some(decision_display)
+            .then_some(decision_annotations)
     });
     let pointer = commits.unwrap().pointer.unwrap().text;
     assert!(

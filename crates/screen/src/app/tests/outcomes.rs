@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use raft_consensus::types::{LogPosition, NodeId, ProposalId};
-use raft_simulator::__private::explain::{LifelineRole, LifelineState, RequestAnswer, RequestContent};
+use raft_simulator::__private::explain::{LifelineRole, LifelineServerState, RequestAnswer, RequestContent};
 use raft_simulator::__private::story::{RequestStatus, RowContent, StoryHistory, TrackedRequest, text_of};
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{
@@ -15,7 +15,7 @@ use raft_simulator::playground::{
 };
 
 use crate::cluster::session::Playable as _;
-use crate::describe::signs::{RowSigns, ServerSign};
+use crate::describe::signs::{LifelineSign, RowLifelineSigns};
 use crate::state::action::Action;
 use crate::testing::{Keyboard, Played, fresh};
 
@@ -41,14 +41,14 @@ fn random_commands(nodes: u64, seed: u64) -> Vec<TimedCommand> {
 #[derive(Clone, Debug, PartialEq)]
 struct Seen {
     text: String,
-    signs: BTreeMap<NodeId, ServerSign>,
-    lifelines: Vec<LifelineState>,
+    signs: BTreeMap<NodeId, LifelineSign>,
+    lifelines: Vec<LifelineServerState>,
 }
 
 fn seen(history: &StoryHistory, passed: usize) -> Vec<Seen> {
     let seen = |row: usize| Seen {
         text: text_of(&history.rows().all()[row].sentences(passed)[0]),
-        signs: RowSigns::of(history, row, passed).of_server,
+        signs: RowLifelineSigns::of(history, row, passed).of_server,
         lifelines: history.lifelines(row, passed).to_vec(),
     };
     (0..history.begun(passed)).map(seen).collect()
@@ -144,29 +144,29 @@ impl Reader {
             .and_then(|request| request.entry.as_ref());
 
         let lifelines = self.history.lifelines(row, passed);
-        for (id, sign) in RowSigns::of(&self.history, row, passed).of_server {
-            if sign == ServerSign::User {
+        for (id, sign) in RowLifelineSigns::of(&self.history, row, passed).of_server {
+            if sign == LifelineSign::User {
                 continue;
             }
             let node = cluster.node(id).unwrap();
             let has_line = lifelines
                 .iter()
                 .any(|own| own.id == id && own.role != LifelineRole::Down);
-            assert_eq!(has_line, sign != ServerSign::Stop, "{id} {content:?}");
+            assert_eq!(has_line, sign != LifelineSign::Stop, "{id} {content:?}");
 
             let is_true = match (sign, content.winner()) {
-                (ServerSign::Stop, _) => node.condition == Condition::Down,
+                (LifelineSign::Stop, _) => node.condition == Condition::Down,
                 // The server has failed in this very step, which a later row tells.
                 _ if node.failure.is_some() => true,
-                (ServerSign::Win, Some(won)) => {
+                (LifelineSign::Win, Some(won)) => {
                     node.term == won.term && matches!(node.role, RoleView::Leader { .. })
                 }
-                (ServerSign::Vote, Some(won)) => node.term > won.term || node.vote == Some(won.id),
-                (ServerSign::Commit, _) => node.commit >= entry.unwrap().position.index,
-                (ServerSign::Copy | ServerSign::OpenCopy, _) => {
+                (LifelineSign::Vote, Some(won)) => node.term > won.term || node.vote == Some(won.id),
+                (LifelineSign::Commit, _) => node.commit >= entry.unwrap().position.index,
+                (LifelineSign::Copy | LifelineSign::OpenCopy, _) => {
                     has_copy(node, entry.unwrap().position, cluster)
                 }
-                (ServerSign::Snapshot, _) => node.snapshot.is_some(),
+                (LifelineSign::Snapshot, _) => node.snapshot.is_some(),
                 _ => node.condition != Condition::Down,
             };
             assert!(is_true, "{id} {sign:?} {content:?}");

@@ -12,7 +12,7 @@ use crate::input::palette;
 use crate::state::action::{self, Action};
 use crate::state::opening::Opening;
 use crate::state::overlay::Mode;
-use crate::state::search::{ResultLink, SearchResult};
+use crate::state::search::{SearchResult, SearchResultAction};
 use crate::state::servers::Servers;
 use crate::store::lesson::read_shared;
 use crate::testing::Keyboard;
@@ -256,7 +256,7 @@ fn the_course_has_the_search_with_its_own_keys() {
         assert!(
             found
                 .iter()
-                .all(|result| !matches!(result.link, Some(ResultLink::Types(_))))
+                .all(|result| !matches!(result.link, Some(SearchResultAction::Types(_))))
         );
 
         keyboard.press("Esc").type_in("/what is a quorum").press("Enter");
@@ -366,7 +366,7 @@ fn real_servers_get_answers_that_open_nothing() {
     assert!(
         !found
             .iter()
-            .any(|result| matches!(result.link, Some(ResultLink::Opens(_))))
+            .any(|result| matches!(result.link, Some(SearchResultAction::Opens(_))))
     );
 }
 

@@ -1,7 +1,7 @@
 //! Gives commands to the cluster, records them, and repeats a recorded run.
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{CommandPlayer, StopReason};
+use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason};
 use raft_simulator::playground::{Command, CommandError, PORTION, TimedCommand};
 
 use super::{Playable, REPLAY_MOST, Session};
@@ -171,7 +171,7 @@ impl<W: Playable> Session<W> {
             left > 0
         });
         self.collect_story_lines();
-        stop != StopReason::Interrupted
+        stop != PlayerStopReason::Interrupted
     }
 
     /// Returns a sentence about a scheduled command that the cluster has refused since the last call.

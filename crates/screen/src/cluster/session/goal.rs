@@ -7,7 +7,7 @@ use raft_play_files::__private::language::{RunSegment, WAIT_MAX, time_of};
 use raft_play_files::__private::player::CommandPlayer;
 use raft_play_files::lesson::Condition;
 
-use super::play::RunningSession;
+use super::play::SessionPlayerAdapter;
 use super::{Playable, Session, Ticked};
 
 /// Maximum wall time of [`Session::finish_goal`].
@@ -43,7 +43,7 @@ impl<W: Playable> Session<W> {
         self.goal = Some(CommandPlayer::for_note(
             condition,
             after,
-            &mut RunningSession(self),
+            &mut SessionPlayerAdapter(self),
         ));
     }
 
@@ -71,7 +71,7 @@ impl<W: Playable> Session<W> {
         let Some(mut player) = self.goal.take() else {
             return true;
         };
-        let is_met = player.check(&mut RunningSession(self));
+        let is_met = player.check(&mut SessionPlayerAdapter(self));
         self.goal = Some(player);
         is_met
     }

@@ -5,7 +5,7 @@
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::__private::language::WaitCommand;
 use raft_play_files::__private::player::{
-    CommandPlayer, PlayerCluster, StopReason, end_of_effect, usual_effect,
+    CommandPlayer, PlayableCluster, PlayerStopReason, end_of_effect, usual_effect,
 };
 use raft_simulator::__private::send_past;
 use raft_simulator::playground::{ClusterView, Command, CommandError};
@@ -27,7 +27,8 @@ impl<W: Playable> Session<W> {
     pub(crate) fn is_hopeless(&mut self, wait: &WaitCommand) -> bool {
         let mut has_time = self.patience();
         let mut player = CommandPlayer::waiting(wait, None, 0, self.cluster.now);
-        self.look_ahead(|cluster| player.play_while(cluster, |_, _| has_time())) == Some(StopReason::Limit)
+        self.look_ahead(|cluster| player.play_while(cluster, |_, _| has_time()))
+            == Some(PlayerStopReason::Limit)
     }
 
     /// Returns the time at which a wait would have ended, if it had begun after this number of lines of the
@@ -45,7 +46,7 @@ impl<W: Playable> Session<W> {
 
             let leader = leader.and_then(|id| Some((world.snapshot().node(id)?.term, id)));
             let mut player = CommandPlayer::waiting(wait, leader, 0, world.now()).up_to(self.cluster.now);
-            (player.play(&mut LookaheadCluster(world)) == StopReason::Goal).then(|| world.now())
+            (player.play(&mut LookaheadCluster(world)) == PlayerStopReason::Goal).then(|| world.now())
         })?
     }
 
@@ -76,7 +77,7 @@ impl<W: Playable> Session<W> {
         let mut player = CommandPlayer::to(time, events).up_to(self.end.unwrap_or(time));
         let stop = self.play_past_side_effects(&mut player, |_| true);
         self.refresh_derived_state();
-        if stop == StopReason::Interrupted {
+        if stop == PlayerStopReason::Interrupted {
             WaitOutcome::Stopped
         } else {
             WaitOutcome::Met
@@ -87,7 +88,7 @@ impl<W: Playable> Session<W> {
 /// A cluster that runs outside of any timeline.
 struct LookaheadCluster<'a, W>(&'a mut W);
 
-impl<W: Playable> PlayerCluster for LookaheadCluster<'_, W> {
+impl<W: Playable> PlayableCluster for LookaheadCluster<'_, W> {
     fn now(&self) -> VirtualTime {
         self.0.now()
     }

@@ -6,7 +6,7 @@ use super::{Playable, Session};
 
 /// Which run the user's data folder follows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum MirrorTarget {
+pub(crate) enum DataFolderSyncTarget {
     /// The end of the branch in which the user acted last.
     Branch(BranchId),
     /// None, until the user acts.
@@ -17,21 +17,21 @@ pub(crate) enum MirrorTarget {
 
 impl<W: Playable> Session<W> {
     /// Returns what the data folder must follow if this run is opened again at this moment.
-    pub(crate) fn mirrored_again(&self) -> MirrorTarget {
-        match self.mirror_target {
-            _ if self.is_mirrored() => MirrorTarget::Branch(BranchId::MAIN),
-            MirrorTarget::Never => MirrorTarget::Never,
-            MirrorTarget::Branch(_) | MirrorTarget::Waiting => MirrorTarget::Waiting,
+    pub(crate) fn mirrored_again(&self) -> DataFolderSyncTarget {
+        match self.data_folder_sync_target {
+            _ if self.is_mirrored() => DataFolderSyncTarget::Branch(BranchId::MAIN),
+            DataFolderSyncTarget::Never => DataFolderSyncTarget::Never,
+            DataFolderSyncTarget::Branch(_) | DataFolderSyncTarget::Waiting => DataFolderSyncTarget::Waiting,
         }
     }
 
-    pub(crate) fn mirror(&mut self, mirror_target: MirrorTarget) {
-        self.mirror_target = mirror_target;
+    pub(crate) fn mirror(&mut self, data_folder_sync_target: DataFolderSyncTarget) {
+        self.data_folder_sync_target = data_folder_sync_target;
         self.refresh_derived_state();
     }
 
     pub(crate) fn is_mirrored(&self) -> bool {
-        self.mirror_target == MirrorTarget::Branch(self.timeline.branch().id())
+        self.data_folder_sync_target == DataFolderSyncTarget::Branch(self.timeline.branch().id())
             && !self.timeline.is_past(&self.world)
     }
 
@@ -49,8 +49,8 @@ impl<W: Playable> Session<W> {
     /// Counts a change of the cluster by the user.
     pub(super) fn note_change(&mut self) {
         self.note_work();
-        if self.mirror_target != MirrorTarget::Never {
-            self.mirror_target = MirrorTarget::Branch(self.timeline.branch().id());
+        if self.data_folder_sync_target != DataFolderSyncTarget::Never {
+            self.data_folder_sync_target = DataFolderSyncTarget::Branch(self.timeline.branch().id());
         }
     }
 

@@ -9,7 +9,7 @@ use raft_simulator::playground::{ClientBar, ClusterView};
 
 use super::{Playable, Session, machine_facts_of, own_disks_of};
 use crate::cluster::details::{ClusterDetails, details};
-use crate::cluster::machine::MachineFacts;
+use crate::cluster::machine::StateMachineFacts;
 use crate::cluster::position::{Journey, Past};
 use crate::cluster::simulated::LostMessage;
 
@@ -19,7 +19,7 @@ pub(crate) struct MomentPreview {
     /// Its cursor is that line.
     pub(crate) journey: Journey,
     pub(crate) disks: DiskOverrides,
-    pub(crate) machine: MachineFacts,
+    pub(crate) machine: StateMachineFacts,
     pub(crate) requests: Vec<ClientBar>,
     pub(crate) lost: Vec<LostMessage>,
 }

@@ -8,8 +8,8 @@ use raft_play_files::save::past::{PastBranch, Pose, Position};
 use raft_play_files::save::{Fingerprint, Past};
 use raft_simulator::playground::{Branch, BranchId, HostKind, Moment};
 
-use super::run::WorkLimit;
-use super::{MirrorTarget, Playable, Session};
+use super::run::WallTimeLimit;
+use super::{DataFolderSyncTarget, Playable, Session};
 
 /// Maximum number of events in a branch of a save. Repeating them takes some minutes.
 const RECOVERED_MOST: u64 = 100_000_000;
@@ -90,7 +90,10 @@ impl<W: Playable> Session<W> {
 
     /// Returns a function that is true for this much wall time, or always if work is not limited.
     pub(crate) fn time_limit(&self, longest: Duration) -> impl Fn() -> bool + use<W> {
-        WorkLimit::start(self.work_limit.map(|limit| WorkLimit { longest, ..limit }))
+        WallTimeLimit::start(
+            self.wall_time_limit
+                .map(|limit| WallTimeLimit { longest, ..limit }),
+        )
     }
 
     fn go_to_position(&mut self, Position { branch, moment }: Position) -> Result<(), String> {
@@ -102,7 +105,7 @@ impl<W: Playable> Session<W> {
 }
 
 /// A past that is being repeated, in parts, while the screen shows the stored state.
-pub(crate) struct PastRecovery<W: Playable> {
+pub(crate) struct SessionHistoryRecovery<W: Playable> {
     session: Session<W>,
     past: Past,
     pose: Pose,
@@ -111,7 +114,7 @@ pub(crate) struct PastRecovery<W: Playable> {
     done: usize,
 }
 
-impl<W: Playable> PastRecovery<W> {
+impl<W: Playable> SessionHistoryRecovery<W> {
     /// Begins with a cluster at the start of the past.
     pub(crate) fn new(mut start: W, past: Past, pose: Pose) -> Self {
         start.run_on(HostKind::Inline);
@@ -223,15 +226,15 @@ impl<W: Playable> PastRecovery<W> {
             .collect();
         session.take_left();
         session.work = stored.work;
-        let mirror_target = match stored.mirror_target {
-            MirrorTarget::Branch(_) => MirrorTarget::Branch(session.timeline.branch().id()),
+        let data_folder_sync_target = match stored.data_folder_sync_target {
+            DataFolderSyncTarget::Branch(_) => DataFolderSyncTarget::Branch(session.timeline.branch().id()),
             other => other,
         };
         session.world.run_on(stored.world.host());
         (session.end, session.journal) = (stored.end, stored.journal.take());
         let before = std::mem::replace(stored, session);
         stored.take_over(before);
-        stored.mirror(mirror_target);
+        stored.mirror(data_folder_sync_target);
         Ok(past)
     }
 }

@@ -1,14 +1,16 @@
 //! Lets the player run a session, along its timeline.
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{CommandPlayer, PlayerCluster, StopReason, is_step_over, watches};
+use raft_play_files::__private::player::{
+    CommandPlayer, PlayableCluster, PlayerStopReason, is_step_over, watches,
+};
 use raft_play_files::lesson::Guide;
 use raft_simulator::playground::{ClusterView, Command, CommandError, HostKind, TimedCommand};
 
 use super::{Playable, Session};
 
 /// A session as the player sees it. A command that the timeline knows already counts as an event.
-pub(super) struct RunningSession<'a, W: Playable>(pub(super) &'a mut Session<W>);
+pub(super) struct SessionPlayerAdapter<'a, W: Playable>(pub(super) &'a mut Session<W>);
 
 impl<W: Playable> Session<W> {
     /// Plays as long as `goes_on` returns true. It is called after each step.
@@ -16,13 +18,14 @@ impl<W: Playable> Session<W> {
         &mut self,
         player: &mut CommandPlayer,
         mut goes_on: impl FnMut(&mut Self) -> bool,
-    ) -> StopReason {
+    ) -> PlayerStopReason {
         loop {
-            match player.play_while(&mut RunningSession(self), |RunningSession(session), _| {
-                goes_on(session)
-            }) {
+            match player.play_while(
+                &mut SessionPlayerAdapter(self),
+                |SessionPlayerAdapter(session), _| goes_on(session),
+            ) {
                 // A lecture's command fails only if the lecturer has acted. The next `PgDn` restores the plan.
-                StopReason::Refused(..) => {}
+                PlayerStopReason::Refused(..) => {}
                 stop => return stop,
             }
         }
@@ -54,7 +57,7 @@ impl<W: Playable> Session<W> {
     }
 }
 
-impl<W: Playable> PlayerCluster for RunningSession<'_, W> {
+impl<W: Playable> PlayableCluster for SessionPlayerAdapter<'_, W> {
     fn now(&self) -> VirtualTime {
         self.0.world.now()
     }

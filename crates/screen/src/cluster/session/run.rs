@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{CommandPlayer, StopReason};
+use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason};
 use raft_simulator::playground::Timeline;
 
-use super::{LiveState, Playable, Session};
+use super::{LiveClusterState, Playable, Session};
 use crate::cluster::clock::Clock;
 use crate::cluster::speed::{self, Rate, Speed};
 
@@ -23,12 +23,12 @@ const SLICE: Duration = Duration::from_millis(20);
 
 /// A limit of wall time.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct WorkLimit {
+pub(super) struct WallTimeLimit {
     pub(super) longest: Duration,
     pub(super) clock: Clock,
 }
 
-impl WorkLimit {
+impl WallTimeLimit {
     /// Starts the clock. Returns a function that returns true while there is time left.
     pub(super) fn start(limit: Option<Self>) -> impl Fn() -> bool {
         let begun = limit.map(|limit| limit.clock.now());
@@ -41,7 +41,7 @@ impl WorkLimit {
 
 /// A search for the next line of the story.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct NextLineSearch {
+pub(super) struct NextStoryLineSearch {
     from: VirtualTime,
     wall: Duration,
 }
@@ -78,7 +78,7 @@ impl<W: Playable> Session<W> {
     }
 
     /// Shows the present of a real cluster, or plays its past until that has reached the present.
-    fn tick_live(&mut self, wall: Duration, speed: Speed, live: LiveState) -> Ticked {
+    fn tick_live(&mut self, wall: Duration, speed: Speed, live: LiveClusterState) -> Ticked {
         self.leave_cursor();
         let rate = speed::rate(speed, &self.cluster).filter(|_| !live.follows);
         let target = rate.map_or(live.known_until, |rate| {
@@ -89,7 +89,7 @@ impl<W: Playable> Session<W> {
         });
         self.timeline.run_until(&mut self.world, target);
         let follows = target == live.known_until;
-        self.live = Some(LiveState { follows, ..live });
+        self.live = Some(LiveClusterState { follows, ..live });
         self.collect_story_lines();
         if follows && self.world.forget_past() {
             self.timeline = Timeline::new(&mut self.world);
@@ -112,14 +112,14 @@ impl<W: Playable> Session<W> {
             .world
             .now()
             .after(rate.times(haste(search.wall)).virtual_in(wall));
-        let ticked = self.search_until(target.min(search.from.after(SEARCH_LIMIT)), self.work_limit);
+        let ticked = self.search_until(target.min(search.from.after(SEARCH_LIMIT)), self.wall_time_limit);
         self.end_of_search(ticked)
     }
 
     /// Runs to the next line of the story without drawing frames in between.
     pub fn finish_line(&mut self) -> Ticked {
         let search = *self.searching();
-        let limit = self.work_limit.map(|limit| WorkLimit {
+        let limit = self.wall_time_limit.map(|limit| WallTimeLimit {
             longest: FINISH_LIMIT,
             ..limit
         });
@@ -133,9 +133,9 @@ impl<W: Playable> Session<W> {
     }
 
     /// Returns the current search, or starts one.
-    fn searching(&mut self) -> &mut NextLineSearch {
+    fn searching(&mut self) -> &mut NextStoryLineSearch {
         let from = self.world.now();
-        self.search.get_or_insert(NextLineSearch {
+        self.search.get_or_insert(NextStoryLineSearch {
             from,
             wall: Duration::ZERO,
         })
@@ -159,11 +159,11 @@ impl<W: Playable> Session<W> {
 
     /// Runs single events until one produces a line of the story, until `target`, or until the wall
     /// time is used up.
-    fn search_until(&mut self, target: VirtualTime, limit: Option<WorkLimit>) -> Ticked {
+    fn search_until(&mut self, target: VirtualTime, limit: Option<WallTimeLimit>) -> Ticked {
         self.leave_undone();
         self.leave_cursor();
         let target = self.end.map_or(target, |end| target.min(end));
-        let has_time = WorkLimit::start(limit);
+        let has_time = WallTimeLimit::start(limit);
         let told = self.world.told();
 
         let mut player = CommandPlayer::endless()
@@ -178,7 +178,7 @@ impl<W: Playable> Session<W> {
             !has_line && !is_late && !session.is_note_over
         });
 
-        if stop == StopReason::Limit && self.is_alive() {
+        if stop == PlayerStopReason::Limit && self.is_alive() {
             self.timeline.run_until(&mut self.world, target);
         }
         if has_line || self.collect_story_lines() {
@@ -209,8 +209,8 @@ impl<W: Playable> Session<W> {
     }
 
     fn run_for(&mut self, wall: Duration, speed: Speed) -> Ticked {
-        let has_time = WorkLimit::start(self.work_limit);
-        let end = match (speed, self.work_limit) {
+        let has_time = WallTimeLimit::start(self.wall_time_limit);
+        let end = match (speed, self.wall_time_limit) {
             (Speed::Max, None) => Some(self.world.now().after(GREATEST_SPEED_TICK)),
             (Speed::Max, Some(_)) | (Speed::Auto | Speed::Times { .. }, _) => None,
         };
@@ -290,7 +290,7 @@ impl<W: Playable> Session<W> {
             let is_late = events.is_multiple_of(EVENTS_AT_ONCE) && !has_time();
             !is_late && !session.is_note_over
         });
-        if stop == StopReason::Limit {
+        if stop == PlayerStopReason::Limit {
             self.timeline.run_until(&mut self.world, target);
         }
         self.goal = has_goal.then_some(player);

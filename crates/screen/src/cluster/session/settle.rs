@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use raft_consensus::types::VirtualTime;
-use raft_play_files::__private::player::{CommandPlayer, StopReason, usual_effect};
+use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason, usual_effect};
 use raft_simulator::playground::{ClusterView, NodeView, Place, RoleView, Whereabouts};
 
 use super::{Playable, Session, WaitOutcome};
@@ -51,10 +51,10 @@ impl<W: Playable> Session<W> {
             let told = self.world.told();
             let mut player = CommandPlayer::to(from.after(round).min(limit), 0).stopping_at_violations(true);
             match self.play_past_side_effects(&mut player, |session| !session.is_note_over && has_time()) {
-                StopReason::Violation => return WaitOutcome::Violation,
-                StopReason::Interrupted if self.is_note_over => break,
-                StopReason::Interrupted => return WaitOutcome::Stopped,
-                StopReason::Goal | StopReason::Limit | StopReason::Refused(..) => {}
+                PlayerStopReason::Violation => return WaitOutcome::Violation,
+                PlayerStopReason::Interrupted if self.is_note_over => break,
+                PlayerStopReason::Interrupted => return WaitOutcome::Stopped,
+                PlayerStopReason::Goal | PlayerStopReason::Limit | PlayerStopReason::Refused(..) => {}
             }
 
             if self.world.told() > told {

@@ -33,7 +33,7 @@ pub(super) struct Bookmark {
 
 /// The history of a session, except for the current branch.
 #[derive(Debug, Default)]
-pub(super) struct TravelHistory {
+pub(super) struct TimeTravelHistory {
     /// The number of lines that the cluster had told before the session began.
     pub(super) untold: u64,
     /// The line of the story that the user went to, by index.
@@ -52,7 +52,7 @@ pub(super) struct TravelHistory {
 }
 
 /// The position and the redo history, saved while the session shows something else.
-pub(super) struct SuspendedPosition {
+pub(super) struct SavedTimelinePosition {
     cursor: Option<usize>,
     undoing: Option<Moment>,
     undone: Vec<(BranchId, Moment)>,
@@ -68,7 +68,7 @@ struct BranchStory {
     summary: Option<Arc<StoryHistory>>,
 }
 
-impl TravelHistory {
+impl TimeTravelHistory {
     pub(super) fn new(untold: u64) -> Self {
         Self {
             untold,
@@ -82,16 +82,16 @@ impl TravelHistory {
     }
 
     /// Saves the position, to be restored by [`put_back`](Self::put_back).
-    pub(super) fn put_aside(&mut self) -> SuspendedPosition {
-        SuspendedPosition {
+    pub(super) fn put_aside(&mut self) -> SavedTimelinePosition {
+        SavedTimelinePosition {
             cursor: self.cursor,
             undoing: self.undoing,
             undone: std::mem::take(&mut self.undone),
         }
     }
 
-    pub(super) fn put_back(&mut self, suspended: SuspendedPosition) {
-        let SuspendedPosition {
+    pub(super) fn put_back(&mut self, suspended: SavedTimelinePosition) {
+        let SavedTimelinePosition {
             cursor,
             undoing,
             undone,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use raft_consensus::types::{NodeId, VirtualTime};
 use raft_play_files::__private::language::{RehearsalError, WaitCommand, decider_of};
-use raft_play_files::__private::player::{CommandPlayer, StopReason, why_unmet};
+use raft_play_files::__private::player::{CommandPlayer, PlayerStopReason, why_unmet};
 
 use super::{Playable, Session};
 
@@ -40,7 +40,7 @@ impl<W: Playable> Session<W> {
         // A time after the end of a task means its end.
         let end = self
             .end
-            .filter(|end| stop == StopReason::Limit && player.time() > Some(*end));
+            .filter(|end| stop == PlayerStopReason::Limit && player.time() > Some(*end));
         if let Some(end) = end {
             self.timeline.run_until(&mut self.world, end);
         }
@@ -52,16 +52,19 @@ impl<W: Playable> Session<W> {
             WaitCommand::For(_) | WaitCommand::Events(_) => None,
         };
         match stop {
-            StopReason::Violation => WaitOutcome::Violation,
-            StopReason::Interrupted if !player.is_done() => WaitOutcome::Stopped,
-            StopReason::Limit if end.is_none() => {
+            PlayerStopReason::Violation => WaitOutcome::Violation,
+            PlayerStopReason::Interrupted if !player.is_done() => WaitOutcome::Stopped,
+            PlayerStopReason::Limit if end.is_none() => {
                 let error = why_unmet(condition, &self.cluster, self.story.names());
 
                 // A minute of heartbeats is of no use to the user.
                 self.go_to(here);
                 WaitOutcome::Unmet(error)
             }
-            StopReason::Goal | StopReason::Limit | StopReason::Interrupted | StopReason::Refused(..) => {
+            PlayerStopReason::Goal
+            | PlayerStopReason::Limit
+            | PlayerStopReason::Interrupted
+            | PlayerStopReason::Refused(..) => {
                 self.point_at_answer(condition.and_then(decider_of));
                 WaitOutcome::Met
             }
@@ -80,14 +83,14 @@ impl<W: Playable> Session<W> {
         &mut self,
         player: &mut CommandPlayer,
         mut goes_on: impl FnMut(&Self) -> bool,
-    ) -> StopReason {
+    ) -> PlayerStopReason {
         let mut has_time = self.patience();
         loop {
             let stop = self.play(player, |session| {
                 session.collect_story_lines();
                 has_time() && goes_on(session)
             });
-            if stop != StopReason::Violation || !self.pass_side_effect() {
+            if stop != PlayerStopReason::Violation || !self.pass_side_effect() {
                 return stop;
             }
         }

@@ -2,8 +2,8 @@
 
 use raft_consensus::types::NodeId;
 use raft_simulator::__private::explain::{
-    ClusterOutlook, FaultKind, LifelineRole, LifelineState, NamedEntry, ReplicationHoldup, RequestAnswer,
-    RequestContent, StoryEvent, StoryLineId, WaitReason, WaitReasonKind, list_of,
+    ClusterOutlook, FaultKind, LabelledLogEntry, LifelineRole, LifelineServerState, ReplicationDelayReason,
+    RequestAnswer, RequestContent, StoryEvent, StoryLineId, WaitReason, WaitReasonKind, list_of,
 };
 use raft_simulator::__private::story::{ElectionWinner, RequestStatus, RowContent, StoryRow, TrackedRequest};
 use raft_simulator::playground::Mark;
@@ -75,7 +75,7 @@ fn wait(
             WaitReasonKind::NoLeader => follow_fall(chain, request, passed),
             WaitReasonKind::NotInLog(_)
             | WaitReasonKind::EarlierTerm(_)
-            | WaitReasonKind::HeldUp(_, ReplicationHoldup::LaterTerm) => {
+            | WaitReasonKind::HeldUp(_, ReplicationDelayReason::LaterTerm) => {
                 let term = request.entry.as_ref().map(|entry| entry.position.term);
                 let win = wins_before(story, passed)
                     .next()
@@ -114,7 +114,7 @@ fn follow_fall(chain: &mut CauseChain<'_>, request: &TrackedRequest, passed: usi
 
     // Its leader has led without a break until it fell.
     let term = request.entry.as_ref().map(|entry| entry.position.term);
-    let leads = |own: &LifelineState| {
+    let leads = |own: &LifelineServerState| {
         (Some(own.id), Some(own.term), own.role) == (request.server(), term, LifelineRole::Leader)
     };
     let meanings = &story.history().line_facts()[since..passed];
@@ -214,7 +214,7 @@ fn refuse(chain: &mut CauseChain<'_>, row: &StoryRow, request: &TrackedRequest, 
     }
 }
 
-fn lose(chain: &mut CauseChain<'_>, request: &TrackedRequest, entry: &NamedEntry, deciding: usize) {
+fn lose(chain: &mut CauseChain<'_>, request: &TrackedRequest, entry: &LabelledLogEntry, deciding: usize) {
     let story = chain.story;
     let names = story.names();
     let decided = chain.line(request.lines.decided).unwrap_or(deciding);

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use ratatui::layout::{Position, Rect};
 
-use super::seating::GroupLayout;
+use super::seating::PartitionGroupLayout;
 use crate::draw::text::width;
 
 /// The things around a card.
 pub(super) struct CardSurroundings<'a> {
-    pub(super) island: &'a GroupLayout,
+    pub(super) island: &'a PartitionGroupLayout,
     pub(super) card: Rect,
     /// The cells of the card's links, whether they are drawn or not. So a text stays where it is.
     pub(super) links: &'a BTreeSet<Position>,

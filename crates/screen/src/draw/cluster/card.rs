@@ -6,11 +6,11 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Margin, Rect, Size};
 use ratatui::style::{Modifier, Style};
 
-use crate::describe::card_texts::CardTexts;
+use crate::describe::card_texts::ServerCardTexts;
 use crate::describe::election::campaigns;
 use crate::describe::faults::{FaultLabel, FaultSite};
 use crate::describe::server::ServerStatus;
-use crate::draw::label::{NameColumn, ORDINARY_NAME};
+use crate::draw::label::{NameColumnWidths, ORDINARY_NAME};
 use crate::draw::text::{Pen, digits, longest, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::draw::{label, pane};
@@ -34,9 +34,9 @@ fn beside_name(input: &PaneInput<'_>) -> u16 {
 /// one shows most.
 pub(super) fn sizes(input: &PaneInput<'_>, least: Size) -> Vec<Size> {
     let beside = beside_name(input);
-    let ordinary = NameColumn::of(input, ORDINARY_NAME);
+    let ordinary = NameColumnWidths::of(input, ORDINARY_NAME);
     let mut widths = vec![
-        NameColumn::of(input, LONG_NAME).width() + beside,
+        NameColumnWidths::of(input, LONG_NAME).width() + beside,
         ordinary.width() + beside,
         ordinary.name + beside,
     ];
@@ -52,8 +52,8 @@ pub(super) fn sizes(input: &PaneInput<'_>, least: Size) -> Vec<Size> {
 }
 
 /// Returns the room for the name on a card, and true if the term fits beside it. All cards get the same.
-fn name_column(input: &PaneInput<'_>, card: Rect) -> (NameColumn, bool) {
-    let whole = NameColumn::of(input, LONG_NAME);
+fn name_column(input: &PaneInput<'_>, card: Rect) -> (NameColumnWidths, bool) {
+    let whole = NameColumnWidths::of(input, LONG_NAME);
     let beside_term = card.width.saturating_sub(beside_name(input));
     if card.height == 1 || whole.name.min(ORDINARY_NAME) <= beside_term {
         return (whole.within(beside_term), true);
@@ -162,7 +162,7 @@ fn vote_in_line(input: &PaneInput<'_>, node: &NodeView, room: u16) -> Option<Str
 /// Draws the role, and the details or a fault. `role` is the style of the role.
 fn draw_inside(
     node: &NodeView,
-    texts: &CardTexts,
+    texts: &ServerCardTexts,
     fault: Option<&FaultLabel>,
     role: Style,
     theme: &Theme,

@@ -11,7 +11,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 use ratatui::style::{Modifier, Style};
 
-use super::route::{self, RouteCell};
+use super::route::{self, LinkRouteCell};
 use super::seating::ServerLayout;
 use crate::describe::request;
 use crate::draw::layout::{take_bottom, take_left, take_top};
@@ -35,7 +35,7 @@ const SERVER_ROWS: u16 = 11;
 const SPACIOUS: u16 = 16;
 
 /// The place of the client.
-pub(super) struct ClientCorner {
+pub(super) struct ClientCardAreas {
     card: Rect,
     /// For what the client does not know.
     verdicts: Rect,
@@ -43,7 +43,7 @@ pub(super) struct ClientCorner {
     remark: Rect,
 }
 
-impl ClientCorner {
+impl ClientCardAreas {
     /// Takes the place from an area. Returns `None` if the servers need all of it.
     pub(super) fn take(area: &mut Rect) -> Option<Self> {
         if area.width >= BESIDE_FROM && area.height >= 4 {
@@ -153,7 +153,7 @@ fn write_whole(forms: &[String], style: Style, area: &mut Rect, buffer: &mut Buf
 fn draw_link(
     bar: &ClientBar,
     now: VirtualTime,
-    way: &[RouteCell],
+    way: &[LinkRouteCell],
     area: Rect,
     theme: &Theme,
     buffer: &mut Buffer,
@@ -180,7 +180,7 @@ fn draw_link(
     let mut label = Rect::ZERO;
     if let Some((at, text)) = message {
         let text = fit(&text, 8);
-        let mut stops: Vec<(usize, &RouteCell)> = way.iter().enumerate().collect();
+        let mut stops: Vec<(usize, &LinkRouteCell)> = way.iter().enumerate().collect();
         stops.sort_by_key(|(place, _)| place.abs_diff(at));
 
         let mut places = stops
@@ -193,7 +193,7 @@ fn draw_link(
     }
 
     let style = theme.accent.remove_modifier(Modifier::BOLD);
-    for RouteCell { cell, .. } in way {
+    for LinkRouteCell { cell, .. } in way {
         if is_free(buffer, *cell) && !label.contains(*cell) {
             Pen::new(buffer, Rect::new(cell.x, cell.y, 1, 1), 0).put(glyph::DOT, style);
         }

@@ -6,7 +6,7 @@ use raft_consensus::types::{NodeId, Term};
 use raft_simulator::playground::{NodeView, Place};
 use ratatui::style::{Modifier, Style};
 
-use super::seating::GroupLayout;
+use super::seating::PartitionGroupLayout;
 use crate::describe::election::{self, campaigns};
 use crate::describe::server::ServerStatus;
 use crate::draw::theme::Theme;
@@ -18,7 +18,7 @@ const FEW_CUTS: usize = 4;
 /// A link, with the lower ID first. Both directions share its cells.
 pub(super) type UndirectedLink = (NodeId, NodeId);
 
-impl GroupLayout {
+impl PartitionGroupLayout {
     pub(super) fn has_link(&self, (one, other): UndirectedLink) -> bool {
         self.group.servers.contains(&one) && self.group.servers.contains(&other)
     }
@@ -57,7 +57,7 @@ pub(super) fn faint(term: Term, input: &PaneInput<'_>, theme: &Theme) -> Style {
 /// Returns the lines from each leader to its members, and from each candidate to its voters.
 pub(super) fn lines_of_roles(
     input: &PaneInput<'_>,
-    island: &GroupLayout,
+    island: &PartitionGroupLayout,
     theme: &Theme,
 ) -> BTreeMap<UndirectedLink, Style> {
     let cluster = input.snapshot;

@@ -32,11 +32,11 @@ const ROOM: Size = Size::new(38, 11);
 
 /// The places of all servers.
 pub(in crate::draw) struct ServerLayout {
-    pub(super) islands: Vec<GroupLayout>,
+    pub(super) islands: Vec<PartitionGroupLayout>,
 }
 
 /// The places of one group.
-pub(super) struct GroupLayout {
+pub(super) struct PartitionGroupLayout {
     pub(super) group: PartitionGroup,
     /// `None` if there is no partition.
     pub(super) frame: Option<Rect>,
@@ -68,12 +68,13 @@ impl ServerLayout {
             [all] => Some(vec![(None, area, arrange(all, card, area)?)]),
             _ => (1..=counts.len()).find_map(|bands| islands(&counts, (bands, least), card, area)),
         })?;
-        let island = |(group, (frame, inner, cards)): (PartitionGroup, GroupAreas)| GroupLayout {
-            seats: group.servers.iter().copied().zip(cards).collect(),
-            group,
-            frame,
-            inner,
-        };
+        let island =
+            |(group, (frame, inner, cards)): (PartitionGroup, PartitionGroupAreas)| PartitionGroupLayout {
+                seats: group.servers.iter().copied().zip(cards).collect(),
+                group,
+                frame,
+                inner,
+            };
         Some(Self {
             islands: groups.into_iter().zip(places).map(island).collect(),
         })
@@ -105,7 +106,7 @@ impl ServerLayout {
 }
 
 /// The frame of an island, the area inside, and its cards.
-type GroupAreas = (Option<Rect>, Rect, Vec<Rect>);
+type PartitionGroupAreas = (Option<Rect>, Rect, Vec<Rect>);
 
 fn count(length: usize) -> u16 {
     u16::try_from(length).unwrap_or(u16::MAX)
@@ -113,7 +114,12 @@ fn count(length: usize) -> u16 {
 
 /// Places islands of these sizes next to each other, in `bands` rows of islands. Three or more
 /// cards get at least `least` columns.
-fn islands(counts: &[u16], (bands, least): (usize, u16), card: Size, area: Rect) -> Option<Vec<GroupAreas>> {
+fn islands(
+    counts: &[u16],
+    (bands, least): (usize, u16),
+    card: Size,
+    area: Rect,
+) -> Option<Vec<PartitionGroupAreas>> {
     let bands: Vec<&[u16]> = counts.chunks(counts.len().div_ceil(bands)).collect();
     let height = area.height / count(bands.len());
     let rows = (height.checked_sub(2 + card.height)? / (card.height + GAP.height)) + 1;

@@ -11,10 +11,10 @@ use ratatui::style::{Modifier, Style};
 
 use super::beside;
 use super::lines::{UndirectedLink, faint, few_working_links, is_plain, lines_of_roles};
-use super::route::{self, RouteCell};
-use super::seating::GroupLayout;
+use super::route::{self, LinkRouteCell};
+use super::seating::PartitionGroupLayout;
 use crate::describe::election::{
-    ElectionContest, ElectionMessageRole, VoteTally, campaigns, is_about_votes, link_of,
+    ElectionContention, ElectionMessageRole, VoteTally, campaigns, is_about_votes, link_of,
 };
 use crate::describe::faults::{FaultLabel, FaultSite};
 use crate::draw::text::{Pen, width};
@@ -28,13 +28,13 @@ const STANDS_AT: u64 = 700;
 const TRAIL: usize = 5;
 
 /// The free cells of an island.
-struct WireCanvas<'a> {
-    island: &'a GroupLayout,
-    routes: BTreeMap<UndirectedLink, Vec<RouteCell>>,
+struct NetworkLinkCanvas<'a> {
+    island: &'a PartitionGroupLayout,
+    routes: BTreeMap<UndirectedLink, Vec<LinkRouteCell>>,
     /// The cells of the signs that are drawn.
     signs: BTreeSet<Position>,
     /// The cells behind the messages whose links are not drawn.
-    trails: Vec<(RouteCell, Style)>,
+    trails: Vec<(LinkRouteCell, Style)>,
     /// The rows by which a sign may stand above a link that is too short for it.
     rise: u16,
     buffer: &'a mut Buffer,
@@ -42,7 +42,7 @@ struct WireCanvas<'a> {
 
 pub(super) fn draw(
     input: &PaneInput<'_>,
-    island: &GroupLayout,
+    island: &PartitionGroupLayout,
     faults: &[FaultLabel],
     theme: &Theme,
     buffer: &mut Buffer,
@@ -50,7 +50,7 @@ pub(super) fn draw(
     let cluster = input.snapshot;
     let is_here = |from, to| island.has_link((from, to));
     let is_course = input.view.course.is_some();
-    let mut wires = WireCanvas {
+    let mut wires = NetworkLinkCanvas {
         island,
         routes: BTreeMap::new(),
         signs: BTreeSet::new(),
@@ -74,7 +74,7 @@ pub(super) fn draw(
     let mut messages = input.messages();
     messages.retain(|message| island.has_link(link_of(message)));
     // The requests of several candidates would join all servers, and hide the lines of the votes.
-    let is_contested = input.contest(&island.group.servers) != ElectionContest::None;
+    let is_contested = input.contest(&island.group.servers) != ElectionContention::None;
     if is_contested && !shows_working {
         // A line that passes behind a card would look like a vote of that server.
         lines.retain(|link, _| route::is_unbroken(&wires.way(link.0, link.1)));
@@ -117,7 +117,7 @@ pub(super) fn draw(
 
 /// How much a message says.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum MessageDetail {
+enum MessageDetailLevel {
     /// Its content and its direction.
     Label,
     /// The same after the name of its sender, for a request of one of several candidates.
@@ -140,7 +140,7 @@ fn share_of(message: &MessageView, input: &PaneInput<'_>, theme: &Theme) -> u64 
     }
 }
 
-impl WireCanvas<'_> {
+impl NetworkLinkCanvas<'_> {
     fn is_card(&self, cell: Position) -> bool {
         self.island.seats.iter().any(|(_, card)| card.contains(cell))
     }
@@ -167,7 +167,7 @@ impl WireCanvas<'_> {
     }
 
     /// Returns the cells from one server to another.
-    fn way(&mut self, from: NodeId, to: NodeId) -> Vec<RouteCell> {
+    fn way(&mut self, from: NodeId, to: NodeId) -> Vec<LinkRouteCell> {
         let link = (from.min(to), from.max(to));
         if !self.routes.contains_key(&link) {
             let ends = [self.card(link.0), self.card(link.1)];
@@ -239,15 +239,15 @@ impl WireCanvas<'_> {
             // A broadcast has one label, and the other copies are only arrows. A beginner can't know that.
             let is_first = !yields && labelled.insert((message.envelope.from, input.carried(message)));
             let detail = match ElectionMessageRole::of(message) {
-                _ if yields => MessageDetail::Arrow,
+                _ if yields => MessageDetailLevel::Arrow,
                 _ if !(is_first || input.is_chosen(message) || input.view.course.is_some()) => {
-                    MessageDetail::Brief
+                    MessageDetailLevel::Brief
                 }
-                ElectionMessageRole::Request if is_contested => MessageDetail::Signed,
+                ElectionMessageRole::Request if is_contested => MessageDetailLevel::Signed,
                 ElectionMessageRole::Request
                 | ElectionMessageRole::Vote
                 | ElectionMessageRole::Refusal
-                | ElectionMessageRole::Other => MessageDetail::Label,
+                | ElectionMessageRole::Other => MessageDetailLevel::Label,
             };
             self.put_message(input, message, detail, theme);
 
@@ -298,7 +298,7 @@ impl WireCanvas<'_> {
         &mut self,
         input: &PaneInput<'_>,
         message: &MessageView,
-        detail: MessageDetail,
+        detail: MessageDetailLevel,
         theme: &Theme,
     ) {
         let envelope = &message.envelope;
@@ -328,7 +328,7 @@ impl WireCanvas<'_> {
         }
         let text = input.carried(message);
         let arrow = self.arrow(envelope.from, envelope.to, ['▸', '◂', '▾', '▴']);
-        if detail == MessageDetail::Arrow {
+        if detail == MessageDetailLevel::Arrow {
             return self.put(&way, share, &[arrow.to_string()], theme.term(envelope.term));
         }
 
@@ -337,13 +337,13 @@ impl WireCanvas<'_> {
             _ => [format!(" {text} {arrow}"), format!("{text}{arrow}")],
         };
         let mut forms = Vec::new();
-        if detail == MessageDetail::Signed {
+        if detail == MessageDetailLevel::Signed {
             forms.extend(pointed(&format!(
                 "{}: {text}",
                 input.story.names().of(envelope.from)
             )));
         }
-        if detail != MessageDetail::Brief {
+        if detail != MessageDetailLevel::Brief {
             let is_response = envelope.message.result().is_some();
             forms.extend(pointed(&text).into_iter().skip(usize::from(is_response)));
         }
@@ -365,9 +365,9 @@ impl WireCanvas<'_> {
     }
 
     /// Draws the first form of a sign that fits, as near as possible to its share of the way.
-    fn put(&mut self, way: &[RouteCell], share: u64, forms: &[String], style: Style) {
+    fn put(&mut self, way: &[LinkRouteCell], share: u64, forms: &[String], style: Style) {
         let at = place(way, share);
-        let mut stops: Vec<(usize, &RouteCell)> = way.iter().enumerate().collect();
+        let mut stops: Vec<(usize, &LinkRouteCell)> = way.iter().enumerate().collect();
         stops.sort_by_key(|(place, _)| place.abs_diff(at));
         for form in forms {
             let columns = width(form);
@@ -394,11 +394,11 @@ impl WireCanvas<'_> {
     fn draw_lines(&mut self, lines: &BTreeMap<UndirectedLink, Style>, is_plain: bool) {
         let mut cells: BTreeMap<Position, (u8, Style)> = BTreeMap::new();
         for (&(from, to), &style) in lines {
-            for RouteCell { cell, dots } in self.way(from, to) {
+            for LinkRouteCell { cell, dots } in self.way(from, to) {
                 cells.entry(cell).or_insert((0, style)).0 |= dots;
             }
         }
-        for &(RouteCell { cell, dots }, style) in &self.trails {
+        for &(LinkRouteCell { cell, dots }, style) in &self.trails {
             cells.entry(cell).or_insert((dots, style));
         }
         for (cell, (dots, style)) in cells.into_iter().filter(|(cell, _)| !self.signs.contains(cell)) {
@@ -410,7 +410,7 @@ impl WireCanvas<'_> {
 }
 
 /// Returns the stop at a share of a way, in thousandths.
-fn place(way: &[RouteCell], share: u64) -> usize {
+fn place(way: &[LinkRouteCell], share: u64) -> usize {
     let share = usize::try_from(share.min(1000)).unwrap_or(1000);
     (way.len().saturating_sub(1) * share + 500) / 1000
 }

@@ -1,7 +1,7 @@
 //! A server and a message, the question about them, and Figure 2 after the answer.
 
 use raft_consensus::types::Term;
-use raft_play_files::__private::drill::{CardValue, DrillCard};
+use raft_play_files::__private::drill::{DrillCard, DrillCardValue};
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
@@ -107,7 +107,7 @@ fn draw_card(card: &DrillCard, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     let inner = pane::box_inner(area);
     let mut row = 0;
     for field in &card.fields {
-        if let CardValue::Entries {
+        if let DrillCardValue::Entries {
             terms,
             commit: Some(_),
         } = &field.value
@@ -125,8 +125,8 @@ fn draw_card(card: &DrillCard, theme: &Theme, area: Rect, buffer: &mut Buffer) {
     }
 }
 
-fn draw_value(value: &CardValue, theme: &Theme, pen: &mut Pen<'_>) {
-    let CardValue::Entries { terms, commit } = value else {
+fn draw_value(value: &DrillCardValue, theme: &Theme, pen: &mut Pen<'_>) {
+    let DrillCardValue::Entries { terms, commit } = value else {
         pen.write(&value.to_string(), theme.base);
         return;
     };

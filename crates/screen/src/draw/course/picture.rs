@@ -4,7 +4,7 @@ use raft_consensus::types::NodeId;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-use crate::describe::beginner::LearnerVocabulary;
+use crate::describe::beginner::IntroducedVocabulary;
 use crate::draw::cluster::{self, ServerLayout};
 use crate::draw::layout::{take_bottom, take_left, take_top};
 use crate::draw::text::{Pen, fill};
@@ -16,7 +16,11 @@ use crate::state::view::PaneInput;
 const COLUMNS: u16 = 40;
 
 /// Returns the servers, and the area beside them for the logs, the clients and the legend.
-fn parts(input: &PaneInput<'_>, knows: &LearnerVocabulary, mut area: Rect) -> (Option<ServerLayout>, Rect) {
+fn parts(
+    input: &PaneInput<'_>,
+    knows: &IntroducedVocabulary,
+    mut area: Rect,
+) -> (Option<ServerLayout>, Rect) {
     let columns = match area.width {
         all if all < 2 * COLUMNS - 4 => all,
         all if knows.has("log") => all / 2,
@@ -28,7 +32,7 @@ fn parts(input: &PaneInput<'_>, knows: &LearnerVocabulary, mut area: Rect) -> (O
 
 pub(super) fn draw(
     input: &PaneInput<'_>,
-    knows: &LearnerVocabulary,
+    knows: &IntroducedVocabulary,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,
@@ -77,7 +81,7 @@ fn is_drawn(sign: char, buffer: &Buffer) -> bool {
 /// Explains the signs in the picture.
 fn legend(
     input: &PaneInput<'_>,
-    knows: &LearnerVocabulary,
+    knows: &IntroducedVocabulary,
     names_roles: bool,
     has_fold: bool,
     arrow: Option<char>,
@@ -118,7 +122,7 @@ fn legend(
 /// Returns the server at a position.
 pub(super) fn server_at(
     input: &PaneInput<'_>,
-    knows: &LearnerVocabulary,
+    knows: &IntroducedVocabulary,
     area: Rect,
     place: Position,
 ) -> Option<NodeId> {

@@ -15,7 +15,7 @@ use ratatui::layout::Rect;
 use self::outlook::{can_win, why_not_committed};
 use super::super::text::{Pen, fit, wrap};
 use crate::describe::prediction::{self, ReadOutlook, Round};
-use crate::draw::label::NameColumn;
+use crate::draw::label::NameColumnWidths;
 use crate::draw::text::fill;
 use crate::draw::theme::Theme;
 use crate::state::view::PaneInput;
@@ -51,7 +51,10 @@ pub fn draw(
     if inner.width < BESIDE_FROM {
         return draw_narrow(&facts, &answers, theme, inner, buffer);
     }
-    let questions = QUESTION + NameColumn::of(input, u16::MAX).name.saturating_sub(SHORT_NAME);
+    let questions = QUESTION
+        + NameColumnWidths::of(input, u16::MAX)
+            .name
+            .saturating_sub(SHORT_NAME);
     let room = inner.width.saturating_sub(questions + 2);
     let answers: Vec<(String, Vec<String>)> = answers
         .into_iter()

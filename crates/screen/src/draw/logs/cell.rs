@@ -6,7 +6,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::style::{Modifier, Style};
 
-use super::columns::CellWidths;
+use super::columns::LogCellWidths;
 use super::fold::IndexSpan;
 use super::table::reach;
 use crate::describe::content;
@@ -126,12 +126,12 @@ impl LogCell {
     /// Fills an area with the cell: the term, a divider, the command, and the sign.
     pub(super) fn draw(
         &self,
-        widths: CellWidths,
-        cell_style: CellStyle<'_>,
+        widths: LogCellWidths,
+        cell_style: LogCellStyle<'_>,
         area: Rect,
         buffer: &mut Buffer,
     ) {
-        let CellStyle {
+        let LogCellStyle {
             style,
             divider,
             theme,
@@ -181,7 +181,7 @@ impl LogCell {
 
 /// How a cell is drawn.
 #[derive(Clone, Copy)]
-pub(super) struct CellStyle<'t> {
+pub(super) struct LogCellStyle<'t> {
     pub(super) style: Style,
     /// The character between the term and the command.
     pub(super) divider: char,

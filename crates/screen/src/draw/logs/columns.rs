@@ -8,7 +8,7 @@ use raft_consensus::types::LogIndex;
 
 use super::cell::LogCell;
 use super::fold::{ImportantIndices, IndexSpan};
-use super::heading::RowHeadingLayout;
+use super::heading::LogHeadingLayout;
 use crate::draw::text::width;
 use crate::draw::theme::glyph;
 use crate::state::view::PaneInput;
@@ -22,7 +22,7 @@ const SEARCHED_MAX: usize = 600;
 
 /// The widths of the parts of a column's cells.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct CellWidths {
+pub(super) struct LogCellWidths {
     pub(super) margin: u16,
     pub(super) number: u16,
     pub(super) value: u16,
@@ -30,7 +30,7 @@ pub(super) struct CellWidths {
     pub(super) width: u16,
 }
 
-impl CellWidths {
+impl LogCellWidths {
     /// Returns the width of the term and the command, with the divider between them.
     pub(super) fn content(self) -> u16 {
         self.number + u16::from(self.number > 0 && self.value > 0) + self.value
@@ -42,23 +42,23 @@ pub(super) struct LogColumn {
     pub(super) label: String,
     /// Its distance from the left edge of a lane.
     pub(super) offset: u16,
-    pub(super) widths: CellWidths,
+    pub(super) widths: LogCellWidths,
 }
 
 /// Chooses the columns.
-struct ColumnPlanner<'s, 'a> {
+struct LogColumnPlanner<'s, 'a> {
     pane_input: &'s PaneInput<'a>,
-    heading: &'s RowHeadingLayout,
+    heading: &'s LogHeadingLayout,
     room: u16,
     /// The number of rows from one lane to the next. Higher cells are wider, too.
     pitch: u16,
     /// The content of each span that was measured.
-    widest: RefCell<BTreeMap<(u64, u64), WidestCellParts>>,
+    widest: RefCell<BTreeMap<(u64, u64), MaxLogCellWidths>>,
 }
 
 /// The widest parts of the cells of a column.
 #[derive(Clone, Copy, Default)]
-struct WidestCellParts {
+struct MaxLogCellWidths {
     number: u16,
     value: u16,
     has_conflict: bool,
@@ -66,7 +66,7 @@ struct WidestCellParts {
 
 /// How much a cell says.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum CellDetail {
+enum LogCellDetailLevel {
     /// The term, and a value of up to this width.
     Value(u16),
     /// Only the value. In the course, it matters more than the term.
@@ -79,11 +79,11 @@ enum CellDetail {
 /// Returns the columns for lanes of this width.
 pub(super) fn choose(
     input: &PaneInput<'_>,
-    heading: &RowHeadingLayout,
+    heading: &LogHeadingLayout,
     lane: u16,
     pitch: u16,
 ) -> Vec<LogColumn> {
-    let planner = ColumnPlanner {
+    let planner = LogColumnPlanner {
         pane_input: input,
         heading,
         room: lane.saturating_sub(heading.width() + heading.trailing()),
@@ -120,24 +120,24 @@ fn has_sessions(input: &PaneInput<'_>) -> bool {
         .any(|node| node.sessions.iter().next().is_some())
 }
 
-impl ColumnPlanner<'_, '_> {
+impl LogColumnPlanner<'_, '_> {
     /// Shows all entries if they fit. Otherwise it folds, and makes cells narrower before it hides a
     /// landmark.
     fn choose(&self) -> Vec<LogColumn> {
-        use CellDetail::{Bare, Term, Tight, Value};
+        use LogCellDetailLevel::{Bare, Term, Tight, Value};
         let (input, is_course) = (self.pane_input, self.pane_input.view.course.is_some());
         let asked = input
             .view
             .explained()
             .and_then(|line| input.story.get(line)?.why.index);
-        let decision_display = input.decision_display().unwrap_or_default();
+        let decision_annotations = input.decision_annotations().unwrap_or_default();
         let is_own = input.story.machine_vtable().is_own();
         let last_command = (is_own || (!is_course && has_sessions(input)))
             .then(|| last_command(input))
             .flatten();
         let pointed = asked
             .into_iter()
-            .chain(decision_display.indices())
+            .chain(decision_annotations.indices())
             .chain(last_command);
         let important = ImportantIndices::of(&input.snapshot.nodes, |node| input.commit(node), pointed)
             .after(input.unwritten());
@@ -157,7 +157,7 @@ impl ColumnPlanner<'_, '_> {
             return columns;
         }
         if let Some(spans) = important.unfolded(self.room / 3) {
-            let details: &[CellDetail] = match spans.len() {
+            let details: &[LogCellDetailLevel] = match spans.len() {
                 _ if is_course => &[Value(16), Bare],
                 // The first letters of a user's commands are often equal, so a fold is better.
                 _ if is_own => &[Value(16), Value(12)],
@@ -186,7 +186,7 @@ impl ColumnPlanner<'_, '_> {
     /// Gives each entry that an author has typed its own column, and folds only later ones. Returns `None` if
     /// no entry is typed, or if not even the narrowest cells fit.
     fn choose_with_typed(&self, important: &ImportantIndices) -> Option<Vec<LogColumn>> {
-        use CellDetail::{Term, Tight, Value};
+        use LogCellDetailLevel::{Term, Tight, Value};
         if !self.pane_input.is_about_logs() {
             return None;
         }
@@ -206,17 +206,19 @@ impl ColumnPlanner<'_, '_> {
         Some(self.place(&important.folded(fits(detail)), detail))
     }
 
-    fn label(span: IndexSpan, detail: CellDetail) -> String {
+    fn label(span: IndexSpan, detail: LogCellDetailLevel) -> String {
         match detail {
             _ if !span.is_folded() => span.first.to_string(),
-            CellDetail::Value(_) | CellDetail::Bare => format!("{}…{}", span.first, span.last),
-            CellDetail::Term | CellDetail::Tight => "…".to_owned(),
+            LogCellDetailLevel::Value(_) | LogCellDetailLevel::Bare => {
+                format!("{}…{}", span.first, span.last)
+            }
+            LogCellDetailLevel::Term | LogCellDetailLevel::Tight => "…".to_owned(),
         }
     }
 
-    fn measures(&self, span: IndexSpan, detail: CellDetail) -> CellWidths {
-        if detail == CellDetail::Tight && span.is_folded() {
-            return CellWidths {
+    fn measures(&self, span: IndexSpan, detail: LogCellDetailLevel) -> LogCellWidths {
+        if detail == LogCellDetailLevel::Tight && span.is_folded() {
+            return LogCellWidths {
                 margin: 0,
                 number: 0,
                 value: 1,
@@ -230,13 +232,13 @@ impl ColumnPlanner<'_, '_> {
                 .nodes
                 .iter()
                 .filter_map(|node| LogCell::of(self.pane_input, node, span));
-            cells.fold(WidestCellParts::default(), |all, cell| WidestCellParts {
+            cells.fold(MaxLogCellWidths::default(), |all, cell| MaxLogCellWidths {
                 number: all.number.max(width(&cell.number)),
                 value: all.value.max(width(&cell.value)),
                 has_conflict: all.has_conflict || cell.sign == Some(glyph::CONFLICT),
             })
         };
-        let WidestCellParts {
+        let MaxLogCellWidths {
             number,
             value,
             has_conflict,
@@ -245,21 +247,28 @@ impl ColumnPlanner<'_, '_> {
             .borrow_mut()
             .entry((span.first, span.last))
             .or_insert_with(measure);
-        let number = if detail == CellDetail::Bare { 0 } else { number };
+        let number = if detail == LogCellDetailLevel::Bare {
+            0
+        } else {
+            number
+        };
         let value = match detail {
-            CellDetail::Bare => value,
-            CellDetail::Value(most) => value.min(most),
+            LogCellDetailLevel::Bare => value,
+            LogCellDetailLevel::Value(most) => value.min(most),
             // Without a term, the value is all that a cell can say.
-            CellDetail::Term | CellDetail::Tight if number == 0 => {
+            LogCellDetailLevel::Term | LogCellDetailLevel::Tight if number == 0 => {
                 value.min(if span.is_folded() { 1 } else { 3 })
             }
-            CellDetail::Term | CellDetail::Tight => 0,
+            LogCellDetailLevel::Term | LogCellDetailLevel::Tight => 0,
         };
-        let margin = u16::from(!matches!(detail, CellDetail::Tight | CellDetail::Bare));
+        let margin = u16::from(!matches!(
+            detail,
+            LogCellDetailLevel::Tight | LogCellDetailLevel::Bare
+        ));
         // After a command, `≠` would seem to be a part of it.
         let sign = 1 + u16::from(has_conflict && value > 0);
         let cell = margin + number + u16::from(number > 0 && value > 0) + value + sign;
-        CellWidths {
+        LogCellWidths {
             margin,
             number,
             value,
@@ -267,7 +276,7 @@ impl ColumnPlanner<'_, '_> {
         }
     }
 
-    fn width(&self, spans: &[IndexSpan], detail: CellDetail) -> u32 {
+    fn width(&self, spans: &[IndexSpan], detail: LogCellDetailLevel) -> u32 {
         spans
             .iter()
             .map(|span| u32::from(self.measures(*span, detail).width) + 1)
@@ -275,14 +284,15 @@ impl ColumnPlanner<'_, '_> {
     }
 
     /// Gives the room that is left to the values that are cut short, newest first.
-    fn widened(&self, spans: &[IndexSpan], detail: CellDetail) -> Vec<CellWidths> {
-        let mut all: Vec<CellWidths> = spans.iter().map(|span| self.measures(*span, detail)).collect();
-        if matches!(detail, CellDetail::Value(..15))
-            || (detail == CellDetail::Term && (self.pane_input.view.presents || has_words(self.pane_input)))
+    fn widened(&self, spans: &[IndexSpan], detail: LogCellDetailLevel) -> Vec<LogCellWidths> {
+        let mut all: Vec<LogCellWidths> = spans.iter().map(|span| self.measures(*span, detail)).collect();
+        if matches!(detail, LogCellDetailLevel::Value(..15))
+            || (detail == LogCellDetailLevel::Term
+                && (self.pane_input.view.presents || has_words(self.pane_input)))
         {
             let mut left = u32::from(self.room).saturating_sub(self.width(spans, detail));
             for (span, widths) in spans.iter().zip(&mut all).rev() {
-                let wide = self.measures(*span, CellDetail::Value(15));
+                let wide = self.measures(*span, LogCellDetailLevel::Value(15));
                 if let Some(rest) = left.checked_sub(u32::from(wide.width - widths.width)) {
                     (*widths, left) = (wide, rest);
                 }
@@ -293,7 +303,7 @@ impl ColumnPlanner<'_, '_> {
 
     /// Gives the room that is still left to the margins of all cells. The right one grows first, because it
     /// sets the sign apart. `last` is the index of the last column.
-    fn pad(&self, all: &mut [CellWidths], last: u64) {
+    fn pad(&self, all: &mut [LogCellWidths], last: u64) {
         // The texts of the course refer to its picture, which has one size.
         if self.pane_input.view.course.is_some() {
             return;
@@ -325,7 +335,7 @@ impl ColumnPlanner<'_, '_> {
     }
 
     /// Gives room to the words of a snapshot, if all servers have one in the first column.
-    fn widen_snapshot(&self, spans: &[IndexSpan], all: &mut [CellWidths]) {
+    fn widen_snapshot(&self, spans: &[IndexSpan], all: &mut [LogCellWidths]) {
         let Some(first) = spans.first() else { return };
         let mut nodes = self.pane_input.snapshot.nodes.iter();
         let is_snapshot =
@@ -338,9 +348,9 @@ impl ColumnPlanner<'_, '_> {
         }
     }
 
-    fn place(&self, spans: &[IndexSpan], detail: CellDetail) -> Vec<LogColumn> {
+    fn place(&self, spans: &[IndexSpan], detail: LogCellDetailLevel) -> Vec<LogColumn> {
         let mut next = self.heading.width();
-        let column = |(&span, widths): (&IndexSpan, CellWidths)| {
+        let column = |(&span, widths): (&IndexSpan, LogCellWidths)| {
             let offset = next;
             next += widths.width + 1;
             LogColumn {

@@ -9,7 +9,7 @@ use raft_simulator::playground::{Condition, NodeView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use super::table::LogTable;
+use super::table::LogTableLayout;
 use super::{area_of, centre};
 use crate::describe::prediction::{Count, QuorumCount, copies};
 use crate::draw::text::{Pen, longest};
@@ -36,7 +36,7 @@ pub(super) fn both_voters<'a>(input: &PaneInput<'a>) -> Option<[&'a BTreeSet<Nod
 
 pub(super) fn draw(
     input: &PaneInput<'_>,
-    table: &LogTable<'_>,
+    table: &LogTableLayout<'_>,
     theme: &Theme,
     area: Rect,
     buffer: &mut Buffer,

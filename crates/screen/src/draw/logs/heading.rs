@@ -6,9 +6,9 @@ use raft_simulator::playground::{Condition, NodeView, RoleView};
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 
-use super::table::ServerLane;
+use super::table::ServerLogLane;
 use crate::describe::server::{ServerStatus, membership};
-use crate::draw::label::{self, NameColumn};
+use crate::draw::label::{self, NameColumnWidths};
 use crate::draw::layout::take_left;
 use crate::draw::text::{Pen, longest, width};
 use crate::draw::theme::{Theme, glyph};
@@ -26,7 +26,7 @@ const SHORT_TYPED_LOG: u64 = 16;
 
 /// A column of numbers.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum NumberColumn {
+enum LogHeadingColumn {
     Term,
     Commit,
     Last,
@@ -34,7 +34,7 @@ enum NumberColumn {
     Next,
 }
 
-impl NumberColumn {
+impl LogHeadingColumn {
     const fn title(self) -> &'static str {
         match self {
             Self::Term => "term",
@@ -68,40 +68,45 @@ impl NumberColumn {
 }
 
 /// The widths of the parts.
-pub(super) struct RowHeadingLayout {
+pub(super) struct LogHeadingLayout {
     /// The letter of the group. 0 without letters.
     letter: u16,
-    names: NameColumn,
+    names: NameColumnWidths,
     role: u16,
-    numbers: Vec<(NumberColumn, u16)>,
+    numbers: Vec<(LogHeadingColumn, u16)>,
     /// The numbers of a selected leader. They stand at the end of a lane, so that no cell moves for them.
-    progress: Vec<(NumberColumn, u16)>,
+    progress: Vec<(LogHeadingColumn, u16)>,
 }
 
-impl RowHeadingLayout {
+impl LogHeadingLayout {
     /// `lane` is the width of a lane.
     pub(super) fn of(input: &PaneInput<'_>, lane: u16, has_letters: bool) -> Self {
         let nodes = &input.snapshot.nodes;
         let widest = |text: &dyn Fn(&NodeView) -> String| {
             nodes.iter().map(|node| width(&text(node))).max().unwrap_or(0)
         };
-        let columns = |numbers: &[NumberColumn]| {
-            let column =
-                |number: &NumberColumn| widest(&|node| number.of(input, node)).max(width(number.title())) + 1;
+        let columns = |numbers: &[LogHeadingColumn]| {
+            let column = |number: &LogHeadingColumn| {
+                widest(&|node| number.of(input, node)).max(width(number.title())) + 1
+            };
             numbers.iter().map(|number| (*number, column(number))).collect()
         };
 
         let is_course = input.view.course.is_some();
         let is_long = |node: &NodeView| node.unknown.log || node.log.last_index().number() > SHORT_LOG;
-        let numbers: &[NumberColumn] = match lane {
+        let numbers: &[LogHeadingColumn] = match lane {
             _ if is_course => &[],
             // The end of each log has a column, and the typed entries need the room.
             _ if (1..=SHORT_TYPED_LOG).contains(&input.typed()) => {
-                &[NumberColumn::Term, NumberColumn::Commit]
+                &[LogHeadingColumn::Term, LogHeadingColumn::Commit]
             }
             // Each entry of a short log has a column, so its last index can be read there.
-            WIDE_FROM.. if !nodes.iter().any(is_long) => &[NumberColumn::Term, NumberColumn::Commit],
-            _ => &[NumberColumn::Term, NumberColumn::Commit, NumberColumn::Last],
+            WIDE_FROM.. if !nodes.iter().any(is_long) => &[LogHeadingColumn::Term, LogHeadingColumn::Commit],
+            _ => &[
+                LogHeadingColumn::Term,
+                LogHeadingColumn::Commit,
+                LogHeadingColumn::Last,
+            ],
         };
         let leads = input
             .inspected()
@@ -111,7 +116,7 @@ impl RowHeadingLayout {
         Self {
             letter: u16::from(has_letters),
             // A long name must not take the room of the entries.
-            names: NameColumn::of(input, (lane / 8).max(label::ORDINARY_NAME))
+            names: NameColumnWidths::of(input, (lane / 8).max(label::ORDINARY_NAME))
                 .within((lane / 5).max(label::ORDINARY_NAME)),
             role: match lane {
                 // The picture of the course shows the roles.
@@ -124,7 +129,7 @@ impl RowHeadingLayout {
             },
             numbers: columns(numbers),
             progress: columns(if has_progress {
-                &[NumberColumn::Match, NumberColumn::Next]
+                &[LogHeadingColumn::Match, LogHeadingColumn::Next]
             } else {
                 &[]
             }),
@@ -134,7 +139,7 @@ impl RowHeadingLayout {
     /// Returns the same heading with only a symbol for the role, and without the last index.
     pub(super) fn brief(&self) -> Self {
         let mut numbers = self.numbers.clone();
-        numbers.retain(|(number, _)| *number != NumberColumn::Last);
+        numbers.retain(|(number, _)| *number != LogHeadingColumn::Last);
         Self {
             role: self.role.min(1),
             numbers,
@@ -166,7 +171,7 @@ impl RowHeadingLayout {
     }
 
     /// Returns each number with its part of a row.
-    fn places(&self, row: Rect) -> Vec<(NumberColumn, Rect)> {
+    fn places(&self, row: Rect) -> Vec<(LogHeadingColumn, Rect)> {
         let starts = [
             self.letter + self.name_width() + self.role,
             row.width.saturating_sub(self.trailing()),
@@ -195,7 +200,7 @@ impl RowHeadingLayout {
     pub(super) fn draw(
         &self,
         input: &PaneInput<'_>,
-        lane: &ServerLane<'_>,
+        lane: &ServerLogLane<'_>,
         theme: &Theme,
         buffer: &mut Buffer,
     ) {
@@ -239,9 +244,9 @@ impl RowHeadingLayout {
         for (number, area) in self.places(lane.area) {
             let text = number.of(input, node);
             let style = match number {
-                NumberColumn::Term => theme.term(node.term),
-                NumberColumn::Last => theme.faint,
-                NumberColumn::Commit | NumberColumn::Match | NumberColumn::Next => theme.strong,
+                LogHeadingColumn::Term => theme.term(node.term),
+                LogHeadingColumn::Last => theme.faint,
+                LogHeadingColumn::Commit | LogHeadingColumn::Match | LogHeadingColumn::Next => theme.strong,
             };
             Pen::new(buffer, area, 0)
                 .align_right(width(&text))

@@ -8,40 +8,40 @@ use ratatui::style::Style;
 use super::area_of;
 use super::columns::LogColumn;
 use super::fold::IndexSpan;
-use super::table::{LogTable, ServerLane};
-use crate::describe::decision::{ColumnPointer, DecisionDisplay, LogComparison};
+use super::table::{LogTableLayout, ServerLogLane};
+use crate::describe::decision::{DecisionAnnotations, LogColumnCaption, LogComparisonLabel};
 use crate::draw::text::{Pen, longest, width};
 use crate::draw::theme::{Theme, glyph};
 use crate::state::view::PaneInput;
 
 /// Marks a lane that is drawn already, or dims it.
 pub(super) fn draw_on(
-    lane: &ServerLane<'_>,
-    decision_display: &DecisionDisplay,
-    table: &LogTable<'_>,
+    lane: &ServerLogLane<'_>,
+    decision_annotations: &DecisionAnnotations,
+    table: &LogTableLayout<'_>,
     theme: &Theme,
     buffer: &mut Buffer,
 ) {
     let id = lane.node.id;
-    if !decision_display.servers.contains(&id) {
+    if !decision_annotations.servers.contains(&id) {
         for cell in lane.area.positions() {
             buffer[cell].set_style(Style::reset().patch(theme.base).patch(theme.faint));
         }
         return;
     }
 
-    for column in marked(lane, decision_display).filter_map(|index| column_of(table, index)) {
+    for column in marked(lane, decision_annotations).filter_map(|index| column_of(table, index)) {
         draw_brackets(column, lane.area, theme, buffer);
     }
 
-    let Some(comparison) = decision_display
+    let Some(comparison) = decision_annotations
         .comparison
         .as_ref()
         .filter(|own| own.server == id)
     else {
         return;
     };
-    if let Some((start, text)) = beside(lane, decision_display, table, theme) {
+    if let Some((start, text)) = beside(lane, decision_annotations, table, theme) {
         Pen::new(buffer, lane.area, 0)
             .skip(start)
             .write(&text, style_of(comparison, theme));
@@ -51,22 +51,22 @@ pub(super) fn draw_on(
 /// Writes the comparison on the lower edge of the pane, if it has no room beside its log.
 pub(super) fn draw_on_edge(
     input: &PaneInput<'_>,
-    table: &LogTable<'_>,
+    table: &LogTableLayout<'_>,
     theme: &Theme,
     edge: Rect,
     buffer: &mut Buffer,
 ) {
-    let Some(decision_display) = &table.decision_display else {
+    let Some(decision_annotations) = &table.decision_annotations else {
         return;
     };
-    let Some(comparison) = &decision_display.comparison else {
+    let Some(comparison) = &decision_annotations.comparison else {
         return;
     };
     let mut lanes = table
         .lanes
         .iter()
         .filter(|lane| lane.node.id == comparison.server);
-    if lanes.any(|lane| beside(lane, decision_display, table, theme).is_some()) {
+    if lanes.any(|lane| beside(lane, decision_annotations, table, theme).is_some()) {
         return;
     }
 
@@ -81,8 +81,11 @@ pub(super) fn draw_on_edge(
 }
 
 /// Returns the marked places of a lane that are not compacted.
-fn marked(lane: &ServerLane<'_>, decision_display: &DecisionDisplay) -> impl Iterator<Item = LogIndex> {
-    let marks = decision_display
+fn marked(
+    lane: &ServerLogLane<'_>,
+    decision_annotations: &DecisionAnnotations,
+) -> impl Iterator<Item = LogIndex> {
+    let marks = decision_annotations
         .marks
         .iter()
         .filter(|mark| mark.server == lane.node.id);
@@ -94,12 +97,12 @@ fn marked(lane: &ServerLane<'_>, decision_display: &DecisionDisplay) -> impl Ite
 /// Returns the longest form of the comparison that fits into a lane, and its distance from the left edge. It
 /// stands after all logs if there is room, or else after its own.
 fn beside(
-    lane: &ServerLane<'_>,
-    decision_display: &DecisionDisplay,
-    table: &LogTable<'_>,
+    lane: &ServerLogLane<'_>,
+    decision_annotations: &DecisionAnnotations,
+    table: &LogTableLayout<'_>,
     theme: &Theme,
 ) -> Option<(u16, String)> {
-    let shown = marked(lane, decision_display).filter(|index| column_of(table, *index).is_some());
+    let shown = marked(lane, decision_annotations).filter(|index| column_of(table, *index).is_some());
     let last = shown.fold(lane.node.log.last_index(), LogIndex::max);
     let own_last = table
         .columns
@@ -116,18 +119,18 @@ fn beside(
 
     // The course has no headline that would say what a bare `2 > 1` compares.
     let forms = if table.is_course { 1 } else { usize::MAX };
-    let texts = spelled(decision_display.comparison.as_ref()?, theme).take(forms);
+    let texts = spelled(decision_annotations.comparison.as_ref()?, theme).take(forms);
     let mut choices = texts.flat_map(|text| starts.map(|start| (start, text.clone())));
     choices.find(|(start, text)| start + width(text) <= room)
 }
 
-fn spelled(comparison: &LogComparison, theme: &Theme) -> impl Iterator<Item = String> {
+fn spelled(comparison: &LogComparisonLabel, theme: &Theme) -> impl Iterator<Item = String> {
     let unequal = if theme.is_ascii { "!=" } else { "≠" };
     let texts = comparison.texts.iter();
     texts.map(move |text| theme.spelled(&text.replace('≠', unequal)).to_string())
 }
 
-fn style_of(comparison: &LogComparison, theme: &Theme) -> Style {
+fn style_of(comparison: &LogComparisonLabel, theme: &Theme) -> Style {
     if comparison.is_refusal {
         theme.bad
     } else {
@@ -135,7 +138,7 @@ fn style_of(comparison: &LogComparison, theme: &Theme) -> Style {
     }
 }
 
-fn column_of<'t>(table: &'t LogTable<'_>, index: LogIndex) -> Option<&'t LogColumn> {
+fn column_of<'t>(table: &'t LogTableLayout<'_>, index: LogIndex) -> Option<&'t LogColumn> {
     table
         .columns
         .iter()
@@ -166,8 +169,8 @@ fn draw_brackets(column: &LogColumn, row: Rect, theme: &Theme, buffer: &mut Buff
 
 /// Draws an arrow below a column, with its text on the side that has room.
 pub(super) fn draw_pointer(
-    pointer: &ColumnPointer,
-    table: &LogTable<'_>,
+    pointer: &LogColumnCaption,
+    table: &LogTableLayout<'_>,
     theme: &Theme,
     row: Rect,
     buffer: &mut Buffer,

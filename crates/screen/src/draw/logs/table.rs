@@ -4,8 +4,8 @@ use raft_simulator::playground::NodeView;
 use ratatui::layout::Rect;
 
 use super::columns::{self, LogColumn};
-use super::heading::RowHeadingLayout;
-use crate::describe::decision::DecisionDisplay;
+use super::heading::LogHeadingLayout;
+use crate::describe::decision::DecisionAnnotations;
 use crate::describe::groups::PartitionGroup;
 use crate::state::view::PaneInput;
 
@@ -16,15 +16,15 @@ pub(in crate::draw) const BLOCK_MIN: u16 = 38;
 pub(in crate::draw) const PITCH_MAX: u16 = 5;
 
 /// The row of a server.
-pub(in crate::draw) struct ServerLane<'a> {
+pub(in crate::draw) struct ServerLogLane<'a> {
     pub(in crate::draw) node: &'a NodeView,
     /// Its group, by index.
     pub(in crate::draw) group: usize,
     pub(in crate::draw) area: Rect,
 }
 
-pub(in crate::draw) struct LogTable<'a> {
-    pub(in crate::draw) lanes: Vec<ServerLane<'a>>,
+pub(in crate::draw) struct LogTableLayout<'a> {
+    pub(in crate::draw) lanes: Vec<ServerLogLane<'a>>,
     pub(super) groups: Vec<PartitionGroup>,
     /// The row of titles of each block.
     pub(super) titles: Vec<Rect>,
@@ -34,9 +34,9 @@ pub(in crate::draw) struct LogTable<'a> {
     pub(super) copies: Option<Rect>,
     /// The number of rows from one lane to the next. From 2, the cells fill all but one of them.
     pub(super) pitch: u16,
-    pub(super) heading: RowHeadingLayout,
+    pub(super) heading: LogHeadingLayout,
     pub(super) columns: Vec<LogColumn>,
-    pub(super) decision_display: Option<DecisionDisplay>,
+    pub(super) decision_annotations: Option<DecisionAnnotations>,
     pub(super) is_course: bool,
 }
 
@@ -73,10 +73,10 @@ pub(super) const fn reach(pitch: u16) -> u16 {
 /// or changes of the members from losing their names.
 fn with_columns(
     input: &PaneInput<'_>,
-    heading: RowHeadingLayout,
+    heading: LogHeadingLayout,
     lane: u16,
     pitch: u16,
-) -> (RowHeadingLayout, Vec<LogColumn>) {
+) -> (LogHeadingLayout, Vec<LogColumn>) {
     let has_words = columns::has_words(input) && !input.is_board();
     let hides = |column: &LogColumn| {
         if column.span.is_folded() {
@@ -104,7 +104,10 @@ fn last_rows(input: &PaneInput<'_>) -> u16 {
         return 2;
     }
     u16::from(
-        input.view.course.is_none() || input.decision_display().is_some_and(|own| own.pointer.is_some()),
+        input.view.course.is_none()
+            || input
+                .decision_annotations()
+                .is_some_and(|own| own.pointer.is_some()),
     )
 }
 
@@ -112,12 +115,12 @@ fn count(length: usize) -> u16 {
     u16::try_from(length).unwrap_or(u16::MAX)
 }
 
-impl<'a> LogTable<'a> {
+impl<'a> LogTableLayout<'a> {
     /// Can leave the row of the counts empty. The pointer of a decision keeps it.
     pub(in crate::draw) fn with_counts(mut self, has_counts: bool) -> Self {
         self.copies = self
             .copies
-            .filter(|_| has_counts || self.decision_display.is_some());
+            .filter(|_| has_counts || self.decision_annotations.is_some());
         self
     }
 
@@ -145,7 +148,7 @@ impl<'a> LogTable<'a> {
 
         let row =
             |block: u16, y: u16| Rect::new(area.x + block * (area.width / blocks), y, area.width / blocks, 1);
-        let (mut lanes, mut separators, mut y) = (Vec::<ServerLane<'a>>::new(), Vec::new(), area.y + 1);
+        let (mut lanes, mut separators, mut y) = (Vec::<ServerLogLane<'a>>::new(), Vec::new(), area.y + 1);
         for (block, members) in (0..blocks).zip(members.chunks(per_block)) {
             y = area.y + 1;
             for &(node, group) in members {
@@ -156,13 +159,13 @@ impl<'a> LogTable<'a> {
                     y += 1;
                 }
                 let area = row(block, y + reach).intersection(area);
-                lanes.push(ServerLane { node, group, area });
+                lanes.push(ServerLogLane { node, group, area });
                 y += 1 + 2 * reach;
             }
         }
         let height = last_rows(input).min(area.bottom().saturating_sub(y));
         let lane = row(0, area.y);
-        let heading = RowHeadingLayout::of(input, lane.width, between > 0 && !has_separators);
+        let heading = LogHeadingLayout::of(input, lane.width, between > 0 && !has_separators);
         let (heading, columns) = with_columns(input, heading, lane.width, pitch);
         Self {
             lanes,
@@ -173,7 +176,7 @@ impl<'a> LogTable<'a> {
             pitch,
             columns,
             heading,
-            decision_display: input.decision_display(),
+            decision_annotations: input.decision_annotations(),
             is_course: input.view.course.is_some(),
         }
     }

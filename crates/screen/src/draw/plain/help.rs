@@ -5,9 +5,9 @@ use crate::describe::situation::servers;
 use crate::draw::search::NOTHING_FOUND;
 use crate::input::palette::{self, CommandScope};
 use crate::state::action::Action;
-use crate::state::intent::TypedIntent;
+use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
-use crate::state::search::{ResultLink, SearchResult};
+use crate::state::search::{SearchResult, SearchResultAction};
 use crate::state::view::PaneInput;
 
 /// The number of results that fit on a small terminal.
@@ -104,10 +104,10 @@ fn print_result(result: &SearchResult, scope: &CommandScope<'_>, out: &mut Plain
         out.item(detail);
     }
 
-    if let Some(ResultLink::Opens(line)) = &result.link {
+    if let Some(SearchResultAction::Opens(line)) = &result.link {
         let opens_here = matches!(
             palette::intent(line, scope),
-            Ok(TypedIntent::Action(Action::Open(_)) | TypedIntent::Open(Opening::Lecture(..)))
+            Ok(PaletteIntent::Action(Action::Open(_)) | PaletteIntent::Open(Opening::Lecture(..)))
         );
         if opens_here {
             out.item(&format!("To see it, type: {line}"));

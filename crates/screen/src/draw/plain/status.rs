@@ -4,7 +4,7 @@ use std::ops::RangeInclusive;
 
 use raft_consensus::__private::AnyRule;
 use raft_consensus::types::{LogIndex, Payload};
-use raft_play_files::__private::LogLabels;
+use raft_play_files::__private::LogTableLabels;
 use raft_server::machine::Inspect;
 use raft_simulator::__private::explain::list_of;
 use raft_simulator::__private::{own_disks, played_in};
@@ -25,7 +25,10 @@ const LOG_COLUMNS: u16 = 54;
 const COMMAND_COLUMNS: u16 = 20;
 
 /// Returns the answer to `status` for a cluster without a screen.
-pub fn status_of<M: Inspect + Default>(world: &mut World<M>, labels: Option<&LogLabels>) -> PlainPrintout {
+pub fn status_of<M: Inspect + Default>(
+    world: &mut World<M>,
+    labels: Option<&LogTableLabels>,
+) -> PlainPrintout {
     let input = PaneInput {
         snapshot: &world.snapshot(),
         story: &Story::of(played_in(world), labels),

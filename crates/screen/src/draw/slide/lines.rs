@@ -13,7 +13,7 @@ const CLOSING: &str = "、。，．：；？！）」』】》";
 
 /// A style that does not depend on the theme.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct SlideStyle {
+pub(super) struct SlideSpanStyle {
     pub(super) role: ColourRole,
     pub(super) modifier: Modifier,
 }
@@ -31,8 +31,8 @@ pub(super) enum ColourRole {
 
 /// A row of a slide's text.
 #[derive(Clone, Debug, Default)]
-pub(super) struct TextRow {
-    pub(super) pieces: Vec<(String, SlideStyle)>,
+pub(super) struct SlideTextRow {
+    pub(super) pieces: Vec<(String, SlideSpanStyle)>,
     /// True if it begins a block, an item or a row of a table. A screenful should begin with such a row.
     pub(super) is_start: bool,
 }
@@ -40,9 +40,9 @@ pub(super) struct TextRow {
 /// A part of a line that is never broken, and the space after it.
 #[derive(Debug, Default)]
 struct UnbreakableWord {
-    row: TextRow,
+    row: SlideTextRow,
     columns: u16,
-    space: Option<SlideStyle>,
+    space: Option<SlideSpanStyle>,
 }
 
 /// Collects the words of one line.
@@ -54,7 +54,7 @@ struct WordCollector {
     is_closed: bool,
 }
 
-impl From<ColourRole> for SlideStyle {
+impl From<ColourRole> for SlideSpanStyle {
     fn from(role: ColourRole) -> Self {
         Self {
             role,
@@ -63,7 +63,7 @@ impl From<ColourRole> for SlideStyle {
     }
 }
 
-impl SlideStyle {
+impl SlideSpanStyle {
     /// `plain` is the role of words without a style.
     fn of(style: &TextStyle, plain: ColourRole) -> Self {
         let role = match style.verdict {
@@ -84,7 +84,7 @@ impl SlideStyle {
     }
 }
 
-impl TextRow {
+impl SlideTextRow {
     pub(super) fn of(text: &str, role: ColourRole) -> Self {
         let mut row = Self::default();
         row.push(text, role.into());
@@ -96,7 +96,7 @@ impl TextRow {
         widths.fold(0, u16::saturating_add)
     }
 
-    pub(super) fn push(&mut self, text: &str, style: SlideStyle) {
+    pub(super) fn push(&mut self, text: &str, style: SlideSpanStyle) {
         match self.pieces.last_mut() {
             _ if text.is_empty() => {}
             Some((last, own)) if *own == style => last.push_str(text),
@@ -130,7 +130,7 @@ impl Fragment for UnbreakableWord {
 }
 
 impl WordCollector {
-    fn add(&mut self, text: &str, style: SlideStyle) {
+    fn add(&mut self, text: &str, style: SlideSpanStyle) {
         for word in text.split_inclusive(' ') {
             self.add_unspaced(word.trim_end_matches(' '), style);
             if let Some(last) = self.all.last_mut().filter(|_| word.ends_with(' ')) {
@@ -141,7 +141,7 @@ impl WordCollector {
     }
 
     /// Chinese and Japanese have no spaces, so a line can end after any of their letters.
-    fn add_unspaced(&mut self, word: &str, style: SlideStyle) {
+    fn add_unspaced(&mut self, word: &str, style: SlideSpanStyle) {
         let is_wide = |letter: char| letter.width() == Some(2);
         for part in word.split_inclusive(is_wide) {
             let has_space = self.all.last().is_none_or(|last| last.space.is_some());
@@ -166,10 +166,10 @@ impl WordCollector {
     }
 
     /// Wraps the words, and forgets them.
-    fn take_rows(&mut self) -> Vec<TextRow> {
+    fn take_rows(&mut self) -> Vec<SlideTextRow> {
         let words = std::mem::take(&mut self.all);
         let row_of = |line: &[UnbreakableWord]| {
-            let mut row = TextRow::default();
+            let mut row = SlideTextRow::default();
             let mut space = None;
             for word in line {
                 if let Some(style) = space {
@@ -187,7 +187,7 @@ impl WordCollector {
 }
 
 /// Wraps a text into rows of up to `room` columns. `plain` is the role of words without a style.
-pub(super) fn wrap(text: &[TextSpan], plain: ColourRole, room: u16) -> Vec<TextRow> {
+pub(super) fn wrap(text: &[TextSpan], plain: ColourRole, room: u16) -> Vec<SlideTextRow> {
     let mut words = WordCollector {
         all: Vec::new(),
         room: room.max(2),
@@ -197,7 +197,7 @@ pub(super) fn wrap(text: &[TextSpan], plain: ColourRole, room: u16) -> Vec<TextR
     let mut rows = Vec::new();
     for span in text {
         match span {
-            TextSpan::Words(text, style) => words.add(text, SlideStyle::of(style, plain)),
+            TextSpan::Words(text, style) => words.add(text, SlideSpanStyle::of(style, plain)),
             TextSpan::Break => rows.extend(words.take_rows()),
             TextSpan::Picture(picture) => {
                 words.add(&format!(" {} ", picture.label()), ColourRole::Faint.into());

@@ -8,7 +8,7 @@ use std::ops::Range;
 use raft_play_files::__private::slides::{ClusterVisibility, TextBlock, TextSpan};
 use ratatui::layout::{Margin, Rect};
 
-use super::lines::{self, ColourRole, TextRow};
+use super::lines::{self, ColourRole, SlideTextRow};
 use super::typeset::{BlockSpacing, TypesetText, typeset};
 use crate::draw::layout::{take_bottom, take_left, take_top};
 use crate::state::slide::{ShownSlide, is_caption};
@@ -44,7 +44,7 @@ pub(crate) struct SlideLayout {
     /// True if the screen is high enough for empty rows between the parts.
     pub(in crate::draw) is_roomy: bool,
     pub(super) is_centred: bool,
-    rows: Vec<TextRow>,
+    rows: Vec<SlideTextRow>,
     screenfuls: Vec<Range<usize>>,
 }
 
@@ -139,7 +139,7 @@ impl SlideLayout {
     }
 
     /// Returns the rows of a screenful, or of the last one.
-    pub(super) fn screenful(&self, place: usize) -> &[TextRow] {
+    pub(super) fn screenful(&self, place: usize) -> &[SlideTextRow] {
         let range = self.screenfuls.get(place).or(self.screenfuls.last());
         range.map_or(&[], |range| &self.rows[range.clone()])
     }
@@ -284,7 +284,7 @@ fn place_with_cluster(
 
 /// Divides a text that is too long. A screenful ends before a block or an item, unless that wastes half of
 /// it.
-fn screenfuls_of(rows: &[TextRow], height: u16) -> Vec<Range<usize>> {
+fn screenfuls_of(rows: &[SlideTextRow], height: u16) -> Vec<Range<usize>> {
     let height = usize::from(height.max(1));
     let mut screenfuls = Vec::new();
     let mut start = 0;

@@ -4,7 +4,7 @@ use raft_play_files::__private::slides::{
     CHOICE_GAP, ChoiceVerdict, ColumnAlignment, ListItem, QuestionChoice, RichText, TextBlock, TextSpan,
 };
 
-use super::lines::{ColourRole, TextRow, wrap};
+use super::lines::{ColourRole, SlideTextRow, wrap};
 use crate::draw::text::{pieces_of, width};
 use crate::draw::theme::glyph;
 
@@ -29,7 +29,7 @@ pub(super) enum BlockSpacing {
 /// A text in rows.
 #[derive(Debug, Default)]
 pub(super) struct TypesetText {
-    pub(super) rows: Vec<TextRow>,
+    pub(super) rows: Vec<SlideTextRow>,
     /// True if code or a table has wrapped, which makes it harder to read.
     pub(super) is_squeezed: bool,
 }
@@ -52,7 +52,7 @@ pub(super) fn typeset(blocks: &[TextBlock], spacing: BlockSpacing, room: u16) ->
 
 impl Typesetter {
     /// `depth` is the number of lists around the blocks.
-    fn blocks(&mut self, blocks: &[TextBlock], room: u16, depth: usize) -> Vec<TextRow> {
+    fn blocks(&mut self, blocks: &[TextBlock], room: u16, depth: usize) -> Vec<SlideTextRow> {
         let has_gaps = depth == 0 && matches!(self.spacing, BlockSpacing::Usual | BlockSpacing::Airy);
         stacked(
             blocks.iter().map(|block| self.block(block, room, depth)),
@@ -60,7 +60,7 @@ impl Typesetter {
         )
     }
 
-    fn block(&mut self, block: &TextBlock, room: u16, depth: usize) -> Vec<TextRow> {
+    fn block(&mut self, block: &TextBlock, room: u16, depth: usize) -> Vec<SlideTextRow> {
         match block {
             TextBlock::Heading(text) => wrap(text, ColourRole::Accent, room),
             TextBlock::Paragraph(text) if self.spacing == BlockSpacing::Caption => {
@@ -71,14 +71,14 @@ impl Typesetter {
             TextBlock::Table { columns, rows } => self.table(columns, rows, room),
             TextBlock::Code(lines) => self.code(lines, room),
             TextBlock::Quotation(blocks) => {
-                let bar = TextRow::of("▌ ", ColourRole::Faint);
+                let bar = SlideTextRow::of("▌ ", ColourRole::Faint);
                 indented(self.blocks(blocks, room.saturating_sub(2), depth), &bar, &bar)
             }
             TextBlock::Choices(choices) => self.choices(choices, room),
         }
     }
 
-    fn list(&mut self, start: Option<u64>, items: &[ListItem], room: u16, depth: usize) -> Vec<TextRow> {
+    fn list(&mut self, start: Option<u64>, items: &[ListItem], room: u16, depth: usize) -> Vec<SlideTextRow> {
         let digits = start.map_or(0, |start| {
             start.saturating_add(items.len() as u64 - 1).to_string().len()
         });
@@ -96,14 +96,14 @@ impl Typesetter {
             );
 
             let mut rows = self.blocks(&item.blocks, room.saturating_sub(width(&marker)), depth + 1);
-            rows.resize_with(rows.len().max(1), TextRow::default);
-            hanging(rows, &TextRow::of(&marker, ColourRole::Accent))
+            rows.resize_with(rows.len().max(1), SlideTextRow::default);
+            hanging(rows, &SlideTextRow::of(&marker, ColourRole::Accent))
         };
         stacked(items.iter().zip(0..).map(item), has_gaps)
     }
 
     /// A mark takes two columns. They are kept free, so that the choices stay still when it appears.
-    fn choices(&self, choices: &[QuestionChoice], room: u16) -> Vec<TextRow> {
+    fn choices(&self, choices: &[QuestionChoice], room: u16) -> Vec<SlideTextRow> {
         let has_marks = self.spacing != BlockSpacing::Caption;
         let set = |choice: &QuestionChoice, room: u16| {
             let (mark, role) = match choice.verdict {
@@ -112,9 +112,13 @@ impl Typesetter {
                 None => ("  ".repeat(has_marks.into()), ColourRole::Strong),
             };
             let rows = wrap(&choice.text, role, room.saturating_sub(width(&mark) + 3));
-            let mut rows = indented(rows, &TextRow::default(), &TextRow::of("   ", ColourRole::Text));
-            rows.resize_with(rows.len().max(1), TextRow::default);
-            hanging(rows, &TextRow::of(&mark, role))
+            let mut rows = indented(
+                rows,
+                &SlideTextRow::default(),
+                &SlideTextRow::of("   ", ColourRole::Text),
+            );
+            rows.resize_with(rows.len().max(1), SlideTextRow::default);
+            hanging(rows, &SlideTextRow::of(&mark, role))
         };
         if has_marks {
             return stacked(
@@ -123,7 +127,7 @@ impl Typesetter {
             );
         }
 
-        let mut rows: Vec<TextRow> = Vec::new();
+        let mut rows: Vec<SlideTextRow> = Vec::new();
         for row in choices.iter().flat_map(|choice| set(choice, room)) {
             match rows.last_mut() {
                 Some(last) if last.width() + width(CHOICE_GAP) + row.width() <= room => {
@@ -136,7 +140,7 @@ impl Typesetter {
         rows
     }
 
-    fn code(&mut self, lines: &[String], room: u16) -> Vec<TextRow> {
+    fn code(&mut self, lines: &[String], room: u16) -> Vec<SlideTextRow> {
         let longest = lines.iter().map(|line| width(line)).max().unwrap_or(0);
         let inner = longest.min(room.saturating_sub(3)).max(1);
         self.is_squeezed |= longest > inner;
@@ -151,7 +155,7 @@ impl Typesetter {
                 } else {
                     glyph::MORE_RIGHT
                 };
-                let mut row = TextRow::of(&edge.to_string(), ColourRole::Faint);
+                let mut row = SlideTextRow::of(&edge.to_string(), ColourRole::Faint);
                 row.push(&format!(" {piece}"), ColourRole::Code.into());
                 row.pad(inner.saturating_sub(width(piece)) + 1, ColourRole::Code);
                 rows.push(row);
@@ -160,7 +164,12 @@ impl Typesetter {
         rows
     }
 
-    fn table(&mut self, alignments: &[ColumnAlignment], cells: &[Vec<RichText>], room: u16) -> Vec<TextRow> {
+    fn table(
+        &mut self,
+        alignments: &[ColumnAlignment],
+        cells: &[Vec<RichText>],
+        room: u16,
+    ) -> Vec<SlideTextRow> {
         let natural = |column: usize| {
             let rows = cells
                 .iter()
@@ -189,7 +198,7 @@ impl Typesetter {
         };
 
         let columns = widths.iter().map(|width| width + GUTTER).sum::<u16>() - GUTTER;
-        let divider = TextRow::of(&"─".repeat(columns.into()), ColourRole::Faint);
+        let divider = SlideTextRow::of(&"─".repeat(columns.into()), ColourRole::Faint);
         let mut rows = Vec::new();
         for (place, cells) in cells.iter().enumerate() {
             // Without lines, the rows of cells that wrap would run into each other.
@@ -237,8 +246,8 @@ fn side_by_side(
     role: ColourRole,
     alignments: &[ColumnAlignment],
     widths: &[u16],
-) -> Vec<TextRow> {
-    let cells: Vec<Vec<TextRow>> = cells
+) -> Vec<SlideTextRow> {
+    let cells: Vec<Vec<SlideTextRow>> = cells
         .iter()
         .zip(widths)
         .map(|(cell, room)| wrap(cell, role, *room))
@@ -246,9 +255,9 @@ fn side_by_side(
     let height = cells.iter().map(Vec::len).max().unwrap_or(0);
 
     let row_at = |line: usize| {
-        let mut row = TextRow {
+        let mut row = SlideTextRow {
             is_start: line == 0,
-            ..TextRow::default()
+            ..SlideTextRow::default()
         };
         let mut pending = 0;
         for ((cell, alignment), room) in cells.iter().zip(alignments).zip(widths) {
@@ -269,11 +278,11 @@ fn side_by_side(
 }
 
 /// Puts groups of rows below each other.
-fn stacked(groups: impl Iterator<Item = Vec<TextRow>>, has_gaps: bool) -> Vec<TextRow> {
+fn stacked(groups: impl Iterator<Item = Vec<SlideTextRow>>, has_gaps: bool) -> Vec<SlideTextRow> {
     let mut rows = Vec::new();
     for mut group in groups.filter(|group| !group.is_empty()) {
         if has_gaps && !rows.is_empty() {
-            rows.push(TextRow::default());
+            rows.push(SlideTextRow::default());
         }
         group[0].is_start = true;
         rows.append(&mut group);
@@ -282,14 +291,14 @@ fn stacked(groups: impl Iterator<Item = Vec<TextRow>>, has_gaps: bool) -> Vec<Te
 }
 
 /// Puts a marker before the first row, and as many spaces before the others.
-fn hanging(rows: Vec<TextRow>, marker: &TextRow) -> Vec<TextRow> {
-    let mut spaces = TextRow::default();
+fn hanging(rows: Vec<SlideTextRow>, marker: &SlideTextRow) -> Vec<SlideTextRow> {
+    let mut spaces = SlideTextRow::default();
     spaces.pad(marker.width(), ColourRole::Text);
     indented(rows, marker, &spaces)
 }
 
-fn indented(rows: Vec<TextRow>, first: &TextRow, others: &TextRow) -> Vec<TextRow> {
-    let indent = |(place, row): (usize, TextRow)| {
+fn indented(rows: Vec<SlideTextRow>, first: &SlideTextRow, others: &SlideTextRow) -> Vec<SlideTextRow> {
+    let indent = |(place, row): (usize, SlideTextRow)| {
         let mut whole = if place == 0 { first.clone() } else { others.clone() };
         whole.append(&row);
         whole.is_start = row.is_start;

@@ -2,7 +2,7 @@
 
 use raft_server::machine::plain;
 
-use crate::describe::values::{NestedPairs, ValuePair};
+use crate::describe::values::{NestedValueDiff, ValueDiff};
 use crate::draw::text::{fit, pieces_of, width};
 
 /// The columns by which the parts of an opened value are indented.
@@ -12,7 +12,7 @@ const ROOM_MIN: u16 = 12;
 
 /// Which of two states the rows show.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum ShownStates {
+pub(super) enum ShownDiffSides {
     /// The new one, with what it has replaced.
     Change,
     Old,
@@ -20,7 +20,7 @@ pub(super) enum ShownStates {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum DiffTone {
+pub(super) enum DiffTextRole {
     Plain,
     /// A name, a bracket or a comma.
     Faint,
@@ -34,14 +34,14 @@ pub(super) enum DiffTone {
 
 /// The pieces of text in one row.
 #[derive(Clone, Debug, Default)]
-pub(super) struct StateRow(pub(super) Vec<(String, DiffTone)>);
+pub(super) struct StateDiffSpans(pub(super) Vec<(String, DiffTextRole)>);
 
-impl StateRow {
-    fn of(text: &str, tone: DiffTone) -> Self {
+impl StateDiffSpans {
+    fn of(text: &str, tone: DiffTextRole) -> Self {
         Self(vec![(plain(text), tone)])
     }
 
-    fn add(&mut self, text: &str, tone: DiffTone) {
+    fn add(&mut self, text: &str, tone: DiffTextRole) {
         self.0.push((plain(text), tone));
     }
 
@@ -71,7 +71,7 @@ impl StateRow {
     }
 
     fn indented(mut self) -> Self {
-        self.0.insert(0, (" ".repeat(INDENT.into()), DiffTone::Plain));
+        self.0.insert(0, (" ".repeat(INDENT.into()), DiffTextRole::Plain));
         self
     }
 
@@ -91,41 +91,41 @@ impl StateRow {
     }
 }
 
-impl ShownStates {
+impl ShownDiffSides {
     /// Returns the rows of a value, without its name.
-    pub(super) fn rows(self, pair: &ValuePair<'_>, room: u16) -> Vec<StateRow> {
-        self.opened(StateRow::default(), pair, room.max(1))
+    pub(super) fn rows(self, pair: &ValueDiff<'_>, room: u16) -> Vec<StateDiffSpans> {
+        self.opened(StateDiffSpans::default(), pair, room.max(1))
     }
 
     /// Returns as much of a value as fits into one row.
-    pub(super) fn one_row(self, pair: &ValuePair<'_>, room: u16) -> StateRow {
-        self.after(StateRow::default(), pair).cut(room)
+    pub(super) fn one_row(self, pair: &ValueDiff<'_>, room: u16) -> StateDiffSpans {
+        self.after(StateDiffSpans::default(), pair).cut(room)
     }
 
     /// Returns one row for a part that differs, with the path to it.
-    pub(super) fn difference(self, path: &str, part: &ValuePair<'_>, room: u16) -> StateRow {
+    pub(super) fn difference(self, path: &str, part: &ValueDiff<'_>, room: u16) -> StateDiffSpans {
         let mut start = self.sign(part);
-        start.add(&format!("{path}: "), DiffTone::Faint);
+        start.add(&format!("{path}: "), DiffTextRole::Faint);
         let whole = self.after(start.clone(), part);
         if self != Self::Change || part.old.is_none() || part.new.is_none() || whole.width() <= room {
             return whole.cut(room);
         }
 
         // The old value must not hide the new one.
-        start.add("→ ", DiffTone::Changed);
+        start.add("→ ", DiffTextRole::Changed);
         Self::New.after(start, part).cut(room)
     }
 
-    fn after(self, mut start: StateRow, pair: &ValuePair<'_>) -> StateRow {
+    fn after(self, mut start: StateDiffSpans, pair: &ValueDiff<'_>) -> StateDiffSpans {
         if self.has(pair) {
             self.write_value(pair, &mut start);
         } else {
-            start.add("not there", DiffTone::Replaced);
+            start.add("not there", DiffTextRole::Replaced);
         }
         start
     }
 
-    fn has(self, pair: &ValuePair<'_>) -> bool {
+    fn has(self, pair: &ValueDiff<'_>) -> bool {
         match self {
             Self::Change => true,
             Self::Old => pair.old.is_some(),
@@ -134,12 +134,12 @@ impl ShownStates {
     }
 
     /// Lays out a value after `start`.
-    fn opened(self, start: StateRow, pair: &ValuePair<'_>, room: u16) -> Vec<StateRow> {
+    fn opened(self, start: StateDiffSpans, pair: &ValueDiff<'_>, room: u16) -> Vec<StateDiffSpans> {
         let whole = self.after(start.clone(), pair);
         if whole.width() <= room {
             return vec![whole];
         }
-        let has_parts = |nested: &NestedPairs<'_>| nested.pairs.iter().any(|part| self.has(part));
+        let has_parts = |nested: &NestedValueDiff<'_>| nested.pairs.iter().any(|part| self.has(part));
         let Some(nested) = pair
             .nested()
             .filter(|nested| room >= ROOM_MIN + INDENT && has_parts(nested))
@@ -153,34 +153,37 @@ impl ShownStates {
         // The items of a list begin below each other. A struct needs no row for its name alone.
         let is_list = nested.opening.ends_with('[');
         if !is_list && first.width() + width(nested.opening) + parts[0].width() < room {
-            first.add(nested.opening, DiffTone::Faint);
+            first.add(nested.opening, DiffTextRole::Faint);
             first.0.append(&mut parts.remove(0).0);
         } else {
-            first.add(nested.opening.trim_end(), DiffTone::Faint);
+            first.add(nested.opening.trim_end(), DiffTextRole::Faint);
         }
         let mut rows = first.wrapped(room);
-        rows.extend(parts.into_iter().map(StateRow::indented));
+        rows.extend(parts.into_iter().map(StateDiffSpans::indented));
 
         let last = rows.len() - 1;
         if rows[last].width() + width(nested.closing) <= room {
-            rows[last].add(nested.closing, DiffTone::Faint);
+            rows[last].add(nested.closing, DiffTextRole::Faint);
         } else {
-            rows.push(StateRow::of(nested.closing.trim_start(), DiffTone::Faint));
+            rows.push(StateDiffSpans::of(
+                nested.closing.trim_start(),
+                DiffTextRole::Faint,
+            ));
         }
         rows
     }
 
     /// Puts as many parts into each row as fit.
-    fn packed(self, whole: &ValuePair<'_>, nested: &NestedPairs<'_>, room: u16) -> Vec<StateRow> {
-        let mut rows: Vec<StateRow> = Vec::new();
+    fn packed(self, whole: &ValueDiff<'_>, nested: &NestedValueDiff<'_>, room: u16) -> Vec<StateDiffSpans> {
+        let mut rows: Vec<StateDiffSpans> = Vec::new();
         let mut can_join = false;
         for part in nested.pairs.iter().filter(|part| self.has(part)) {
             let mut own = self.opened(self.label(whole, part), part, room);
             let is_short = own.len() == 1;
             if let Some(last) = rows.last_mut() {
-                last.add(",", DiffTone::Faint);
+                last.add(",", DiffTextRole::Faint);
                 if can_join && is_short && last.width() + 1 + own[0].width() <= room {
-                    last.add(" ", DiffTone::Faint);
+                    last.add(" ", DiffTextRole::Faint);
                     last.0.append(&mut own.remove(0).0);
                 }
             }
@@ -192,53 +195,53 @@ impl ShownStates {
     }
 
     /// True if a part is new or gone, although the whole value is not.
-    fn is_signed(self, whole: &ValuePair<'_>, part: &ValuePair<'_>) -> bool {
-        let is_in_both = |pair: &ValuePair<'_>| pair.old.is_some() && pair.new.is_some();
+    fn is_signed(self, whole: &ValueDiff<'_>, part: &ValueDiff<'_>) -> bool {
+        let is_in_both = |pair: &ValueDiff<'_>| pair.old.is_some() && pair.new.is_some();
         self == Self::Change && is_in_both(whole) && !is_in_both(part)
     }
 
-    fn sign(self, part: &ValuePair<'_>) -> StateRow {
+    fn sign(self, part: &ValueDiff<'_>) -> StateDiffSpans {
         match (self, part.old, part.new) {
-            (Self::Change, None, _) => StateRow::of("+ ", DiffTone::Added),
-            (Self::Change, _, None) => StateRow::of("− ", DiffTone::Removed),
-            _ => StateRow::default(),
+            (Self::Change, None, _) => StateDiffSpans::of("+ ", DiffTextRole::Added),
+            (Self::Change, _, None) => StateDiffSpans::of("− ", DiffTextRole::Removed),
+            _ => StateDiffSpans::default(),
         }
     }
 
-    fn label(self, whole: &ValuePair<'_>, part: &ValuePair<'_>) -> StateRow {
+    fn label(self, whole: &ValueDiff<'_>, part: &ValueDiff<'_>) -> StateDiffSpans {
         let mut row = if self.is_signed(whole, part) {
             self.sign(part)
         } else {
-            StateRow::default()
+            StateDiffSpans::default()
         };
-        row.add(part.label, DiffTone::Faint);
+        row.add(part.label, DiffTextRole::Faint);
         row
     }
 
     /// Writes a value into one row, however wide that gets.
-    fn write_value(self, pair: &ValuePair<'_>, row: &mut StateRow) {
+    fn write_value(self, pair: &ValueDiff<'_>, row: &mut StateDiffSpans) {
         if let Some(nested) = pair.nested() {
-            row.add(nested.opening, DiffTone::Faint);
+            row.add(nested.opening, DiffTextRole::Faint);
             for (place, part) in nested.pairs.iter().filter(|part| self.has(part)).enumerate() {
                 if place > 0 {
-                    row.add(", ", DiffTone::Faint);
+                    row.add(", ", DiffTextRole::Faint);
                 }
                 row.0.append(&mut self.label(pair, part).0);
                 self.write_value(part, row);
             }
-            return row.add(nested.closing, DiffTone::Faint);
+            return row.add(nested.closing, DiffTextRole::Faint);
         }
 
         match (self, pair.old, pair.new) {
-            (_, Some(old), Some(new)) if old == new => row.add(new, DiffTone::Plain),
+            (_, Some(old), Some(new)) if old == new => row.add(new, DiffTextRole::Plain),
             (Self::Change, Some(old), Some(new)) => {
-                row.add(old, DiffTone::Replaced);
-                row.add(" → ", DiffTone::Changed);
-                row.add(new, DiffTone::Changed);
+                row.add(old, DiffTextRole::Replaced);
+                row.add(" → ", DiffTextRole::Changed);
+                row.add(new, DiffTextRole::Changed);
             }
-            (Self::Change, None, Some(new)) => row.add(new, DiffTone::Added),
-            (Self::Change, Some(old), None) => row.add(old, DiffTone::Removed),
-            (Self::Old, Some(own), _) | (Self::New, _, Some(own)) => row.add(own, DiffTone::Changed),
+            (Self::Change, None, Some(new)) => row.add(new, DiffTextRole::Added),
+            (Self::Change, Some(old), None) => row.add(old, DiffTextRole::Removed),
+            (Self::Old, Some(own), _) | (Self::New, _, Some(own)) => row.add(own, DiffTextRole::Changed),
             (Self::Change, None, None) | (Self::Old, None, _) | (Self::New, _, None) => {}
         }
     }
@@ -255,12 +258,12 @@ mod tests {
         [("v".to_owned(), value.to_owned())]
     }
 
-    fn rows(shown: ShownStates, old: &str, new: &str, room: u16) -> Vec<StateRow> {
+    fn rows(shown: ShownDiffSides, old: &str, new: &str, room: u16) -> Vec<StateDiffSpans> {
         shown.rows(&pairs_of(&state(old), &state(new))[0], room)
     }
 
-    fn text(rows: &[StateRow]) -> String {
-        let line = |row: &StateRow| row.0.iter().map(|(text, _)| &text[..]).collect::<String>();
+    fn text(rows: &[StateDiffSpans]) -> String {
+        let line = |row: &StateDiffSpans| row.0.iter().map(|(text, _)| &text[..]).collect::<String>();
         rows.iter().map(line).collect::<Vec<_>>().join("\n")
     }
 
@@ -288,7 +291,7 @@ mod tests {
             ),
             ("None", "Some(\u{1b})", "None → Some(\\u{1b})"),
         ] {
-            assert_eq!(text(&rows(ShownStates::Change, old, new, 80)), shown);
+            assert_eq!(text(&rows(ShownDiffSides::Change, old, new, 80)), shown);
         }
     }
 
@@ -302,7 +305,7 @@ mod tests {
             "  done: 7, lost: 0 }",
         ];
         assert_eq!(
-            text(&rows(ShownStates::New, value, value, 40)),
+            text(&rows(ShownDiffSides::New, value, value, 40)),
             expected.join("\n")
         );
     }
@@ -327,15 +330,15 @@ mod tests {
     proptest! {
         #[test]
         fn each_side_is_whole_and_fits_its_room(old in value(), new in value(), room in 5_u16..60) {
-            let short = ShownStates::Change.one_row(&pairs_of(&state(&old), &state(&new))[0], room);
+            let short = ShownDiffSides::Change.one_row(&pairs_of(&state(&old), &state(&new))[0], room);
             prop_assert!(short.width() <= room);
-            for (shows, own) in [(ShownStates::Old, &old), (ShownStates::New, &new)] {
+            for (shows, own) in [(ShownDiffSides::Old, &old), (ShownDiffSides::New, &new)] {
                 let rows = rows(shows, &old, &new, room);
                 prop_assert_eq!(text(&rows).replace([' ', '\n'], ""), own.replace(' ', ""));
                 prop_assert!(rows.iter().all(|row| row.width() <= room), "{}", text(&rows));
             }
-            let mut pieces = rows(ShownStates::Change, &old, &new, room).into_iter().flat_map(|row| row.0);
-            prop_assert_eq!(pieces.any(|(_, tone)| !matches!(tone, DiffTone::Plain | DiffTone::Faint)), old != new);
+            let mut pieces = rows(ShownDiffSides::Change, &old, &new, room).into_iter().flat_map(|row| row.0);
+            prop_assert_eq!(pieces.any(|(_, tone)| !matches!(tone, DiffTextRole::Plain | DiffTextRole::Faint)), old != new);
         }
     }
 }

@@ -5,8 +5,8 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::{Rect, Size};
 use ratatui::style::{Modifier, Style};
 
-use super::rows::{DiffTone, ShownStates, StateRow};
-use crate::describe::values::ValuePair;
+use super::rows::{DiffTextRole, ShownDiffSides, StateDiffSpans};
+use crate::describe::values::ValueDiff;
 use crate::draw::text::{Pen, fit, width};
 use crate::draw::theme::{Theme, glyph};
 
@@ -17,25 +17,25 @@ const GAP: u16 = 2;
 /// One long name must not take the room of all values.
 const NAME_MAX: u16 = 28;
 
-pub(super) struct StateTable {
+pub(super) struct StateDiffTable {
     name_width: u16,
     /// The width of each column of values.
     value_width: u16,
-    lines: Vec<StateLine>,
+    lines: Vec<StateDiffLine>,
 }
 
 /// One row of a value, in one state or in both.
-struct StateLine {
+struct StateDiffLine {
     /// The name, in the first line of a value.
     name: Option<String>,
-    sign: Option<(char, DiffTone)>,
-    cells: Vec<StateRow>,
-    priority: LinePriority,
+    sign: Option<(char, DiffTextRole)>,
+    cells: Vec<StateDiffSpans>,
+    priority: StateDiffLinePriority,
 }
 
 /// The lines get their rows in this order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum LinePriority {
+enum StateDiffLinePriority {
     /// It belongs to a value with a difference.
     Difference,
     /// It belongs to a field. There are few, and a growing map must not push them out.
@@ -44,8 +44,8 @@ enum LinePriority {
     Entry,
 }
 
-impl StateTable {
-    pub(super) fn of(pairs: &[ValuePair<'_>], columns: &[ShownStates], room: Size) -> Self {
+impl StateDiffTable {
+    pub(super) fn of(pairs: &[ValueDiff<'_>], columns: &[ShownDiffSides], room: Size) -> Self {
         let longest = pairs.iter().map(|pair| width(pair.label)).max();
         let name_width = longest.unwrap_or(0).min(NAME_MAX).min(room.width / 3);
         let count = u16::try_from(columns.len()).unwrap_or(1);
@@ -53,7 +53,7 @@ impl StateTable {
 
         // A value opens only if all of its rows fit. Otherwise a part could seem to belong to the row above
         // it.
-        let mut values: Vec<Vec<StateLine>> = pairs
+        let mut values: Vec<Vec<StateDiffLine>> = pairs
             .iter()
             .map(|pair| summary(pair, columns, value_width))
             .collect();
@@ -90,7 +90,7 @@ impl StateTable {
     /// Divides an area into as many columns as the widest line allows.
     pub(super) fn columns(&self, area: Rect) -> Vec<Rect> {
         let cells = self.lines.iter().flat_map(|line| &line.cells);
-        let widest = cells.map(StateRow::width).max().unwrap_or(0);
+        let widest = cells.map(StateDiffSpans::width).max().unwrap_or(0);
         let pitch = GUTTER + self.name_width + GAP + widest + GAP;
 
         let column = |place: u16| Rect {
@@ -138,8 +138,8 @@ impl StateTable {
         self.len() - visible.len()
     }
 
-    fn draw_line(&self, line: &StateLine, is_cut: bool, theme: &Theme, pen: &mut Pen<'_>) {
-        let (sign, tone) = line.sign.unwrap_or((' ', DiffTone::Plain));
+    fn draw_line(&self, line: &StateDiffLine, is_cut: bool, theme: &Theme, pen: &mut Pen<'_>) {
+        let (sign, tone) = line.sign.unwrap_or((' ', DiffTextRole::Plain));
         let name = fit(line.name.as_deref().unwrap_or_default(), self.name_width);
         pen.skip(1)
             .put(sign, style_of(tone, theme).remove_modifier(Modifier::CROSSED_OUT))
@@ -159,7 +159,7 @@ impl StateTable {
 }
 
 /// Returns one line for a value, and one for each of its parts that differ.
-fn summary(pair: &ValuePair<'_>, columns: &[ShownStates], room: u16) -> Vec<StateLine> {
+fn summary(pair: &ValueDiff<'_>, columns: &[ShownDiffSides], room: u16) -> Vec<StateDiffLine> {
     let mut differences = pair.differences();
     let is_replaced = differences.first().is_some_and(|(path, _)| path.is_empty());
     if is_replaced {
@@ -168,8 +168,8 @@ fn summary(pair: &ValuePair<'_>, columns: &[ShownStates], room: u16) -> Vec<Stat
 
     lines_of(pair, columns, |shown| {
         // The rows below show the old parts.
-        let shows_first = if shown == ShownStates::Change && !differences.is_empty() {
-            ShownStates::New
+        let shows_first = if shown == ShownDiffSides::Change && !differences.is_empty() {
+            ShownDiffSides::New
         } else {
             shown
         };
@@ -185,25 +185,25 @@ fn summary(pair: &ValuePair<'_>, columns: &[ShownStates], room: u16) -> Vec<Stat
 
 /// Puts the rows of a value in each column side by side. Returns at least one line.
 fn lines_of(
-    pair: &ValuePair<'_>,
-    columns: &[ShownStates],
-    rows_in: impl Fn(ShownStates) -> Vec<StateRow>,
-) -> Vec<StateLine> {
-    let rows: Vec<Vec<StateRow>> = columns.iter().copied().map(rows_in).collect();
+    pair: &ValueDiff<'_>,
+    columns: &[ShownDiffSides],
+    rows_in: impl Fn(ShownDiffSides) -> Vec<StateDiffSpans>,
+) -> Vec<StateDiffLine> {
+    let rows: Vec<Vec<StateDiffSpans>> = columns.iter().copied().map(rows_in).collect();
     let line = |place: usize| {
-        let cells: Vec<StateRow> = rows
+        let cells: Vec<StateDiffSpans> = rows
             .iter()
             .map(|own| own.get(place).cloned().unwrap_or_default())
             .collect();
         let is_first = place == 0;
         let priority = if pair.differs() {
-            LinePriority::Difference
+            StateDiffLinePriority::Difference
         } else if pair.label.ends_with(']') {
-            LinePriority::Entry
+            StateDiffLinePriority::Entry
         } else {
-            LinePriority::Field
+            StateDiffLinePriority::Field
         };
-        StateLine {
+        StateDiffLine {
             name: is_first.then(|| plain(pair.label)),
             sign: sign_of(pair, columns[0]).filter(|_| is_first),
             cells,
@@ -215,23 +215,23 @@ fn lines_of(
         .collect()
 }
 
-fn sign_of(pair: &ValuePair<'_>, shown: ShownStates) -> Option<(char, DiffTone)> {
+fn sign_of(pair: &ValueDiff<'_>, shown: ShownDiffSides) -> Option<(char, DiffTextRole)> {
     match (pair.old, pair.new) {
         _ if !pair.differs() => None,
-        _ if shown != ShownStates::Change => Some((glyph::CONFLICT, DiffTone::Changed)),
-        (None, _) => Some(('+', DiffTone::Added)),
-        (_, None) => Some(('−', DiffTone::Removed)),
-        (Some(_), Some(_)) => Some((glyph::HERE, DiffTone::Changed)),
+        _ if shown != ShownDiffSides::Change => Some((glyph::CONFLICT, DiffTextRole::Changed)),
+        (None, _) => Some(('+', DiffTextRole::Added)),
+        (_, None) => Some(('−', DiffTextRole::Removed)),
+        (Some(_), Some(_)) => Some((glyph::HERE, DiffTextRole::Changed)),
     }
 }
 
-fn style_of(tone: DiffTone, theme: &Theme) -> Style {
+fn style_of(tone: DiffTextRole, theme: &Theme) -> Style {
     match tone {
-        DiffTone::Plain => Style::new(),
-        DiffTone::Faint | DiffTone::Replaced => theme.faint,
-        DiffTone::Added => theme.good.add_modifier(Modifier::BOLD),
-        DiffTone::Removed => theme.bad.add_modifier(Modifier::CROSSED_OUT),
-        DiffTone::Changed => theme.warn.add_modifier(Modifier::BOLD),
+        DiffTextRole::Plain => Style::new(),
+        DiffTextRole::Faint | DiffTextRole::Replaced => theme.faint,
+        DiffTextRole::Added => theme.good.add_modifier(Modifier::BOLD),
+        DiffTextRole::Removed => theme.bad.add_modifier(Modifier::CROSSED_OUT),
+        DiffTextRole::Changed => theme.warn.add_modifier(Modifier::BOLD),
     }
 }
 
@@ -254,9 +254,9 @@ mod tests {
             .collect()
     }
 
-    fn drawn(columns: &[ShownStates], area: Rect) -> (Vec<String>, usize) {
+    fn drawn(columns: &[ShownDiffSides], area: Rect) -> (Vec<String>, usize) {
         let [old, new] = [state(9), state(12)];
-        let table = StateTable::of(&pairs_of(&old, &new), columns, area.as_size());
+        let table = StateDiffTable::of(&pairs_of(&old, &new), columns, area.as_size());
         let mut buffer = Buffer::empty(area);
         let left_out = table.draw(&[area], &Theme::named(ThemeName::Dark), &mut buffer);
 
@@ -273,7 +273,7 @@ mod tests {
 
     #[test]
     fn a_change_and_the_fields_come_before_the_rest_of_a_map() {
-        let (rows, left_out) = drawn(&[ShownStates::Change], Rect::new(0, 0, 56, 4));
+        let (rows, left_out) = drawn(&[ShownDiffSides::Change], Rect::new(0, 0, 56, 4));
         let expected = [
             r#"   locks[0]  Lock { waiters: ["ann", "bob"], queue: […"#,
             r#" ▸ locks[9]  Lock { waiters: ["ann", "bob"],"#,
@@ -294,14 +294,14 @@ mod tests {
             "Queue { ready: [Job(1), Job(3), Job(4), Job(5)], leased: {7: Job(2)}, last: Some((1, 3)) }",
         );
 
-        let text = |line: &StateLine| {
+        let text = |line: &StateDiffLine| {
             line.cells[0]
                 .0
                 .iter()
                 .map(|(text, _)| &text[..])
                 .collect::<String>()
         };
-        let table = StateTable::of(&pairs_of(&old, &new), &[ShownStates::Change], Size::new(36, 4));
+        let table = StateDiffTable::of(&pairs_of(&old, &new), &[ShownDiffSides::Change], Size::new(36, 4));
         let expected = [
             "Queue { ready: [Job(1), …",
             "− .ready[1]: Job(2)",
@@ -313,7 +313,10 @@ mod tests {
 
     #[test]
     fn a_table_can_be_drawn_into_any_room() {
-        for columns in [&[ShownStates::Change][..], &[ShownStates::Old, ShownStates::New]] {
+        for columns in [
+            &[ShownDiffSides::Change][..],
+            &[ShownDiffSides::Old, ShownDiffSides::New],
+        ] {
             for width in 1..60 {
                 let (rows, left_out) = drawn(columns, Rect::new(0, 0, width, 3));
                 assert!(left_out >= 8, "{rows:?}");

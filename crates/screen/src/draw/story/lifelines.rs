@@ -2,12 +2,12 @@
 //! the server leads, and absent while it is down. Signs mark the servers that took part in a row.
 
 use raft_consensus::types::{NodeId, Term};
-use raft_simulator::__private::explain::{LifelineRole, LifelineState};
+use raft_simulator::__private::explain::{LifelineRole, LifelineServerState};
 use raft_simulator::playground::ClusterView;
 use ratatui::layout::Rect;
 use ratatui::style::Style;
 
-use crate::describe::signs::{RowSigns, ServerSign};
+use crate::describe::signs::{LifelineSign, RowLifelineSigns};
 use crate::draw::text::Pen;
 use crate::draw::theme::{Theme, glyph};
 
@@ -16,19 +16,19 @@ const TEXT_BESIDE_WIDE: u16 = 38;
 const TEXT_BESIDE_NARROW: u16 = 29;
 
 /// Returns the glyph of a sign, and its style unless it has that of its lifeline.
-fn glyph_of(sign: ServerSign, joined_by: Option<Term>, theme: &Theme) -> (char, Option<Style>) {
+fn glyph_of(sign: LifelineSign, joined_by: Option<Term>, theme: &Theme) -> (char, Option<Style>) {
     let joining = joined_by.map(|term| theme.term(term));
     match sign {
-        ServerSign::Vote => (glyph::VOTE, joining),
-        ServerSign::Copy => (glyph::COPY, joining),
-        ServerSign::OpenCopy => (glyph::OPEN_COPY, joining),
-        ServerSign::Win => (glyph::LEADER, joining),
-        ServerSign::Stop => (glyph::DOWN, Some(theme.bad)),
-        ServerSign::Commit => (glyph::CHECK, Some(theme.good)),
-        ServerSign::User => (glyph::HERE, Some(theme.accent)),
-        ServerSign::Campaign => (glyph::CANDIDATE, None),
-        ServerSign::Snapshot => (glyph::SNAPSHOT, None),
-        ServerSign::Event => (glyph::FOLLOWER, None),
+        LifelineSign::Vote => (glyph::VOTE, joining),
+        LifelineSign::Copy => (glyph::COPY, joining),
+        LifelineSign::OpenCopy => (glyph::OPEN_COPY, joining),
+        LifelineSign::Win => (glyph::LEADER, joining),
+        LifelineSign::Stop => (glyph::DOWN, Some(theme.bad)),
+        LifelineSign::Commit => (glyph::CHECK, Some(theme.good)),
+        LifelineSign::User => (glyph::HERE, Some(theme.accent)),
+        LifelineSign::Campaign => (glyph::CANDIDATE, None),
+        LifelineSign::Snapshot => (glyph::SNAPSHOT, None),
+        LifelineSign::Event => (glyph::FOLLOWER, None),
     }
 }
 
@@ -65,8 +65,8 @@ impl LifelineColumns {
     /// Draws one row. With `only`, everything has that style.
     pub(in crate::draw) fn draw(
         &self,
-        lines: &[LifelineState],
-        signs: &RowSigns,
+        lines: &[LifelineServerState],
+        signs: &RowLifelineSigns,
         only: Option<Style>,
         theme: &Theme,
         pen: &mut Pen<'_>,

@@ -3,8 +3,8 @@
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Position, Rect};
 
-use super::{LifelineColumns, StoryItem, draw_line, parts};
-use crate::describe::signs::RowSigns;
+use super::{LifelineColumns, StoryPaneItem, draw_line, parts};
+use crate::describe::signs::RowLifelineSigns;
 use crate::describe::why::RowExplanation;
 use crate::draw::text::Pen;
 use crate::draw::theme::Theme;
@@ -16,20 +16,20 @@ use crate::state::view::PaneInput;
 const OPEN_ROWS: usize = 16;
 
 /// A line of the pane.
-enum OpenedRowLine {
+enum ExpandedStoryLine {
     Row(usize),
     /// A line of the open row. The first one has its signs.
     Title(ExplanationLine, bool),
     Chain(ExplanationLine),
 }
 
-fn parts_of(input: &PaneInput<'_>, explanation: &RowExplanation, area: Rect) -> Vec<OpenedRowLine> {
+fn parts_of(input: &PaneInput<'_>, explanation: &RowExplanation, area: Rect) -> Vec<ExpandedStoryLine> {
     let (lifelines, list) = parts(input, area);
     let room = usize::from(list.height);
     let open = explanation.row;
 
-    let mut shown: Vec<OpenedRowLine> = (open.saturating_sub(room.saturating_sub(OPEN_ROWS))..open)
-        .map(OpenedRowLine::Row)
+    let mut shown: Vec<ExpandedStoryLine> = (open.saturating_sub(room.saturating_sub(OPEN_ROWS))..open)
+        .map(ExpandedStoryLine::Row)
         .collect();
     let title = why::title(
         explanation,
@@ -39,7 +39,7 @@ fn parts_of(input: &PaneInput<'_>, explanation: &RowExplanation, area: Rect) -> 
         title
             .into_iter()
             .enumerate()
-            .map(|(place, line)| OpenedRowLine::Title(line, place == 0)),
+            .map(|(place, line)| ExpandedStoryLine::Title(line, place == 0)),
     );
 
     let chain = sheet::of_chain(
@@ -48,9 +48,9 @@ fn parts_of(input: &PaneInput<'_>, explanation: &RowExplanation, area: Rect) -> 
         why::columns(area.width),
         room.saturating_sub(shown.len()),
     );
-    shown.extend(chain.into_iter().map(OpenedRowLine::Chain));
+    shown.extend(chain.into_iter().map(ExpandedStoryLine::Chain));
 
-    let later = (open + 1..input.story.rows().all().len()).map(OpenedRowLine::Row);
+    let later = (open + 1..input.story.rows().all().len()).map(ExpandedStoryLine::Row);
     shown.into_iter().chain(later).take(room).collect()
 }
 
@@ -71,20 +71,28 @@ pub(in crate::draw) fn draw(
 
     let history = input.story.history();
     let servers = history.lifelines(explanation.row, explanation.passed);
-    for (y, opened_row_line) in (0..).zip(parts_of(input, explanation, area)) {
+    for (y, expanded_story_line) in (0..).zip(parts_of(input, explanation, area)) {
         let pen = &mut Pen::new(buffer, list, y);
-        match opened_row_line {
-            OpenedRowLine::Row(row) => {
-                draw_line(input, &StoryItem::Row(row), false, lifelines.as_ref(), theme, pen);
+        match expanded_story_line {
+            ExpandedStoryLine::Row(row) => {
+                draw_line(
+                    input,
+                    &StoryPaneItem::Row(row),
+                    false,
+                    lifelines.as_ref(),
+                    theme,
+                    pen,
+                );
             }
-            OpenedRowLine::Title(line, is_first) => {
+            ExpandedStoryLine::Title(line, is_first) => {
                 if let Some(lifelines) = &lifelines {
-                    let signs = is_first.then(|| RowSigns::of(history, explanation.row, explanation.passed));
+                    let signs =
+                        is_first.then(|| RowLifelineSigns::of(history, explanation.row, explanation.passed));
                     lifelines.draw(servers, &signs.unwrap_or_default(), None, theme, pen);
                 }
                 line.draw(theme, pen);
             }
-            OpenedRowLine::Chain(line) => line.draw(theme, pen),
+            ExpandedStoryLine::Chain(line) => line.draw(theme, pen),
         }
     }
 }
@@ -94,7 +102,7 @@ fn part_at(
     explanation: &RowExplanation,
     area: Rect,
     at: Position,
-) -> Option<OpenedRowLine> {
+) -> Option<ExpandedStoryLine> {
     let (_, list) = parts(input, area);
     let y = list.contains(at).then(|| at.y - list.y)?;
     parts_of(input, explanation, area).into_iter().nth(y.into())
@@ -108,8 +116,8 @@ pub(in crate::draw) fn step_at(
     at: Position,
 ) -> Option<usize> {
     match part_at(input, explanation, area, at)? {
-        OpenedRowLine::Chain(line) => line.step,
-        OpenedRowLine::Row(_) | OpenedRowLine::Title(..) => None,
+        ExpandedStoryLine::Chain(line) => line.step,
+        ExpandedStoryLine::Row(_) | ExpandedStoryLine::Title(..) => None,
     }
 }
 
@@ -121,7 +129,7 @@ pub(in crate::draw) fn row_at(
     at: Position,
 ) -> Option<usize> {
     match part_at(input, explanation, area, at)? {
-        OpenedRowLine::Row(row) => Some(row),
-        OpenedRowLine::Chain(_) | OpenedRowLine::Title(..) => None,
+        ExpandedStoryLine::Row(row) => Some(row),
+        ExpandedStoryLine::Chain(_) | ExpandedStoryLine::Title(..) => None,
     }
 }

@@ -15,7 +15,7 @@ const REASON_LINES: u16 = 2;
 
 /// A line on the screen.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::draw) enum StoryItem {
+pub(in crate::draw) enum StoryPaneItem {
     /// An outcome, by the index of its row.
     Row(usize),
     /// A line of an unfolded row, by index.
@@ -54,7 +54,7 @@ pub(super) fn has_cursor(input: &PaneInput<'_>) -> bool {
 }
 
 /// Returns the visible items, from top to bottom. The reason beneath a row has up to `columns` columns.
-pub(super) fn visible(input: &PaneInput<'_>, height: u16, columns: u16) -> Vec<StoryItem> {
+pub(super) fn visible(input: &PaneInput<'_>, height: u16, columns: u16) -> Vec<StoryPaneItem> {
     let (story, room) = (input.story, usize::from(height));
     if story.row_count() == 0 || room == 0 {
         return Vec::new();
@@ -78,7 +78,7 @@ pub(super) fn visible(input: &PaneInput<'_>, height: u16, columns: u16) -> Vec<S
     };
     if main
         .as_ref()
-        .is_some_and(|(row, _)| !items.contains(&StoryItem::Row(*row)))
+        .is_some_and(|(row, _)| !items.contains(&StoryPaneItem::Row(*row)))
         && !is_searching
     {
         (items, main) = (present(input, room), None);
@@ -90,7 +90,7 @@ pub(super) fn visible(input: &PaneInput<'_>, height: u16, columns: u16) -> Vec<S
 }
 
 /// Returns the lines that say why a row is stuck or has gone wrong. The row with the cursor names its cause.
-fn reason(input: &PaneInput<'_>, row: usize, columns: u16) -> Vec<StoryItem> {
+fn reason(input: &PaneInput<'_>, row: usize, columns: u16) -> Vec<StoryPaneItem> {
     let story = input.story;
     let passed = input.journey.passed(story.len());
     let cause = || {
@@ -102,19 +102,19 @@ fn reason(input: &PaneInput<'_>, row: usize, columns: u16) -> Vec<StoryItem> {
     let lines = text
         .into_iter()
         .flat_map(|text| wrap_rows(&text, columns, REASON_LINES));
-    lines.map(|line| StoryItem::Reason(row, line)).collect()
+    lines.map(|line| StoryPaneItem::Reason(row, line)).collect()
 }
 
 /// Puts reasons beneath their rows: the main one, and then those of the newest rows while there is room.
 fn add_reasons(
     input: &PaneInput<'_>,
-    items: &mut Vec<StoryItem>,
-    mut main: Option<(usize, Vec<StoryItem>)>,
+    items: &mut Vec<StoryPaneItem>,
+    mut main: Option<(usize, Vec<StoryPaneItem>)>,
     (room, columns): (usize, u16),
 ) {
     let mut spare = room - items.len() - main.as_ref().map_or(0, |(_, lines)| lines.len());
     for place in (0..items.len()).rev() {
-        let StoryItem::Row(row) = items[place] else {
+        let StoryPaneItem::Row(row) = items[place] else {
             continue;
         };
         let lines = match main.take_if(|(own, _)| *own == row) {
@@ -135,7 +135,7 @@ fn add_reasons(
 }
 
 /// Returns the items while the user looks for something.
-fn around_cursor(input: &PaneInput<'_>, room: usize) -> Vec<StoryItem> {
+fn around_cursor(input: &PaneInput<'_>, room: usize) -> Vec<StoryPaneItem> {
     let story = input.story;
     let count = story.row_count();
 
@@ -166,7 +166,7 @@ fn around_cursor(input: &PaneInput<'_>, room: usize) -> Vec<StoryItem> {
 }
 
 /// Returns the items while the user looks for nothing. If they are too many, the less important give way.
-fn present(input: &PaneInput<'_>, room: usize) -> Vec<StoryItem> {
+fn present(input: &PaneInput<'_>, room: usize) -> Vec<StoryPaneItem> {
     let rows = input.story.rows();
     let count = rows.all().len();
 
@@ -184,7 +184,7 @@ fn present(input: &PaneInput<'_>, room: usize) -> Vec<StoryItem> {
         .map(with_others)
         .find(|all| all.len() <= wanted);
 
-    let mut shown: Vec<StoryItem> = chosen
+    let mut shown: Vec<StoryPaneItem> = chosen
         .into_iter()
         .flatten()
         .flat_map(|row| items(input, row, room))
@@ -193,16 +193,20 @@ fn present(input: &PaneInput<'_>, room: usize) -> Vec<StoryItem> {
 }
 
 /// Returns a row, and some of its events if it has the cursor. They are at most `room` items.
-fn items(input: &PaneInput<'_>, row: usize, room: usize) -> Vec<StoryItem> {
+fn items(input: &PaneInput<'_>, row: usize, room: usize) -> Vec<StoryPaneItem> {
     let story = input.story;
     if story.filter().is_some() {
-        return story.shown_at(row).map(StoryItem::Match).into_iter().collect();
+        return story
+            .shown_at(row)
+            .map(StoryPaneItem::Match)
+            .into_iter()
+            .collect();
     }
 
     let lines = &story.rows().all()[row].lines;
     let here = cursor(input).filter(|_| has_cursor(input) && chosen_row(input).is_none() && lines.len() > 1);
     let Some(place) = here.and_then(|line| lines.binary_search(&line).ok()) else {
-        return vec![StoryItem::Row(row)];
+        return vec![StoryPaneItem::Row(row)];
     };
 
     let most = if is_browsing(input) {
@@ -214,25 +218,25 @@ fn items(input: &PaneInput<'_>, row: usize, room: usize) -> Vec<StoryItem> {
     let first = place.saturating_sub(count * 2 / 3).min(lines.len() - count);
     let events = lines[first..first + count]
         .iter()
-        .map(|line| StoryItem::Event(*line));
-    [StoryItem::Row(row)].into_iter().chain(events).collect()
+        .map(|line| StoryPaneItem::Event(*line));
+    [StoryPaneItem::Row(row)].into_iter().chain(events).collect()
 }
 
 /// Lets each action of the user begin a paragraph, if that hides nothing.
-fn with_gaps(input: &PaneInput<'_>, items: Vec<StoryItem>, room: usize) -> Vec<StoryItem> {
+fn with_gaps(input: &PaneInput<'_>, items: Vec<StoryPaneItem>, room: usize) -> Vec<StoryPaneItem> {
     let story = input.story;
     let is_action = |row: usize| story.rows().all()[row].weight() == Weight::Act;
 
     let mut spaced = Vec::new();
     for item in &items {
-        if let StoryItem::Row(row @ 1..) = *item
+        if let StoryPaneItem::Row(row @ 1..) = *item
             && is_action(row)
         {
-            spaced.push(StoryItem::Gap(row));
+            spaced.push(StoryPaneItem::Gap(row));
         }
         spaced.push(item.clone());
     }
-    if spaced.len() <= room && items.first() == Some(&StoryItem::Row(0)) {
+    if spaced.len() <= room && items.first() == Some(&StoryPaneItem::Row(0)) {
         spaced
     } else {
         items

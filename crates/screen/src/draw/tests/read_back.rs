@@ -14,7 +14,7 @@ use ratatui::layout::Rect;
 
 use super::reader::{Row, Screen};
 use super::screen;
-use crate::describe::beginner::LearnerVocabulary;
+use crate::describe::beginner::IntroducedVocabulary;
 use crate::draw::theme::ascii;
 use crate::export::picture;
 use crate::state::action::Action;
@@ -223,7 +223,7 @@ fn course() -> Box<Panel> {
         .map(|word| word.name.clone())
         .collect();
     Box::new(Panel {
-        knows: LearnerVocabulary {
+        knows: IntroducedVocabulary {
             words,
             has_only_terms: false,
         },

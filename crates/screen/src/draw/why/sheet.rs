@@ -12,7 +12,7 @@ use crate::state::view::{Overlay, PaneInput};
 
 /// The purpose of a text, which decides its style.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum TextPurpose {
+pub(super) enum ExplanationTextRole {
     Main,
     Plain,
     /// A command of the user, or the thing that the user has asked about.
@@ -21,7 +21,7 @@ pub(super) enum TextPurpose {
     Aside,
 }
 
-impl TextPurpose {
+impl ExplanationTextRole {
     fn style(self, theme: &Theme) -> Style {
         match self {
             Self::Main => theme.strong,
@@ -41,7 +41,7 @@ pub(in crate::draw) struct ExplanationLine {
     /// The time before a step, or as many spaces.
     margin: String,
     text: String,
-    purpose: TextPurpose,
+    purpose: ExplanationTextRole,
 }
 
 impl ExplanationLine {
@@ -51,7 +51,7 @@ impl ExplanationLine {
     }
 
     pub(in crate::draw) fn draw(&self, theme: &Theme, pen: &mut Pen<'_>) {
-        let margin = if self.purpose == TextPurpose::Main {
+        let margin = if self.purpose == ExplanationTextRole::Main {
             theme.accent
         } else {
             theme.faint
@@ -59,7 +59,7 @@ impl ExplanationLine {
         pen.write(&self.margin, margin);
 
         match self.purpose {
-            TextPurpose::Aside => pen.write(&self.text, theme.faint),
+            ExplanationTextRole::Aside => pen.write(&self.text, theme.faint),
             purpose => pen.prose(&self.text, purpose.style(theme), theme),
         };
     }
@@ -69,7 +69,7 @@ impl ExplanationLine {
 pub(super) fn paragraph(
     margin: &str,
     text: &str,
-    purpose: TextPurpose,
+    purpose: ExplanationTextRole,
     columns: u16,
 ) -> Vec<ExplanationLine> {
     if text.is_empty() {
@@ -94,7 +94,7 @@ pub(super) fn details(line: &StoryLine, indent: &str, columns: u16) -> Vec<Vec<E
     let rule = format!("{} {}", why.rule, why.section);
     let bullet = format!("{indent}{} ", glyph::DOT);
 
-    let mut paragraphs = vec![paragraph(indent, rule.trim(), TextPurpose::Rule, columns)];
+    let mut paragraphs = vec![paragraph(indent, rule.trim(), ExplanationTextRole::Rule, columns)];
     // The sentence of a violation has all its values.
     let values = if line.mark == Some(Mark::Violation) {
         &[][..]
@@ -104,9 +104,14 @@ pub(super) fn details(line: &StoryLine, indent: &str, columns: u16) -> Vec<Vec<E
     paragraphs.extend(
         values
             .iter()
-            .map(|value| paragraph(&bullet, value, TextPurpose::Aside, columns)),
+            .map(|value| paragraph(&bullet, value, ExplanationTextRole::Aside, columns)),
     );
-    paragraphs.push(paragraph(indent, &why.otherwise, TextPurpose::Aside, columns));
+    paragraphs.push(paragraph(
+        indent,
+        &why.otherwise,
+        ExplanationTextRole::Aside,
+        columns,
+    ));
     paragraphs
 }
 
@@ -130,7 +135,7 @@ pub(super) fn verdict(explanation: &RowExplanation, indent: &str, columns: u16) 
     paragraph(
         indent,
         explanation.verdict.as_deref().unwrap_or_default(),
-        TextPurpose::Main,
+        ExplanationTextRole::Main,
         columns,
     )
 }
@@ -151,9 +156,9 @@ pub(in crate::draw) fn of_chain(
         let told = &input.story[step.line];
         let is_chosen = input.view.explained() == Some(step.line);
         let (sign, purpose) = match told.weight {
-            _ if is_chosen => (glyph::HERE, TextPurpose::Main),
-            Weight::Act => (' ', TextPurpose::User),
-            _ => (' ', TextPurpose::Plain),
+            _ if is_chosen => (glyph::HERE, ExplanationTextRole::Main),
+            Weight::Act => (' ', ExplanationTextRole::User),
+            _ => (' ', ExplanationTextRole::Plain),
         };
 
         let margin = format!(" {sign}{:>digits$} s ", told.at.to_string());
@@ -195,7 +200,7 @@ fn of_event(input: &PaneInput<'_>, line: usize, columns: u16) -> Vec<Vec<Explana
     let mut paragraphs = vec![paragraph(
         " ",
         &format!("{} s {}", told.at, told.long),
-        TextPurpose::Main,
+        ExplanationTextRole::Main,
         columns,
     )];
     paragraphs.extend(details(told, " ", columns));
@@ -204,7 +209,7 @@ fn of_event(input: &PaneInput<'_>, line: usize, columns: u16) -> Vec<Vec<Explana
 
 fn of_thing(frame: &FrameInput<'_>, because: &Because, columns: u16) -> Vec<Vec<ExplanationLine>> {
     let plain = |text: &str, purpose| paragraph(" ", text, purpose, columns);
-    let mut paragraphs = vec![plain(&because.thing, TextPurpose::User)];
+    let mut paragraphs = vec![plain(&because.thing, ExplanationTextRole::User)];
 
     match &because.cause {
         // The steps of Figure 2 take the place of the values.
@@ -212,7 +217,9 @@ fn of_thing(frame: &FrameInput<'_>, because: &Because, columns: u16) -> Vec<Vec<
             paragraphs.extend(of_event(&frame.pane_input, *line, columns).into_iter().take(1));
         }
         Cause::Line(line) => paragraphs.extend(of_event(&frame.pane_input, *line, columns)),
-        Cause::Untold(text) => paragraphs.extend(text.lines().map(|text| plain(text, TextPurpose::Plain))),
+        Cause::Untold(text) => {
+            paragraphs.extend(text.lines().map(|text| plain(text, ExplanationTextRole::Plain)));
+        }
     }
 
     let steps = frame
@@ -223,9 +230,9 @@ fn of_thing(frame: &FrameInput<'_>, because: &Because, columns: u16) -> Vec<Vec<
         plain(
             &text,
             if decides {
-                TextPurpose::Main
+                ExplanationTextRole::Main
             } else {
-                TextPurpose::Plain
+                ExplanationTextRole::Plain
             },
         )
     }));

@@ -1,7 +1,7 @@
 //! The rows of the Story with their lifelines, for a web page that draws them.
 
 use raft_consensus::types::{NodeId, Term};
-use raft_simulator::__private::explain::{LifelineRole, LifelineState, StoryEvent};
+use raft_simulator::__private::explain::{LifelineRole, LifelineServerState, StoryEvent};
 use raft_simulator::__private::story::{RowContent, StyledSentence, of_event, plain, text_of};
 use raft_simulator::playground::{Mark, StoryLine, Weight};
 use serde::Serialize;
@@ -9,7 +9,7 @@ use serde::Serialize;
 use super::Millis;
 use crate::cluster::compare::ComparedBranch;
 use crate::cluster::story::Story;
-use crate::describe::signs::RowSigns;
+use crate::describe::signs::RowLifelineSigns;
 use crate::describe::why::{self, RowExplanation};
 use crate::state::frame::FrameInput;
 use crate::state::view::{Overlay, PaneInput};
@@ -34,22 +34,22 @@ pub(super) struct PageStory {
     /// The rows of both branches, while they are compared.
     compared: Option<[Vec<PageStoryRow>; 2]>,
     /// The open explanation of a row.
-    chain: Option<PageChain>,
+    chain: Option<PageCauseChain>,
     /// True if "Why?" explains the event at which time stands, and not a row.
     is_at_event: bool,
 }
 
 /// The steps from a command to an outcome.
 #[derive(Serialize)]
-struct PageChain {
+struct PageCauseChain {
     title: String,
-    steps: Vec<PageChainStep>,
+    steps: Vec<PageCauseStep>,
     verdict: Option<String>,
 }
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct PageChainStep {
+struct PageCauseStep {
     /// The position of its event in the trace.
     id: u64,
     at: Millis,
@@ -58,9 +58,9 @@ struct PageChainStep {
     is_action: bool,
 }
 
-impl PageChain {
+impl PageCauseChain {
     fn of(explanation: &RowExplanation, story: &Story) -> Self {
-        let step = |step: &why::CauseStep| PageChainStep {
+        let step = |step: &why::CauseStep| PageCauseStep {
             id: story[step.line].ordinal,
             at: story[step.line].at.into(),
             text: step.text.clone(),
@@ -96,7 +96,7 @@ struct PageStoryRow {
     is_shared: bool,
     /// Each running server with its term, and whether it leads.
     lifelines: Vec<(NodeId, Term, bool)>,
-    signs: RowSigns,
+    signs: RowLifelineSigns,
 }
 
 impl PageStory {
@@ -139,7 +139,7 @@ impl PageStory {
             is_at_event: input.subject().is_none(),
             chain: frame
                 .explanation
-                .map(|explanation| PageChain::of(explanation, story)),
+                .map(|explanation| PageCauseChain::of(explanation, story)),
             compared: frame.compared.and_then(|compared| compared_rows(input, compared)),
         }
     }
@@ -236,7 +236,7 @@ impl PageStoryRow {
             is_explained: explained.is_some_and(is_its),
             is_shared: false,
             lifelines: running(history.lifelines(place, passed)),
-            signs: RowSigns::of(history, place, passed),
+            signs: RowLifelineSigns::of(history, place, passed),
         }
     }
 
@@ -254,7 +254,7 @@ impl PageStoryRow {
             is_future: index >= passed,
             is_explained: input.view.explained() == Some(index),
             lifelines: running(&facts.lifelines),
-            signs: RowSigns::of_event(line.node),
+            signs: RowLifelineSigns::of_event(line.node),
         }
     }
 }
@@ -281,7 +281,7 @@ fn weight(weight: Weight, line: &StoryLine) -> &'static str {
     }
 }
 
-fn running(lifelines: &[LifelineState]) -> Vec<(NodeId, Term, bool)> {
+fn running(lifelines: &[LifelineServerState]) -> Vec<(NodeId, Term, bool)> {
     let up = lifelines.iter().filter(|line| line.role != LifelineRole::Down);
     up.map(|line| (line.id, line.term, line.role == LifelineRole::Leader))
         .collect()

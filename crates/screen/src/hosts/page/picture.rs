@@ -8,23 +8,23 @@ use raft_simulator::__private::story::{RequestStatus, SentenceTone, StyledSenten
 use raft_simulator::playground::{BarEnd, ClientBar, MessageId, NodeView, RoleView};
 use serde::Serialize;
 
-use crate::describe::decision::DecisionDisplay;
+use crate::describe::decision::DecisionAnnotations;
 use crate::describe::election::{self, CandidateVote};
 use crate::describe::faults::FaultLabel;
 use crate::describe::prediction::{self, Count};
 use crate::describe::server::{self, ServerStatus};
-use crate::describe::verdict::ObserverRemark;
+use crate::describe::verdict::HiddenFactRemark;
 use crate::describe::{content, request, situation};
 use crate::state::view::PaneInput;
 
 #[expect(clippy::struct_excessive_bools, reason = "independent facts for the page")]
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-pub(super) struct PagePicture {
+pub(super) struct PageClusterDiagram {
     headline: StyledSentence,
     /// In the order of their IDs.
     servers: Vec<PageServer>,
-    islands: Vec<PageGroup>,
+    islands: Vec<PagePartitionGroup>,
     /// What each message of the stage carries. Empty for a heartbeat and its answer.
     labels: Vec<String>,
     /// The messages that get no label, because of an election.
@@ -41,7 +41,7 @@ pub(super) struct PagePicture {
     /// The server that the user has selected. Following the leader does not count.
     inspected: Option<NodeId>,
     /// The marks, while time stands at a decision.
-    deciding: Option<DecisionDisplay>,
+    deciding: Option<DecisionAnnotations>,
     /// False while the client has nothing to show yet.
     shows_client: bool,
     /// True if an entry without a command shows only its term.
@@ -71,9 +71,9 @@ struct PageServer {
     /// The same two as the server itself knows them. The page draws these.
     role: PageRole,
     /// A fact about its role that the server does not know.
-    role_verdict: Option<ObserverRemark>,
+    role_verdict: Option<HiddenFactRemark>,
     /// All that the server does not know.
-    verdicts: Vec<ObserverRemark>,
+    verdicts: Vec<HiddenFactRemark>,
     has_term: bool,
     has_timer: bool,
     /// `None` if it has none, or if it is hidden.
@@ -81,7 +81,7 @@ struct PageServer {
     is_saving: bool,
     /// What it waits for or has decided, in several lengths.
     remark: Vec<String>,
-    tally: Option<PageTally>,
+    tally: Option<PageQuorumTally>,
     /// What it has applied, if that matters.
     values: String,
 }
@@ -96,17 +96,17 @@ struct PageRole {
 }
 
 /// The votes or the copies that a server counts.
-struct ServerCount {
+struct VoteOrCopyCount {
     /// In several lengths.
     remark: Vec<String>,
-    tally: Option<PageTally>,
+    tally: Option<PageQuorumTally>,
     /// The real number, if the server knows another one.
-    verdict: Option<ObserverRemark>,
+    verdict: Option<HiddenFactRemark>,
 }
 
 /// The votes or copies that a server counts.
 #[derive(Serialize)]
-struct PageTally {
+struct PageQuorumTally {
     has: usize,
     of: usize,
     /// `None` if the picture must not tell.
@@ -114,7 +114,7 @@ struct PageTally {
 }
 
 #[derive(Serialize)]
-struct PageGroup {
+struct PagePartitionGroup {
     servers: Vec<NodeId>,
     /// Longest first.
     titles: Vec<String>,
@@ -133,10 +133,10 @@ struct PageRequestCard {
     /// Why its answer is wrong.
     mistake: Option<String>,
     /// The fate or the mistake, as the page writes it outside the card.
-    verdict: Option<ObserverRemark>,
+    verdict: Option<HiddenFactRemark>,
 }
 
-impl PagePicture {
+impl PageClusterDiagram {
     /// Leaves out the copies that the leaders count.
     pub(super) fn hide_counts(&mut self, input: &PaneInput<'_>) {
         let leaders = input.snapshot.leaders();
@@ -157,7 +157,7 @@ impl PagePicture {
             .iter()
             .flat_map(|group| input.yielding(&group.servers))
             .collect();
-        let page_groups = groups.into_iter().map(|group| PageGroup {
+        let page_partition_groups = groups.into_iter().map(|group| PagePartitionGroup {
             titles: group.titles(),
             servers: group.servers.into_iter().collect(),
         });
@@ -184,7 +184,7 @@ impl PagePicture {
                 .iter()
                 .map(|node| PageServer::of(node, input))
                 .collect(),
-            islands: page_groups.collect(),
+            islands: page_partition_groups.collect(),
             labels: labels.collect(),
             yielding,
             votes: election::votes(cluster),
@@ -195,7 +195,7 @@ impl PagePicture {
             has_commits: knows.map_or(!input.view.notes.hide_answer(), |knows| knows.has("committed")),
             is_safe: cluster.broken.is_empty(),
             inspected: input.inspected().map(|node| node.id),
-            deciding: input.decision_display(),
+            deciding: input.decision_annotations(),
             shows_client: knows.is_some() || !input.view.requests.is_empty(),
             is_board: input.is_board(),
             is_figure: input.is_figure(),
@@ -265,13 +265,13 @@ impl PageServer {
     fn of(node: &NodeView, input: &PaneInput<'_>) -> Self {
         let texts = input.face(node);
         let view = input.view;
-        let server_count = count(node, input).unwrap_or_else(|| ServerCount {
+        let vote_or_copy_count = count(node, input).unwrap_or_else(|| VoteOrCopyCount {
             remark: remark(node, input),
             tally: None,
             verdict: None,
         });
         let mut verdicts = input.verdicts(node);
-        verdicts.extend(server_count.verdict);
+        verdicts.extend(vote_or_copy_count.verdict);
         let (status, words) = match ServerStatus::of(node, input.snapshot) {
             _ if view.course.is_some() => (texts.status, texts.words.clone()),
             status => (status, status.words().to_vec()),
@@ -301,15 +301,15 @@ impl PageServer {
             has_timer: texts.time_left.is_some(),
             commit: input.commit(node),
             is_saving: server::is_saving(node, input.snapshot),
-            remark: server_count.remark,
-            tally: server_count.tally,
+            remark: vote_or_copy_count.remark,
+            tally: vote_or_copy_count.tally,
             values,
         }
     }
 }
 
 /// Describes the votes or the copies that a server waits for.
-fn count(node: &NodeView, input: &PaneInput<'_>) -> Option<ServerCount> {
+fn count(node: &NodeView, input: &PaneInput<'_>) -> Option<VoteOrCopyCount> {
     let (view, cluster) = (input.view, input.snapshot);
     let tells_majority = match &view.course {
         Some(panel) => panel.knows.has("majority") && panel.choices.is_empty(),
@@ -325,12 +325,12 @@ fn count(node: &NodeView, input: &PaneInput<'_>) -> Option<ServerCount> {
         // A bare `1/3` tells a beginner nothing.
         texts.extend(view.course.is_none().then(|| count.brief()));
 
-        let tally = (!count.is_joint() && view.course.is_none()).then(|| PageTally {
+        let tally = (!count.is_joint() && view.course.is_none()).then(|| PageQuorumTally {
             has: count.has(),
             of: count.voters(),
             needs: tells_majority.then(|| count.needs()),
         });
-        ServerCount {
+        VoteOrCopyCount {
             remark: texts,
             tally,
             verdict: None,
@@ -343,14 +343,14 @@ fn count(node: &NodeView, input: &PaneInput<'_>) -> Option<ServerCount> {
         RoleView::Candidate { granted, .. } | RoleView::PreCandidate { granted, .. }
             if granted.len() <= 1 && view.course.is_none() && election::has_many_candidates(cluster) =>
         {
-            Some(ServerCount {
+            Some(VoteOrCopyCount {
                 remark: Vec::new(),
                 tally: None,
                 verdict: None,
             })
         }
         RoleView::Candidate { granted, .. } if view.course.is_none() && granted.is_empty() => {
-            Some(ServerCount {
+            Some(VoteOrCopyCount {
                 remark: vec!["saves its own vote".to_owned(), "saving…".to_owned()],
                 tally: None,
                 verdict: None,
@@ -365,7 +365,7 @@ fn count(node: &NodeView, input: &PaneInput<'_>) -> Option<ServerCount> {
             };
             Some(forms(tally.count, subjects, None))
         }
-        RoleView::Leader { .. } if !view.notes.hide_answer() && input.decision_display().is_none() => {
+        RoleView::Leader { .. } if !view.notes.hide_answer() && input.decision_annotations().is_none() => {
             let knows = view.vocabulary();
             let is_early = knows.is_some_and(|knows| !knows.has("majority") || knows.has_only_terms);
             // In the course, copies matter only for a write that waits.
@@ -404,8 +404,9 @@ fn count(node: &NodeView, input: &PaneInput<'_>) -> Option<ServerCount> {
                 .then(|| format!("but of term {}", entry.term));
             let real = prediction::copies(node, counted.index, cluster);
             let differs = input.shows_verdicts() && real != counted.known;
-            Some(ServerCount {
-                verdict: differs.then(|| ObserverRemark::of_copies(&name, &real.with_noun("copy", "copies"))),
+            Some(VoteOrCopyCount {
+                verdict: differs
+                    .then(|| HiddenFactRemark::of_copies(&name, &real.with_noun("copy", "copies"))),
                 ..forms(counted.known, [long, copies], objection)
             })
         }

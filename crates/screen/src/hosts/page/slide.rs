@@ -5,7 +5,7 @@ use raft_play_files::digest::digest;
 use serde::Serialize;
 
 use crate::draw::layout::backdrop_of;
-use crate::export::html::{self, PictureMode};
+use crate::export::html::{self, PictureExportMode};
 use crate::state::frame::FrameInput;
 use crate::state::slide::ShownSlide;
 
@@ -37,7 +37,7 @@ impl PageSlide {
     pub(super) fn of(slide: &ShownSlide, frame: &FrameInput<'_>) -> Self {
         let view = frame.pane_input.view;
         let visibility = backdrop_of(slide, view);
-        let version = || format!("{:x}", digest(&html::of_slide(slide, PictureMode::Counted)));
+        let version = || format!("{:x}", digest(&html::of_slide(slide, PictureExportMode::Counted)));
         Self {
             title: slide.title.clone(),
             lecture: slide.lecture.clone(),

@@ -8,7 +8,7 @@ use crate::state::course::{Button, Panel, Tool};
 use crate::state::view::PaneInput;
 
 #[derive(Serialize)]
-pub(super) struct PageVerb {
+pub(super) struct PageActionButton {
     #[serde(flatten)]
     button: Button,
     /// The keys that carry it out, with spaces between them.
@@ -26,12 +26,12 @@ const TOOLS: [(Tool, CommandKind); 6] = [
     (Tool::Repair, CommandKind::Heal),
 ];
 
-pub(super) fn of(input: &PaneInput<'_>, may_undo: bool) -> Vec<PageVerb> {
+pub(super) fn of(input: &PaneInput<'_>, may_undo: bool) -> Vec<PageActionButton> {
     if let Some(panel) = &input.view.course {
         return of_course(input, panel);
     }
 
-    let verb = |(tool, kind): (Tool, CommandKind)| PageVerb {
+    let verb = |(tool, kind): (Tool, CommandKind)| PageActionButton {
         button: tool.button(),
         // The key only proposes a partition, which the user of a terminal can still change.
         presses: if tool == Tool::CutOff {
@@ -41,7 +41,7 @@ pub(super) fn of(input: &PaneInput<'_>, may_undo: bool) -> Vec<PageVerb> {
         },
         refusal: refusal(tool, kind, input),
     };
-    let undo = PageVerb {
+    let undo = PageActionButton {
         button: Button::new("u", "Undo"),
         presses: "u",
         refusal: (!may_undo).then(|| "There is nothing to undo.".to_owned()),
@@ -49,7 +49,7 @@ pub(super) fn of(input: &PaneInput<'_>, may_undo: bool) -> Vec<PageVerb> {
     TOOLS.into_iter().map(verb).chain([undo]).collect()
 }
 
-fn of_course(input: &PaneInput<'_>, panel: &Panel) -> Vec<PageVerb> {
+fn of_course(input: &PaneInput<'_>, panel: &Panel) -> Vec<PageActionButton> {
     let cluster = input.snapshot;
     let refusal = |button: &Button| {
         let Some(tool) = button.key.chars().next().and_then(Tool::of_key) else {
@@ -65,7 +65,7 @@ fn of_course(input: &PaneInput<'_>, panel: &Panel) -> Vec<PageVerb> {
     };
 
     let undo = panel.buttons.iter().filter(|button| button.key == "u");
-    let verb = |button: &Button| PageVerb {
+    let verb = |button: &Button| PageActionButton {
         button: button.clone(),
         presses: button.key,
         refusal: refusal(button),

@@ -16,7 +16,7 @@ pub(super) const PROMPT: &str = "raft> ";
 const HISTORY_LINES: usize = 1000;
 
 /// A message from the reader.
-pub(super) enum PromptInput {
+pub(super) enum ReplInput {
     Line(String),
     Unreadable(UnreadableLine),
     /// The user has pressed Tab after this text. The reader waits for the lines that begin with it.
@@ -37,7 +37,7 @@ pub(super) enum UnreadableLine {
 /// A thread that reads one line for each request. So its prompt always follows the last answer.
 pub(super) struct LineReaderThread {
     requests: Sender<()>,
-    pub(super) inputs: Receiver<PromptInput>,
+    pub(super) inputs: Receiver<ReplInput>,
 }
 
 impl LineReaderThread {
@@ -71,21 +71,21 @@ impl LineReaderThread {
     }
 }
 
-fn plain_line() -> PromptInput {
+fn plain_line() -> ReplInput {
     let mut bytes = Vec::new();
     let mut limited = io::stdin().lock().take(PASTE_LIMIT as u64 + 1);
     match limited.read_until(b'\n', &mut bytes) {
-        Ok(0) => PromptInput::End,
-        Ok(length) if length > PASTE_LIMIT => PromptInput::Unreadable(UnreadableLine::TooLong),
+        Ok(0) => ReplInput::End,
+        Ok(length) if length > PASTE_LIMIT => ReplInput::Unreadable(UnreadableLine::TooLong),
         Ok(_) => match String::from_utf8(bytes) {
-            Ok(line) => PromptInput::Line(line.trim_start_matches('\u{feff}').to_owned()),
-            Err(_) => PromptInput::Unreadable(UnreadableLine::Encoding),
+            Ok(line) => ReplInput::Line(line.trim_start_matches('\u{feff}').to_owned()),
+            Err(_) => ReplInput::Unreadable(UnreadableLine::Encoding),
         },
-        Err(error) => PromptInput::Failed(error),
+        Err(error) => ReplInput::Failed(error),
     }
 }
 
-fn editor(inputs: Sender<PromptInput>) -> rustyline::Result<Editor<TabCompleter, MemHistory>> {
+fn editor(inputs: Sender<ReplInput>) -> rustyline::Result<Editor<TabCompleter, MemHistory>> {
     // Without bracketed paste, each pasted line gets its own prompt and its own answer.
     let config = Config::builder()
         .auto_add_history(true)
@@ -99,25 +99,25 @@ fn editor(inputs: Sender<PromptInput>) -> rustyline::Result<Editor<TabCompleter,
     Ok(editor)
 }
 
-fn edited_line(editor: &mut Editor<TabCompleter, MemHistory>) -> PromptInput {
+fn edited_line(editor: &mut Editor<TabCompleter, MemHistory>) -> ReplInput {
     match editor.readline(PROMPT) {
-        Ok(line) if line.len() > PASTE_LIMIT => PromptInput::Unreadable(UnreadableLine::TooLong),
-        Ok(line) => PromptInput::Line(line),
-        Err(ReadlineError::Interrupted | ReadlineError::Signal(_)) => PromptInput::Line(String::new()),
-        Err(ReadlineError::Eof) => PromptInput::End,
+        Ok(line) if line.len() > PASTE_LIMIT => ReplInput::Unreadable(UnreadableLine::TooLong),
+        Ok(line) => ReplInput::Line(line),
+        Err(ReadlineError::Interrupted | ReadlineError::Signal(_)) => ReplInput::Line(String::new()),
+        Err(ReadlineError::Eof) => ReplInput::End,
         Err(ReadlineError::Io(error)) if error.kind() == io::ErrorKind::InvalidData => {
-            PromptInput::Unreadable(UnreadableLine::Encoding)
+            ReplInput::Unreadable(UnreadableLine::Encoding)
         }
-        Err(ReadlineError::Io(error)) => PromptInput::Failed(error),
+        Err(ReadlineError::Io(error)) => ReplInput::Failed(error),
         #[cfg(unix)]
-        Err(ReadlineError::Errno(number)) => PromptInput::Failed(number.into()),
-        Err(error) => PromptInput::Failed(io::Error::other(error)),
+        Err(ReadlineError::Errno(number)) => ReplInput::Failed(number.into()),
+        Err(error) => ReplInput::Failed(io::Error::other(error)),
     }
 }
 
 /// Asks the application for completions, because they depend on the cluster.
 struct TabCompleter {
-    inputs: Sender<PromptInput>,
+    inputs: Sender<ReplInput>,
 }
 
 impl Completer for TabCompleter {
@@ -133,7 +133,7 @@ impl Completer for TabCompleter {
         let (answer, lines) = bounded(1);
 
         // If the application has ended, there are no completions.
-        let _ = self.inputs.send(PromptInput::Tab(typed.to_owned(), answer));
+        let _ = self.inputs.send(ReplInput::Tab(typed.to_owned(), answer));
         Ok((cursor - typed.len(), lines.recv().unwrap_or_default()))
     }
 }

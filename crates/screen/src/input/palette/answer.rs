@@ -6,20 +6,21 @@ use raft_server::machine::KeyValueCommand;
 use raft_simulator::playground::NodeView;
 
 use super::lookup::understand;
-use super::{CommandScope, LineValidity, resolve};
+use super::{CommandScope, ResolvedPaletteLine, resolve};
 
 /// The sentences for both outcomes of a line.
 #[derive(Debug, Default)]
-pub(crate) struct LineFeedback {
+pub(crate) struct CommandFeedback {
     pub(crate) done: Option<String>,
     pub(crate) refused: Option<String>,
 }
 
 /// Returns the answer to a line that is about to run.
-pub(crate) fn answer_to(typed: &str, scope: &CommandScope<'_>) -> LineFeedback {
-    let (Ok((command, line)), LineValidity::Runs(row, _)) = (understand(typed, scope), resolve(typed, scope))
+pub(crate) fn answer_to(typed: &str, scope: &CommandScope<'_>) -> CommandFeedback {
+    let (Ok((command, line)), ResolvedPaletteLine::Runs(row, _)) =
+        (understand(typed, scope), resolve(typed, scope))
     else {
-        return LineFeedback::default();
+        return CommandFeedback::default();
     };
 
     let is_foreign = line.is_translated || command.reworded(&line.arguments, scope).is_some();
@@ -41,7 +42,7 @@ pub(crate) fn answer_to(typed: &str, scope: &CommandScope<'_>) -> LineFeedback {
     let refused = running
         .filter(|_| line.name == "restart")
         .map(|id| format!(":crash {} stops it first", scope.argument(id)));
-    LineFeedback { done, refused }
+    CommandFeedback { done, refused }
 }
 
 /// Says what a line has done, if it means something else in other programs. `first` is its first word.

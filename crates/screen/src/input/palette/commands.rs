@@ -9,7 +9,7 @@ mod table;
 mod time;
 
 use raft_play_files::__private::language;
-use raft_play_files::__private::language::{ClusterVerb, CommandName};
+use raft_play_files::__private::language::{ClusterCommandSpec, CommandLookupEntry};
 use raft_simulator::__private::MachineVtable;
 use raft_simulator::playground::{Command, Condition};
 
@@ -18,7 +18,7 @@ use self::complete::nothing;
 pub(super) use self::table::{TOPICS, words};
 use super::CommandScope;
 use crate::state::action::Action;
-use crate::state::intent::TypedIntent;
+use crate::state::intent::PaletteIntent;
 use crate::state::servers::Servers;
 use crate::state::view::PaletteRow;
 
@@ -32,15 +32,15 @@ const WITH_TEXT: &str = "answer bookmark branch compare export filter go help la
                                     logs note open possible quiz record save script share student until";
 
 type ParseActionFn<T> = fn(&str, &CommandScope<'_>) -> Result<T, String>;
-type ExceptionFn = fn(&str) -> Option<Result<TypedIntent, String>>;
-type CompleteFn = fn(&CommandScope<'_>) -> Vec<(String, String)>;
+type ParseScreenArgumentsFn = fn(&str) -> Option<Result<PaletteIntent, String>>;
+type ArgumentCompletionFn = fn(&CommandScope<'_>) -> Vec<(String, String)>;
 
 /// Parses the arguments of a command.
 enum CommandParser {
     Action(ParseActionFn<Action>),
-    Intent(ParseActionFn<TypedIntent>),
+    Intent(ParseActionFn<PaletteIntent>),
     /// A command for the cluster, which files can contain, too.
-    Verb(&'static ClusterVerb),
+    Verb(&'static ClusterCommandSpec),
 }
 
 /// A command of the palette.
@@ -59,9 +59,9 @@ pub(super) struct PaletteCommand {
     pub(super) example: &'static str,
     parser: CommandParser,
     /// Parses arguments that only the screen knows. Returns `None` for all others.
-    exception: ExceptionFn,
+    exception: ParseScreenArgumentsFn,
     /// Returns possible arguments, with explanations.
-    pub(super) complete: CompleteFn,
+    pub(super) complete: ArgumentCompletionFn,
 }
 
 const fn word(
@@ -78,7 +78,7 @@ const fn intent(
     name: &'static str,
     usage: &'static str,
     what: &'static str,
-    parse: ParseActionFn<TypedIntent>,
+    parse: ParseActionFn<PaletteIntent>,
 ) -> PaletteCommand {
     PaletteCommand::new(name, usage, what, CommandParser::Intent(parse))
 }
@@ -93,12 +93,12 @@ fn verb(name: &str) -> PaletteCommand {
         .like(verb.example)
 }
 
-fn intent_of(commands: Vec<Command>) -> TypedIntent {
+fn intent_of(commands: Vec<Command>) -> PaletteIntent {
     match <[Command; 1]>::try_from(commands) {
         // The application chooses the receiver, and tells the user.
-        Ok([Command::Propose { to, command }]) => TypedIntent::Action(Action::Propose { to, command }),
-        Ok([command]) => TypedIntent::Action(Action::Do(command)),
-        Err(commands) => TypedIntent::Each(commands),
+        Ok([Command::Propose { to, command }]) => PaletteIntent::Action(Action::Propose { to, command }),
+        Ok([command]) => PaletteIntent::Action(Action::Do(command)),
+        Err(commands) => PaletteIntent::Each(commands),
     }
 }
 
@@ -118,7 +118,7 @@ impl PaletteCommand {
     }
 
     /// Parses the arguments.
-    pub(super) fn parse(&self, text: &str, scope: &CommandScope<'_>) -> Result<TypedIntent, String> {
+    pub(super) fn parse(&self, text: &str, scope: &CommandScope<'_>) -> Result<PaletteIntent, String> {
         if let Some(intent) = (self.exception)(text) {
             return intent;
         }
@@ -134,11 +134,11 @@ impl PaletteCommand {
                 let exception = ours.and_then(|text| (self.exception)(text.trim()));
                 exception.unwrap_or_else(|| Ok(intent_of(parsed.commands)))
             }
-            CommandParser::Action(parse) => parse(text, scope).map(TypedIntent::Action),
+            CommandParser::Action(parse) => parse(text, scope).map(PaletteIntent::Action),
             CommandParser::Intent(parse) => parse(text, scope),
         };
         parse(text).or_else(|error| match self.parser {
-            CommandParser::Action(_) | CommandParser::Intent(_) if !self.command_name().takes_text => {
+            CommandParser::Action(_) | CommandParser::Intent(_) if !self.lookup_entry().takes_text => {
                 parse(&text.to_lowercase()).map_err(|_| error)
             }
             CommandParser::Action(_) | CommandParser::Intent(_) | CommandParser::Verb(_) => Err(error),
@@ -169,10 +169,10 @@ impl PaletteCommand {
     }
 
     /// Returns what the lookup must know about it.
-    pub(super) fn command_name(&self) -> CommandName {
+    pub(super) fn lookup_entry(&self) -> CommandLookupEntry {
         match self.parser {
-            CommandParser::Verb(verb) => verb.command_name(),
-            CommandParser::Action(_) | CommandParser::Intent(_) => CommandName {
+            CommandParser::Verb(verb) => verb.lookup_entry(),
+            CommandParser::Action(_) | CommandParser::Intent(_) => CommandLookupEntry {
                 name: self.name,
                 aliases: self.aliases,
                 takes_text: WITH_TEXT.split(' ').any(|name| name == self.name),
@@ -193,11 +193,11 @@ impl PaletteCommand {
         Self { example, ..self }
     }
 
-    const fn except(self, exception: ExceptionFn) -> Self {
+    const fn except(self, exception: ParseScreenArgumentsFn) -> Self {
         Self { exception, ..self }
     }
 
-    const fn with(self, complete: CompleteFn) -> Self {
+    const fn with(self, complete: ArgumentCompletionFn) -> Self {
         Self { complete, ..self }
     }
 }

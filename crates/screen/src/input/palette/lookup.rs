@@ -84,7 +84,7 @@ static SYNONYMS: &[CommandSynonym] = &[
 
 pub(super) fn vocabulary(vtable: &'static MachineVtable) -> CommandVocabulary {
     CommandVocabulary {
-        command_names: words_for(vtable).map(PaletteCommand::command_name).collect(),
+        lookup_entries: words_for(vtable).map(PaletteCommand::lookup_entry).collect(),
         synonyms: SYNONYMS,
         reserved: &[],
         machine_vtable: vtable,
@@ -102,7 +102,7 @@ pub(super) fn word(name: &str, vtable: &'static MachineVtable) -> Option<&'stati
 pub(super) fn find(name: &str, vtable: &'static MachineVtable) -> Result<&'static PaletteCommand, String> {
     let found = vocabulary(vtable)
         .find(name)
-        .map(|command_name| command_name.name);
+        .map(|lookup_entry| lookup_entry.name);
     let name = found.map_err(|error| sentence(error, ADVICE))?;
     Ok(word(name, vtable).expect("the vocabulary consists of these words"))
 }

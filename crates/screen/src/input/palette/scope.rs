@@ -1,7 +1,7 @@
 //! The state of the screen that a command can depend on.
 
 use raft_consensus::types::NodeId;
-use raft_play_files::__private::language::{DiskOverrides, NameResolver, ParseContext};
+use raft_play_files::__private::language::{DiskOverrides, ParseContext, ServerNameResolver};
 use raft_simulator::__private::{MachineVtable, ServerNames};
 use raft_simulator::playground::ClusterView;
 
@@ -31,7 +31,7 @@ impl<'a> CommandScope<'a> {
             cluster: self.cluster,
             selected: self.selected,
             disks: &UNKNOWN,
-            names: NameResolver::on_screen(self.names),
+            names: ServerNameResolver::on_screen(self.names),
             machine_vtable: self.machine_vtable,
         }
     }

@@ -10,7 +10,7 @@ use super::lookup::vocabulary;
 use super::scope::CommandScope;
 use super::{everything, fixed_part, split, usage};
 use crate::input::keymap::{self, KeyGroup, KeyHint};
-use crate::state::search::{ResultLink, SearchResult};
+use crate::state::search::{SearchResult, SearchResultAction};
 use crate::state::servers::Servers;
 
 /// The search that lists all commands.
@@ -91,8 +91,8 @@ pub(crate) fn found(question: &str, keys: &[KeyHint], scope: &CommandScope<'_>) 
 /// Returns the command that a whole search names. A question can merely begin with one, such as `why`.
 fn command_named_by(line: &str, scope: &CommandScope<'_>) -> Option<&'static str> {
     let vocabulary = vocabulary(scope.machine_vtable);
-    if let Some(command_name) = vocabulary.called(line) {
-        return Some(command_name.name);
+    if let Some(lookup_entry) = vocabulary.called(line) {
+        return Some(lookup_entry.name);
     }
 
     match vocabulary.read(line) {
@@ -154,7 +154,7 @@ fn of_answer(article: &SearchArticle, hit: SearchHit<'_>, scope: &CommandScope<'
         text: hit.text,
         details: Vec::new(),
         link: if can_open {
-            line.map(ResultLink::Opens)
+            line.map(SearchResultAction::Opens)
         } else {
             None
         },
@@ -188,7 +188,7 @@ fn of_command(command: &PaletteCommand, scope: &CommandScope<'_>) -> SearchResul
             .map_or("command".to_owned(), |key| format!("command, key {key}")),
         text: usage(command, scope.machine_vtable).explanation,
         details,
-        link: Some(ResultLink::Types(fixed_part(command.usage).to_owned())),
+        link: Some(SearchResultAction::Types(fixed_part(command.usage).to_owned())),
     }
 }
 

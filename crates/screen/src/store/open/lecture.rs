@@ -1,13 +1,13 @@
 //! From a lecture, a lesson or a save with bookmarks to slides.
 
 use raft_play_files::__private::slides::{
-    AuthorFinding, CompiledLecture, ContentLoss, FirstSlideMoment, LecturePart, has_marks, lecture_names,
-    write_lesson,
+    AuthorFinding, CompiledLecture, FirstSlideMoment, LecturePart, SlideContentProblem, has_marks,
+    lecture_names, write_lesson,
 };
 use raft_play_files::lecture::{Lecture, LectureScene, notes_of};
 use raft_play_files::lesson::LectureNote;
 
-use super::{LectureClusters, OpeningPurpose, ResolvedOpening};
+use super::{ActivityAfterOpen, LectureClusterOpener, ResolvedOpenRequest};
 use crate::cluster::details::labels_of;
 use crate::cluster::session::Playable;
 use crate::state::opening::Opening;
@@ -30,7 +30,7 @@ pub(crate) struct PreparedLecture {
 
 /// Opens a part, as it last began within its first `played` slides.
 pub(crate) fn open_part<W: Playable>(
-    source: &impl LectureClusters,
+    source: &impl LectureClusterOpener,
     files: &mut dyn ScreenFiles<W>,
     parts: &[LecturePart],
     (part, played): (usize, usize),
@@ -51,7 +51,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         &mut self,
         lecture: Lecture,
         from: (usize, usize),
-    ) -> Result<ResolvedOpening<W>, FileError> {
+    ) -> Result<ResolvedOpenRequest<W>, FileError> {
         let parts = lecture.scenes.iter().map(|scene| self.part_of(&lecture, scene));
         let prepared = PreparedLecture {
             parts: parts.collect::<Result<_, _>>()?,
@@ -105,7 +105,7 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         &mut self,
         file: OpenLessonFile,
         opening: Opening,
-    ) -> Result<ResolvedOpening<W>, FileError> {
+    ) -> Result<ResolvedOpenRequest<W>, FileError> {
         let prepared = self.talk_of(file)?;
         self.find_talk(prepared, opening)
     }
@@ -141,7 +141,9 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
             at: (0, 0),
             lesson: Some(OpenLessonFile {
                 opens_file,
-                reads_pictures: warnings.iter().any(|it| it.loss == Some(ContentLoss::Picture)),
+                reads_pictures: warnings
+                    .iter()
+                    .any(|it| it.loss == Some(SlideContentProblem::Picture)),
                 ..file
             }),
             warnings,
@@ -152,15 +154,15 @@ impl<W: Playable> dyn ScreenFiles<W> + '_ {
         &mut self,
         mut prepared: PreparedLecture,
         opening: Opening,
-    ) -> Result<ResolvedOpening<W>, FileError> {
+    ) -> Result<ResolvedOpenRequest<W>, FileError> {
         if let Opening::Lecture(_, from) = opening {
             prepared.at = position_in(&prepared.lecture, &prepared.parts, from)?;
         }
 
         let opened = open_part(&prepared.lecture, self, &prepared.parts, prepared.at)?;
-        Ok(ResolvedOpening {
-            purpose: OpeningPurpose::Lecture(Box::new(prepared)),
-            ..ResolvedOpening::plain(opened, opening)
+        Ok(ResolvedOpenRequest {
+            purpose: ActivityAfterOpen::Lecture(Box::new(prepared)),
+            ..ResolvedOpenRequest::plain(opened, opening)
         })
     }
 }

@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use raft_consensus::types::VirtualTime;
 use raft_play_files::__private::ExportKind;
-use raft_play_files::__private::slides::WrittenLesson;
+use raft_play_files::__private::slides::ExportedLecture;
 use raft_play_files::homework::Solution;
 use raft_play_files::lecture::SpeakerNotes;
 use raft_play_files::save::past::Pose;
@@ -106,7 +106,7 @@ impl<M: Inspect + Default, S: Store> ExportFiles<NarratedWorld<M>> for Desk<S> {
     fn lesson(
         &mut self,
         name: &str,
-        written: &WrittenLesson,
+        written: &ExportedLecture,
         overwrite: Overwrite,
     ) -> Result<PathBuf, FileError> {
         let path = self.store.path(name, "md");

@@ -15,7 +15,7 @@ use super::{Store, script_of};
 use crate::cluster::progress::{Watcher, Work};
 use crate::cluster::session::Recording;
 use crate::state::assignment::{Asked, Assignment};
-use crate::store::error::TaskError;
+use crate::store::error::TaskActionError;
 use crate::store::files::Repeat;
 use crate::store::lookup::unambiguous_save_name;
 
@@ -195,7 +195,11 @@ impl Homework {
     }
 
     /// Refuses once to replace a solution by one with fewer commands or answers.
-    pub(super) fn confirm_replacing(&mut self, earlier: &Script, new: &Script) -> Result<(), TaskError> {
+    pub(super) fn confirm_replacing(
+        &mut self,
+        earlier: &Script,
+        new: &Script,
+    ) -> Result<(), TaskActionError> {
         let size = |script: &Script| {
             let answers = script.answers.iter().filter(|answer| !answer.is_empty());
             (script.commands.len(), answers.count())
@@ -210,7 +214,7 @@ impl Homework {
         } else {
             (("answers", had.1), has.1)
         };
-        Err(TaskError::SmallerSolution { what, had, has })
+        Err(TaskActionError::SmallerSolution { what, had, has })
     }
 
     /// Grades the solution.

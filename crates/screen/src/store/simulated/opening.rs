@@ -19,15 +19,15 @@ use crate::cluster::details::ClusterDetails as _;
 use crate::cluster::session::Playable as _;
 use crate::cluster::simulated::NarratedWorld;
 use crate::state::opening::TASK;
-use crate::store::begin::{DataFolder, headless_of, opened};
-use crate::store::error::{FileError, TaskError};
+use crate::store::begin::{ClusterDataFolder, headless_of, opened};
+use crate::store::error::{FileError, TaskActionError};
 use crate::store::files::OpenedCluster;
 use crate::store::open::{NODES, OpenError};
 
-type OpenResult<M> = Result<OpenedCluster<NarratedWorld<M>>, FileError>;
+type OpenClusterResult<M> = Result<OpenedCluster<NarratedWorld<M>>, FileError>;
 
 impl<S: Store> Desk<S> {
-    pub(super) fn open_start<M: Inspect + Default>(&mut self, begun: Begun) -> OpenResult<M> {
+    pub(super) fn open_start<M: Inspect + Default>(&mut self, begun: Begun) -> OpenClusterResult<M> {
         let opened = self.begin(&begun, self.host)?;
         self.adopt_start(begun, &opened);
         Ok(opened)
@@ -41,7 +41,7 @@ impl<S: Store> Desk<S> {
     }
 
     /// Opens a row of the list of saves, or a file with a save or a task.
-    pub(super) fn open_by_name<M: Inspect + Default>(&mut self, name: &str) -> OpenResult<M> {
+    pub(super) fn open_by_name<M: Inspect + Default>(&mut self, name: &str) -> OpenClusterResult<M> {
         let included_task = name.strip_prefix(TASK);
         let ready = self.store.check_ready(included_task.unwrap_or(name));
         ready.map_err(FileError::Host)?;
@@ -67,7 +67,11 @@ impl<S: Store> Desk<S> {
 
     /// Opens a run that was loaded by this name. The screen recovers its past. If it is a task, the user
     /// continues it.
-    pub(crate) fn continue_run<M: Inspect + Default>(&mut self, run: SavedRun, name: &str) -> OpenResult<M> {
+    pub(crate) fn continue_run<M: Inspect + Default>(
+        &mut self,
+        run: SavedRun,
+        name: &str,
+    ) -> OpenClusterResult<M> {
         let labels = labels_in(&run).cloned();
         let pose = run.past.is_some().then(|| run.pose.clone());
         let (SavedRun { save, past, .. }, task) = continued(run).map_err(FileError::Invalid)?;
@@ -85,21 +89,21 @@ impl<S: Store> Desk<S> {
         Ok(OpenedCluster { pose, ..opened })
     }
 
-    pub(super) fn open_text<M: Inspect + Default>(&mut self, text: TaskText) -> OpenResult<M> {
+    pub(super) fn open_text<M: Inspect + Default>(&mut self, text: TaskText) -> OpenClusterResult<M> {
         let homework = Homework::new(text, self.student.as_deref())?.with_reminder(&self.store);
         self.open_task(homework.start(), homework)
     }
 
     /// Begins the current task again, in the variant for a student.
-    pub(super) fn open_variant<M: Inspect + Default>(&mut self, student: &str) -> OpenResult<M> {
-        let current = self.task.as_ref().ok_or(TaskError::NeedsNoName)?;
+    pub(super) fn open_variant<M: Inspect + Default>(&mut self, student: &str) -> OpenClusterResult<M> {
+        let current = self.task.as_ref().ok_or(TaskActionError::NeedsNoName)?;
         check_student(student)?;
 
         let homework = current.for_student(student.trim())?.with_reminder(&self.store);
         self.open_task(homework.start(), homework)
     }
 
-    fn open_task<M: Inspect + Default>(&mut self, save: Save, homework: Homework) -> OpenResult<M> {
+    fn open_task<M: Inspect + Default>(&mut self, save: Save, homework: Homework) -> OpenClusterResult<M> {
         let headless = format!(
             "raft-play grade {} {}",
             homework.source(),
@@ -121,7 +125,7 @@ impl<S: Store> Desk<S> {
         name: &str,
         headless: String,
         task: Option<Homework>,
-    ) -> OpenResult<M> {
+    ) -> OpenClusterResult<M> {
         let begun = Begun::of(name, &save);
         let opened = opened(self.machine_vtable(), save, self.host)?;
 
@@ -133,7 +137,7 @@ impl<S: Store> Desk<S> {
     /// Opens the cluster in a data folder, or founds one there.
     pub(crate) fn open_folder<M: Inspect + Default>(
         &mut self,
-        DataFolder { path, rules, labels }: DataFolder,
+        ClusterDataFolder { path, rules, labels }: ClusterDataFolder,
         nodes: Option<u64>,
         seed: u64,
     ) -> Result<OpenedCluster<NarratedWorld<M>>, OpenError> {

@@ -26,8 +26,8 @@ use crate::cluster::simulated::NarratedWorld;
 use crate::state::opening::{Opening, TASK};
 use crate::state::view::OpenRow;
 use crate::store::begin::{begin_with, headless_of};
-use crate::store::error::{FileError, TaskError, UnsupportedError};
-use crate::store::files::{ClusterSource, OpenedCluster, OwnSave, SaveFiles};
+use crate::store::error::{FileError, TaskActionError, UnsupportedError};
+use crate::store::files::{ClusterSource, OpenedCluster, SaveFiles, UserNamedSave};
 use crate::store::host::Overwrite;
 use crate::store::lesson;
 use crate::store::lookup::{resolve_name, unambiguous_save_name};
@@ -86,7 +86,7 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
     }
 
     fn begin_past(&self, past: &Past) -> Result<NarratedWorld<M>, FileError> {
-        let start = self.start_of(past).ok_or(TaskError::Missing)?;
+        let start = self.start_of(past).ok_or(TaskActionError::Missing)?;
         Ok(begin_with(self.machine_vtable(), &start, BTreeMap::new(), HostKind::Inline)?.world)
     }
 
@@ -148,9 +148,9 @@ impl<M: Inspect + Default, S: Store> SaveFiles<NarratedWorld<M>> for Desk<S> {
         Ok(self.store.save_run(name, &run, overwrite)?)
     }
 
-    fn own_save(&self, name: &str) -> Option<OwnSave> {
+    fn own_save(&self, name: &str) -> Option<UserNamedSave> {
         let (name, stamp) = self.store.__private_stamp(name)?;
-        Some(OwnSave {
+        Some(UserNamedSave {
             name,
             stamp: Some(stamp),
         })

@@ -9,7 +9,7 @@ use super::{Desk, Homework, Store};
 use crate::cluster::session::Recording;
 use crate::state::assignment::Assignment;
 use crate::state::overlay::TaskProgress;
-use crate::store::error::{FileError, TaskError};
+use crate::store::error::{FileError, TaskActionError};
 use crate::store::files::{Repeat, TaskFiles};
 
 impl<S: Store> TaskFiles for Desk<S> {
@@ -35,7 +35,7 @@ impl<S: Store> TaskFiles for Desk<S> {
             return Ok(());
         };
         if given >= task.most {
-            return Err(TaskError::NoCommandsLeft { most: task.most }.into());
+            return Err(TaskActionError::NoCommandsLeft { most: task.most }.into());
         }
         let refusal = attempt.refusal(task).or_else(|| attempt.excess(task, given));
         refusal.map_or(Ok(()), |sentence| Err(FileError::Invalid(sentence)))
@@ -46,16 +46,16 @@ impl<S: Store> TaskFiles for Desk<S> {
     }
 
     fn grade(&mut self, recording: Recording<'_>) -> Result<TaskProgress, FileError> {
-        let homework = self.task.as_ref().ok_or(TaskError::NothingToGrade)?;
+        let homework = self.task.as_ref().ok_or(TaskActionError::NothingToGrade)?;
         Ok(homework.assignment(recording, &self.watcher)?.progress())
     }
 
     fn answer(&mut self, number: usize, text: &str) -> Result<String, FileError> {
-        let homework = self.task.as_mut().ok_or(TaskError::NothingToAnswer)?;
+        let homework = self.task.as_mut().ok_or(TaskActionError::NothingToAnswer)?;
         let place = match homework.answers.len() {
-            0 => return Err(TaskError::NoQuestions.into()),
+            0 => return Err(TaskActionError::NoQuestions.into()),
             count if (1..=count).contains(&number) => number - 1,
-            count => return Err(TaskError::NoSuchQuestion { number, count }.into()),
+            count => return Err(TaskActionError::NoSuchQuestion { number, count }.into()),
         };
 
         // An answer that no solution can contain must fail now, and not when the user hands it in.

@@ -6,9 +6,9 @@ use raft_consensus::durable::{GroupSync, Inbound};
 use raft_consensus::types::{ClusterId, Envelope, LogIndex, Message, NodeId, Term};
 
 use super::{Engine, EngineError};
-use crate::identity::alarm::{self, StartupAlarm};
+use crate::identity::alarm::{self, DataLossAlarm};
 use crate::identity::lost_folder::{self, LostFolderEvidence, LostFolderInquiry};
-use crate::identity::newcomers::NewMemberTracker;
+use crate::identity::newcomers::ClusterIdMismatchFilter;
 use crate::machine::StateMachine;
 use crate::network::transport::Transport;
 use crate::node::{Node, NodeInput};
@@ -19,8 +19,8 @@ use crate::storage::real::RealDisk;
 use crate::wire::{HelloFault, WireError};
 
 /// A server's knowledge of the others. A restart loses all of it but an [alarm].
-pub(crate) struct PeerKnowledge {
-    pub(super) newcomers: NewMemberTracker,
+pub(crate) struct PeerIdentityChecks {
+    pub(super) newcomers: ClusterIdMismatchFilter,
     inquiry: LostFolderInquiry,
     /// The voters that have taken part, but whose last message was blank.
     emptied: BTreeSet<NodeId>,
@@ -31,14 +31,14 @@ pub(crate) struct PeerKnowledge {
     alarm_disk: Option<RealDisk>,
 }
 
-impl PeerKnowledge {
+impl PeerIdentityChecks {
     pub(crate) fn new<M: StateMachine, S: GroupSync>(
         node: &Node<M, S>,
         options: &ServerOptions,
         disk: Option<RealDisk>,
     ) -> Self {
         Self {
-            newcomers: NewMemberTracker::new(options.election_timeout),
+            newcomers: ClusterIdMismatchFilter::new(options.election_timeout),
             inquiry: LostFolderInquiry::new(
                 node.routes(),
                 node.state().configuration(),
@@ -124,7 +124,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         };
 
         // The file comes first, because an operator who sees the alarm may restart the server at once.
-        self.store_alarm(StartupAlarm::ContradictedCommit { leader });
+        self.store_alarm(DataLossAlarm::ContradictedCommit { leader });
         self.health.contradicting_leader = Some(leader);
         self.reporter
             .alert(OperatorAlert::Contradiction(leader), self.now, self.observer);
@@ -132,7 +132,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// A failure must not stop the server, because a restart would then erase the alarm. The leader's next
     /// message causes another attempt.
-    fn store_alarm(&mut self, alarm: StartupAlarm) {
+    fn store_alarm(&mut self, alarm: DataLossAlarm) {
         let Some(disk) = &mut self.peers.alarm_disk else {
             return;
         };

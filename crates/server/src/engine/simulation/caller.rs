@@ -8,7 +8,7 @@ use fastrand::Rng;
 use raft_consensus::types::{ClientRequest, ProposalId, SerialNumber, SessionCommand, SessionId};
 
 use super::clients::SimulatedClients;
-use super::host::EngineInput;
+use super::host::SimulatedNodeInput;
 use super::machine::{command_of, count_in};
 use super::{SimulationViolation, TIMEOUT};
 use crate::machine::SessionRefusal;
@@ -17,7 +17,7 @@ use crate::node::{ClientAnswer, NodeInput};
 const SESSION_TIMEOUT: Duration = Duration::from_millis(20 * TIMEOUT);
 
 #[derive(Default)]
-pub(super) struct SessionCaller {
+pub(super) struct SimulatedSessionClient {
     session: Option<SessionId>,
     /// The command that has no answer yet. Its serial number is the number of its request.
     command: Option<SessionCommand>,
@@ -29,20 +29,20 @@ pub(super) struct SessionCaller {
 
 /// The leader has given a command this time, at some moment from `sent` to `answered`.
 #[derive(Clone, Copy)]
-pub(super) struct TimedCall {
+pub(super) struct CommandTimestampSample {
     pub(super) time: Duration,
     pub(super) sent: u64,
     pub(super) answered: u64,
 }
 
-impl SessionCaller {
+impl SimulatedSessionClient {
     /// Returns the next request, unless an attempt is under way.
     pub(super) fn request(
         &mut self,
         clients: &mut SimulatedClients,
         now: u64,
         random: &mut Rng,
-    ) -> Option<EngineInput> {
+    ) -> Option<SimulatedNodeInput> {
         if self.attempt.is_some() {
             return None;
         }
@@ -76,7 +76,7 @@ impl SessionCaller {
         clients: &SimulatedClients,
         now: u64,
         random: &mut Rng,
-    ) -> Result<Option<TimedCall>, SimulationViolation> {
+    ) -> Result<Option<CommandTimestampSample>, SimulationViolation> {
         self.attempt.take_if(|(_, sent)| now > *sent + 4 * TIMEOUT);
         let Some(answer) = self.attempt.and_then(|(id, _)| clients.other_answer(id)) else {
             return Ok(None);
@@ -94,7 +94,7 @@ impl SessionCaller {
             ClientAnswer::Done { answer, .. } => {
                 let request = self.command.take().unwrap().serial.number();
                 let execution = count_in(answer).and_then(|count| clients.execution(count, request));
-                return Ok(Some(TimedCall {
+                return Ok(Some(CommandTimestampSample {
                     time: execution.ok_or(SimulationViolation::WrongResult(request))?.time,
                     sent: self.since,
                     answered: now,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use raft_consensus::ReadWay;
 use raft_consensus::types::{NodeId, ProposalId};
 
-use super::host::EngineInput;
+use super::host::SimulatedNodeInput;
 use super::machine::{CommandExecution, EXECUTIONS, command_of, count_in};
 use super::{SimulationViolation, TIMEOUT};
 use crate::node::{ClientAnswer, NodeInput};
@@ -38,7 +38,7 @@ impl SimulatedClients {
         ProposalId::new(self.last_id)
     }
 
-    pub(super) fn request(&mut self, server: NodeId, now: u64, is_write: bool) -> EngineInput {
+    pub(super) fn request(&mut self, server: NodeId, now: u64, is_write: bool) -> SimulatedNodeInput {
         let id = self.next_id();
         let command = if is_write { command_of(id.number()) } else { None };
         let operation = PendingOperation {

@@ -15,7 +15,7 @@ use raft_consensus::types::{
 };
 use raft_consensus::{Compaction, NoopObserver, Role, State, TimerChange};
 
-use super::machine::{Counter, IS_UPGRADED};
+use super::machine::{IS_UPGRADED, UpgradableCounter};
 use super::{SimulationViolation, TIMEOUT};
 use crate::engine::admission::{self, AdmissionVerdict, WriteAdmission};
 use crate::engine::deferring::DeferringWal;
@@ -25,7 +25,7 @@ use crate::node::shortage::Shortage;
 use crate::node::snapshot::{PieceJob, PieceKeeper, SnapshotJob};
 use crate::node::{Applying, ClientAnswer, Effects, Node, NodeInput, Worked, first_nodes};
 use crate::storage::simulated::SimulatedDisk;
-use crate::storage::space::{DiskSpace, VolumeProbe};
+use crate::storage::space::{DiskSpace, DiskSpaceProbe};
 use crate::storage::wal::WalOptions;
 use crate::{ServerOptions, Typed};
 
@@ -34,12 +34,12 @@ const KEPT_FOR_FOLLOWERS: u64 = 256 << 10;
 const VOLUME_BYTES: u64 = 8 << 20;
 const HEARTBEAT: u64 = TIMEOUT / 10;
 
-type HostDisk = DeferringWal<SimulatedDisk>;
-pub(super) type EngineInput = NodeInput<HostDisk>;
+type SimulatedHostWal = DeferringWal<SimulatedDisk>;
+pub(super) type SimulatedNodeInput = NodeInput<SimulatedHostWal>;
 type HostAnswers = Vec<(ProposalId, ClientAnswer)>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum HostFault {
+pub(super) enum InjectedHostFault {
     /// The power has failed.
     Down,
     CutOff,
@@ -54,7 +54,7 @@ pub(super) enum HostFault {
 
 /// Properties of a server that are no faults.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct HostProperties {
+pub(super) struct SimulatedHostProperties {
     pub(super) has_cache: bool,
     pub(super) applies_apart: bool,
     pub(super) restore_time: u64,
@@ -63,8 +63,8 @@ pub(super) struct HostProperties {
 pub(super) struct SimulatedHost {
     options: ServerOptions,
     founders: Configuration,
-    properties: HostProperties,
-    faults: BTreeSet<HostFault>,
+    properties: SimulatedHostProperties,
+    faults: BTreeSet<InjectedHostFault>,
     random: Rng,
     is_upgraded: bool,
     incarnation: Incarnation,
@@ -76,23 +76,23 @@ pub(super) struct SimulatedHost {
     process: Option<SimulatedProcess>,
 }
 
-enum BackgroundJob {
+enum SimulatedSnapshotJob {
     Snapshot(SnapshotJob),
     Piece(PieceJob),
 }
 
 /// The state that a crash loses. A time in a field is the end of that work or timer.
 struct SimulatedProcess {
-    node: Node<Typed<Counter>, HostDisk>,
-    effects: Effects<HostDisk>,
-    admission: WriteAdmission<HostDisk>,
-    inputs: Vec<EngineInput>,
+    node: Node<Typed<UpgradableCounter>, SimulatedHostWal>,
+    effects: Effects<SimulatedHostWal>,
+    admission: WriteAdmission<SimulatedHostWal>,
+    inputs: Vec<SimulatedNodeInput>,
     election: Option<u64>,
     heartbeat: Option<u64>,
-    syncs: Vec<Pending<HostDisk>>,
-    syncing: Option<(u64, Vec<Pending<HostDisk>>)>,
-    working: Option<(u64, Worked<Typed<Counter>>)>,
-    jobs: VecDeque<BackgroundJob>,
+    syncs: Vec<Pending<SimulatedHostWal>>,
+    syncing: Option<(u64, Vec<Pending<SimulatedHostWal>>)>,
+    working: Option<(u64, Worked<Typed<UpgradableCounter>>)>,
+    jobs: VecDeque<SimulatedSnapshotJob>,
     keeper: PieceKeeper,
     reads: VecDeque<LogIndex>,
 }
@@ -102,7 +102,7 @@ fn local(ticks: u64) -> LocalTime {
 }
 
 impl SimulatedHost {
-    pub(super) fn new(id: NodeId, count: u64, properties: HostProperties, random: Rng) -> Self {
+    pub(super) fn new(id: NodeId, count: u64, properties: SimulatedHostProperties, random: Rng) -> Self {
         let mut options = ServerOptions::new(id, Address::new("unused").unwrap());
         options.election_timeout = Duration::from_millis(TIMEOUT);
         options.heartbeat_interval = Duration::from_millis(HEARTBEAT);
@@ -165,7 +165,7 @@ impl SimulatedHost {
         IS_UPGRADED.set(self.is_upgraded);
     }
 
-    fn has(&self, fault: HostFault) -> bool {
+    fn has(&self, fault: InjectedHostFault) -> bool {
         self.faults.contains(&fault)
     }
 
@@ -176,15 +176,15 @@ impl SimulatedHost {
         }
     }
 
-    pub(super) fn cause(&mut self, fault: HostFault) {
+    pub(super) fn cause(&mut self, fault: InjectedHostFault) {
         self.faults.insert(fault);
-        if fault == HostFault::Down {
+        if fault == InjectedHostFault::Down {
             self.disk = self.with_disk(|disk| disk.clone());
             self.disk.power_cut_losing_everything();
             self.process = None;
             // The operator upgrades the application, or rolls it back.
             self.is_upgraded = self.random.bool();
-        } else if fault == HostFault::FullDisk {
+        } else if fault == InjectedHostFault::FullDisk {
             let left = VOLUME_BYTES / 32 + self.random.u64(..4 << 10);
             self.with_disk(|disk| disk.set_capacity(Some(disk.used() + left)));
         }
@@ -207,13 +207,13 @@ impl SimulatedHost {
     }
 
     pub(super) fn receive(&mut self, envelope: Envelope) {
-        if !self.has(HostFault::CutOff) {
+        if !self.has(InjectedHostFault::CutOff) {
             let (cluster, message) = (self.options.cluster, Inbound::received(envelope));
             self.submit(NodeInput::Receive { cluster, message });
         }
     }
 
-    pub(super) fn submit(&mut self, input: EngineInput) {
+    pub(super) fn submit(&mut self, input: SimulatedNodeInput) {
         if let Some(process) = &mut self.process {
             process.inputs.push(input);
         }
@@ -221,7 +221,7 @@ impl SimulatedHost {
 
     /// Returns the messages that leave the server, and its answers to clients.
     pub(super) fn tick(&mut self, now: u64) -> Result<(Vec<Envelope>, HostAnswers), SimulationViolation> {
-        if self.has(HostFault::Down) {
+        if self.has(InjectedHostFault::Down) {
             return Ok((Vec::new(), Vec::new()));
         }
         let free = self.with_disk(|disk| {
@@ -249,7 +249,7 @@ impl SimulatedHost {
             .effects
             .sent
             .drain(..)
-            .filter(|_| !self.has(HostFault::CutOff));
+            .filter(|_| !self.has(InjectedHostFault::CutOff));
         let sent = sent.map(|sent| sent.message.into_inner()).collect();
         let answers = std::mem::take(&mut process.effects.answers);
         let bytes = bytes_in_memory(&process.node.state().persistent.log);
@@ -268,7 +268,7 @@ impl SimulatedHost {
             .options
             .node_settings(self.founders.clone(), self.incarnation);
         let free_bytes = Arc::clone(&self.free_bytes);
-        let volume = VolumeProbe::new(move || DiskSpace {
+        let volume = DiskSpaceProbe::new(move || DiskSpace {
             size: VOLUME_BYTES,
             free: free_bytes.load(Ordering::Relaxed),
         });
@@ -303,7 +303,7 @@ impl SimulatedHost {
     }
 
     fn step(&mut self, process: &mut SimulatedProcess, now: u64) -> Result<(), Box<dyn Error>> {
-        if !self.has(HostFault::HangingDisk) {
+        if !self.has(InjectedHostFault::HangingDisk) {
             self.use_disk(process, now)?;
         }
         if let Some((_, worked)) = process.working.take_if(|(due, _)| *due <= now) {
@@ -325,7 +325,7 @@ impl SimulatedHost {
             .extend(effects.write.take().map(|(_, pending)| pending));
         process
             .jobs
-            .extend(effects.pieces.drain(..).map(BackgroundJob::Piece));
+            .extend(effects.pieces.drain(..).map(SimulatedSnapshotJob::Piece));
         process.reads.extend(process.node.take_reads());
         self.snapshot_failures.extend(effects.snapshot_failure.take());
         effects.commit = None;
@@ -355,7 +355,7 @@ impl SimulatedHost {
                 .inputs
                 .extend(Pending::sync_all(group).map(NodeInput::Synced));
         }
-        let time = if self.has(HostFault::SlowDisk) {
+        let time = if self.has(InjectedHostFault::SlowDisk) {
             TIMEOUT / 4
         } else {
             1
@@ -371,14 +371,16 @@ impl SimulatedHost {
             let read = process.node.store().log_reader().unwrap().read(first);
             process.node.on_entries_read(first, read)?;
         }
-        if !self.has(HostFault::HangingSnapshots) && self.random.bool() {
+        if !self.has(InjectedHostFault::HangingSnapshots) && self.random.bool() {
             process
                 .inputs
                 .extend(process.jobs.pop_front().and_then(|job| match job {
-                    BackgroundJob::Snapshot(job) => Some(NodeInput::SnapshotWritten(
-                        job.run(|| self.has(HostFault::FailingSnapshots)),
+                    SimulatedSnapshotJob::Snapshot(job) => Some(NodeInput::SnapshotWritten(
+                        job.run(|| self.has(InjectedHostFault::FailingSnapshots)),
                     )),
-                    BackgroundJob::Piece(job) => process.keeper.keep(job).map(NodeInput::SnapshotReceived),
+                    SimulatedSnapshotJob::Piece(job) => {
+                        process.keeper.keep(job).map(NodeInput::SnapshotReceived)
+                    }
                 }));
         }
         Ok(())
@@ -391,13 +393,13 @@ impl SimulatedHost {
             .is_snapshot_made(&mut Context::from_waker(Waker::noop()))
         {
             let job = process.node.write_snapshot(&mut process.effects);
-            process.jobs.extend(job.map(BackgroundJob::Snapshot));
+            process.jobs.extend(job.map(SimulatedSnapshotJob::Snapshot));
         }
 
         let Some(work) = process.node.take_work() else {
             return;
         };
-        let is_slow = self.has(HostFault::SlowMachine);
+        let is_slow = self.has(InjectedHostFault::SlowMachine);
         let worked = work.run_while(|| !is_slow);
         let mut time = if is_slow { TIMEOUT / 10 } else { 1 };
         if worked.is_restore() {
@@ -421,7 +423,7 @@ impl SimulatedProcess {
         }
     }
 
-    fn absorb(&mut self, now: LocalTime, input: EngineInput) -> Result<(), Box<dyn Error>> {
+    fn absorb(&mut self, now: LocalTime, input: SimulatedNodeInput) -> Result<(), Box<dyn Error>> {
         Ok(self
             .node
             .absorb(now, input, &mut self.effects, &mut NoopObserver)?)

@@ -31,28 +31,32 @@ pub(super) struct CommandExecution {
 /// Serde reads a small number in `Wide` as `Narrow`.
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(untagged)]
-enum Detail {
+#[serde(rename = "Detail")]
+enum UntaggedTestNumber {
     Narrow(u8),
     Wide(u64),
 }
 
-impl Detail {
+impl UntaggedTestNumber {
     fn of(request: u64) -> Option<Self> {
         request.is_multiple_of(50).then_some(Self::Wide(request % 500))
     }
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-struct Fields(u64, Option<Detail>, String);
+#[serde(rename = "Fields")]
+struct CounterFields(u64, Option<UntaggedTestNumber>, String);
 
 #[derive(Serialize, Deserialize)]
-struct Old {
-    fields: Fields,
+#[serde(rename = "Old")]
+struct OldCounterFormat {
+    fields: CounterFields,
 }
 
 #[derive(Default, Serialize, Deserialize)]
-struct New {
-    fields: Fields,
+#[serde(rename = "New")]
+struct UpgradedCounterFormat {
+    fields: CounterFields,
     /// Has the attributes that the manual prints.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     tip: Option<u64>,
@@ -62,48 +66,52 @@ struct New {
 
 /// The state, with the number of its commands, or a command, with the number of its request.
 #[derive(Debug, Default)]
-pub(super) struct Counter(Fields);
+pub(super) struct UpgradableCounter(CounterFields);
 
-impl Serialize for Counter {
+impl Serialize for UpgradableCounter {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let fields = self.0.clone();
         if IS_UPGRADED.get() {
-            New {
+            UpgradedCounterFormat {
                 fields,
-                ..New::default()
+                ..UpgradedCounterFormat::default()
             }
             .serialize(serializer)
         } else {
-            Old { fields }.serialize(serializer)
+            OldCounterFormat { fields }.serialize(serializer)
         }
     }
 }
 
-impl<'de> Deserialize<'de> for Counter {
+impl<'de> Deserialize<'de> for UpgradableCounter {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         if IS_UPGRADED.get() {
-            Ok(Self(New::deserialize(deserializer)?.fields))
+            Ok(Self(UpgradedCounterFormat::deserialize(deserializer)?.fields))
         } else {
-            Ok(Self(Old::deserialize(deserializer)?.fields))
+            Ok(Self(OldCounterFormat::deserialize(deserializer)?.fields))
         }
     }
 }
 
-impl Machine for Counter {
+impl Machine for UpgradableCounter {
     type Command = Self;
     type Answer = u64;
 
     const USES_TIME: bool = true;
 
-    fn apply_with(&mut self, Self(Fields(request, detail, _)): Self, context: &Context<Self>) -> u64 {
+    fn apply_with(
+        &mut self,
+        Self(CounterFields(request, untagged_test_number, _)): Self,
+        context: &Context<Self>,
+    ) -> u64 {
         let count = self.0.0 + 1;
-        self.0 = Fields(count, None, "s".repeat(STATE_PADDING));
+        self.0 = CounterFields(count, None, "s".repeat(STATE_PADDING));
 
         let execution = CommandExecution {
             count,
             request,
             time: context.time(),
-            is_intact: detail == Detail::of(request),
+            is_intact: untagged_test_number == UntaggedTestNumber::of(request),
         };
         EXECUTIONS.with_borrow_mut(|all| all.push(execution));
         count
@@ -116,11 +124,15 @@ impl Machine for Counter {
 
 /// Returns `None` if the command is refused.
 pub(super) fn command_of(request: u64) -> Option<Bytes> {
-    let command = Counter(Fields(request, Detail::of(request), "c".repeat(COMMAND_PADDING)));
-    Typed::<Counter>::encode(&command).ok()
+    let command = UpgradableCounter(CounterFields(
+        request,
+        UntaggedTestNumber::of(request),
+        "c".repeat(COMMAND_PADDING),
+    ));
+    Typed::<UpgradableCounter>::encode(&command).ok()
 }
 
 /// Reads the answer to a command, or to the query `count`.
 pub(super) fn count_in(answer: &[u8]) -> Option<u64> {
-    Typed::<Counter>::decode(answer.strip_prefix(b"count=").unwrap_or(answer)).ok()
+    Typed::<UpgradableCounter>::decode(answer.strip_prefix(b"count=").unwrap_or(answer)).ok()
 }

@@ -3,21 +3,21 @@
 use std::collections::BTreeSet;
 
 use super::fingerprint::OUTSIDE;
-use super::parts::{NestedPart, NestedValue};
+use super::parts::{CompoundValuePart, CompoundValueText};
 
 /// No ordinary type can be decoded from this value.
 const UNDECODABLE: &str = "[[()]]";
 
 /// A value inside the original whose copy has another text.
-pub(super) struct CopyDifference<'a> {
-    pub(super) kind: DifferenceKind,
+pub(super) struct RoundTripDifference<'a> {
+    pub(super) kind: RoundTripDifferenceKind,
     pub(super) path: ValuePath<'a>,
     original: &'a str,
     copy: &'a str,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum DifferenceKind {
+pub(super) enum RoundTripDifferenceKind {
     /// A list or a text has the same characters in another order.
     Reordered,
     /// A field or an entry of a map has another value.
@@ -33,7 +33,7 @@ pub(super) struct ValuePath<'a> {
     field: &'a str,
 }
 
-impl CopyDifference<'_> {
+impl RoundTripDifference<'_> {
     /// Adds the name of each field whose fingerprint this difference can change.
     pub(super) fn add_affected_fields(&self, names: &mut BTreeSet<String>) {
         add_name(self.path.field, names);
@@ -49,7 +49,7 @@ pub(super) fn find_differences<'a>(
     original: &'a str,
     copy: &'a str,
     ignored: &BTreeSet<String>,
-) -> Option<Vec<CopyDifference<'a>>> {
+) -> Option<Vec<RoundTripDifference<'a>>> {
     let outside = ValuePath {
         label: OUTSIDE,
         field: OUTSIDE,
@@ -58,10 +58,10 @@ pub(super) fn find_differences<'a>(
 }
 
 /// Returns `original` with an undecodable value in place of each replaced one.
-pub(super) fn spoil_replaced_values(original: &str, differences: &[CopyDifference<'_>]) -> String {
+pub(super) fn spoil_replaced_values(original: &str, differences: &[RoundTripDifference<'_>]) -> String {
     let mut replaced_ranges = Vec::new();
     for difference in differences {
-        if difference.kind == DifferenceKind::Replaced {
+        if difference.kind == RoundTripDifferenceKind::Replaced {
             // The value is a slice of `original`.
             let start = difference.original.as_ptr().addr() - original.as_ptr().addr();
             replaced_ranges.push(start..start + difference.original.len());
@@ -86,15 +86,15 @@ fn compare_values<'a>(
     copy: &'a str,
     path: ValuePath<'a>,
     ignored: &BTreeSet<String>,
-) -> Option<Vec<CopyDifference<'a>>> {
+) -> Option<Vec<RoundTripDifference<'a>>> {
     if original == copy {
         return Some(Vec::new());
     }
 
     let is_list_or_text = original.ends_with([']', '"']);
     if is_list_or_text && count_bytes(original) == count_bytes(copy) {
-        let kind = DifferenceKind::Reordered;
-        return Some(vec![CopyDifference {
+        let kind = RoundTripDifferenceKind::Reordered;
+        return Some(vec![RoundTripDifference {
             kind,
             path,
             original,
@@ -102,8 +102,8 @@ fn compare_values<'a>(
         }]);
     }
 
-    let original = NestedValue::of(original)?;
-    let copy = NestedValue::of(copy)?;
+    let original = CompoundValueText::of(original)?;
+    let copy = CompoundValueText::of(copy)?;
     if original.opening != copy.opening {
         return None;
     }
@@ -128,8 +128,8 @@ fn compare_values<'a>(
         match compare_values(part.value, copy_part.value, path, ignored) {
             Some(inner_differences) => differences.extend(inner_differences),
             None if part.label.is_empty() => return None,
-            None => differences.push(CopyDifference {
-                kind: DifferenceKind::Replaced,
+            None => differences.push(RoundTripDifference {
+                kind: RoundTripDifferenceKind::Replaced,
                 path,
                 original: part.value,
                 copy: copy_part.value,
@@ -140,7 +140,10 @@ fn compare_values<'a>(
 }
 
 /// Returns the parts that are not ignored, ordered by their labels. The items of a list keep their order.
-fn comparable_parts<'a>(nested: &NestedValue<'a>, ignored: &BTreeSet<String>) -> Vec<NestedPart<'a>> {
+fn comparable_parts<'a>(
+    nested: &CompoundValueText<'a>,
+    ignored: &BTreeSet<String>,
+) -> Vec<CompoundValuePart<'a>> {
     let mut parts = nested.parts.clone();
     parts.retain(|part| !(is_field(nested, part) && ignored.contains(name_of(part))));
     parts.sort_by_key(|part| part.label);
@@ -148,7 +151,7 @@ fn comparable_parts<'a>(nested: &NestedValue<'a>, ignored: &BTreeSet<String>) ->
 }
 
 fn add_inner_fields(value: &str, names: &mut BTreeSet<String>) {
-    let Some(nested) = NestedValue::of(value) else {
+    let Some(nested) = CompoundValueText::of(value) else {
         return;
     };
     for part in &nested.parts {
@@ -167,12 +170,12 @@ fn add_name(name: &str, names: &mut BTreeSet<String>) {
 }
 
 /// Returns true for a field of a struct, and false for an item or an entry of a map.
-fn is_field(nested: &NestedValue<'_>, part: &NestedPart<'_>) -> bool {
+fn is_field(nested: &CompoundValueText<'_>, part: &CompoundValuePart<'_>) -> bool {
     nested.closing == ")" && !part.label.is_empty()
 }
 
 /// Returns `name` for the labels `name:`, `r#name:` and `"name":`.
-fn name_of<'a>(part: &NestedPart<'a>) -> &'a str {
+fn name_of<'a>(part: &CompoundValuePart<'a>) -> &'a str {
     let label = part.label.trim_end_matches(':');
     label.trim_start_matches("r#").trim_matches('"')
 }

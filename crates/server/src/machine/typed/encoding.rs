@@ -35,12 +35,12 @@ pub enum EncodingError {
 /// A command that its own client has refused.
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
-pub(super) struct UnsentCommandError(pub(super) RoundTripError);
+pub(super) struct CommandEncodingError(pub(super) RoundTripError);
 
 impl EncodingError {
     /// True if no server has seen the command.
     pub(crate) fn is_unsent(&self) -> bool {
-        matches!(self, Self::Value(cause) if cause.is::<UnsentCommandError>())
+        matches!(self, Self::Value(cause) if cause.is::<CommandEncodingError>())
     }
 }
 

@@ -14,11 +14,11 @@ use smallvec::SmallVec;
 /// Stands for the part of a value that is in no field.
 pub(super) const OUTSIDE: &str = "*";
 
-type FieldSums = SmallVec<[(&'static str, u64); 8]>;
+type FieldHashSums = SmallVec<[(&'static str, u64); 8]>;
 
 #[derive(Clone, Debug)]
 pub(super) struct ValueFingerprint {
-    field_sums: FieldSums,
+    field_sums: FieldHashSums,
     /// The hash of the whole value's discriminant. Serde does not name the variant of an `untagged` enum.
     variant: u64,
 }
@@ -26,7 +26,7 @@ pub(super) struct ValueFingerprint {
 /// A fingerprint that is being taken.
 #[derive(Default)]
 pub(super) struct FingerprintRecorder {
-    field_sums: FieldSums,
+    field_sums: FieldHashSums,
     /// The sum of the innermost open field.
     current_sum: u64,
 }

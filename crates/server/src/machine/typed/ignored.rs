@@ -27,13 +27,13 @@ pub(super) struct IgnoredFields {
 pub(super) fn deserialize<'de, V: Deserialize<'de>, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<(V, IgnoredFields), D::Error> {
-    let notes = DeserializationNotes::default();
-    let value = V::deserialize(FieldTracking(deserializer, &notes))?;
+    let notes = IgnoredFieldNotes::default();
+    let value = V::deserialize(IgnoredFieldAdapter(deserializer, &notes))?;
     Ok((value, notes.ignored.into_inner()))
 }
 
 #[derive(Default)]
-struct DeserializationNotes<'de> {
+struct IgnoredFieldNotes<'de> {
     /// When a value is ignored, this is the name of its field.
     last_text: Cell<Cow<'de, str>>,
     has_none: Cell<bool>,
@@ -41,13 +41,13 @@ struct DeserializationNotes<'de> {
 }
 
 /// A deserializer, a visitor or one of their helpers. It wraps all that it passes on.
-struct FieldTracking<'notes, 'de, X>(X, &'notes DeserializationNotes<'de>);
+struct IgnoredFieldAdapter<'notes, 'de, X>(X, &'notes IgnoredFieldNotes<'de>);
 
 /// Forwards methods whose last argument is a visitor.
 macro_rules! forward_visitor {
     ($($method:ident($($argument:ident: $type:ty),*))*) => {
         $(fn $method<V: Visitor<'de>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value, X::Error> {
-            self.0.$method($($argument,)* FieldTracking(visitor, self.1))
+            self.0.$method($($argument,)* IgnoredFieldAdapter(visitor, self.1))
         })*
     };
 }
@@ -65,7 +65,7 @@ macro_rules! forward_value {
 macro_rules! forward_access {
     ($($method:ident($access:ident))*) => {
         $(fn $method<A: $access<'de>>(self, access: A) -> Result<X::Value, A::Error> {
-            self.0.$method(FieldTracking(access, self.1))
+            self.0.$method(IgnoredFieldAdapter(access, self.1))
         })*
     };
 }
@@ -73,7 +73,7 @@ macro_rules! forward_access {
 type FieldName = &'static str;
 type FieldNames = &'static [FieldName];
 
-impl<'de, X: Deserializer<'de>> Deserializer<'de> for FieldTracking<'_, 'de, X> {
+impl<'de, X: Deserializer<'de>> Deserializer<'de> for IgnoredFieldAdapter<'_, 'de, X> {
     type Error = X::Error;
 
     forward_visitor! {
@@ -93,13 +93,15 @@ impl<'de, X: Deserializer<'de>> Deserializer<'de> for FieldTracking<'_, 'de, X> 
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, X::Error> {
         self.1.ignored.borrow_mut().has_untyped_values = true;
-        self.0.deserialize_any(FieldTracking(visitor, self.1))
+        self.0.deserialize_any(IgnoredFieldAdapter(visitor, self.1))
     }
 
     fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, X::Error> {
         // Each nested value comes here again, so these notes are only about this value itself.
-        let own = DeserializationNotes::default();
-        let value = self.0.deserialize_ignored_any(FieldTracking(visitor, &own))?;
+        let own = IgnoredFieldNotes::default();
+        let value = self
+            .0
+            .deserialize_ignored_any(IgnoredFieldAdapter(visitor, &own))?;
 
         // Inside an ignored struct, the name of a field is ignored, too. It comes before its value.
         let name = self.1.last_text.replace(own.last_text.take()).into_owned();
@@ -115,7 +117,7 @@ impl<'de, X: Deserializer<'de>> Deserializer<'de> for FieldTracking<'_, 'de, X> 
     }
 }
 
-impl<'de, X: Visitor<'de>> Visitor<'de> for FieldTracking<'_, 'de, X> {
+impl<'de, X: Visitor<'de>> Visitor<'de> for IgnoredFieldAdapter<'_, 'de, X> {
     type Value = X::Value;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -157,45 +159,45 @@ impl<'de, X: Visitor<'de>> Visitor<'de> for FieldTracking<'_, 'de, X> {
     }
 }
 
-impl<'de, X: DeserializeSeed<'de>> DeserializeSeed<'de> for FieldTracking<'_, 'de, X> {
+impl<'de, X: DeserializeSeed<'de>> DeserializeSeed<'de> for IgnoredFieldAdapter<'_, 'de, X> {
     type Value = X::Value;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<X::Value, D::Error> {
-        self.0.deserialize(FieldTracking(deserializer, self.1))
+        self.0.deserialize(IgnoredFieldAdapter(deserializer, self.1))
     }
 }
 
-impl<'de, X: SeqAccess<'de>> SeqAccess<'de> for FieldTracking<'_, 'de, X> {
+impl<'de, X: SeqAccess<'de>> SeqAccess<'de> for IgnoredFieldAdapter<'_, 'de, X> {
     type Error = X::Error;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, X::Error> {
-        self.0.next_element_seed(FieldTracking(seed, self.1))
+        self.0.next_element_seed(IgnoredFieldAdapter(seed, self.1))
     }
 }
 
-impl<'de, X: MapAccess<'de>> MapAccess<'de> for FieldTracking<'_, 'de, X> {
+impl<'de, X: MapAccess<'de>> MapAccess<'de> for IgnoredFieldAdapter<'_, 'de, X> {
     type Error = X::Error;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, X::Error> {
-        self.0.next_key_seed(FieldTracking(seed, self.1))
+        self.0.next_key_seed(IgnoredFieldAdapter(seed, self.1))
     }
 
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, X::Error> {
-        self.0.next_value_seed(FieldTracking(seed, self.1))
+        self.0.next_value_seed(IgnoredFieldAdapter(seed, self.1))
     }
 }
 
-impl<'de, 'notes, X: EnumAccess<'de>> EnumAccess<'de> for FieldTracking<'notes, 'de, X> {
+impl<'de, 'notes, X: EnumAccess<'de>> EnumAccess<'de> for IgnoredFieldAdapter<'notes, 'de, X> {
     type Error = X::Error;
-    type Variant = FieldTracking<'notes, 'de, X::Variant>;
+    type Variant = IgnoredFieldAdapter<'notes, 'de, X::Variant>;
 
     fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self::Variant), X::Error> {
         let (name, variant) = self.0.variant_seed(seed)?;
-        Ok((name, FieldTracking(variant, self.1)))
+        Ok((name, IgnoredFieldAdapter(variant, self.1)))
     }
 }
 
-impl<'de, X: VariantAccess<'de>> VariantAccess<'de> for FieldTracking<'_, 'de, X> {
+impl<'de, X: VariantAccess<'de>> VariantAccess<'de> for IgnoredFieldAdapter<'_, 'de, X> {
     type Error = X::Error;
 
     forward_visitor! {
@@ -208,6 +210,6 @@ impl<'de, X: VariantAccess<'de>> VariantAccess<'de> for FieldTracking<'_, 'de, X
     }
 
     fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value, X::Error> {
-        self.0.newtype_variant_seed(FieldTracking(seed, self.1))
+        self.0.newtype_variant_seed(IgnoredFieldAdapter(seed, self.1))
     }
 }

@@ -3,25 +3,25 @@
 
 /// A value that has others inside: `Lease { owner: "ann" }`, `Some(3)`, `[1, 2]`.
 #[derive(Debug, PartialEq, Eq)]
-pub struct NestedValue<'a> {
+pub struct CompoundValueText<'a> {
     /// The text before the first part: `Lease { `.
     pub opening: &'a str,
     /// Never empty.
-    pub parts: Vec<NestedPart<'a>>,
+    pub parts: Vec<CompoundValuePart<'a>>,
     /// The text after the last part: ` }`.
     pub closing: &'a str,
 }
 
 /// A field, an entry of a map, or an item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct NestedPart<'a> {
+pub struct CompoundValuePart<'a> {
     /// Its name with the colon, such as `owner: `. Empty for an item.
     pub label: &'a str,
     /// The text of its value.
     pub value: &'a str,
 }
 
-impl<'a> NestedValue<'a> {
+impl<'a> CompoundValueText<'a> {
     /// Returns `None` if the text is not one pair of brackets with something inside.
     pub fn of(text: &'a str) -> Option<Self> {
         let [(open, '(' | '[' | '{'), (close, _)] = outermost(text)[..] else {
@@ -34,13 +34,13 @@ impl<'a> NestedValue<'a> {
 
         Some(Self {
             opening: &text[..close - inside.trim_start().len()],
-            parts: items(inside).into_iter().map(NestedPart::of).collect(),
+            parts: items(inside).into_iter().map(CompoundValuePart::of).collect(),
             closing: &text[open + 1 + inside.trim_end().len()..],
         })
     }
 }
 
-impl<'a> NestedPart<'a> {
+impl<'a> CompoundValuePart<'a> {
     fn of(item: &'a str) -> Self {
         let colon = outermost(item).into_iter().find(|(_, sign)| *sign == ':');
         let value = colon.map_or(item, |(colon, _)| item[colon + 1..].trim_start());
@@ -53,8 +53,8 @@ impl<'a> NestedPart<'a> {
 
 /// Leaves out the names of the fields: `Acquire(name:"a",seconds:3)` becomes `Acquire(a,3)`.
 pub fn without_field_names(text: String) -> String {
-    let has_name = |part: &NestedPart<'_>| part.label.starts_with(char::is_alphabetic);
-    let Some(nested) = NestedValue::of(&text).filter(|nested| nested.parts.iter().all(has_name)) else {
+    let has_name = |part: &CompoundValuePart<'_>| part.label.starts_with(char::is_alphabetic);
+    let Some(nested) = CompoundValueText::of(&text).filter(|nested| nested.parts.iter().all(has_name)) else {
         return text;
     };
 
@@ -127,8 +127,8 @@ mod tests {
     proptest! {
         #[test]
         fn the_parts_of_any_text_give_that_text_again(text in r#"a?[({\[][ ä1:,'"\\(){}]{0,12}[)}\]]"#) {
-            if let Some(nested) = NestedValue::of(&text) {
-                let whole = |part: &NestedPart<'_>| [part.label, part.value].concat();
+            if let Some(nested) = CompoundValueText::of(&text) {
+                let whole = |part: &CompoundValuePart<'_>| [part.label, part.value].concat();
                 let parts: Vec<String> = nested.parts.iter().map(whole).collect();
                 let again = [nested.opening, &parts.join(","), nested.closing].concat();
                 prop_assert_eq!(again.replace(' ', ""), text.replace(' ', ""));

@@ -11,7 +11,7 @@ use std::fmt;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::difference::{DifferenceKind, find_differences, spoil_replaced_values};
+use super::difference::{RoundTripDifferenceKind, find_differences, spoil_replaced_values};
 use super::encoding::{RoundTripError, describe_field, read, text_of, unwritable};
 use super::fingerprint::ValueFingerprint;
 use super::writer::take_fingerprint;
@@ -122,7 +122,7 @@ fn excuse_intended_differences<V: Serialize + DeserializeOwned>(
     let mut reordered_fields = excused.clone();
     for difference in &differences {
         difference.add_affected_fields(&mut differing_fields);
-        if difference.kind == DifferenceKind::Reordered {
+        if difference.kind == RoundTripDifferenceKind::Reordered {
             difference.add_affected_fields(&mut reordered_fields);
         }
     }
@@ -137,7 +137,7 @@ fn excuse_intended_differences<V: Serialize + DeserializeOwned>(
     *excused = differing_fields;
     let label = first_difference.path.label.to_owned();
     Some(match first_difference.kind {
-        DifferenceKind::Replaced => RoundTripWarningKind::UnreadField(label),
-        DifferenceKind::Reordered => RoundTripWarningKind::ReorderedField(label),
+        RoundTripDifferenceKind::Replaced => RoundTripWarningKind::UnreadField(label),
+        RoundTripDifferenceKind::Reordered => RoundTripWarningKind::ReorderedField(label),
     })
 }

@@ -16,13 +16,13 @@ const KEY_MARK: u8 = 0xfe;
 
 /// RON whose hash tables are still in the order in which they were visited.
 #[derive(Clone, Debug)]
-pub(super) struct UnsortedText {
+pub(super) struct UnsortedRonText {
     bytes: Vec<u8>,
     /// The bytes between the brackets of each hash table. Invariant: a table comes after the tables inside it.
     hash_tables: Vec<Range<usize>>,
 }
 
-impl UnsortedText {
+impl UnsortedRonText {
     pub(super) fn new() -> Self {
         Self {
             bytes: Vec::with_capacity(USUAL_LENGTH),
@@ -73,7 +73,7 @@ impl UnsortedText {
     }
 }
 
-impl fmt::Write for UnsortedText {
+impl fmt::Write for UnsortedRonText {
     #[inline]
     fn write_str(&mut self, text: &str) -> fmt::Result {
         self.push(text);

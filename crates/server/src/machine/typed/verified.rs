@@ -10,30 +10,30 @@ use super::Machine;
 use super::encoding::{RoundTripError, unwritable};
 use super::fingerprint::ValueFingerprint;
 use super::round_trip::{RoundTripWarning, check_round_trip};
-use super::unsorted::UnsortedText;
+use super::unsorted::UnsortedRonText;
 use super::writer::write_text_and_fingerprint;
 
 /// An encoded state. It can be read only if it would come back equal.
 #[derive(Clone, Debug)]
-pub(super) struct VerifiedState {
+pub(super) struct LazilyVerifiedSnapshot {
     /// `None` after the verification. A server drops its own clone first, so the text is not copied.
-    unverified: Option<Arc<UnverifiedState>>,
+    unverified: Option<Arc<UnverifiedSnapshot>>,
     /// `None` until the verification has succeeded.
     bytes: Option<Bytes>,
 }
 
 /// An encoded state that is neither sorted nor verified.
 #[derive(Clone, Debug)]
-struct UnverifiedState {
-    text: UnsortedText,
+struct UnverifiedSnapshot {
+    text: UnsortedRonText,
     fingerprint: ValueFingerprint,
     check_round_trip: fn(&str, &ValueFingerprint) -> Result<Option<RoundTripWarning>, RoundTripError>,
 }
 
-impl VerifiedState {
+impl LazilyVerifiedSnapshot {
     pub(super) fn encode<T: Machine>(state: &T) -> Result<Self, RoundTripError> {
         let (text, fingerprint) = write_text_and_fingerprint(state).map_err(unwritable::<T>)?;
-        let unverified = UnverifiedState {
+        let unverified = UnverifiedSnapshot {
             text,
             fingerprint,
             check_round_trip: check_round_trip::<T>,
@@ -58,7 +58,7 @@ impl VerifiedState {
     }
 }
 
-impl Read for VerifiedState {
+impl Read for LazilyVerifiedSnapshot {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         if let Some(warning) = self.verify().map_err(io::Error::other)? {
             warning.warn_once();

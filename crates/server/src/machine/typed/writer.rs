@@ -17,7 +17,7 @@ use serde::ser::{
 };
 
 use super::fingerprint::{FingerprintRecorder, ValueFingerprint};
-use super::unsorted::UnsortedText;
+use super::unsorted::UnsortedRonText;
 
 /// The levels of nesting that are always written.
 pub(super) const LEVELS_WRITTEN: usize = 128;
@@ -29,22 +29,22 @@ pub(super) const LEVELS_READ: usize = LEVELS_PER_BRACKET * (LEVELS_WRITTEN + 1);
 /// The name of a type, a variant or a field.
 type RonIdentifier = &'static str;
 
-pub(super) fn write_text(value: &(impl Serialize + ?Sized)) -> Result<UnsortedText> {
-    let mut writer = RonWriter::new(WantedOutputs::Text);
+pub(super) fn write_text(value: &(impl Serialize + ?Sized)) -> Result<UnsortedRonText> {
+    let mut writer = RonWriter::new(RonWriterOutputs::Text);
     value.serialize(&mut writer)?;
     Ok(writer.output)
 }
 
 pub(super) fn write_text_and_fingerprint<V: Serialize>(
     value: &V,
-) -> Result<(UnsortedText, ValueFingerprint)> {
-    let mut writer = RonWriter::new(WantedOutputs::Both);
+) -> Result<(UnsortedRonText, ValueFingerprint)> {
+    let mut writer = RonWriter::new(RonWriterOutputs::Both);
     value.serialize(&mut writer)?;
     Ok((writer.output, writer.recorder.finish(value)))
 }
 
 pub(super) fn take_fingerprint<V: Serialize>(value: &V) -> Result<ValueFingerprint> {
-    let mut writer = RonWriter::new(WantedOutputs::Fingerprint);
+    let mut writer = RonWriter::new(RonWriterOutputs::Fingerprint);
     writer.depth_limit = LEVELS_READ;
     value.serialize(&mut writer)?;
     Ok(writer.recorder.finish(value))
@@ -52,15 +52,15 @@ pub(super) fn take_fingerprint<V: Serialize>(value: &V) -> Result<ValueFingerpri
 
 /// The results that a pass over a value must produce.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum WantedOutputs {
+enum RonWriterOutputs {
     Text,
     Fingerprint,
     Both,
 }
 
 struct RonWriter {
-    outputs: WantedOutputs,
-    output: UnsortedText,
+    outputs: RonWriterOutputs,
+    output: UnsortedRonText,
     recorder: FingerprintRecorder,
     depth: usize,
     /// RON's serializer allows one more level after each list, map or struct that it has closed.
@@ -69,7 +69,7 @@ struct RonWriter {
 }
 
 /// An open list, map, tuple or struct.
-struct OpenCompound<'a> {
+struct RonCompoundWriter<'a> {
     writer: &'a mut RonWriter,
     closing: &'static str,
     is_empty: bool,
@@ -78,10 +78,10 @@ struct OpenCompound<'a> {
 }
 
 impl RonWriter {
-    fn new(outputs: WantedOutputs) -> Self {
+    fn new(outputs: RonWriterOutputs) -> Self {
         Self {
             outputs,
-            output: UnsortedText::new(),
+            output: UnsortedRonText::new(),
             recorder: FingerprintRecorder::default(),
             depth: 0,
             depth_limit: LEVELS_WRITTEN,
@@ -90,12 +90,12 @@ impl RonWriter {
 
     #[inline]
     fn writes_text(&self) -> bool {
-        self.outputs != WantedOutputs::Fingerprint
+        self.outputs != RonWriterOutputs::Fingerprint
     }
 
     #[inline]
     fn takes_fingerprint(&self) -> bool {
-        self.outputs != WantedOutputs::Text
+        self.outputs != RonWriterOutputs::Text
     }
 
     #[inline]
@@ -121,7 +121,7 @@ impl RonWriter {
 
     fn write_with_ron(
         &mut self,
-        write: impl FnOnce(&mut ron::Serializer<&mut UnsortedText>) -> Result<()>,
+        write: impl FnOnce(&mut ron::Serializer<&mut UnsortedRonText>) -> Result<()>,
     ) -> Result<()> {
         if self.writes_text() {
             write(&mut ron::Serializer::new(&mut self.output, None)?)?;
@@ -173,9 +173,9 @@ impl RonWriter {
     }
 
     #[inline]
-    fn open(&mut self, opening: &'static str, closing: &'static str) -> OpenCompound<'_> {
+    fn open(&mut self, opening: &'static str, closing: &'static str) -> RonCompoundWriter<'_> {
         self.push(opening);
-        OpenCompound {
+        RonCompoundWriter {
             writer: self,
             closing,
             is_empty: true,
@@ -184,7 +184,7 @@ impl RonWriter {
     }
 }
 
-impl OpenCompound<'_> {
+impl RonCompoundWriter<'_> {
     /// Arranges for the entries to be sorted if they come from a hash table.
     ///
     /// The order of a hash table differs from server to server. All other collections keep their order,
@@ -249,7 +249,7 @@ impl OpenCompound<'_> {
 }
 
 /// Appends `string` in quotes, with the escapes that RON uses.
-fn push_quoted(text: &mut UnsortedText, string: &str) {
+fn push_quoted(text: &mut UnsortedRonText, string: &str) {
     text.push("\"");
 
     // Without an early exit, the compiler checks many bytes at once.
@@ -265,7 +265,7 @@ fn push_quoted(text: &mut UnsortedText, string: &str) {
     text.push("\"");
 }
 
-fn push_escaped(text: &mut UnsortedText, string: &str) {
+fn push_escaped(text: &mut UnsortedRonText, string: &str) {
     let mut rest = string;
     while let Some(plain_length) = rest.bytes().position(may_need_escape) {
         text.push(&rest[..plain_length]);
@@ -324,13 +324,13 @@ macro_rules! serialize_with_display {
 impl<'a> Serializer for &'a mut RonWriter {
     type Ok = ();
     type Error = Error;
-    type SerializeSeq = OpenCompound<'a>;
-    type SerializeMap = OpenCompound<'a>;
-    type SerializeTuple = OpenCompound<'a>;
-    type SerializeTupleStruct = OpenCompound<'a>;
-    type SerializeTupleVariant = OpenCompound<'a>;
-    type SerializeStruct = OpenCompound<'a>;
-    type SerializeStructVariant = OpenCompound<'a>;
+    type SerializeSeq = RonCompoundWriter<'a>;
+    type SerializeMap = RonCompoundWriter<'a>;
+    type SerializeTuple = RonCompoundWriter<'a>;
+    type SerializeTupleStruct = RonCompoundWriter<'a>;
+    type SerializeTupleVariant = RonCompoundWriter<'a>;
+    type SerializeStruct = RonCompoundWriter<'a>;
+    type SerializeStructVariant = RonCompoundWriter<'a>;
 
     serialize_with_display! {
         serialize_bool(bool)
@@ -414,22 +414,22 @@ impl<'a> Serializer for &'a mut RonWriter {
         self.write_in_parentheses(value)
     }
 
-    fn serialize_seq(self, _: Option<usize>) -> Result<OpenCompound<'a>> {
+    fn serialize_seq(self, _: Option<usize>) -> Result<RonCompoundWriter<'a>> {
         self.record("list");
         Ok(self.open("[", "]"))
     }
 
-    fn serialize_map(self, _: Option<usize>) -> Result<OpenCompound<'a>> {
+    fn serialize_map(self, _: Option<usize>) -> Result<RonCompoundWriter<'a>> {
         self.record("map");
         Ok(self.open("{", "}"))
     }
 
-    fn serialize_tuple(self, _: usize) -> Result<OpenCompound<'a>> {
+    fn serialize_tuple(self, _: usize) -> Result<RonCompoundWriter<'a>> {
         self.record("tuple");
         Ok(self.open("(", ")"))
     }
 
-    fn serialize_tuple_struct(self, name: RonIdentifier, _: usize) -> Result<OpenCompound<'a>> {
+    fn serialize_tuple_struct(self, name: RonIdentifier, _: usize) -> Result<RonCompoundWriter<'a>> {
         check_type_name(name)?;
         self.record(("tuple", name));
         Ok(self.open("(", ")"))
@@ -441,12 +441,12 @@ impl<'a> Serializer for &'a mut RonWriter {
         index: u32,
         variant: RonIdentifier,
         _: usize,
-    ) -> Result<OpenCompound<'a>> {
+    ) -> Result<RonCompoundWriter<'a>> {
         self.write_variant(name, index, variant)?;
         Ok(self.open("(", ")"))
     }
 
-    fn serialize_struct(self, name: RonIdentifier, _: usize) -> Result<OpenCompound<'a>> {
+    fn serialize_struct(self, name: RonIdentifier, _: usize) -> Result<RonCompoundWriter<'a>> {
         check_type_name(name)?;
         self.record(("struct", name));
         Ok(self.open("(", ")"))
@@ -458,7 +458,7 @@ impl<'a> Serializer for &'a mut RonWriter {
         index: u32,
         variant: RonIdentifier,
         _: usize,
-    ) -> Result<OpenCompound<'a>> {
+    ) -> Result<RonCompoundWriter<'a>> {
         self.write_variant(name, index, variant)?;
         Ok(self.open("(", ")"))
     }
@@ -488,10 +488,10 @@ impl<'a> Serializer for &'a mut RonWriter {
     }
 }
 
-/// Implements serde's traits for compound values. Each method forwards to one of [`OpenCompound`].
+/// Implements serde's traits for compound values. Each method forwards to one of [`RonCompoundWriter`].
 macro_rules! implement_compound {
     ($($trait:ident { $($method:ident($($name:ident)?) => $target:ident;)* })*) => {
-        $(impl $trait for OpenCompound<'_> {
+        $(impl $trait for RonCompoundWriter<'_> {
             type Ok = ();
             type Error = Error;
 

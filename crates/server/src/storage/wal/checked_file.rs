@@ -10,14 +10,14 @@ use raft_consensus::types::disk::ReadAt;
 /// Each block of this many bytes has a checksum in memory.
 const BLOCK_BYTES: usize = 64 << 10;
 
-pub(super) struct CheckedFile {
+pub(super) struct RereadVerifiedFile {
     name: String,
     file: Arc<dyn ReadAt>,
     length: usize,
     checksums: Vec<u32>,
 }
 
-impl CheckedFile {
+impl RereadVerifiedFile {
     /// Reads the whole file. `inspect` gets each block with its offset.
     pub(super) fn new(
         name: &str,
@@ -41,7 +41,7 @@ impl CheckedFile {
     }
 }
 
-impl ReadAt for CheckedFile {
+impl ReadAt for RereadVerifiedFile {
     fn len(&self) -> io::Result<u64> {
         Ok(self.length as u64)
     }

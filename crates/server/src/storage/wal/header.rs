@@ -18,7 +18,7 @@ use raft_consensus::types::{ClusterId, LogIndex, LogPosition, NodeId, Term};
 use super::Identity;
 use super::error::Damage;
 use super::integers::{u32_at, u64_at};
-use super::outline::WalOutline;
+use super::outline::WalStateSummary;
 use super::record::{ALIGNMENT, ChecksumSeed};
 use super::segment::SegmentNumber;
 
@@ -39,12 +39,12 @@ pub(super) struct SegmentHeader {
     pub number: SegmentNumber,
     /// Length of the previous segment in bytes, or 0 if there is none.
     pub previous_bytes: u64,
-    pub outline: WalOutline,
+    pub outline: WalStateSummary,
 }
 
 /// Reason why a header can't be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum HeaderError {
+pub(super) enum SegmentHeaderError {
     /// Bytes are damaged.
     Damaged(Damage),
     /// The header has another version.
@@ -55,7 +55,7 @@ pub(super) enum HeaderError {
 
 impl SegmentHeader {
     pub(super) fn encode(&self) -> Vec<u8> {
-        let WalOutline { metadata, .. } = self.outline;
+        let WalStateSummary { metadata, .. } = self.outline;
         let mut tail = Vec::new();
         self.outline.write_tail(&mut tail);
         tail.resize(tail.len().next_multiple_of(ALIGNMENT), 0);
@@ -88,8 +88,8 @@ impl SegmentHeader {
     }
 
     /// Reads the header at the beginning of a file. Also returns its length in bytes.
-    pub(super) fn decode(file: &[u8]) -> Result<(Self, usize), HeaderError> {
-        let damaged = HeaderError::Damaged;
+    pub(super) fn decode(file: &[u8]) -> Result<(Self, usize), SegmentHeaderError> {
+        let damaged = SegmentHeaderError::Damaged;
         let front = file
             .first_chunk::<FRONT_BYTES>()
             .ok_or(damaged(Damage::Incomplete))?;
@@ -101,7 +101,7 @@ impl SegmentHeader {
         }
         let version = u32_at(front, 8);
         if version != VERSION {
-            return Err(HeaderError::Version(version));
+            return Err(SegmentHeaderError::Version(version));
         }
         let number = |place| u64_at(front, NUMBERS + 8 * place);
         let tail_bytes = usize::try_from(number(10)).unwrap_or(usize::MAX);
@@ -110,7 +110,7 @@ impl SegmentHeader {
         if u32_at(front, TAIL_CHECKSUM) != crc32c::crc32c(tail) {
             return Err(damaged(Damage::Checksum));
         }
-        let header = Self::of_parts(number, tail).ok_or(HeaderError::Invalid)?;
+        let header = Self::of_parts(number, tail).ok_or(SegmentHeaderError::Invalid)?;
         Ok((header, FRONT_BYTES + tail.len()))
     }
 
@@ -120,7 +120,7 @@ impl SegmentHeader {
             vote: (number(5) != 0).then(|| NodeId::new(number(6))),
         };
         let base = LogPosition::new(LogIndex::new(number(7)), Term::new(number(8)));
-        let outline = WalOutline::read(metadata, base, LogIndex::new(number(9)), &mut tail)?;
+        let outline = WalStateSummary::read(metadata, base, LogIndex::new(number(9)), &mut tail)?;
         let is_padding = tail.len() < ALIGNMENT && tail.iter().all(|byte| *byte == 0);
         is_padding.then_some(Self {
             identity: Identity {
@@ -146,11 +146,11 @@ mod tests {
     use bytes::Bytes;
     use raft_consensus::types::{Entry, Snapshot};
 
-    use super::super::snapshot_file::{NewSnapshot, SnapshotNumber};
+    use super::super::snapshot_file::{SnapshotNumber, SnapshotToRecord};
     use super::*;
 
-    fn outline(entries: &[u64]) -> WalOutline {
-        let mut outline = WalOutline::default();
+    fn outline(entries: &[u64]) -> WalStateSummary {
+        let mut outline = WalStateSummary::default();
         let entries: Vec<_> = entries.iter().map(|term| Entry::noop(Term::new(*term))).collect();
         outline.append(LogIndex::new(1), &entries).unwrap();
         outline
@@ -161,7 +161,7 @@ mod tests {
             cluster: ClusterId::new(7),
             node: NodeId::new(3),
         };
-        let header = |number, metadata, mut outline: WalOutline| {
+        let header = |number, metadata, mut outline: WalStateSummary| {
             outline.metadata = metadata;
             SegmentHeader {
                 identity,
@@ -176,14 +176,14 @@ mod tests {
         };
         let unvoted = Metadata { vote: None, ..voted };
         let last = LogPosition::new(LogIndex::new(4), Term::new(2));
-        let named = |number| NewSnapshot::new(identity, number, &snapshot(last)).named();
+        let named = |number| SnapshotToRecord::new(identity, number, &snapshot(last)).named();
         let mut compacted = outline(&[1, 1, 2, 2, 2, 300, 5]);
         compacted
             .replace_snapshot(named(SnapshotNumber::after(None, None).unwrap()))
             .unwrap();
         compacted.compact(last).unwrap();
         [
-            header(1, unvoted, WalOutline::default()),
+            header(1, unvoted, WalStateSummary::default()),
             header(12, voted, outline(&[1, 1, 8])),
             header(13, unvoted, compacted),
         ]
@@ -214,7 +214,7 @@ mod tests {
                 bytes[bit / 8] ^= 1 << (bit % 8);
                 assert_eq!(
                     SegmentHeader::decode(&bytes),
-                    Err(HeaderError::Damaged(Damage::Checksum)),
+                    Err(SegmentHeaderError::Damaged(Damage::Checksum)),
                     "bit {bit}"
                 );
             }
@@ -241,7 +241,10 @@ mod tests {
             bytes[8..12].copy_from_slice(&version.to_le_bytes());
             let checksum = crc32c::crc32c(&bytes[..CHECKSUM]);
             bytes[CHECKSUM..TAIL_CHECKSUM].copy_from_slice(&checksum.to_le_bytes());
-            assert_eq!(SegmentHeader::decode(&bytes), Err(HeaderError::Version(version)));
+            assert_eq!(
+                SegmentHeader::decode(&bytes),
+                Err(SegmentHeaderError::Version(version))
+            );
         }
     }
 }

@@ -5,7 +5,7 @@ use raft_consensus::types::disk::Disk;
 use super::error::OpenError;
 use super::scan::{LastSegment, ScanScope, WalScan};
 use super::segment::SegmentNumber;
-use super::{Identity, SegmentTail, Wal, WalOptions};
+use super::{Identity, SegmentWritePosition, Wal, WalOptions};
 
 /// State of a running log that can't be read from its disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -46,7 +46,7 @@ impl<D: Disk> Wal<D> {
                 if last.cut.is_some() || !(marked..=end).contains(&synced) {
                     return Err(refused(last.number, end, marked));
                 }
-                SegmentTail {
+                SegmentWritePosition {
                     synced,
                     ..last.tail()
                 }

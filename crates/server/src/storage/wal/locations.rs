@@ -16,11 +16,11 @@ const PLACE_BYTES: u64 = 256 << 10;
 
 /// The places of all entries, in the order of the log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct EntryLocations(Vec<EntryLocation>);
+pub(super) struct EntryRangeLocations(Vec<EntryRangeLocation>);
 
 /// Records of one segment with consecutive entries.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct EntryLocation {
+struct EntryRangeLocation {
     segment: SegmentNumber,
     bytes: Range<u64>,
     first: LogIndex,
@@ -30,17 +30,17 @@ struct EntryLocation {
     is_open: bool,
 }
 
-impl EntryLocations {
+impl EntryRangeLocations {
     /// Adds a record with the entries from `first` to `last`.
     pub(super) fn add(&mut self, segment: SegmentNumber, bytes: Range<u64>, first: LogIndex, last: LogIndex) {
-        let has_room = |location: &EntryLocation| {
+        let has_room = |location: &EntryRangeLocation| {
             location.is_open
                 && location.segment == segment
                 && location.bytes.end - location.bytes.start < PLACE_BYTES
         };
         match self.0.last_mut() {
             Some(location) if has_room(location) => (location.bytes.end, location.last) = (bytes.end, last),
-            Some(_) | None => self.0.push(EntryLocation {
+            Some(_) | None => self.0.push(EntryRangeLocation {
                 segment,
                 bytes,
                 first,
@@ -66,7 +66,7 @@ impl EntryLocations {
             .drain(..self.0.partition_point(|location| location.last <= base));
     }
 
-    fn find(&self, index: LogIndex) -> Option<&EntryLocation> {
+    fn find(&self, index: LogIndex) -> Option<&EntryRangeLocation> {
         let location = self
             .0
             .get(self.0.partition_point(|location| location.last < index))?;
@@ -75,8 +75,8 @@ impl EntryLocations {
 }
 
 /// Entries that can be read without the log, on any thread.
-pub(crate) struct StoredEntries {
-    location: EntryLocation,
+pub(crate) struct StoredEntriesReader {
+    location: EntryRangeLocation,
     first: LogIndex,
     seed: ChecksumSeed,
     segment: SegmentSource,
@@ -95,7 +95,7 @@ impl<D: Disk> Wal<D> {
     }
 
     /// Opens the file with the entry at `first` and some following ones.
-    pub(crate) fn entries_from(&self, first: LogIndex) -> io::Result<StoredEntries> {
+    pub(crate) fn entries_from(&self, first: LogIndex) -> io::Result<StoredEntriesReader> {
         let missing = || io::Error::new(ErrorKind::NotFound, "the log does not have it");
         let location = self.state.locations.find(first).ok_or_else(missing)?.clone();
 
@@ -104,7 +104,7 @@ impl<D: Disk> Wal<D> {
             Some(opened) => SegmentSource::Open(opened),
             None => SegmentSource::Whole(self.disk.read(&file)?),
         };
-        Ok(StoredEntries {
+        Ok(StoredEntriesReader {
             seed: ChecksumSeed::new(self.identity, location.segment.number()),
             location,
             first,
@@ -113,7 +113,7 @@ impl<D: Disk> Wal<D> {
     }
 }
 
-impl StoredEntries {
+impl StoredEntriesReader {
     /// Reads the entries, and verifies their checksums.
     pub(crate) fn read(self) -> io::Result<Entries> {
         let offset = |offset| usize::try_from(offset).map_err(io::Error::other);

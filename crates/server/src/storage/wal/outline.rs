@@ -5,7 +5,7 @@ use raft_consensus::types::{Entry, LogIndex, LogPosition, Term};
 
 use super::error::OutOfPlace;
 use super::payload::{read_number, write_number};
-use super::snapshot_file::NamedSnapshot;
+use super::snapshot_file::SnapshotFileRef;
 
 /// Term and vote, the current snapshot, and the terms of all entries. Enough to check the next
 /// batch and to write the next segment header.
@@ -13,9 +13,9 @@ use super::snapshot_file::NamedSnapshot;
 /// It checks indices, not the order of terms. That order is a rule of the algorithm, and the log
 /// must also store the entries of a server whose rules were switched off.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct WalOutline {
+pub(super) struct WalStateSummary {
     pub metadata: Metadata,
-    pub snapshot: Option<NamedSnapshot>,
+    pub snapshot: Option<SnapshotFileRef>,
     /// Position before the first entry.
     base: LogPosition,
     /// First index and term of each run of entries with the same term. The first run begins right
@@ -26,14 +26,14 @@ pub(super) struct WalOutline {
 
 /// Result of a compaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum CompactionResult {
+pub(super) enum CompactionRemainder {
     /// Entries after the compacted ones remain.
     Rest,
     /// The log is empty. It continues after the compacted position.
     Nothing,
 }
 
-impl WalOutline {
+impl WalStateSummary {
     /// Returns the position before the first entry.
     pub(super) fn base(&self) -> LogPosition {
         self.base
@@ -56,7 +56,7 @@ impl WalOutline {
     }
 
     /// Sets the current snapshot. It must include all compacted entries.
-    pub(super) fn replace_snapshot(&mut self, snapshot: NamedSnapshot) -> Result<(), OutOfPlace> {
+    pub(super) fn replace_snapshot(&mut self, snapshot: SnapshotFileRef) -> Result<(), OutOfPlace> {
         let (last, base) = (snapshot.last, self.base);
         if !snapshot.includes(base) {
             return Err(OutOfPlace::Snapshot { last, base });
@@ -68,9 +68,9 @@ impl WalOutline {
     /// Drops the entries up to `through`, which the current snapshot must include. If the log has
     /// no entry there, or one with another term, all entries are dropped. A position before the
     /// base changes nothing.
-    pub(super) fn compact(&mut self, through: LogPosition) -> Result<CompactionResult, OutOfPlace> {
+    pub(super) fn compact(&mut self, through: LogPosition) -> Result<CompactionRemainder, OutOfPlace> {
         if through.index < self.base.index || through == self.base {
-            return Ok(CompactionResult::Rest);
+            return Ok(CompactionRemainder::Rest);
         }
         if !self.snapshot.is_some_and(|snapshot| snapshot.includes(through)) {
             let snapshot = self.snapshot.map(|snapshot| snapshot.last.index);
@@ -79,7 +79,7 @@ impl WalOutline {
         if self.term_at(through.index) != Some(through.term) {
             self.runs.clear();
             (self.base, self.last) = (through, through.index);
-            return Ok(CompactionResult::Nothing);
+            return Ok(CompactionRemainder::Nothing);
         }
         let next = through.index.next();
         let begun = self.runs.partition_point(|(first, _)| *first <= next);
@@ -89,7 +89,7 @@ impl WalOutline {
             Some(_) | None => self.runs.clear(),
         }
         self.base = through;
-        Ok(CompactionResult::Rest)
+        Ok(CompactionRemainder::Rest)
     }
 
     /// Removes the entries from `from` on.
@@ -155,7 +155,7 @@ impl WalOutline {
     ) -> Option<Self> {
         let snapshot = match read_number(tail)? {
             0 => None,
-            1 => Some(NamedSnapshot::read(tail)?),
+            1 => Some(SnapshotFileRef::read(tail)?),
             _ => return None,
         };
         let count = read_number(tail)?;
@@ -201,7 +201,7 @@ mod tests {
 
     #[test]
     fn the_last_term_is_found_again_after_a_truncation() {
-        let mut outline = WalOutline::default();
+        let mut outline = WalStateSummary::default();
         outline.append(LogIndex::new(1), &entries(&[1, 1, 2, 4])).unwrap();
         assert_eq!(outline.last(), LogPosition::new(LogIndex::new(4), Term::new(4)));
         for (from, term) in [(4, 2), (3, 1), (2, 1), (1, 0)] {
@@ -215,7 +215,7 @@ mod tests {
 
     #[test]
     fn invalid_changes_are_refused_without_effect() {
-        let mut outline = WalOutline::default();
+        let mut outline = WalStateSummary::default();
         outline.append(LogIndex::new(1), &entries(&[1, 1])).unwrap();
         let before = outline.clone();
         for from in [0, 4, u64::MAX] {

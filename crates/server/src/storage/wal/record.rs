@@ -29,7 +29,7 @@ use super::Identity;
 use super::error::{Damage, Inconsistency, WalError};
 use super::integers::{u32_at, u64_at};
 use super::payload::{self, read_number, whole, write_number};
-use super::snapshot_file::NamedSnapshot;
+use super::snapshot_file::SnapshotFileRef;
 
 const KIND_BATCH: u8 = 1;
 const KIND_METADATA: u8 = 2;
@@ -84,7 +84,7 @@ pub(super) struct BatchHeader {
 pub(super) enum WalChange {
     Metadata(Metadata),
     /// Sets the current snapshot.
-    Snapshot(NamedSnapshot),
+    Snapshot(SnapshotFileRef),
     Compact(LogPosition),
     Truncate(LogIndex),
     Append(LogIndex, Vec<Entry>),
@@ -180,7 +180,7 @@ impl WalRecord<'_> {
     pub(super) fn change(&self) -> Result<WalChange, Inconsistency> {
         let change = match self.kind {
             KIND_METADATA => read_metadata(self.payload).map(WalChange::Metadata),
-            KIND_SNAPSHOT => whole(self.payload, NamedSnapshot::read).map(WalChange::Snapshot),
+            KIND_SNAPSHOT => whole(self.payload, SnapshotFileRef::read).map(WalChange::Snapshot),
             KIND_COMPACT => read_position(self.payload).map(WalChange::Compact),
             KIND_TRUNCATE => read_index(self.payload).map(WalChange::Truncate),
             KIND_ENTRIES => {
@@ -200,7 +200,7 @@ pub(super) fn encode_batch(
     offset: u64,
     synced: u64,
     write: &Write,
-    named: Option<&NamedSnapshot>,
+    named: Option<&SnapshotFileRef>,
     mut note_run: impl FnMut(Range<u64>, &Entries),
 ) -> Result<Vec<u8>, WalError> {
     // The weight of the entries is close to their encoded length.
@@ -362,7 +362,7 @@ mod tests {
     use proptest::prelude::*;
     use raft_consensus::types::{ClusterId, Snapshot, WriteSequence};
 
-    use super::super::snapshot_file::{NewSnapshot, SnapshotNumber};
+    use super::super::snapshot_file::{SnapshotNumber, SnapshotToRecord};
     use super::*;
 
     fn seed() -> ChecksumSeed {
@@ -426,7 +426,7 @@ mod tests {
             let snapshot = Snapshot { last: through, configuration: Arc::default(), data: Bytes::new().into() };
             let identity = Identity { cluster: ClusterId::new(1), node: NodeId::new(2) };
             let number = SnapshotNumber::after(None, None).unwrap();
-            let named = NewSnapshot::new(identity, number, &snapshot).named();
+            let named = SnapshotToRecord::new(identity, number, &snapshot).named();
             let write = Write {
                 metadata: Some(metadata),
                 snapshot: Some(snapshot),

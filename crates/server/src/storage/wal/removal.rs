@@ -8,9 +8,9 @@ use raft_consensus::types::disk::Disk;
 
 /// A removal that may still run. It is no part of a log's state: a clone has none, and all are equal.
 #[derive(Debug, Default)]
-pub(super) struct BackgroundRemoval(Option<AssertUnwindSafe<JoinHandle<()>>>);
+pub(super) struct BackgroundFileRemoval(Option<AssertUnwindSafe<JoinHandle<()>>>);
 
-impl BackgroundRemoval {
+impl BackgroundFileRemoval {
     /// Removes files in this order. Those that stay do no harm, and the next removal names them again.
     pub(super) fn start(mut disk: impl Disk + 'static, names: Vec<String>) -> Self {
         let remove = move || names.iter().for_each(|name| drop(disk.remove(name)));
@@ -22,7 +22,7 @@ impl BackgroundRemoval {
 }
 
 /// The thread keeps the directory locked, so it must end with the log.
-impl Drop for BackgroundRemoval {
+impl Drop for BackgroundFileRemoval {
     fn drop(&mut self) {
         if let Some(AssertUnwindSafe(thread)) = self.0.take() {
             drop(thread.join());
@@ -30,20 +30,20 @@ impl Drop for BackgroundRemoval {
     }
 }
 
-impl Clone for BackgroundRemoval {
+impl Clone for BackgroundFileRemoval {
     fn clone(&self) -> Self {
         Self(None)
     }
 }
 
-impl PartialEq for BackgroundRemoval {
+impl PartialEq for BackgroundFileRemoval {
     fn eq(&self, _: &Self) -> bool {
         true
     }
 }
 
-impl Eq for BackgroundRemoval {}
+impl Eq for BackgroundFileRemoval {}
 
-impl Hash for BackgroundRemoval {
+impl Hash for BackgroundFileRemoval {
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }

@@ -9,7 +9,7 @@ use super::header::SegmentHeader;
 use super::mark::SyncMark;
 use super::scan::{LastSegment, ValidSegment, WalScan};
 use super::segment::SegmentNumber;
-use super::{Identity, SegmentTail, WalOptions, retention};
+use super::{Identity, SegmentWritePosition, WalOptions, retention};
 
 /// Makes the scanned data durable, cuts off a torn tail, and removes old files. Returns the write
 /// position.
@@ -18,19 +18,19 @@ pub(super) fn repair<D: Disk>(
     scan: &mut WalScan,
     identity: Identity,
     options: WalOptions,
-) -> Result<SegmentTail, OpenError> {
+) -> Result<SegmentWritePosition, OpenError> {
     let failed = |file, source| OpenError::Disk { file, source };
     let tail = match &scan.last {
         LastSegment::None => {
             let number = SegmentNumber::FIRST;
             let created = disk.create(&number.file_name());
             let header_bytes = created.and_then(|()| make_segment(disk, scan, number, identity));
-            header_bytes.map(|bytes| SegmentTail::new(number, bytes))
+            header_bytes.map(|bytes| SegmentWritePosition::new(number, bytes))
         }
         LastSegment::Incomplete { number, .. } => {
             let emptied = disk.set_len(&number.file_name(), 0);
             let header_bytes = emptied.and_then(|()| make_segment(disk, scan, *number, identity));
-            header_bytes.map(|bytes| SegmentTail::new(*number, bytes))
+            header_bytes.map(|bytes| SegmentWritePosition::new(*number, bytes))
         }
         LastSegment::Valid(last) => rewrite_tail(disk, last, options).map(|()| last.tail()),
     };

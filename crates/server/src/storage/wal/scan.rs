@@ -6,19 +6,19 @@ use raft_consensus::types::disk::Disk;
 use raft_consensus::types::{Entries, Entry, LogIndex, Snapshot};
 
 use super::error::{Damage, Evidence, Inconsistency, OpenError};
-use super::header::{HeaderError, SegmentHeader, VERSION};
+use super::header::{SegmentHeader, SegmentHeaderError, VERSION};
 use super::mark::SyncMark;
-use super::outline::{CompactionResult, WalOutline};
+use super::outline::{CompactionRemainder, WalStateSummary};
 use super::record::{self, ChecksumSeed, WalChange};
 use super::segment::SegmentNumber;
 use super::snapshot_file::{self, SnapshotFileKind};
-use super::state::LogState;
-use super::{Identity, Recovered, SegmentTail, TornTail, weight_of};
+use super::state::WalBookkeeping;
+use super::{Identity, Recovered, SegmentWritePosition, TornTail, weight_of};
 
 /// The content of a log on a disk.
 #[derive(Debug)]
 pub(super) struct WalScan {
-    pub state: LogState,
+    pub state: WalBookkeeping,
     /// The entries of the existing segments, if they are wanted.
     entries: Vec<Entry>,
     scope: ScanScope,
@@ -80,8 +80,8 @@ impl ValidSegment {
     }
 
     /// Returns the write position, once the segment is durable.
-    pub(super) fn tail(&self) -> SegmentTail {
-        SegmentTail {
+    pub(super) fn tail(&self) -> SegmentWritePosition {
+        SegmentWritePosition {
             segment: self.number,
             start: self.start as u64,
             end: self.end as u64,
@@ -93,7 +93,7 @@ impl ValidSegment {
 }
 
 /// Result of reading batches until the end or the first unreadable one.
-struct ScannedBatches {
+struct BatchScanSummary {
     snapshot_bytes: u64,
     marked: usize,
     end: usize,
@@ -110,7 +110,7 @@ pub(super) struct CompleteBatch {
 }
 
 /// Reason why a batch can't be read.
-pub(super) enum BatchError {
+pub(super) enum WalBatchReadError {
     Damage(usize, Damage),
     Inconsistency(usize, Inconsistency),
 }
@@ -118,7 +118,7 @@ pub(super) enum BatchError {
 impl WalScan {
     pub(super) fn of(disk: &impl Disk, identity: Identity, scope: ScanScope) -> Result<Self, OpenError> {
         let mut scan = Self {
-            state: LogState::default(),
+            state: WalBookkeeping::default(),
             entries: Vec::new(),
             scope,
             snapshot: None,
@@ -140,12 +140,12 @@ impl WalScan {
         Ok(scan)
     }
 
-    pub(super) fn into_recovered(self) -> (LogState, Recovered) {
+    pub(super) fn into_recovered(self) -> (WalBookkeeping, Recovered) {
         let cut = match self.last {
             LastSegment::None => None,
             LastSegment::Incomplete { cut, .. } | LastSegment::Valid(ValidSegment { cut, .. }) => cut,
         };
-        let WalOutline { metadata, .. } = self.state.outline;
+        let WalStateSummary { metadata, .. } = self.state.outline;
         let base = self.state.outline.base();
         (
             self.state,
@@ -242,7 +242,7 @@ impl WalScan {
                 return Ok(LastSegment::Incomplete { number, cut });
             }
         };
-        let ScannedBatches {
+        let BatchScanSummary {
             snapshot_bytes,
             mut marked,
             end,
@@ -286,15 +286,15 @@ impl WalScan {
     ) -> Result<Result<(ChecksumSeed, usize), Damage>, OpenError> {
         let (header, start) = match SegmentHeader::decode(bytes) {
             Ok(decoded) => decoded,
-            Err(HeaderError::Damaged(damage)) => return Ok(Err(damage)),
-            Err(HeaderError::Version(found)) => {
+            Err(SegmentHeaderError::Damaged(damage)) => return Ok(Err(damage)),
+            Err(SegmentHeaderError::Version(found)) => {
                 return Err(OpenError::Version {
                     file: number.file_name(),
                     found,
                     supported: VERSION,
                 });
             }
-            Err(HeaderError::Invalid) => {
+            Err(SegmentHeaderError::Invalid) => {
                 return Err(self.inconsistent(number, 0, Inconsistency::Payload));
             }
         };
@@ -320,8 +320,8 @@ impl WalScan {
         number: SegmentNumber,
         (seed, start): (ChecksumSeed, usize),
         bytes: &[u8],
-    ) -> Result<ScannedBatches, OpenError> {
-        let mut batches = ScannedBatches {
+    ) -> Result<BatchScanSummary, OpenError> {
+        let mut batches = BatchScanSummary {
             snapshot_bytes: 0,
             marked: 0,
             end: start,
@@ -342,11 +342,11 @@ impl WalScan {
                     batches.marked = batches.marked.max(batch.synced);
                     batches.end = batch.end;
                 }
-                Err(BatchError::Damage(offset, damage)) => {
+                Err(WalBatchReadError::Damage(offset, damage)) => {
                     batches.damage = Some((offset, damage));
                     break;
                 }
-                Err(BatchError::Inconsistency(offset, reason)) => {
+                Err(WalBatchReadError::Inconsistency(offset, reason)) => {
                     return Err(self.inconsistent(number, offset, reason));
                 }
             }
@@ -366,11 +366,11 @@ impl WalScan {
             WalChange::Metadata(metadata) => self.state.outline.metadata = metadata,
             WalChange::Snapshot(named) => self.state.replace_snapshot(named)?,
             WalChange::Compact(through) => match self.state.compact(through)? {
-                CompactionResult::Rest => {
+                CompactionRemainder::Rest => {
                     let dropped = count(before, self.state.known_after()).min(self.entries.len());
                     self.entries.drain(..dropped);
                 }
-                CompactionResult::Nothing => self.entries.clear(),
+                CompactionRemainder::Nothing => self.entries.clear(),
             },
             WalChange::Truncate(from) => {
                 self.state.truncate(from)?;
@@ -417,25 +417,25 @@ pub(super) fn read_batch(
     seed: ChecksumSeed,
     bytes: &[u8],
     start: usize,
-) -> Result<CompleteBatch, BatchError> {
-    let at = |offset| move |damage| BatchError::Damage(offset, damage);
+) -> Result<CompleteBatch, WalBatchReadError> {
+    let at = |offset| move |damage| WalBatchReadError::Damage(offset, damage);
     let first = record::read(seed, bytes, start).map_err(at(start))?;
     let header = first
         .batch_header(start)
-        .map_err(|reason| BatchError::Inconsistency(start, reason))?;
+        .map_err(|reason| WalBatchReadError::Inconsistency(start, reason))?;
     let records = usize::try_from(header.bytes)
         .ok()
         .and_then(|records| first.end.checked_add(records));
     let whole = records
         .and_then(|end| bytes.get(..end))
-        .ok_or(BatchError::Damage(start, Damage::Incomplete))?;
+        .ok_or(WalBatchReadError::Damage(start, Damage::Incomplete))?;
     let mut offset = first.end;
     let mut changes = Vec::new();
     while offset < whole.len() {
         let record = record::read(seed, whole, offset).map_err(at(offset))?;
         let change = record
             .change()
-            .map_err(|reason| BatchError::Inconsistency(offset, reason))?;
+            .map_err(|reason| WalBatchReadError::Inconsistency(offset, reason))?;
         changes.push((offset, change));
         offset = record.end;
     }

@@ -29,7 +29,7 @@ use raft_consensus::types::{
 };
 
 use super::Identity;
-use super::checked_file::CheckedFile;
+use super::checked_file::RereadVerifiedFile;
 use super::error::{OpenError, SnapshotDamage, WalError};
 use super::integers::{u32_at, u64_at};
 use super::payload::{read_configuration, whole, write_configuration};
@@ -54,7 +54,7 @@ impl SnapshotNumber {
     /// Returns the number after the current snapshot and after the last file that was begun on
     /// another thread. Returns `None` past the largest number. A leftover file with the new number
     /// is replaced.
-    pub(super) fn after(current: Option<&NamedSnapshot>, begun: Option<Self>) -> Option<Self> {
+    pub(super) fn after(current: Option<&SnapshotFileRef>, begun: Option<Self>) -> Option<Self> {
         let current = current.map(|named| named.number);
         let last = current.max(begun).map_or(0, |number| number.0);
         last.checked_add(1).map(Self)
@@ -95,7 +95,7 @@ impl SnapshotFileKind {
 
 /// Reference to a snapshot file in the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(super) struct NamedSnapshot {
+pub(super) struct SnapshotFileRef {
     pub number: SnapshotNumber,
     /// Last entry that the snapshot includes.
     pub last: LogPosition,
@@ -105,7 +105,7 @@ pub(super) struct NamedSnapshot {
     pub checksum: u32,
 }
 
-impl NamedSnapshot {
+impl SnapshotFileRef {
     /// True if the snapshot includes this entry.
     pub(super) fn includes(&self, entry: LogPosition) -> bool {
         entry.index < self.last.index || entry == self.last
@@ -193,10 +193,10 @@ impl SnapshotHeader {
     }
 
     /// Returns the reference to the file, if its data has this length and checksum.
-    fn named(&self, data_bytes: u64, data_checksum: u32) -> NamedSnapshot {
+    fn named(&self, data_bytes: u64, data_checksum: u32) -> SnapshotFileRef {
         let front = checksum(&self.encode(data_bytes));
         let length = usize::try_from(data_bytes).unwrap_or(usize::MAX);
-        NamedSnapshot {
+        SnapshotFileRef {
             number: self.number,
             last: self.last,
             bytes: self.len() as u64 + data_bytes,
@@ -273,7 +273,7 @@ impl SnapshotFileWriter {
 
     /// Makes the file durable under its final name. Returns the reference for the log, and the
     /// position of the data in the file.
-    pub(super) fn finish(mut self, disk: &mut impl Disk) -> io::Result<(NamedSnapshot, Range<u64>)> {
+    pub(super) fn finish(mut self, disk: &mut impl Disk) -> io::Result<(SnapshotFileRef, Range<u64>)> {
         self.write_pending(disk, self.data_bytes)?;
         let named = self.header.named(self.data_bytes, self.data_checksum);
         let mut bytes = self.header.encode(self.data_bytes);
@@ -335,17 +335,17 @@ impl<D: Disk> Drop for BackgroundSnapshotWriter<D> {
 }
 
 /// A snapshot that the next batch will name.
-pub(super) enum NewSnapshot<'a> {
+pub(super) enum SnapshotToRecord<'a> {
     /// The file is durable already.
-    Stored(NamedSnapshot),
+    Stored(SnapshotFileRef),
     /// The file must be written first.
-    Memory(NamedSnapshot, SnapshotHeader, &'a Bytes),
+    Memory(SnapshotFileRef, SnapshotHeader, &'a Bytes),
 }
 
-impl<'a> NewSnapshot<'a> {
+impl<'a> SnapshotToRecord<'a> {
     pub(super) fn new(identity: Identity, number: SnapshotNumber, snapshot: &'a Snapshot) -> Self {
         match &snapshot.data {
-            SnapshotData::Stored(stored) => Self::Stored(NamedSnapshot {
+            SnapshotData::Stored(stored) => Self::Stored(SnapshotFileRef {
                 number: SnapshotNumber(stored.number),
                 last: snapshot.last,
                 bytes: stored.file_bytes,
@@ -359,7 +359,7 @@ impl<'a> NewSnapshot<'a> {
         }
     }
 
-    pub(super) fn named(&self) -> NamedSnapshot {
+    pub(super) fn named(&self) -> SnapshotFileRef {
         match self {
             Self::Stored(named) | Self::Memory(named, ..) => *named,
         }
@@ -385,7 +385,7 @@ impl<'a> NewSnapshot<'a> {
 /// the file.
 pub(super) fn read(
     disk: &impl Disk,
-    named: &NamedSnapshot,
+    named: &SnapshotFileRef,
     identity: Identity,
 ) -> Result<Snapshot, OpenError> {
     let file = named.number.file_name();
@@ -463,7 +463,7 @@ impl OpenedSnapshot {
             };
         };
         let opened = if let Some(file) = disk.open(name)? {
-            Self::Parts(Arc::new(CheckedFile::new(name, file, add)?))
+            Self::Parts(Arc::new(RereadVerifiedFile::new(name, file, add)?))
         } else {
             let bytes = disk.read(name)?;
             add(0, &bytes);
@@ -492,7 +492,7 @@ impl OpenedSnapshot {
     }
 
     /// Returns the data. `range` is its position in the file.
-    fn into_data(self, named: &NamedSnapshot, range: Range<u64>) -> io::Result<SnapshotData> {
+    fn into_data(self, named: &SnapshotFileRef, range: Range<u64>) -> io::Result<SnapshotData> {
         Ok(match self {
             Self::Parts(file) => SnapshotData::Stored(StoredSnapshot {
                 number: named.number.0,
@@ -507,7 +507,7 @@ impl OpenedSnapshot {
 }
 
 /// Checks the checksum, and that the file is the one that the log names.
-fn check_whole(front: &[u8], checksum: u32, named: &NamedSnapshot) -> Result<(), (u64, SnapshotDamage)> {
+fn check_whole(front: &[u8], checksum: u32, named: &SnapshotFileRef) -> Result<(), (u64, SnapshotDamage)> {
     if front[..8] != MAGIC {
         return Err((0, SnapshotDamage::Magic));
     }
@@ -522,7 +522,7 @@ fn check_whole(front: &[u8], checksum: u32, named: &NamedSnapshot) -> Result<(),
 }
 
 /// Returns the position of the data in the file.
-fn find_data(front: &[u8], named: &NamedSnapshot) -> Result<Range<u64>, (u64, SnapshotDamage)> {
+fn find_data(front: &[u8], named: &SnapshotFileRef) -> Result<Range<u64>, (u64, SnapshotDamage)> {
     let number = |place: usize| u64_at(front, NUMBERS + 8 * place);
     let last = LogPosition::new(LogIndex::new(number(2)), Term::new(number(3)));
     if last != named.last {

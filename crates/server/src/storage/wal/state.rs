@@ -6,22 +6,22 @@ use raft_consensus::types::disk::Disk;
 use raft_consensus::types::{LogIndex, LogPosition};
 
 use super::error::OutOfPlace;
-use super::locations::EntryLocations;
-use super::outline::{CompactionResult, WalOutline};
+use super::locations::EntryRangeLocations;
+use super::outline::{CompactionRemainder, WalStateSummary};
 use super::retention::{KeptSegments, old_files};
 use super::segment::SegmentNumber;
-use super::snapshot_file::{NamedSnapshot, SnapshotNumber};
+use super::snapshot_file::{SnapshotFileRef, SnapshotNumber};
 
 /// State of a log, and the segments that hold its entries. Writing a log and reading it back lead
 /// to the same value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct LogState {
-    pub outline: WalOutline,
+pub(super) struct WalBookkeeping {
+    pub outline: WalStateSummary,
     pub kept: KeptSegments,
-    pub locations: EntryLocations,
+    pub locations: EntryRangeLocations,
 }
 
-impl LogState {
+impl WalBookkeeping {
     /// Returns the index before the first entry that the existing segments hold.
     pub(super) fn known_after(&self) -> LogIndex {
         self.outline.base().index.max(self.kept.before_first())
@@ -45,15 +45,15 @@ impl LogState {
         old_files(disk, self.kept.first(), current, awaited)
     }
 
-    pub(super) fn replace_snapshot(&mut self, snapshot: NamedSnapshot) -> Result<(), OutOfPlace> {
+    pub(super) fn replace_snapshot(&mut self, snapshot: SnapshotFileRef) -> Result<(), OutOfPlace> {
         self.outline.replace_snapshot(snapshot)
     }
 
-    pub(super) fn compact(&mut self, through: LogPosition) -> Result<CompactionResult, OutOfPlace> {
+    pub(super) fn compact(&mut self, through: LogPosition) -> Result<CompactionRemainder, OutOfPlace> {
         let compacted = self.outline.compact(through)?;
-        if compacted == CompactionResult::Nothing {
+        if compacted == CompactionRemainder::Nothing {
             self.kept.cut(through.index);
-            self.locations = EntryLocations::default();
+            self.locations = EntryRangeLocations::default();
         }
         self.locations.drop_through(through.index);
         Ok(compacted)

@@ -5,7 +5,7 @@ use std::io::Read;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-use super::{SnapshotRecords, Store, Value};
+use super::{SnapshotRecordEncoder, Store, Value};
 use crate::service::tags::BASE_KEY;
 
 /// No key from HTTP begins like this, because it is not UTF-8.
@@ -15,7 +15,7 @@ const BACKUP_PART_BYTES: u64 = 1 << 20;
 /// All answers are JSON, except for the parts of a backup.
 #[derive(Serialize, Deserialize)]
 #[serde(rename = "Question")]
-pub(in crate::service) enum StoreQuestion {
+pub(in crate::service) enum InternalStoreQuery {
     /// The size of the store in bytes.
     Size,
     /// The size, and the [`News`](super::News) after this number of changes.
@@ -47,7 +47,7 @@ pub(in crate::service) struct ListedKey {
     bytes: usize,
 }
 
-impl StoreQuestion {
+impl InternalStoreQuery {
     pub(in crate::service) fn encode(&self) -> Bytes {
         [PREFIX, &json(self)].concat().into()
     }
@@ -82,7 +82,7 @@ impl StoreQuestion {
             Self::BeginBackup => {
                 store
                     .backup
-                    .send_replace(SnapshotRecords::of(store.values.clone()));
+                    .send_replace(SnapshotRecordEncoder::of(store.values.clone()));
                 json(&())
             }
             Self::BackupPart => {
@@ -96,7 +96,7 @@ impl StoreQuestion {
                 part.into()
             }
             Self::EndBackup => {
-                store.backup.send_replace(SnapshotRecords::default());
+                store.backup.send_replace(SnapshotRecordEncoder::default());
                 json(&())
             }
         }

@@ -15,7 +15,7 @@ pub(in crate::service) fn bucket_of(key: &[u8]) -> usize {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct RecentChanges {
+pub(super) struct RecentKeyChanges {
     /// Number of all changes. A restore counts as one.
     count: u64,
     buckets: VecDeque<usize>,
@@ -27,7 +27,7 @@ pub(super) struct RecentChanges {
 
 #[derive(Serialize, Deserialize)]
 #[serde(rename = "News")]
-pub(in crate::service) struct ChangeCounters {
+pub(in crate::service) struct ChangedKeyBuckets {
     pub(in crate::service) count: u64,
     /// The buckets of the changed keys. `None` if any key may have changed.
     pub(in crate::service) buckets: Option<Vec<usize>>,
@@ -46,7 +46,7 @@ pub(in crate::service) enum LastDeletion {
     },
 }
 
-impl RecentChanges {
+impl RecentKeyChanges {
     pub(super) fn note_change(&mut self, index: LogIndex, key: &[u8]) {
         self.count += 1;
         self.restored = self.restored.min(index.previous());
@@ -77,10 +77,10 @@ impl RecentChanges {
     }
 
     /// Returns the changes after the first `seen`.
-    pub(super) fn news(&self, seen: u64) -> ChangeCounters {
+    pub(super) fn news(&self, seen: u64) -> ChangedKeyBuckets {
         let new = usize::try_from(self.count.saturating_sub(seen)).ok();
         let first = new.and_then(|new| self.buckets.len().checked_sub(new));
-        ChangeCounters {
+        ChangedKeyBuckets {
             count: self.count,
             buckets: first.map(|first| self.buckets.range(first..).copied().collect()),
         }
@@ -104,7 +104,7 @@ mod tests {
 
     #[test]
     fn forgotten_changes_are_admitted() {
-        let (mut recent, last) = (RecentChanges::default(), REMEMBERED as u64 + 1);
+        let (mut recent, last) = (RecentKeyChanges::default(), REMEMBERED as u64 + 1);
         for number in 1..=last {
             recent.note_change(LogIndex::new(number), b"x");
             recent.note_deletion(LogIndex::new(number), number.to_string().into());

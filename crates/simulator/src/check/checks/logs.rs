@@ -10,7 +10,7 @@ use raft_consensus::types::{
 use crate::check::archive::EntryComparison;
 use crate::check::fact::{Ballot, Fact, Kept};
 use crate::check::outline::Outline;
-use crate::check::server::WriteRemovals;
+use crate::check::server::DestructiveWriteParts;
 use crate::check::violation::{Property, Violation};
 use crate::check::{Checker, ConfigurationChange};
 
@@ -19,7 +19,7 @@ impl Checker {
         &mut self,
         node: NodeId,
         sequence: WriteSequence,
-        removals: WriteRemovals,
+        removals: DestructiveWriteParts,
         append: &Entries,
     ) {
         self.server(node).write(sequence, removals);
@@ -42,7 +42,7 @@ impl Checker {
         snapshot: Option<Kept<'_>>,
         compact: Option<LogPosition>,
         truncate: Option<LogIndex>,
-    ) -> WriteRemovals {
+    ) -> DestructiveWriteParts {
         if let Some(ballot) = ballot {
             self.check_ballot(node, ballot);
         }
@@ -55,7 +55,7 @@ impl Checker {
         if let Some(base) = compact {
             self.check_compaction(node, base.index);
         }
-        WriteRemovals {
+        DestructiveWriteParts {
             ballot,
             compact: compact.map(|base| Box::new((base, self.covered_log(base)))),
             truncate,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, Snapshot};
 
 use crate::check::Checker;
-use crate::check::beginning::ObservationStart;
+use crate::check::beginning::CheckerStartPoint;
 use crate::check::fact::{Base, Kept};
 use crate::check::outline::Outline;
 use crate::check::violation::{Property, Violation};
@@ -119,7 +119,7 @@ impl Checker {
 
         // A save can lack the first entries, but it has each configuration from its snapshots on.
         let since = match (&self.beginning, latest) {
-            (ObservationStart::AtSave(_), Some((position, _))) => position.index,
+            (CheckerStartPoint::AtSave(_), Some((position, _))) => position.index,
             _ => LogIndex::GENESIS,
         };
         let is_known = committed.knows(since) && committed.last_index() >= index;

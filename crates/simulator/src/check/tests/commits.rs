@@ -175,7 +175,7 @@ fn after_a_save_only_a_snapshot_of_its_own_entries_is_trusted() {
     let snapshot_through = |index: u64| {
         let mut scene = Scene::led_by_s1();
         scene.commit(S1, 1).unwrap();
-        scene.checker.begin_at_save(LoadedBounds::default());
+        scene.checker.begin_at_save(UnobservedHistoryBounds::default());
         let next = scene.checker.servers[&S1].log.last_index().next();
         scene.append(S1, next.number(), &[2, 2]).unwrap();
 

@@ -12,7 +12,8 @@ use raft_consensus::{Event, IgnoreReason, RoleName, Tally};
 
 use super::CauseContext;
 use crate::explain::cause::{
-    ElectionFailure, ElectionFailureKind, EventReason, LeaderSilence, LineCause, StoryLineId, TimeoutReasons,
+    ElectionFailure, ElectionFailureKind, ElectionTimeoutReasons, EventReason, MissedHeartbeatReason,
+    StoryLineCause, StoryLineId,
 };
 use crate::explain::faults::FaultKind;
 use crate::explain::memory::is_of_leader;
@@ -21,7 +22,7 @@ use crate::playground::{ClusterView, Command, RoleView};
 
 /// The events of one server that can lead to an election.
 #[derive(Clone, Debug, Default)]
-struct ServerTriggers {
+struct ServerElectionTriggers {
     /// The last leader that it has heard since its start.
     leader: Option<NodeId>,
     /// The position of the record at which it has last heard a leader, or has started.
@@ -33,7 +34,7 @@ struct ServerTriggers {
     /// The line with which its time without a leader has begun. It can be that of another server.
     trigger: Option<StoryLineId>,
     /// The line at which it has last stopped to lead, and how.
-    fall: Option<(Option<StoryLineId>, LeaderSilence)>,
+    fall: Option<(Option<StoryLineId>, MissedHeartbeatReason)>,
     /// The line of its restart, until it hears a leader or times out.
     restart: Option<StoryLineId>,
     /// The line of the entry that has removed it.
@@ -43,7 +44,7 @@ struct ServerTriggers {
 /// The events of all servers that can lead to an election.
 #[derive(Clone, Debug, Default)]
 pub(super) struct ElectionTriggers {
-    servers: BTreeMap<NodeId, ServerTriggers>,
+    servers: BTreeMap<NodeId, ServerElectionTriggers>,
 
     /// The latest line at which a candidate's term has deposed a leader.
     deposal: Option<StoryLineId>,
@@ -60,7 +61,7 @@ impl ElectionTriggers {
         elections
     }
 
-    fn server(&mut self, id: NodeId) -> &mut ServerTriggers {
+    fn server(&mut self, id: NodeId) -> &mut ServerElectionTriggers {
         self.servers.entry(id).or_default()
     }
 
@@ -114,7 +115,7 @@ impl ElectionTriggers {
     pub(super) fn note_stop(&mut self, cx: CauseContext<'_>, id: NodeId) {
         if cx.memory.node(id).role() == RoleName::Leader {
             let line = cx.faults.origin_of(&FaultKind::Down(id)).or(Some(cx.line));
-            self.server(id).fall = Some((line, LeaderSilence::Down(id)));
+            self.server(id).fall = Some((line, MissedHeartbeatReason::Down(id)));
         }
     }
 
@@ -130,7 +131,7 @@ impl ElectionTriggers {
         cx: CauseContext<'_>,
         own: NodeId,
         event: &Event,
-    ) -> Option<LineCause> {
+    ) -> Option<StoryLineCause> {
         match event {
             Event::PreVoteStarted { .. } => return Some(self.time_out(cx, own)),
             Event::ElectionStarted { origin, .. } => return Some(self.start_election(cx, own, *origin)),
@@ -140,19 +141,19 @@ impl ElectionTriggers {
 
             Event::VoteGranted { candidate, .. } | Event::PreVoteGranted { candidate, .. } => {
                 self.server(own).candidate = Some((*candidate, cx.memory.node(own).term));
-                return Some(LineCause::after([cx.campaign(*candidate)]));
+                return Some(StoryLineCause::after([cx.campaign(*candidate)]));
             }
             Event::VoteRefused { candidate, .. } | Event::PreVoteRefused { candidate, .. } => {
                 let term = cx.memory.node(own).term;
                 let known = &mut self.server(own).candidate;
                 *known = known.filter(|(_, of)| *of == term).or(Some((*candidate, term)));
-                return Some(LineCause::after([cx.campaign(*candidate)]));
+                return Some(StoryLineCause::after([cx.campaign(*candidate)]));
             }
             Event::Ignored {
                 from: Some(candidate),
                 reason: IgnoreReason::Quiet(_),
                 ..
-            } => return Some(LineCause::after([cx.campaign(*candidate)])),
+            } => return Some(StoryLineCause::after([cx.campaign(*candidate)])),
 
             Event::RecognisedLeader { leader, .. } => self.hear(cx, own, Some(*leader)),
             Event::RemovedItself { .. } => self.step_down(cx, own),
@@ -161,7 +162,12 @@ impl ElectionTriggers {
         None
     }
 
-    fn start_election(&mut self, cx: CauseContext<'_>, own: NodeId, origin: ElectionOrigin) -> LineCause {
+    fn start_election(
+        &mut self,
+        cx: CauseContext<'_>,
+        own: NodeId,
+        origin: ElectionOrigin,
+    ) -> StoryLineCause {
         if origin == ElectionOrigin::Transfer {
             self.server(own).trigger = Some(cx.line);
 
@@ -173,15 +179,15 @@ impl ElectionTriggers {
                 .as_ref()
                 .map(|envelope| envelope.from);
             let fall = sender.and_then(|sender| self.servers.get(&sender)?.fall?.0);
-            return LineCause::after([fall.max(cx.commands.transfer)]);
+            return StoryLineCause::after([fall.max(cx.commands.transfer)]);
         }
         if cx.memory.node(own).role() == RoleName::PreCandidate {
-            return LineCause::after([cx.campaign(own)]);
+            return StoryLineCause::after([cx.campaign(own)]);
         }
         self.time_out(cx, own)
     }
 
-    fn time_out(&mut self, cx: CauseContext<'_>, own: NodeId) -> LineCause {
+    fn time_out(&mut self, cx: CauseContext<'_>, own: NodeId) -> StoryLineCause {
         let node = cx.memory.node(own);
         let fired = cx.commands.just_given(cx.at, |command| match command {
             Command::FireTimer(id) => *id == own,
@@ -196,7 +202,7 @@ impl ElectionTriggers {
         let is_after_win = newest.is_some_and(|(term, line)| term >= node.term && line > trigger);
 
         let (silence, main) = match (fired, is_first) {
-            (Some(_), _) => (Some(LeaderSilence::Fired), fired),
+            (Some(_), _) => (Some(MissedHeartbeatReason::Fired), fired),
             (None, true) => match self.silence(cx, own) {
                 Some((silence, line)) => (Some(silence), line),
                 None => (None, None),
@@ -212,13 +218,13 @@ impl ElectionTriggers {
         let fall = fired.and_then(|_| self.silence(cx, own)?.1);
         let obstacles = obstacles.unwrap_or_default();
         let restart = self.server(own).restart.take().filter(|_| is_first);
-        let timeout = TimeoutReasons {
+        let timeout = ElectionTimeoutReasons {
             waited: node.waited,
             silence,
             failure,
             obstacle: obstacles.first().copied(),
         };
-        LineCause::after(
+        StoryLineCause::after(
             [main, fall, restart]
                 .into_iter()
                 .chain(obstacles.into_iter().map(Some)),
@@ -249,7 +255,7 @@ impl ElectionTriggers {
         }
     }
 
-    fn win(&mut self, cx: CauseContext<'_>, own: NodeId, tally: &Tally) -> LineCause {
+    fn win(&mut self, cx: CauseContext<'_>, own: NodeId, tally: &Tally) -> StoryLineCause {
         let server = self.server(own);
 
         let trigger = server.trigger.take();
@@ -262,16 +268,16 @@ impl ElectionTriggers {
             let (_, end) = cx.faults.repair(own, *voter, trigger?)?;
             Some(end)
         });
-        LineCause::after([cx.campaign(own), deposal, repairs.max()])
+        StoryLineCause::after([cx.campaign(own), deposal, repairs.max()])
     }
 
     fn step_down(&mut self, cx: CauseContext<'_>, own: NodeId) {
         let server = self.server(own);
-        server.fall = Some((Some(cx.line), LeaderSilence::SteppedDown(own)));
+        server.fall = Some((Some(cx.line), MissedHeartbeatReason::SteppedDown(own)));
         (server.trigger, server.heard) = (Some(cx.line), cx.line);
     }
 
-    fn lose_quorum(&mut self, cx: CauseContext<'_>, own: NodeId, heard: &Tally) -> LineCause {
+    fn lose_quorum(&mut self, cx: CauseContext<'_>, own: NodeId, heard: &Tally) -> StoryLineCause {
         self.step_down(cx, own);
 
         let reach = cx.faults.reach(own, &heard.configuration);
@@ -284,10 +290,16 @@ impl ElectionTriggers {
                 .filter_map(|voter| cx.obstacle(own, *voter))
                 .collect(),
         };
-        LineCause::after(obstacles.into_iter().map(Some).chain([cx.commands.check_quorum]))
+        StoryLineCause::after(obstacles.into_iter().map(Some).chain([cx.commands.check_quorum]))
     }
 
-    fn adopt_term(&mut self, cx: CauseContext<'_>, own: NodeId, role: RoleName, from: NodeId) -> LineCause {
+    fn adopt_term(
+        &mut self,
+        cx: CauseContext<'_>,
+        own: NodeId,
+        role: RoleName,
+        from: NodeId,
+    ) -> StoryLineCause {
         let received = cx.memory.node(own).received.as_ref();
         let term = received.map_or_else(|| cx.memory.node(from).term, |envelope| envelope.term);
         let win = cx.memory.elections.win_of(term);
@@ -310,7 +322,7 @@ impl ElectionTriggers {
         let (fault, end) = repair.map(|(fault, end)| (fault.origin, end)).unzip();
 
         // The election is long over. The server hears of it only now, because of that fault.
-        let cause = LineCause::after([fault.flatten().filter(|_| is_won), origin, end]);
+        let cause = StoryLineCause::after([fault.flatten().filter(|_| is_won), origin, end]);
         match cx.memory.elections.candidates_of(term)[..] {
             [only] if role == RoleName::Leader && cx.memory.is_removed(only) && !is_won => {
                 cause.because(EventReason::Outsider(only))

@@ -6,9 +6,11 @@ use raft_consensus::types::{LogPosition, NodeId, Term};
 use raft_consensus::{Event, Rule};
 use raft_server::machine::readable;
 
-use super::{CauseContext, RecordLine};
+use super::{CauseContext, TraceRecordStoryLine};
 use crate::check::Property;
-use crate::explain::cause::{EventReason, ExplainedViolation, LineCause, StoryLineId, UnsafeStep, harm_of};
+use crate::explain::cause::{
+    EventReason, ExplainedViolation, StoryLineCause, StoryLineId, UnsafeStep, harm_of,
+};
 use crate::explain::election::ElectionTracker;
 use crate::explain::faults::{FaultKind, InjectedFault};
 use crate::explain::memory::NarratorMemory;
@@ -22,7 +24,7 @@ type DisabledRule = (Rule, Option<StoryLineId>);
 
 /// The steps that only a broken rule allows.
 #[derive(Clone, Debug, Default)]
-pub(super) struct UnsafeSteps {
+pub(super) struct UnsafeStepTracker {
     votes: BTreeMap<NodeId, VotesWithLines>,
     /// The latest one that has a name, with its line and the rules that can have allowed it.
     latest: Option<(UnsafeStep, StoryLineId, &'static [Rule])>,
@@ -33,8 +35,8 @@ pub(super) struct UnsafeSteps {
 /// A restart can lose a vote that is not on disk.
 const RULES_OF_VOTES: &[Rule] = &[Rule::OneVotePerTerm, Rule::PersistVoteBeforeAnswering];
 
-impl UnsafeSteps {
-    pub(super) fn note_line(&mut self, line: RecordLine<'_>, memory: &NarratorMemory) {
+impl UnsafeStepTracker {
+    pub(super) fn note_line(&mut self, line: TraceRecordStoryLine<'_>, memory: &NarratorMemory) {
         if let Some(rule) = line.rule.filter(|rule| !memory.keeps(*rule)) {
             self.quoted = Some((StoryLineId(line.words.ordinal), rule));
         }
@@ -130,7 +132,12 @@ impl UnsafeSteps {
         only(&|rule| suspects.contains(rule)).or_else(|| only(&|_| true))
     }
 
-    pub(super) fn of_violation(&mut self, cx: CauseContext<'_>, name: &str, line: &StoryLine) -> LineCause {
+    pub(super) fn of_violation(
+        &mut self,
+        cx: CauseContext<'_>,
+        name: &str,
+        line: &StoryLine,
+    ) -> StoryLineCause {
         let elections = &cx.memory.elections;
         let property = Property::of_name(name);
         let wins = match property {
@@ -186,6 +193,6 @@ impl UnsafeSteps {
             is_side_effect,
         };
         let lines = [blamed.and_then(|(_, origin)| *origin), step];
-        LineCause::after(lines.into_iter().chain(wins)).because(EventReason::Violation(violation))
+        StoryLineCause::after(lines.into_iter().chain(wins)).because(EventReason::Violation(violation))
     }
 }

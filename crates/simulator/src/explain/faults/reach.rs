@@ -13,7 +13,7 @@ pub struct ReachableVoters {
     /// These voters. A voter that runs reaches itself.
     pub reached: BTreeSet<NodeId>,
     /// The direction that keeps the others away.
-    pub direction: LostDirection,
+    pub direction: LostContactDirection,
     /// True if they are every majority that the server needs.
     pub is_enough: bool,
     /// The lines of the faults that block the other voters. The decisive one is first.
@@ -22,7 +22,7 @@ pub struct ReachableVoters {
 
 /// The direction in which a server has lost its contact with some voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum LostDirection {
+pub enum LostContactDirection {
     /// Its messages reach none of them.
     Out,
     /// It reaches some of them, but hears none.
@@ -60,11 +60,11 @@ impl FaultHistory {
         let voters = members.all_voters().into_iter();
         let (reached, others): (BTreeSet<_>, BTreeSet<_>) = voters.partition(|id| self.connects(server, *id));
         let direction = if !others.iter().any(|id| self.carries(server, *id)) {
-            LostDirection::Out
+            LostContactDirection::Out
         } else if !others.iter().any(|id| self.carries(*id, server)) {
-            LostDirection::In
+            LostContactDirection::In
         } else {
-            LostDirection::Mixed
+            LostContactDirection::Mixed
         };
 
         // The decisive fault is the latest one without which the server would have its majority.

@@ -10,7 +10,7 @@ use crate::explain::cause::StoryLineId;
 use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings};
 
 /// A partition has replaced another one.
-pub(crate) struct Reconnection {
+pub(crate) struct RepartitionSideEffect {
     /// The servers that are connected again to a larger group.
     pub(crate) servers: Vec<NodeId>,
     /// The groups that both partitions together would have made.
@@ -24,7 +24,7 @@ impl FaultHistory {
     }
 
     /// Returns which of these servers the partition of a line has reconnected.
-    pub(crate) fn reconnection(&self, line: StoryLineId, all: &[NodeId]) -> Option<Reconnection> {
+    pub(crate) fn reconnection(&self, line: StoryLineId, all: &[NodeId]) -> Option<RepartitionSideEffect> {
         let is_partition = |kind: &&FaultKind| matches!(kind, FaultKind::Partition(_));
         let old = self.ended_by(line).find(is_partition)?;
         let new = self.on().map(|fault| &fault.kind).find(is_partition)?;
@@ -53,7 +53,7 @@ impl FaultHistory {
 
         let mut groups: Vec<_> = groups.into_values().collect();
         groups.sort();
-        (!servers.is_empty()).then_some(Reconnection { servers, groups })
+        (!servers.is_empty()).then_some(RepartitionSideEffect { servers, groups })
     }
 
     /// Returns the servers whose own disk settings a line has replaced.

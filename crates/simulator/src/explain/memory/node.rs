@@ -21,7 +21,7 @@ const ENTRIES_KEPT: usize = 1024;
 /// The known state of a server.
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a fact of its own")]
-pub(crate) struct NodeMemory {
+pub(crate) struct NarratorNodeMemory {
     pub(crate) term: Term,
     pub(crate) role: RoleDetails,
     pub(crate) is_down: bool,
@@ -58,7 +58,7 @@ pub(crate) struct NodeMemory {
     pub(crate) has_stayed: bool,
     /// The check that let the first unsaved entries in, unless a line has told it.
     pub(crate) untold_check: Option<ConsistencyCheck>,
-    pub(super) repair: RepairStep,
+    pub(super) repair: LastLogRepairStep,
     /// The old term of the last heartbeat that it has refused.
     pub(super) stale_term: Option<Term>,
     pub(super) entries: BTreeMap<LogIndex, Entry>,
@@ -66,7 +66,7 @@ pub(crate) struct NodeMemory {
 
 /// The latest step in the repair of a follower's log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum RepairStep {
+pub(super) enum LastLogRepairStep {
     /// Nothing has happened since it last appended entries.
     #[default]
     None,
@@ -103,7 +103,7 @@ fn if_known(configuration: Arc<Configuration>) -> Option<Arc<Configuration>> {
     (!configuration.voters.is_empty()).then_some(configuration)
 }
 
-impl NodeMemory {
+impl NarratorNodeMemory {
     pub(super) fn of(view: &NodeView) -> Self {
         let role = match &view.role {
             RoleView::Follower { .. } => RoleDetails::Follower,
@@ -243,12 +243,12 @@ impl NodeMemory {
         let is_heartbeat = self
             .request()
             .is_some_and(|(_, request)| request.entries.is_empty());
-        is_heartbeat && self.repair == RepairStep::Refused(self.term, previous)
+        is_heartbeat && self.repair == LastLogRepairStep::Refused(self.term, previous)
     }
 
     /// True if the server has refused requests, and has neither deleted nor appended entries since.
     pub(crate) fn ends_repair(&self) -> bool {
-        matches!(self.repair, RepairStep::Refused(..))
+        matches!(self.repair, LastLogRepairStep::Refused(..))
     }
 
     /// True for the first refusal of a heartbeat of some earlier term.
@@ -336,9 +336,11 @@ impl NodeMemory {
             }
             Event::Stored { first, last, .. } => self.note_stored(*first, *last),
             Event::Ignored { .. } => self.stale_term = stale_heartbeat(event).or(self.stale_term),
-            Event::CheckFailed { previous, .. } => self.repair = RepairStep::Refused(self.term, *previous),
+            Event::CheckFailed { previous, .. } => {
+                self.repair = LastLogRepairStep::Refused(self.term, *previous);
+            }
             Event::Truncated { from, .. } => {
-                (self.repair, self.untold_check) = (RepairStep::Deleted, None);
+                (self.repair, self.untold_check) = (LastLogRepairStep::Deleted, None);
                 self.entries.split_off(from);
                 self.durable = self.durable.min(from.previous());
             }
@@ -366,7 +368,7 @@ impl NodeMemory {
     }
 
     fn note_installed(&mut self, last: LogIndex, kept: Option<(LogIndex, LogIndex)>) {
-        (self.repair, self.untold_check) = (RepairStep::None, None);
+        (self.repair, self.untold_check) = (LastLogRepairStep::None, None);
         self.entries = match kept {
             Some((first, _)) => self.entries.split_off(&first),
             None => BTreeMap::new(),
@@ -379,7 +381,7 @@ impl NodeMemory {
     }
 
     fn note_stored(&mut self, first: LogIndex, last: LogIndex) {
-        let is_told = std::mem::take(&mut self.repair) != RepairStep::None;
+        let is_told = std::mem::take(&mut self.repair) != LastLogRepairStep::None;
         if !is_told && first == self.durable.next() {
             self.untold_check = self.passed_check();
         }

@@ -103,7 +103,7 @@ impl DeliveryIncident {
 
 /// Entries, or answers about them, that have not arrived.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ReplicationGap {
+pub(crate) struct UndeliveredEntryRange {
     pub(crate) term: Term,
     pub(crate) first: LogIndex,
     pub(crate) last: LogIndex,
@@ -113,16 +113,16 @@ pub(crate) struct ReplicationGap {
 
 /// The latest delivery problems, by sender and receiver.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct TrafficMemory {
+pub(crate) struct DeliveryProblemMemory {
     latest: BTreeMap<(NodeId, NodeId), DeliveryIncident>,
-    pub(crate) gaps: BTreeMap<(NodeId, NodeId), ReplicationGap>,
+    pub(crate) gaps: BTreeMap<(NodeId, NodeId), UndeliveredEntryRange>,
     /// The line of the latest command that has held a message.
     pub(crate) holds: BTreeMap<(NodeId, NodeId), StoryLineId>,
     /// The latest forwarded requests, each with its or its answer's delivery problem. `None` after an arrival.
     pub(crate) forwards: BTreeMap<ProposalId, Option<DeliveryIncident>>,
 }
 
-impl TrafficMemory {
+impl DeliveryProblemMemory {
     /// Returns the line of the fault that has last hit a message between two servers, from a time on.
     pub(crate) fn obstacle(&self, one: NodeId, other: NodeId, since: VirtualTime) -> Option<StoryLineId> {
         let both = [(one, other), (other, one)].map(|link| self.latest.get(&link));
@@ -170,7 +170,7 @@ impl TrafficMemory {
             }
             self.gaps.insert(
                 link,
-                ReplicationGap {
+                UndeliveredEntryRange {
                     term,
                     first,
                     last,

@@ -11,12 +11,12 @@ use super::ClusterOutlook;
 use crate::explain::cause::StoryLineId;
 use crate::explain::faults::reach::is_majority;
 use crate::explain::faults::{FaultKind, SLOW_MESSAGE, SLOW_SYNC};
-use crate::explain::memory::traffic::{ReplicationGap, concerned};
+use crate::explain::memory::traffic::{UndeliveredEntryRange, concerned};
 use crate::playground::{Condition, MessageView, NodeView, RoleView, Whereabouts};
 
 /// The state of the first entry after a server's commit index.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum CommitProgress {
+pub enum NextCommitStatus {
     /// The server knows that its whole log is committed.
     Complete,
     /// The server is down.
@@ -69,7 +69,7 @@ pub enum ReplicationStage {
 /// The reason why a confirmation takes longer than usual. A kind is to blame only if the earlier kinds have
 /// left a majority.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ReplicationHoldup {
+pub enum ReplicationDelayReason {
     /// The voter has stopped, or its link carries nothing.
     Blocked,
     /// The voter is in a later term.
@@ -111,32 +111,32 @@ const fn is_held(message: &MessageView) -> bool {
 
 impl<'a> ClusterOutlook<'a> {
     /// Returns the state of the first entry that a server does not know to be committed.
-    pub fn commit(&self, node: &'a NodeView) -> CommitProgress {
+    pub fn commit(&self, node: &'a NodeView) -> NextCommitStatus {
         let index = node.commit.next();
         match node.role {
-            _ if index > node.log.last_index() => CommitProgress::Complete,
-            _ if node.condition == Condition::Down => CommitProgress::Down,
-            RoleView::Leader { .. } if self.counts_copies(node, index) => CommitProgress::Awaits(
+            _ if index > node.log.last_index() => NextCommitStatus::Complete,
+            _ if node.condition == Condition::Down => NextCommitStatus::Down,
+            RoleView::Leader { .. } if self.counts_copies(node, index) => NextCommitStatus::Awaits(
                 self.awaited(node, index)
                     .map(|own| (own.voter.id, own.stage()))
                     .collect(),
             ),
-            RoleView::Leader { .. } => CommitProgress::EarlierTerm(first_of_own_term(node)),
+            RoleView::Leader { .. } => NextCommitStatus::EarlierTerm(first_of_own_term(node)),
             RoleView::Follower { leader: Some(id) } => {
                 let Some(leader) = self.cluster.node(id) else {
-                    return CommitProgress::NoLeader;
+                    return NextCommitStatus::NoLeader;
                 };
 
                 let is_same = leader.log.term_at(index) == node.log.term_at(index);
                 if self.cluster.is_committed(node, index) || (is_same && leader.commit >= index) {
-                    CommitProgress::Unannounced(id)
+                    NextCommitStatus::Unannounced(id)
                 } else if is_same {
-                    CommitProgress::AtLeader(id)
+                    NextCommitStatus::AtLeader(id)
                 } else {
-                    CommitProgress::Differs(id)
+                    NextCommitStatus::Differs(id)
                 }
             }
-            _ => CommitProgress::NoLeader,
+            _ => NextCommitStatus::NoLeader,
         }
     }
 
@@ -191,11 +191,11 @@ impl<'a> ClusterOutlook<'a> {
         &self,
         leader: &'a NodeView,
         index: LogIndex,
-    ) -> impl Iterator<Item = AwaitedConfirmation<'_>> {
+    ) -> impl Iterator<Item = AwaitedReplicationAck<'_>> {
         let (known, members) = (acknowledged(leader, index), self.members(leader));
         let is_awaited = move |node: &&NodeView| members.is_voter(node.id) && !known.contains(&node.id);
         let voters = self.cluster.nodes.iter().filter(is_awaited);
-        voters.map(move |voter| AwaitedConfirmation {
+        voters.map(move |voter| AwaitedReplicationAck {
             outlook: self,
             leader,
             voter,
@@ -205,14 +205,14 @@ impl<'a> ClusterOutlook<'a> {
 }
 
 /// A confirmation that a leader lacks.
-pub(super) struct AwaitedConfirmation<'a> {
+pub(super) struct AwaitedReplicationAck<'a> {
     outlook: &'a ClusterOutlook<'a>,
     leader: &'a NodeView,
     pub(super) voter: &'a NodeView,
     index: LogIndex,
 }
 
-impl<'a> AwaitedConfirmation<'a> {
+impl<'a> AwaitedReplicationAck<'a> {
     fn matched(&self) -> LogIndex {
         match &self.leader.role {
             RoleView::Leader { peers, .. } => peers
@@ -248,11 +248,11 @@ impl<'a> AwaitedConfirmation<'a> {
     }
 
     /// Returns the lost entries that come before the confirmation, or else the lost answers.
-    fn gap(&self) -> Option<&'a ReplicationGap> {
+    fn gap(&self) -> Option<&'a UndeliveredEntryRange> {
         let (leader, voter) = (self.leader.id, self.voter.id);
         let gaps =
             [(leader, voter), (voter, leader)].map(|link| self.outlook.trace_facts().traffic.gaps.get(&link));
-        let is_open = |gap: &&ReplicationGap| {
+        let is_open = |gap: &&UndeliveredEntryRange| {
             gap.term == self.leader.term && gap.first <= self.index && gap.last > self.matched()
         };
         gaps.into_iter().flatten().find(is_open)
@@ -329,23 +329,30 @@ impl<'a> AwaitedConfirmation<'a> {
     }
 
     /// Returns what holds it up at its stage, with the line of the fault.
-    pub(super) fn holdup(&self, stage: ReplicationStage) -> Option<(ReplicationHoldup, Option<StoryLineId>)> {
+    pub(super) fn holdup(
+        &self,
+        stage: ReplicationStage,
+    ) -> Option<(ReplicationDelayReason, Option<StoryLineId>)> {
         let faults = self.outlook.faults();
         let slow = |message: Option<&MessageView>| {
             let Envelope { from, to, .. } = message?.envelope;
             match message? {
                 own if is_held(own) => Some((
-                    ReplicationHoldup::Held,
+                    ReplicationDelayReason::Held,
                     self.outlook.trace_facts().traffic.holds.get(&(from, to)).copied(),
                 )),
-                own => (own.due.since(own.sent) > SLOW_MESSAGE)
-                    .then(|| (ReplicationHoldup::SlowNetwork, faults.origin_of_delay(from, to))),
+                own => (own.due.since(own.sent) > SLOW_MESSAGE).then(|| {
+                    (
+                        ReplicationDelayReason::SlowNetwork,
+                        faults.origin_of_delay(from, to),
+                    )
+                }),
             }
         };
         let slow_disk = || {
             (self.outlook.busy(self.voter)? > SLOW_SYNC).then(|| {
                 (
-                    ReplicationHoldup::SlowDisk,
+                    ReplicationDelayReason::SlowDisk,
                     faults.origin_of_slow_disk(self.voter.id),
                 )
             })
@@ -356,17 +363,17 @@ impl<'a> AwaitedConfirmation<'a> {
             let gap = self
                 .gap()
                 .filter(|gap| message.is_none_or(|own| gap.incident.at < own.sent))?;
-            Some((ReplicationHoldup::Lost, gap.incident.origin))
+            Some((ReplicationDelayReason::Lost, gap.incident.origin))
         };
 
         match stage {
             ReplicationStage::Down
             | ReplicationStage::Frozen
             | ReplicationStage::Unreached
-            | ReplicationStage::Unheard => Some((ReplicationHoldup::Blocked, None)),
-            ReplicationStage::LaterTerm => Some((ReplicationHoldup::LaterTerm, None)),
+            | ReplicationStage::Unheard => Some((ReplicationDelayReason::Blocked, None)),
+            ReplicationStage::LaterTerm => Some((ReplicationDelayReason::LaterTerm, None)),
             ReplicationStage::IgnoresTerm => Some((
-                ReplicationHoldup::IgnoredTerm,
+                ReplicationDelayReason::IgnoredTerm,
                 faults.origin_of(&FaultKind::RuleOff(Rule::StepDownOnHigherTerm)),
             )),
             ReplicationStage::Held => slow(self.answer().or(self.request())),
@@ -377,7 +384,8 @@ impl<'a> AwaitedConfirmation<'a> {
             ReplicationStage::Unsent => {
                 // A leader sends an entry only when it knows where the voter's log ends.
                 let earlier = self.next(|own| concerned(own).is_some_and(|(_, last)| last > self.matched()));
-                let behind = (!self.has(self.index.previous())).then_some((ReplicationHoldup::Behind, None));
+                let behind =
+                    (!self.has(self.index.previous())).then_some((ReplicationDelayReason::Behind, None));
                 slow(earlier).or_else(slow_disk).or(behind)
             }
             ReplicationStage::Unknown => None,

@@ -11,7 +11,7 @@ use raft_consensus::__private::{AnyRule, Pitfall};
 use raft_consensus::Rule;
 use raft_consensus::types::{NodeId, Term};
 
-use self::race::VoteRace;
+use self::race::VoteForecaster;
 use super::ClusterOutlook;
 use crate::explain::faults::reach::is_majority;
 use crate::playground::NodeView;
@@ -48,14 +48,14 @@ pub enum Feasibility {
     /// It can.
     Yes,
     /// That is open.
-    Depends(DecidingFactor),
+    Depends(UncertaintyFactor),
     /// It can't, unless a command changes something.
     No,
 }
 
 /// The thing that decides an open question.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum DecidingFactor {
+pub enum UncertaintyFactor {
     /// Messages can be lost.
     Loss,
     /// A timer or another server can be faster.
@@ -96,7 +96,7 @@ pub enum VoteProspect {
 impl<'a> ClusterOutlook<'a> {
     /// Predicts a candidate's election. For another server, predicts the one after a timeout now.
     pub fn forecast_election(&self, candidate: &'a NodeView) -> ElectionForecast {
-        let race = VoteRace::new(self, candidate);
+        let race = VoteForecaster::new(self, candidate);
         let members = self.members(candidate);
         let asked = self.cluster.nodes.iter().filter(|node| members.is_voter(node.id));
         let votes: BTreeMap<NodeId, _> = asked.map(|voter| (voter.id, race.vote(voter))).collect();

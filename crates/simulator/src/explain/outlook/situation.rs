@@ -17,7 +17,7 @@ const SEARCHED_ROWS: usize = 8;
 
 /// The most important fact about a cluster.
 #[derive(Clone, Debug)]
-pub enum ClusterSituation<'a> {
+pub enum LeadershipSituation<'a> {
     /// No server leads. If waiting will not help, this is the reason.
     NoLeader(Option<NoLeaderReason>),
     /// The only leader can't go on, because too many voters have left its term. This is the highest term.
@@ -45,25 +45,25 @@ pub enum NoLeaderReason {
 
 impl<'a> ClusterOutlook<'a> {
     /// Returns the situation. `passed` lines of the Story have happened.
-    pub fn situation(&self, story: &StoryHistory, passed: usize) -> ClusterSituation<'a> {
+    pub fn situation(&self, story: &StoryHistory, passed: usize) -> LeadershipSituation<'a> {
         let leaders = self.cluster.leaders();
         match leaders[..] {
-            [] => return ClusterSituation::NoLeader(self.leaderless(story, passed)),
+            [] => return LeadershipSituation::NoLeader(self.leaderless(story, passed)),
             [leader] if self.is_outdated(leader) => {
                 let terms = self.cluster.nodes.iter().map(|node| node.term);
-                return ClusterSituation::Outdated(leader, terms.fold(leader.term, Term::max));
+                return LeadershipSituation::Outdated(leader, terms.fold(leader.term, Term::max));
             }
-            [leader] if !leader.is_up() => return ClusterSituation::Frozen(leader),
+            [leader] if !leader.is_up() => return LeadershipSituation::Frozen(leader),
             [leader] => {
                 if let Some(outsider) = self.outsider()
                     && self.reaches_majority(leader)
                 {
-                    return ClusterSituation::Disturbed(leader, outsider);
+                    return LeadershipSituation::Disturbed(leader, outsider);
                 }
             }
             _ => {}
         }
-        ClusterSituation::Led(
+        LeadershipSituation::Led(
             leaders
                 .into_iter()
                 .map(|leader| (leader, self.reach(leader)))

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use raft_consensus::types::{LogIndex, LogPosition, Message, NodeId};
 
 use super::ClusterOutlook;
-use super::commit::{ReplicationHoldup, ReplicationStage, first_of_own_term};
+use super::commit::{ReplicationDelayReason, ReplicationStage, first_of_own_term};
 use crate::explain::cause::StoryLineId;
 use crate::explain::faults::reach::{ReachableVoters, decisive, is_majority};
 use crate::explain::faults::{FaultHistory, FaultKind, SLOW_MESSAGE};
@@ -39,7 +39,7 @@ pub enum WaitReasonKind {
     /// It is a read, and no majority has confirmed this leader since.
     Unconfirmed(NodeId),
     /// This server waits for answers, which are held up.
-    HeldUp(NodeId, ReplicationHoldup),
+    HeldUp(NodeId, ReplicationDelayReason),
     /// This server has forwarded it, and that message or its answer was lost or is held.
     NotForwarded(NodeId),
     /// All that it needs is under way.
@@ -139,7 +139,7 @@ impl<'a> ClusterOutlook<'a> {
             WaitReason::frozen(leader, self.faults())
         } else if message.due.since(message.sent) > SLOW_MESSAGE {
             WaitReason::new(
-                WaitReasonKind::HeldUp(server, ReplicationHoldup::SlowNetwork),
+                WaitReasonKind::HeldUp(server, ReplicationDelayReason::SlowNetwork),
                 self.faults().origin_of_delay(server, leader),
             )
         } else {
@@ -183,8 +183,8 @@ impl<'a> ClusterOutlook<'a> {
             if let Some((kind, origin)) = awaited.holdup(stage) {
                 // A leader does not wait for its slowest voters, so those are left out first.
                 let rank = match kind {
-                    ReplicationHoldup::SlowNetwork | ReplicationHoldup::SlowDisk => {
-                        (ReplicationHoldup::SlowNetwork, Reverse(awaited.rest(stage)))
+                    ReplicationDelayReason::SlowNetwork | ReplicationDelayReason::SlowDisk => {
+                        (ReplicationDelayReason::SlowNetwork, Reverse(awaited.rest(stage)))
                     }
                     _ => (kind, Reverse::default()),
                 };
@@ -195,7 +195,7 @@ impl<'a> ClusterOutlook<'a> {
         let (members, reach) = (self.members(leader), self.reach(leader));
         let holdup = decisive(&members, &holdups);
         if !reach.is_enough
-            && (matches!(holdup, Some((_, ReplicationHoldup::Blocked, _))) || !self.sees_all())
+            && (matches!(holdup, Some((_, ReplicationDelayReason::Blocked, _))) || !self.sees_all())
         {
             return Some(WaitReason::out_of_reach(leader.id, reach));
         }

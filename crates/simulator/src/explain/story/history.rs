@@ -9,7 +9,7 @@ use super::row_content::TrackedRequest;
 use super::rows::StoryRows;
 use super::{Mark, StoryLine};
 use crate::explain::cause::StoryLineId;
-use crate::explain::line_facts::{LifelineState, LineFacts};
+use crate::explain::line_facts::{LifelineServerState, LineFacts};
 
 /// The number of rows in which a request is searched, so that a frame costs the same in a long run.
 const SEARCHED_ROWS: usize = 400;
@@ -112,7 +112,7 @@ impl StoryHistory {
     }
 
     /// Returns the servers beside a row. A row that has begun shows nothing after `passed` lines.
-    pub fn lifelines(&self, row: usize, passed: usize) -> &[LifelineState] {
+    pub fn lifelines(&self, row: usize, passed: usize) -> &[LifelineServerState] {
         if row + 1 == self.begun(passed) {
             return &self.line_facts[passed - 1].lifelines;
         }

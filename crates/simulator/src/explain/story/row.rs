@@ -8,8 +8,8 @@ use super::row_content::{RequestStatus, RowContent};
 use super::{StoryLine, Weight};
 use crate::explain::cause::StoryLineId;
 use crate::explain::faults::FaultHistory;
-use crate::explain::faults::side_effects::Reconnection;
-use crate::explain::line_facts::LifelineState;
+use crate::explain::faults::side_effects::RepartitionSideEffect;
+use crate::explain::line_facts::LifelineServerState;
 use crate::playground::names::ServerNames;
 
 /// An outcome at its place. It keeps its earlier states, so that a frame in the past only looks them up.
@@ -22,7 +22,7 @@ pub struct StoryRow {
     /// The lines that are folded beneath it, by index. Each line is in one row.
     pub lines: Vec<usize>,
     /// The servers as they are when the next row begins.
-    pub lifelines: Arc<[LifelineState]>,
+    pub lifelines: Arc<[LifelineServerState]>,
     pub(super) names: Arc<ServerNames>,
     /// The faults after its first line.
     pub(super) faults: Arc<FaultHistory>,
@@ -47,7 +47,7 @@ impl StoryRow {
     }
 
     /// Returns the servers that its partition has reconnected.
-    pub(super) fn reconnection(&self) -> Option<Reconnection> {
+    pub(super) fn repartition_side_effect(&self) -> Option<RepartitionSideEffect> {
         let all: Vec<NodeId> = self.lifelines.iter().map(|own| own.id).collect();
         self.faults.reconnection(StoryLineId(self.head.ordinal), &all)
     }

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use raft_consensus::types::{Configuration, NodeId, ProposalId, Term, VirtualTime};
 
 use crate::explain::cause::{ElectionFailure, ExplainedViolation, StoryLineId, UnsafeStep};
-use crate::explain::line_facts::{EntryRange, LifelineState, NamedEntry, RequestAnswer, RequestContent};
+use crate::explain::line_facts::{
+    LabelledEntryRange, LabelledLogEntry, LifelineServerState, RequestAnswer, RequestContent,
+};
 use crate::playground::{Command, DiskFault, DiskSettings, LinkSettings};
 
 /// The state of a row of the Story at one moment.
@@ -25,9 +27,9 @@ pub enum RowContent {
     /// Requests of the workload.
     Workload(WorkloadSummary),
     /// Entries without a known request.
-    Entries(AnonymousEntries),
+    Entries(EntriesWithoutRequests),
     /// The repair of a log.
-    Repair(LogRepair),
+    Repair(LogRepairSummary),
     /// The servers that have taken snapshots.
     Snapshots(BTreeSet<NodeId>),
     /// A violated guarantee. Those that only lead to it, or come with it, are its events.
@@ -101,7 +103,7 @@ pub struct TrackedRequest {
     /// The answer that its client has got.
     pub answer: Option<RequestAnswer>,
     /// Its entry. A read has none.
-    pub entry: Option<NamedEntry>,
+    pub entry: Option<LabelledLogEntry>,
     /// The servers that have its entry on disk.
     pub holders: BTreeSet<NodeId>,
     /// The configuration that decides about its entry, if it is known.
@@ -109,7 +111,7 @@ pub struct TrackedRequest {
     /// The reason that its server has given for a refusal.
     pub refusal: Option<String>,
     /// The lines of its steps.
-    pub lines: RequestLines,
+    pub lines: RequestStoryLineIds,
     /// The leader that has committed its entry.
     pub committer: Option<NodeId>,
     /// The leader that has appended it, or else the server that has got it.
@@ -125,7 +127,7 @@ pub struct TrackedRequest {
 
 /// The lines at which a request has changed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct RequestLines {
+pub struct RequestStoryLineIds {
     /// Its command.
     pub sent: StoryLineId,
     /// A leader has appended its entry.
@@ -175,7 +177,7 @@ impl TrackedRequest {
     }
 
     /// Returns the configuration that decides about it. If that is unknown, all these servers vote.
-    pub fn voters(&self, lifelines: &[LifelineState]) -> Configuration {
+    pub fn voters(&self, lifelines: &[LifelineServerState]) -> Configuration {
         let known = self.members.as_deref().cloned();
         known.unwrap_or_else(|| Configuration::of_voters(lifelines.iter().map(|own| own.id)))
     }
@@ -229,11 +231,11 @@ pub struct WorkloadSummary {
 
 /// Entries whose requests are unknown, as in the log of another implementation.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct AnonymousEntries {
+pub struct EntriesWithoutRequests {
     /// The server that has appended them. `None` if that is told by a closed row.
     pub(super) leader: Option<NodeId>,
-    pub(super) first: NamedEntry,
-    pub(super) last: NamedEntry,
+    pub(super) first: LabelledLogEntry,
+    pub(super) last: LabelledLogEntry,
     pub(super) count: usize,
     pub(super) committed: usize,
     pub(super) lost: usize,
@@ -241,11 +243,11 @@ pub struct AnonymousEntries {
 
 /// A follower gets the leader's log.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LogRepair {
+pub struct LogRepairSummary {
     /// The server.
     pub follower: NodeId,
     /// The entries that it has deleted.
-    pub deleted: EntryRange,
+    pub deleted: LabelledEntryRange,
     /// True if it has installed a snapshot.
     pub has_snapshot: bool,
     /// True if it has caught up.

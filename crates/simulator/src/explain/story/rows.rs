@@ -26,7 +26,7 @@ use super::row_content::{RowContent, RowEventKind, repaired_by, verb_and_server}
 use super::{StoryLine, Weight};
 use crate::explain::cause::EventReason;
 use crate::explain::line_facts::{
-    AppendPurpose, LifelineRole, LifelineState, LineFacts, NamedEntry, RequestContent, StoryEvent,
+    AppendPurpose, LabelledLogEntry, LifelineRole, LifelineServerState, LineFacts, RequestContent, StoryEvent,
 };
 use crate::playground::Command;
 
@@ -42,14 +42,14 @@ const fn key(position: LogPosition) -> EntryKey {
 
 /// The line that is being added.
 #[derive(Clone, Copy)]
-struct CurrentLine<'a> {
+struct IncomingStoryLine<'a> {
     line: &'a StoryLine,
     facts: &'a LineFacts,
 }
 
 /// The rows that repeats can join while they are open. A request ends that, too.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-struct JoinableRows {
+struct MergeableStoryRows {
     election: Option<usize>,
     workload: Option<usize>,
     /// By the leader of the [`Entries`](super::outcome::Entries).
@@ -73,8 +73,8 @@ pub struct StoryRows {
     /// True if rows keep neither their lines nor their earlier states.
     forgets: bool,
     /// The servers after the last line.
-    lifelines: Arc<[LifelineState]>,
-    joinable: JoinableRows,
+    lifelines: Arc<[LifelineServerState]>,
+    joinable: MergeableStoryRows,
 
     /// The latest election of each candidate.
     of_candidate: BTreeMap<NodeId, usize>,
@@ -96,7 +96,7 @@ pub struct StoryRows {
     /// The latest entries.
     of_entry: BTreeMap<EntryKey, usize>,
     /// The entries without a request that are neither committed nor lost.
-    unasked: BTreeMap<EntryKey, (usize, NamedEntry)>,
+    unasked: BTreeMap<EntryKey, (usize, LabelledLogEntry)>,
 
     /// The latest restart or repair of each server.
     of_follower: BTreeMap<NodeId, usize>,
@@ -139,11 +139,11 @@ impl StoryRows {
 
     /// Adds the next line, and returns the place of its row in [`all`](Self::all).
     pub fn add(&mut self, line: &StoryLine, facts: &LineFacts) -> usize {
-        let current = CurrentLine { line, facts };
+        let current = IncomingStoryLine { line, facts };
         let count = self.count();
         self.close_above(current);
         if line.weight == Weight::Act {
-            self.joinable = JoinableRows::default();
+            self.joinable = MergeableStoryRows::default();
         }
 
         let found = match self.row_for(current) {
@@ -185,14 +185,14 @@ impl StoryRows {
         self.if_open(self.count().checked_sub(1)).zip(self.kept.last())
     }
 
-    fn show_servers_in_last_row(&mut self, current: CurrentLine<'_>) {
+    fn show_servers_in_last_row(&mut self, current: IncomingStoryLine<'_>) {
         if let Some((row, _)) = self.last_open() {
             self.kept[row - self.taken].lifelines = Arc::clone(&current.facts.lifelines);
         }
     }
 
     /// Closes the rows above a line that changes what can happen.
-    fn close_above(&mut self, current: CurrentLine<'_>) {
+    fn close_above(&mut self, current: IncomingStoryLine<'_>) {
         let is_turning_point = match &current.facts.event {
             StoryEvent::Action(_) | StoryEvent::Failed | StoryEvent::Won { .. } => true,
             StoryEvent::Appended { purpose, .. } => matches!(purpose, AppendPurpose::Members(_)),
@@ -208,8 +208,8 @@ impl StoryRows {
     }
 
     /// True if other servers run or lead than at the line before.
-    fn has_changed_servers(&self, current: CurrentLine<'_>) -> bool {
-        let shape = |own: &LifelineState| {
+    fn has_changed_servers(&self, current: IncomingStoryLine<'_>) -> bool {
+        let shape = |own: &LifelineServerState| {
             (
                 own.id,
                 own.role == LifelineRole::Down,
@@ -220,13 +220,13 @@ impl StoryRows {
         !self.lifelines.is_empty() && !self.lifelines.iter().map(shape).eq(after)
     }
 
-    fn new_server(&self, current: CurrentLine<'_>) -> Option<NodeId> {
+    fn new_server(&self, current: IncomingStoryLine<'_>) -> Option<NodeId> {
         let highest = self.lifelines.last()?.id;
         Some(current.facts.lifelines.last()?.id).filter(|id| *id > highest)
     }
 
     /// True if the last row itself tells this turning point.
-    fn continues_last_row(&self, current: CurrentLine<'_>) -> bool {
+    fn continues_last_row(&self, current: IncomingStoryLine<'_>) -> bool {
         let Some((_, row)) = self.last_open() else {
             return false;
         };
@@ -263,7 +263,7 @@ impl StoryRows {
     }
 
     /// Applies a fact to all that it concerns. Returns the row that it belongs to, which can be closed.
-    fn row_for(&mut self, current: CurrentLine<'_>) -> Option<usize> {
+    fn row_for(&mut self, current: IncomingStoryLine<'_>) -> Option<usize> {
         match current.facts.cause.reason.as_deref() {
             Some(EventReason::Violation(violation)) => return Some(self.violation(current, violation)),
             Some(EventReason::Outsider(id)) => self.outsider = Some(*id),
@@ -319,7 +319,7 @@ impl StoryRows {
         }
     }
 
-    fn begin(&mut self, current: CurrentLine<'_>, content: RowContent) -> usize {
+    fn begin(&mut self, current: IncomingStoryLine<'_>, content: RowContent) -> usize {
         // This row tells an effect of the step down, such as a refused read. So the election is above it.
         if self.deposed_at.take() == Some(current.line.at) {
             self.close();
@@ -359,7 +359,7 @@ impl StoryRows {
         }
     }
 
-    fn action(&mut self, current: CurrentLine<'_>, command: &Command) -> usize {
+    fn action(&mut self, current: IncomingStoryLine<'_>, command: &Command) -> usize {
         // The command has closed each row that it does not continue.
         let Some((row, _)) = self.last_open() else {
             return self.begin(current, RowContent::Actions(vec![command.clone()]));
@@ -372,7 +372,7 @@ impl StoryRows {
         row
     }
 
-    fn event(&mut self, current: CurrentLine<'_>) -> usize {
+    fn event(&mut self, current: IncomingStoryLine<'_>) -> usize {
         if let Some((number, row)) = self.last_open()
             && let &RowContent::Event(kind, count) = row.latest()
             && row.head.long == current.line.long
@@ -382,7 +382,7 @@ impl StoryRows {
         }
 
         let leads =
-            |own: &LifelineState| Some(own.id) == current.line.node && own.role == LifelineRole::Leader;
+            |own: &LifelineServerState| Some(own.id) == current.line.node && own.role == LifelineRole::Leader;
         let is_deposed = self.lifelines.iter().any(leads) && !current.facts.lifelines.iter().any(leads);
         let kind = match current.facts.event {
             StoryEvent::Failed => RowEventKind::Failure,

@@ -10,11 +10,11 @@ use serde::Serialize;
 use self::request::{heads, of_request, of_results};
 use super::row::StoryRow;
 use super::row_content::{
-    AnonymousEntries, ElectionSummary, LogRepair, RequestStatus, RowContent, RowEventKind, WorkloadSummary,
-    repaired_by, verb_and_server,
+    ElectionSummary, EntriesWithoutRequests, LogRepairSummary, RequestStatus, RowContent, RowEventKind,
+    WorkloadSummary, repaired_by, verb_and_server,
 };
 use crate::explain::cause::ExplainedViolation;
-use crate::explain::line_facts::{LineFacts, NamedEntry, StoryEvent};
+use crate::explain::line_facts::{LabelledLogEntry, LineFacts, StoryEvent};
 use crate::explain::words::list_of;
 use crate::explain::words::naming::by_position;
 use crate::playground::names::ServerNames;
@@ -72,7 +72,7 @@ pub fn plain(text: impl Into<String>) -> SentencePart {
     piece(text, SentenceTone::Plain)
 }
 
-fn entry(entry: &NamedEntry, is_committed: bool) -> SentencePart {
+fn entry(entry: &LabelledLogEntry, is_committed: bool) -> SentencePart {
     let term = entry.position.term;
     piece(&entry.name, SentenceTone::Entry { term, is_committed })
 }
@@ -150,7 +150,7 @@ impl StoryRow {
             let numbers: Vec<String> = group.iter().map(|id| id.number().to_string()).collect();
             numbers.join(",")
         };
-        let groups: Vec<String> = self.reconnection()?.groups.iter().map(typed).collect();
+        let groups: Vec<String> = self.repartition_side_effect()?.groups.iter().map(typed).collect();
         Some(format!(":partition {} keeps the earlier cut", groups.join("|")))
     }
 
@@ -248,7 +248,7 @@ fn of_partition(who: &str, groups: &[Vec<NodeId>], row: &StoryRow) -> Vec<String
                 (other, one)
             };
             let cut_off = format!("{who} cut {} off", list_of(&row.names, small));
-            let mut forms = row.reconnection().map_or_else(Vec::new, |own| {
+            let mut forms = row.repartition_side_effect().map_or_else(Vec::new, |own| {
                 let servers = list_of(&row.names, &own.servers);
                 vec![
                     format!("{cut_off}, which reconnects {servers}"),
@@ -437,8 +437,8 @@ fn of_workload(workload: WorkloadSummary) -> Vec<String> {
     ]
 }
 
-fn of_entries(entries: &AnonymousEntries, names: &ServerNames) -> Vec<StyledSentence> {
-    let AnonymousEntries {
+fn of_entries(entries: &EntriesWithoutRequests, names: &ServerNames) -> Vec<StyledSentence> {
+    let EntriesWithoutRequests {
         count,
         committed,
         lost,
@@ -472,7 +472,7 @@ fn of_entries(entries: &AnonymousEntries, names: &ServerNames) -> Vec<StyledSent
     ]
 }
 
-fn of_repair(repair: &LogRepair, names: &ServerNames) -> Vec<StyledSentence> {
+fn of_repair(repair: &LogRepairSummary, names: &ServerNames) -> Vec<StyledSentence> {
     let follower = names.of(repair.follower);
     let deleted = &repair.deleted;
     let progress = match (repair.is_done, repair.has_snapshot) {

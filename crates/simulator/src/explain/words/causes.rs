@@ -5,9 +5,9 @@ use std::time::Duration;
 use raft_consensus::types::NodeId;
 
 use super::list_of;
-use crate::explain::cause::{ElectionFailure, ElectionFailureKind, LeaderSilence, UnsafeStep};
-use crate::explain::faults::reach::LostDirection;
-use crate::explain::outlook::commit::ReplicationHoldup;
+use crate::explain::cause::{ElectionFailure, ElectionFailureKind, MissedHeartbeatReason, UnsafeStep};
+use crate::explain::faults::reach::LostContactDirection;
+use crate::explain::outlook::commit::ReplicationDelayReason;
 use crate::explain::outlook::wait::WaitReasonKind;
 use crate::playground::names::ServerNames;
 
@@ -18,17 +18,17 @@ fn millis(time: Duration) -> u128 {
     (time.as_micros() + 500) / 1000
 }
 
-impl crate::explain::cause::TimeoutReasons {
+impl crate::explain::cause::ElectionTimeoutReasons {
     /// Tells the event, for the server whose timer it is.
     pub fn words(&self, own: NodeId, names: &ServerNames) -> String {
         let name = names.of(own);
         let event = match (self.waited, self.silence) {
-            (Some(_), Some(LeaderSilence::Fired)) | (None, _) => format!("{name} times out"),
+            (Some(_), Some(MissedHeartbeatReason::Fired)) | (None, _) => format!("{name} times out"),
             (Some(waited), _) => format!("{name} times out after {} ms", millis(waited)),
         };
 
         match (self.silence, self.failure) {
-            (Some(LeaderSilence::Fired), _) => format!("{event}, and starts an election"),
+            (Some(MissedHeartbeatReason::Fired), _) => format!("{event}, and starts an election"),
             (Some(silence), _) => format!("{event}: {}", silence.words(names)),
             (None, Some(failure)) => format!("{event}. The last election failed: {}", failure.words(names)),
             (None, None) => format!("{event} without a leader"),
@@ -36,7 +36,7 @@ impl crate::explain::cause::TimeoutReasons {
     }
 }
 
-impl LeaderSilence {
+impl MissedHeartbeatReason {
     /// Says why a server, which is `it` here, has heard no leader.
     pub fn words(self, names: &ServerNames) -> String {
         let name = |id| names.of(id);
@@ -71,7 +71,7 @@ impl ElectionFailure {
             ElectionFailureKind::TooFew {
                 reached: 1,
                 voters: 2..,
-                direction: LostDirection::Out,
+                direction: LostContactDirection::Out,
             } => format!("{candidate} can't reach any other voter"),
             ElectionFailureKind::Stopped => format!("{candidate} has stopped"),
             ElectionFailureKind::TooFew {
@@ -115,7 +115,7 @@ impl ElectionFailure {
     }
 }
 
-impl LostDirection {
+impl LostContactDirection {
     /// Returns the verb for the voters with which a server still has contact.
     pub const fn verb(self) -> &'static str {
         match self {
@@ -149,22 +149,22 @@ impl WaitReasonKind {
                 name(leader)
             ),
             Self::Unconfirmed(leader) => format!("{} must first confirm that it still leads", name(leader)),
-            Self::HeldUp(leader, ReplicationHoldup::LaterTerm) => {
+            Self::HeldUp(leader, ReplicationDelayReason::LaterTerm) => {
                 format!("{} doesn't know yet that its term is over", name(leader))
             }
-            Self::HeldUp(_, ReplicationHoldup::IgnoredTerm) => IGNORED_TERM.to_owned(),
-            Self::HeldUp(_, ReplicationHoldup::Blocked) => {
+            Self::HeldUp(_, ReplicationDelayReason::IgnoredTerm) => IGNORED_TERM.to_owned(),
+            Self::HeldUp(_, ReplicationDelayReason::Blocked) => {
                 "the servers that it needs can't answer".to_owned()
             }
-            Self::HeldUp(_, ReplicationHoldup::SlowNetwork) => "the network is slow".to_owned(),
-            Self::HeldUp(_, ReplicationHoldup::SlowDisk) => {
+            Self::HeldUp(_, ReplicationDelayReason::SlowNetwork) => "the network is slow".to_owned(),
+            Self::HeldUp(_, ReplicationDelayReason::SlowDisk) => {
                 "a server must first wait for its slow disk".to_owned()
             }
-            Self::HeldUp(_, ReplicationHoldup::Held) => "a message is held".to_owned(),
-            Self::HeldUp(_, ReplicationHoldup::Lost) => {
+            Self::HeldUp(_, ReplicationDelayReason::Held) => "a message is held".to_owned(),
+            Self::HeldUp(_, ReplicationDelayReason::Lost) => {
                 "messages were lost, and must be sent again".to_owned()
             }
-            Self::HeldUp(_, ReplicationHoldup::Behind) => {
+            Self::HeldUp(_, ReplicationDelayReason::Behind) => {
                 "followers must get earlier entries first".to_owned()
             }
             Self::NotForwarded(server) => format!(

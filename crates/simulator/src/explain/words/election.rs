@@ -9,7 +9,7 @@ use raft_consensus::{RoleName, Rule, Tally, Verdict, VoteRefusal};
 use super::line_draft::LineDraft;
 use super::protection::{briefly, reason_of, rule_of};
 use super::{duration, nodes, share};
-use crate::explain::memory::{NarratorMemory, NodeMemory, RoleDetails};
+use crate::explain::memory::{NarratorMemory, NarratorNodeMemory, RoleDetails};
 use crate::explain::story::Mark;
 use crate::playground::names::{ServerName, ServerNames};
 
@@ -85,7 +85,7 @@ fn sure_to_win(own: ServerName<'_>, term: Term, last: LogPosition) -> LineDraft 
         .value(format!("{own}'s own vote counts once it is saved to disk"))
 }
 
-fn long_start(node: &NodeMemory, own: ServerName<'_>, term: Term, again: bool) -> String {
+fn long_start(node: &NarratorNodeMemory, own: ServerName<'_>, term: Term, again: bool) -> String {
     match (node.waited, again) {
         (_, _) if node.is_forced => {
             format!("{own} was made to time out, and is now a candidate in term {term}")

@@ -3,7 +3,7 @@
 use raft_consensus::types::{Entry, LogIndex, LogPosition, NodeId, Payload};
 
 use super::entries;
-use crate::explain::line_facts::NamedEntry;
+use crate::explain::line_facts::LabelledLogEntry;
 use crate::explain::memory::NarratorMemory;
 use crate::explain::narrator::Wording;
 use crate::playground::names::released_texts::configuration_with_names;
@@ -34,7 +34,7 @@ pub fn by_position(first: LogPosition, last: LogPosition) -> String {
 }
 
 /// Names one entry for the rows of the Story.
-pub(crate) fn named_entry(wording: Wording<'_>, index: LogIndex, entry: &Entry) -> NamedEntry {
+pub(crate) fn named_entry(wording: Wording<'_>, index: LogIndex, entry: &Entry) -> LabelledLogEntry {
     let position = LogPosition::new(index, entry.term);
     let is_empty = is_named_by_term(wording, entry);
     let name = if is_empty {
@@ -42,7 +42,7 @@ pub(crate) fn named_entry(wording: Wording<'_>, index: LogIndex, entry: &Entry) 
     } else {
         payload(wording, index, entry)
     };
-    NamedEntry {
+    LabelledLogEntry {
         position,
         name,
         is_empty,

@@ -3,12 +3,12 @@
 use raft_consensus::ReadWay;
 use raft_consensus::types::{NodeId, SerialNumber};
 
-use super::{REMEMBERED, RunGenerator};
+use super::{FuzzCommandGenerator, REMEMBERED};
 use crate::fuzz::Workload;
 use crate::fuzz::profile::FuzzActionKind;
 use crate::playground::{Command, Condition, DiskFault, DiskSettings, LinkSettings, Span, Switch};
 
-impl<M: Workload> RunGenerator<'_, M> {
+impl<M: Workload> FuzzCommandGenerator<'_, M> {
     pub(super) fn perform(&mut self, action: FuzzActionKind) {
         match action {
             FuzzActionKind::Propose => self.propose(),

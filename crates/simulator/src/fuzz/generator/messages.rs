@@ -5,7 +5,7 @@
 
 use raft_consensus::types::{Envelope, MessageKind, NodeId};
 
-use super::{PlannedStep, RunGenerator};
+use super::{FuzzCommandGenerator, PlannedFuzzStep};
 use crate::fuzz::Workload;
 use crate::playground::{Command, MessageId};
 
@@ -19,7 +19,7 @@ pub(super) struct HeldMessage {
     to: NodeId,
 }
 
-impl<M: Workload> RunGenerator<'_, M> {
+impl<M: Workload> FuzzCommandGenerator<'_, M> {
     /// Drops, duplicates or holds some of the messages that were just sent.
     pub(super) fn react_to_message(&mut self, id: MessageId, envelope: &Envelope) {
         let kind = envelope.message.kind();
@@ -73,9 +73,9 @@ impl<M: Workload> RunGenerator<'_, M> {
         self.hold_back(id, leader);
         self.answer_to_hold = Some((leader, from));
         let at = self.random.within(self.world.now(), (2, 60));
-        self.plan(at, PlannedStep::Do(Command::Crash(leader)));
-        self.plan(at, PlannedStep::Do(Command::Restart(leader)));
-        self.plan(at, PlannedStep::Deliver(leader));
+        self.plan(at, PlannedFuzzStep::Do(Command::Crash(leader)));
+        self.plan(at, PlannedFuzzStep::Do(Command::Restart(leader)));
+        self.plan(at, PlannedFuzzStep::Deliver(leader));
     }
 
     /// Delivers all messages that are held for a server, even across a partition. Half of them are
@@ -112,7 +112,7 @@ impl<M: Workload> RunGenerator<'_, M> {
         if self.held.iter().any(|message| message.to == to) {
             for span in [(0, 5), (5, 60), (60, 400), (400, 1_500)] {
                 let at = self.random.within(self.world.now(), span);
-                self.plan(at, PlannedStep::Deliver(to));
+                self.plan(at, PlannedFuzzStep::Deliver(to));
             }
         }
     }

@@ -11,12 +11,12 @@ use raft_consensus::types::{Envelope, MessageKind, NodeId};
 use crate::playground::{Command, Handling, Loss, MessageId, TraceEvent};
 
 /// Sender, receiver and kind of a message.
-type MessageRoute = (NodeId, NodeId, MessageKind);
+type RouteAndKind = (NodeId, NodeId, MessageKind);
 
 /// The messages that commands refer to.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(in crate::fuzz) struct NamedMessages {
-    routes: BTreeMap<MessageId, MessageRoute>,
+pub(in crate::fuzz) struct ReferencedMessages {
+    routes: BTreeMap<MessageId, RouteAndKind>,
     /// The last copy of each duplicated message.
     copies: BTreeMap<MessageId, MessageId>,
 }
@@ -24,16 +24,16 @@ pub(in crate::fuzz) struct NamedMessages {
 /// Maps message numbers of an earlier run to this one.
 #[derive(Clone, Debug, Default)]
 pub(super) struct MessageRenumbering {
-    before: NamedMessages,
-    latest: BTreeMap<MessageRoute, MessageId>,
+    before: ReferencedMessages,
+    latest: BTreeMap<RouteAndKind, MessageId>,
     numbers: BTreeMap<MessageId, MessageId>,
 }
 
-fn route(envelope: &Envelope) -> MessageRoute {
+fn route(envelope: &Envelope) -> RouteAndKind {
     (envelope.from, envelope.to, envelope.message.kind())
 }
 
-impl NamedMessages {
+impl ReferencedMessages {
     pub(super) fn note(&mut self, what: &TraceEvent) {
         let (message, envelope) = match what {
             TraceEvent::Handled {
@@ -58,7 +58,7 @@ impl NamedMessages {
 }
 
 impl MessageRenumbering {
-    pub(super) fn of(before: NamedMessages) -> Self {
+    pub(super) fn of(before: ReferencedMessages) -> Self {
         Self {
             before,
             ..Self::default()

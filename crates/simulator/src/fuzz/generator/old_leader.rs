@@ -9,7 +9,7 @@ use std::time::Duration;
 use raft_consensus::types::{MessageKind, NodeId, VirtualTime};
 use raft_consensus::{Quiet, ReadWay};
 
-use super::{PlannedStep, RunGenerator};
+use super::{FuzzCommandGenerator, PlannedFuzzStep};
 use crate::fuzz::Workload;
 use crate::fuzz::profile::FuzzActionKind;
 use crate::playground::{Command, Condition, Switch};
@@ -26,7 +26,7 @@ const BETWEEN_READS: Duration = Duration::from_millis(3);
 
 /// Messages to one server that are held as soon as they are sent.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct MessageCollection {
+pub(super) struct MessageHoldRule {
     /// Sender of the messages. `None` means all senders.
     from: Option<NodeId>,
     to: NodeId,
@@ -37,14 +37,14 @@ pub(super) struct MessageCollection {
 
 /// State of the attempt to get wrong answers from an old leader.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct OldLeaderAttempt {
+pub(super) struct StaleLeaderProbe {
     until: VirtualTime,
     next_read: VirtualTime,
     /// Earliest time at which a server that ignored its timeout is made to campaign again.
     next_try: VirtualTime,
 }
 
-impl<M: Workload> RunGenerator<'_, M> {
+impl<M: Workload> FuzzCommandGenerator<'_, M> {
     /// True if a message must be held: a collected response, or the answer to a forwarded request.
     pub(super) fn is_collected(&mut self, from: NodeId, to: NodeId, kind: MessageKind) -> bool {
         if kind == MessageKind::ForwardResponse && self.answer_to_hold == Some((from, to)) {
@@ -106,28 +106,28 @@ impl<M: Workload> RunGenerator<'_, M> {
         let others = self.others(leader);
         self.plan(
             at,
-            PlannedStep::Do(Command::Partition(vec![vec![leader], others.clone()])),
+            PlannedFuzzStep::Do(Command::Partition(vec![vec![leader], others.clone()])),
         );
         if self.random.one_in(4) {
             for id in others {
-                self.plan(at, PlannedStep::Do(Command::Crash(id)));
-                self.plan(at, PlannedStep::Do(Command::Restart(id)));
+                self.plan(at, PlannedFuzzStep::Do(Command::Crash(id)));
+                self.plan(at, PlannedFuzzStep::Do(Command::Restart(id)));
             }
         }
-        self.plan(at, PlannedStep::Do(Command::FireTimer(rival)));
+        self.plan(at, PlannedFuzzStep::Do(Command::FireTimer(rival)));
         let timeout = self.profile.election_ms;
         if self.random.one_in(2) {
             // The leader receives the last responses only now.
             let at = self.random.within(at, (timeout / 4, timeout));
-            self.plan(at, PlannedStep::Deliver(leader));
+            self.plan(at, PlannedFuzzStep::Deliver(leader));
         }
         let at = self.random.within(at, (2 * timeout, 4 * timeout));
-        self.plan(at, PlannedStep::Do(Command::Heal));
+        self.plan(at, PlannedFuzzStep::Do(Command::Heal));
     }
 
     fn collect(&mut self, from: Option<NodeId>, to: NodeId, rival: Option<NodeId>) {
         let until = self.world.now().after(COLLECTED);
-        self.collecting = Some(MessageCollection {
+        self.collecting = Some(MessageHoldRule {
             from,
             to,
             until,
@@ -191,14 +191,14 @@ impl<M: Workload> RunGenerator<'_, M> {
         let at = self.random.within(self.world.now(), (100, 500));
         self.plan(
             at,
-            PlannedStep::Do(Command::Partition(vec![alone.to_vec(), rest(&alone)])),
+            PlannedFuzzStep::Do(Command::Partition(vec![alone.to_vec(), rest(&alone)])),
         );
         for span in [(30, 100), (100, 200), (200, 400)] {
             let at = self.random.within(at, span);
-            self.plan(at, PlannedStep::Do(Command::Transfer(leader)));
+            self.plan(at, PlannedFuzzStep::Do(Command::Transfer(leader)));
         }
         let at = self.random.within(at, (400, 1_500));
-        self.plan(at, PlannedStep::Do(Command::Heal));
+        self.plan(at, PlannedFuzzStep::Do(Command::Heal));
     }
 
     /// Makes a server campaign again when leader stickiness no longer prevents it.
@@ -224,7 +224,7 @@ impl<M: Workload> RunGenerator<'_, M> {
         let late = self.random.within(now.after(Duration::from_nanos(left)), (5, 15));
         self.attempt.next_try = now.after(early);
         for at in [self.attempt.next_try, late] {
-            self.plan(at, PlannedStep::Do(Command::FireTimer(node)));
+            self.plan(at, PlannedFuzzStep::Do(Command::FireTimer(node)));
         }
     }
 
@@ -281,6 +281,6 @@ impl<M: Workload> RunGenerator<'_, M> {
                 self.now(Command::Read { at, query, way });
             }
         }
-        self.plan(now, PlannedStep::Deliver(old));
+        self.plan(now, PlannedFuzzStep::Deliver(old));
     }
 }

@@ -6,7 +6,7 @@ use raft_consensus::Event;
 use raft_consensus::types::{ElectionOrigin, NodeId, VirtualTime};
 use raft_server::node::ClientAnswer;
 
-use super::{PlannedStep, RunGenerator};
+use super::{FuzzCommandGenerator, PlannedFuzzStep};
 use crate::fuzz::Workload;
 use crate::fuzz::profile::FuzzActionKind;
 use crate::playground::{Command, TraceEvent};
@@ -14,7 +14,7 @@ use crate::playground::{Command, TraceEvent};
 /// Minimum time between two reactions.
 const PAUSE: Duration = Duration::from_millis(40);
 
-impl<M: Workload> RunGenerator<'_, M> {
+impl<M: Workload> FuzzCommandGenerator<'_, M> {
     /// Reacts to some events with further commands.
     pub(super) fn react(&mut self, what: &TraceEvent) {
         match what {
@@ -107,7 +107,7 @@ impl<M: Workload> RunGenerator<'_, M> {
     }
 
     pub(super) fn now(&mut self, command: Command) {
-        self.plan(self.world.now(), PlannedStep::Do(command));
+        self.plan(self.world.now(), PlannedFuzzStep::Do(command));
     }
 
     fn react_to_leader(&mut self, leader: NodeId) {
@@ -210,7 +210,7 @@ impl<M: Workload> RunGenerator<'_, M> {
         let takes = u64::try_from(takes / 1_000).unwrap_or(u64::MAX);
         let at = Duration::from_micros(self.random.below(takes));
         let how = self.power_cut();
-        self.plan(self.world.now().after(at), PlannedStep::Do(how(node)));
+        self.plan(self.world.now().after(at), PlannedFuzzStep::Do(how(node)));
         self.undo(Command::Restart(node));
     }
 

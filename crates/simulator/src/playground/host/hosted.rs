@@ -21,7 +21,7 @@ use raft_server::storage::wal::{Wal, WalSync};
 use crate::playground::clock::Clock;
 use crate::playground::cluster_view::{Condition, DiskView, NodeView, PeerView, RoleView, SnapshotView};
 use crate::playground::disk_writes::{DiskRecords, LISTED};
-use crate::playground::mirror::FileMirror;
+use crate::playground::mirror::DiskFileMirror;
 use crate::playground::panics::{CaughtPanic, caught};
 use crate::playground::recording::Unknown;
 use crate::playground::settings::DiskFault;
@@ -45,7 +45,7 @@ pub(in crate::playground) enum HostRequest {
     /// Changes the node's own address.
     Readdress(Address),
     /// Mirrors its disk to these files from now on.
-    BeginMirror(FileMirror),
+    BeginMirror(DiskFileMirror),
     /// Makes the mirror of its disk durable.
     SyncMirror,
     /// Writes the files again if they were deleted or changed.
@@ -128,7 +128,7 @@ pub(in crate::playground) struct NodeDump {
 /// A stopped node: its disk, and what the world needs to restart it.
 pub(in crate::playground) struct StoppedNode {
     pub(in crate::playground) disk: SimulatedDisk,
-    pub(in crate::playground) mirror: Option<FileMirror>,
+    pub(in crate::playground) mirror: Option<DiskFileMirror>,
     pub(in crate::playground) open_proposals: Vec<ProposalId>,
     /// Kept next to the disk. These are only hints.
     pub(in crate::playground) routes: Routes,
@@ -139,7 +139,7 @@ pub(in crate::playground) struct HostedNode<M> {
     id: NodeId,
     node: Node<M, Wal<SimulatedDisk>>,
     syncs: BTreeMap<WriteSequence, Pending<Wal<SimulatedDisk>>>,
-    mirror: Option<FileMirror>,
+    mirror: Option<DiskFileMirror>,
     /// Empty between two steps. Only its memory is reused.
     effects: Effects<Wal<SimulatedDisk>>,
 }
@@ -148,7 +148,7 @@ impl<M: Inspect + Default> HostedNode<M> {
     pub(in crate::playground) fn new(
         id: NodeId,
         node: Node<M, Wal<SimulatedDisk>>,
-        mirror: Option<FileMirror>,
+        mirror: Option<DiskFileMirror>,
     ) -> Self {
         Self {
             id,
@@ -273,7 +273,9 @@ impl<M: Inspect + Default> HostedNode<M> {
                     .as_mut()
                     .and_then(|mirror| mirror.mend(self.node.disk_mut())),
             ),
-            HostRequest::SyncMirror => HostResponse::Done(self.mirror.as_mut().and_then(FileMirror::sync)),
+            HostRequest::SyncMirror => {
+                HostResponse::Done(self.mirror.as_mut().and_then(DiskFileMirror::sync))
+            }
             HostRequest::DiskFault(fault) => {
                 fault.apply_to(self.node.disk_mut());
                 HostResponse::Done(None)
@@ -311,7 +313,7 @@ impl<M: Inspect + Default> HostedNode<M> {
         }
     }
 
-    fn begin_mirroring(&mut self, mut mirror: FileMirror) -> Option<String> {
+    fn begin_mirroring(&mut self, mut mirror: DiskFileMirror) -> Option<String> {
         let disk = self.node.disk_mut();
         disk.enable_journal();
         disk.drain_journal();

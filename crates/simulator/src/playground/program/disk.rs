@@ -10,7 +10,7 @@ use crate::check::Ballot;
 
 /// A saved value, with the state that the program reported together with it.
 #[derive(Clone, Debug)]
-pub(in crate::playground) struct SavedState {
+pub(in crate::playground) struct PersistedProgramState {
     /// The value, as JSON.
     pub(super) text: Arc<str>,
     /// Number of changes of the reported state up to this save. The checks number them as writes.
@@ -23,16 +23,16 @@ pub(in crate::playground) struct SavedState {
 /// The disk of a program.
 #[derive(Clone, Debug, Default)]
 pub(in crate::playground) struct ProgramDisk {
-    durable: Option<SavedState>,
+    durable: Option<PersistedProgramState>,
     /// Values that are not durable yet, oldest first. A power failure can lose them, a crash of the
     /// program can't.
-    pending: VecDeque<(WriteSequence, SavedState)>,
+    pending: VecDeque<(WriteSequence, PersistedProgramState)>,
     begun: WriteSequence,
 }
 
 impl ProgramDisk {
     /// Begins to write a value, and returns the number of the write.
-    pub(super) fn begin(&mut self, state: SavedState) -> WriteSequence {
+    pub(super) fn begin(&mut self, state: PersistedProgramState) -> WriteSequence {
         self.begun = self.begun.next();
         self.pending.push_back((self.begun, state));
         self.begun
@@ -57,12 +57,12 @@ impl ProgramDisk {
     }
 
     /// Returns the durable value.
-    pub(super) fn durable(&self) -> Option<&SavedState> {
+    pub(super) fn durable(&self) -> Option<&PersistedProgramState> {
         self.durable.as_ref()
     }
 
     /// Returns the value that a restart reads.
-    pub(super) fn latest(&self) -> Option<&SavedState> {
+    pub(super) fn latest(&self) -> Option<&PersistedProgramState> {
         let pending = self.pending.back().map(|(_, state)| state);
         pending.or(self.durable.as_ref())
     }

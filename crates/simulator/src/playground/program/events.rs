@@ -9,7 +9,7 @@ use raft_consensus::types::{
 };
 use raft_consensus::{Event, Log, RoleName, Tally, Verdict, VoteRefusal};
 
-use super::{ProgramAnswer, ProgramState, Rpc, snapshots};
+use super::{ProgramAnswer, ProgramServerState, Rpc, snapshots};
 use crate::check::Ballot;
 
 /// The reported state before an event.
@@ -34,7 +34,7 @@ pub(super) fn role(role: RoleName) -> &'static str {
 /// Returns what happened between two reported states.
 pub(super) fn between(
     before: &StateBeforeEvent,
-    after: &ProgramState,
+    after: &ProgramServerState,
     (received, proposal): (Option<&Envelope>, Option<ProposalId>),
     answer: &ProgramAnswer,
     change: Option<&Write>,
@@ -93,7 +93,7 @@ pub(super) fn between(
     events
 }
 
-fn tally(state: &ProgramState) -> Tally {
+fn tally(state: &ProgramServerState) -> Tally {
     Tally {
         term: state.ballot.term,
         granted: state.granted.clone(),
@@ -105,7 +105,7 @@ fn tally(state: &ProgramState) -> Tally {
 /// Returns how the program answered a vote request, if it did.
 fn vote(
     before: &StateBeforeEvent,
-    after: &ProgramState,
+    after: &ProgramServerState,
     envelope: &Envelope,
     request: RequestVote,
     answer: &ProgramAnswer,
@@ -142,7 +142,7 @@ fn vote(
 fn append(
     events: &mut Vec<Event>,
     before: &StateBeforeEvent,
-    after: &ProgramState,
+    after: &ProgramServerState,
     envelope: &Envelope,
     request: &AppendEntries,
     answer: &ProgramAnswer,
@@ -211,7 +211,7 @@ fn append(
 fn lead(
     events: &mut Vec<Event>,
     before: &StateBeforeEvent,
-    after: &ProgramState,
+    after: &ProgramServerState,
     proposal: Option<ProposalId>,
     change: Option<&Write>,
 ) {

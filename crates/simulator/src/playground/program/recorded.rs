@@ -10,7 +10,7 @@ use raft_server::machine::Inspect;
 
 use super::server::{ProgramServer, ProgramStep};
 use super::state::{OutgoingMessage, RunningTimers};
-use super::{OriginalMessage, ProgramAnswer, ProgramEvent, ProgramMessage, Rpc};
+use super::{ProgramAnswer, ProgramEvent, ProgramMessage, RawProgramMessage, Rpc};
 use crate::playground::recording::{Cause, RecordedMessage, RecordedStep};
 
 /// A step of a log, and the messages that the server sends in it.
@@ -29,7 +29,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
     pub(in crate::playground) fn replay<'a>(
         &mut self,
         recorded: &'a RecordedStep,
-        received: Option<(Envelope, Option<Arc<OriginalMessage>>)>,
+        received: Option<(Envelope, Option<Arc<RawProgramMessage>>)>,
     ) -> Result<ReplayedStep<'a>, String> {
         self.state_mut()
             .recorded_configuration

@@ -12,10 +12,10 @@ use raft_consensus::{Event, ProposalRefusal, RoleName, TimerChange};
 use raft_server::machine::{Inspect, SerialCheck, Sessions};
 use raft_server::node::{Applied, ClientAnswer};
 
-use super::disk::{ProgramDisk, SavedState};
+use super::disk::{PersistedProgramState, ProgramDisk};
 use super::events::{self};
-use super::state::{OutgoingMessage, ProgramState, UnansweredRpc};
-use super::translation::{OriginalMessage, rpc_of};
+use super::state::{OutgoingMessage, PendingIncomingRpc, ProgramServerState};
+use super::translation::{RawProgramMessage, rpc_of};
 use super::tutor::Difference;
 use super::{MessageBody, Program, ProgramAnswer, ProgramEvent, ProgramFailure, Rpc, snapshots};
 use crate::playground::recording::{RecordedPrint, Recording};
@@ -28,7 +28,7 @@ const REQUESTS_KEPT: usize = 1_024;
 pub(in crate::playground) struct ProgramServer<M> {
     program: Box<dyn Program>,
     pub(super) machine: Sessions<M>,
-    pub(super) state: ProgramState,
+    pub(super) state: ProgramServerState,
 }
 
 /// Something that happens to the server.
@@ -36,7 +36,7 @@ pub(in crate::playground) enum ProgramInput {
     ElectionTimeout,
     HeartbeatTimeout,
     Propose(ProposalId, Bytes),
-    Receive(Envelope, Option<Arc<OriginalMessage>>),
+    Receive(Envelope, Option<Arc<RawProgramMessage>>),
     /// A write is durable.
     Saved(WriteSequence),
     /// The program should replace the applied entries by a snapshot.
@@ -72,15 +72,15 @@ impl<M: Inspect + Default> ProgramServer<M> {
         Self {
             program,
             machine: Sessions::around(M::default()),
-            state: ProgramState::new(id, founders),
+            state: ProgramServerState::new(id, founders),
         }
     }
 
-    pub(in crate::playground) fn state(&self) -> &ProgramState {
+    pub(in crate::playground) fn state(&self) -> &ProgramServerState {
         &self.state
     }
 
-    pub(super) fn state_mut(&mut self) -> &mut ProgramState {
+    pub(super) fn state_mut(&mut self) -> &mut ProgramServerState {
         &mut self.state
     }
 
@@ -118,7 +118,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
     }
 
     /// Goes to an earlier or later state of the same run.
-    pub(in crate::playground) fn return_to(&mut self, state: ProgramState) {
+    pub(in crate::playground) fn return_to(&mut self, state: ProgramServerState) {
         self.state = state;
         let snapshot = self.state.snapshot.as_ref();
         let machine = snapshot.and_then(|snapshot| snapshots::restored(&snapshot.data));
@@ -157,7 +157,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
         let snapshot = state
             .disk
             .durable()
-            .and_then(|saved_state| saved_state.snapshot.clone());
+            .and_then(|persisted_program_state| persisted_program_state.snapshot.clone());
         state.given.extend(snapshot);
         let event = ProgramEvent::Start {
             id: state.id,
@@ -165,7 +165,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
             saved: state
                 .disk
                 .durable()
-                .map(|saved_state| Arc::clone(&saved_state.text)),
+                .map(|persisted_program_state| Arc::clone(&persisted_program_state.text)),
         };
         let answer = self.ask(&event)?;
         self.state.is_running = true;
@@ -232,7 +232,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
     pub(super) fn receive(
         &mut self,
         envelope: &Envelope,
-        original: Option<Arc<OriginalMessage>>,
+        original: Option<Arc<RawProgramMessage>>,
     ) -> Option<ProgramEvent> {
         if matches!(envelope.message, Message::TimeoutNow(_)) {
             return Some(ProgramEvent::ElectionTimeout);
@@ -241,7 +241,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
         let asked = || {
             self.state
                 .request_of_response(envelope)
-                .map(|sent_request| sent_request.term)
+                .map(|sent_rpc_request| sent_rpc_request.term)
         };
         self.state.evidence.request_term = term.or_else(asked);
         let from = envelope.from;
@@ -277,17 +277,17 @@ impl<M: Inspect + Default> ProgramServer<M> {
                     request,
                 });
             }
-            let sent_request = self.state.request_of_response(envelope)?;
+            let sent_rpc_request = self.state.request_of_response(envelope)?;
             // Our servers confirm a whole snapshot like entries.
             let message = match message {
                 MessageBody::Rpc(Rpc::AppendEntriesResponse { term, .. })
-                    if sent_request.kind == MessageKind::InstallSnapshot =>
+                    if sent_rpc_request.kind == MessageKind::InstallSnapshot =>
                 {
                     MessageBody::Rpc(Rpc::InstallSnapshotResponse { term })
                 }
                 message => message,
             };
-            let request = MessageBody::Text(Arc::clone(&sent_request.text));
+            let request = MessageBody::Text(Arc::clone(&sent_rpc_request.text));
             return Some(ProgramEvent::Response {
                 from,
                 message,
@@ -296,7 +296,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
         }
         self.state.last_request += 1;
         let request_id = self.state.last_request;
-        let open = UnansweredRpc {
+        let open = PendingIncomingRpc {
             envelope: envelope.clone(),
             body: message.clone(),
         };
@@ -324,7 +324,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
             self.state.release(&mut step.sent);
         }
         if let Message::RequestPreVote(request) = &envelope.message {
-            let ProgramState { id, ballot, log, .. } = &self.state;
+            let ProgramServerState { id, ballot, log, .. } = &self.state;
             let would_vote = request.asked > ballot.term && request.last >= log.last_position();
             let reply = if would_vote {
                 RequestPreVoteResponse::Granted { asked: request.asked }
@@ -412,14 +412,14 @@ impl<M: Inspect + Default> ProgramServer<M> {
             ..ProgramStep::default()
         };
         if let Some(text) = &answer.save {
-            let saved_state = SavedState {
+            let persisted_program_state = PersistedProgramState {
                 text: Arc::clone(text),
                 changes: state.changes,
                 ballot: state.ballot,
                 log: state.log.clone(),
                 snapshot: state.snapshot.clone(),
             };
-            step.write = Some(state.disk.begin(saved_state));
+            step.write = Some(state.disk.begin(persisted_program_state));
         }
         if answer.send.len() > MESSAGES_MAX {
             let (id, count) = (state.id, answer.send.len());
@@ -527,9 +527,12 @@ impl<M: Inspect + Default> ProgramServer<M> {
         let state = &mut self.state;
         state.disk.finish(sequence);
         let mut step = ProgramStep::default();
-        if let Some(saved_state) = state.disk.durable() {
-            step.durable = Some(WriteSequence::new(saved_state.changes));
-            let through = saved_state.log.last_index().min(state.log.last_index());
+        if let Some(persisted_program_state) = state.disk.durable() {
+            step.durable = Some(WriteSequence::new(persisted_program_state.changes));
+            let through = persisted_program_state
+                .log
+                .last_index()
+                .min(state.log.last_index());
             step.events.push(Event::Flushed { sequence, through });
         }
         state.release(&mut step.sent);

@@ -15,13 +15,13 @@ use raft_server::machine::{Inspect, Sessions};
 use raft_server::node::{ClientAnswer, snapshot};
 
 use super::server::{ProgramServer, ProgramStep};
-use super::state::ProgramState;
+use super::state::ProgramServerState;
 use super::{ProgramAnswer, ProgramEvent, ProgramFailure};
 
 /// Number of snapshots that the program got and can still report.
 const GIVEN_KEPT: usize = 4;
 
-impl ProgramState {
+impl ProgramServerState {
     /// Remembers a snapshot that the program gets, so that it can report it.
     pub(super) fn give(&mut self, snapshot: Snapshot) {
         self.given.retain(|given| given.last != snapshot.last);
@@ -186,7 +186,7 @@ pub(super) fn restored<M: Inspect + Default>(data: &SnapshotData) -> Option<Sess
 /// Returns what happened to the snapshot in an answer: the program took the one that it was
 /// offered, or installed one of the leader.
 pub(super) fn event(
-    (before, after): (&super::events::StateBeforeEvent, &ProgramState),
+    (before, after): (&super::events::StateBeforeEvent, &ProgramServerState),
     received: Option<&Envelope>,
     answer: &ProgramAnswer,
 ) -> Option<Event> {

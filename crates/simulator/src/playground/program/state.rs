@@ -14,8 +14,8 @@ use raft_consensus::{Log, Persistent, RoleName, TimerChange};
 
 use super::disk::ProgramDisk;
 use super::events::StateBeforeEvent;
-use super::translation::{OriginalMessage, request_of, response_to};
-use super::tutor::{self, Difference, KnowableFacts, ReviewedStep};
+use super::translation::{RawProgramMessage, request_of, response_to};
+use super::tutor::{self, Difference, ProgramStepUnderReview, ServerObservedFacts};
 use super::{EventId, MessageBody, ProgramAnswer, ProgramClock, ProgramEvent, ProgramMessage, Rpc};
 use crate::check::{Ballot, Property};
 use crate::playground::recording::Unknown;
@@ -25,7 +25,7 @@ const ASKED_KEPT: usize = 1_024;
 
 /// Everything about the server but its program and its state machine.
 #[derive(Clone, Debug)]
-pub(in crate::playground) struct ProgramState {
+pub(in crate::playground) struct ProgramServerState {
     pub(super) id: NodeId,
     pub(super) founders: Arc<Configuration>,
     /// The timers that run.
@@ -60,16 +60,16 @@ pub(in crate::playground) struct ProgramState {
     /// Messages that wait for a write, oldest first.
     pub(super) held: VecDeque<(WriteSequence, OutgoingMessage)>,
     /// Requests of other servers without a response.
-    pub(super) requests: BTreeMap<u64, UnansweredRpc>,
+    pub(super) requests: BTreeMap<u64, PendingIncomingRpc>,
     pub(super) last_request: u64,
     /// Own requests to servers that are not programs, for their responses.
-    pub(super) asked: BTreeMap<NodeId, VecDeque<SentRequest>>,
+    pub(super) asked: BTreeMap<NodeId, VecDeque<SentRpcRequest>>,
     /// Number of requests that the program has sent.
     pub(super) rounds: u64,
     /// Clients that wait for an entry.
     pub(super) proposals: BTreeMap<LogIndex, Vec<(Term, ProposalId)>>,
     /// Earlier steps, as the tutor remembers them.
-    pub(super) evidence: KnowableFacts,
+    pub(super) evidence: ServerObservedFacts,
     /// The parts of the state that the log of another implementation does not contain.
     pub(super) unknown: Unknown,
     /// True if the program can take snapshots.
@@ -86,14 +86,14 @@ pub(in crate::playground) struct ProgramState {
 
 /// A request of another server without a response.
 #[derive(Clone, Debug)]
-pub(super) struct UnansweredRpc {
+pub(super) struct PendingIncomingRpc {
     pub(super) envelope: Envelope,
     pub(super) body: MessageBody,
 }
 
 /// A request that the program has sent.
 #[derive(Clone, Debug)]
-pub(super) struct SentRequest {
+pub(super) struct SentRpcRequest {
     pub(super) round: Round,
     pub(super) term: Term,
     pub(super) kind: MessageKind,
@@ -104,7 +104,7 @@ pub(super) struct SentRequest {
 #[derive(Clone, Debug)]
 pub(in crate::playground) struct OutgoingMessage {
     pub(in crate::playground) envelope: Envelope,
-    pub(in crate::playground) original: Option<Arc<OriginalMessage>>,
+    pub(in crate::playground) original: Option<Arc<RawProgramMessage>>,
 }
 
 /// The timers of a server that run. Both are stopped when it starts.
@@ -129,7 +129,7 @@ impl RunningTimers {
     }
 }
 
-impl ProgramState {
+impl ProgramServerState {
     pub(super) fn new(id: NodeId, founders: Arc<Configuration>) -> Self {
         Self {
             id,
@@ -159,7 +159,7 @@ impl ProgramState {
             asked: BTreeMap::new(),
             rounds: 0,
             proposals: BTreeMap::new(),
-            evidence: KnowableFacts::default(),
+            evidence: ServerObservedFacts::default(),
             unknown: Unknown::default(),
             takes_snapshots: false,
             at_stake: Property::ProgramAnswers,
@@ -336,9 +336,9 @@ impl ProgramState {
     }
 
     /// Returns the request that a response of a server of ours answers.
-    pub(super) fn request_of_response(&self, envelope: &Envelope) -> Option<&SentRequest> {
+    pub(super) fn request_of_response(&self, envelope: &Envelope) -> Option<&SentRpcRequest> {
         let mut asked = self.asked.get(&envelope.from)?.iter().rev();
-        let is_vote = |request: &SentRequest| request.kind == MessageKind::RequestVote;
+        let is_vote = |request: &SentRpcRequest| request.kind == MessageKind::RequestVote;
         match &envelope.message {
             Message::AppendEntriesResponse(
                 AppendEntriesResponse::Matched { round, .. } | AppendEntriesResponse::Diverged { round, .. },
@@ -397,13 +397,13 @@ impl ProgramState {
             if asked.len() == ASKED_KEPT {
                 asked.pop_front();
             }
-            asked.push_back(SentRequest {
+            asked.push_back(SentRpcRequest {
                 round,
                 term: envelope.term,
                 kind: envelope.message.kind(),
                 text: Arc::clone(line),
             });
-            let original = OriginalMessage {
+            let original = RawProgramMessage {
                 text: Arc::clone(line),
                 request_term: None,
                 request: None,
@@ -435,7 +435,7 @@ impl ProgramState {
             .ok_or_else(|| {
                 format!("{id} answered request {reply_to} with {name}, which does not fit: {quoted}")
             })?;
-        let original = OriginalMessage {
+        let original = RawProgramMessage {
             text: Arc::clone(line),
             request_term: Some(request.envelope.term),
             request: Some(request.body),
@@ -459,7 +459,7 @@ impl ProgramState {
     }
 }
 
-impl ProgramState {
+impl ProgramServerState {
     /// Learns who leads and who has voted from a message that the program has handled.
     pub(super) fn note_message(&mut self, before: &StateBeforeEvent, received: Option<&Envelope>) {
         if self.ballot.term != before.ballot.term {
@@ -493,7 +493,7 @@ impl ProgramState {
         answer: &ProgramAnswer,
     ) -> Vec<Difference> {
         let mut evidence = std::mem::take(&mut self.evidence);
-        let step = ReviewedStep {
+        let step = ProgramStepUnderReview {
             before,
             state: self,
             event,

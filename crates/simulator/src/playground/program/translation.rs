@@ -13,7 +13,7 @@ use super::{MessageBody, Rpc};
 
 /// The original text of a program's message, for a receiver that is a program, too.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::playground) struct OriginalMessage {
+pub(in crate::playground) struct RawProgramMessage {
     /// The message as the program wrote it.
     pub(super) text: Arc<str>,
     /// The request that it answers.

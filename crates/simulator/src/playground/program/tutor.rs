@@ -21,11 +21,11 @@ use raft_consensus::RoleName;
 use raft_consensus::durable::Write;
 use raft_consensus::types::{AppendEntries, Envelope, LogIndex, Message, NodeId, Term, VirtualTime};
 
-use self::evidence::DifferenceTopic;
-pub(super) use self::evidence::KnowableFacts;
+pub(super) use self::evidence::ServerObservedFacts;
+use self::evidence::StepDeviationKind;
 pub use self::rule::StepRule;
 use super::events::StateBeforeEvent;
-use super::state::{ProgramState, UnansweredRpc};
+use super::state::{PendingIncomingRpc, ProgramServerState};
 use super::{ProgramAnswer, ProgramEvent, ProgramMessage};
 
 /// A difference between a program's step and the same step of our algorithm.
@@ -57,11 +57,11 @@ impl std::fmt::Display for WrongStep {
 }
 
 /// A step of a program, before its messages leave.
-pub(super) struct ReviewedStep<'a> {
+pub(super) struct ProgramStepUnderReview<'a> {
     /// The state before the event.
     pub(super) before: &'a StateBeforeEvent,
     /// The server after the event. Its role and commit index are still the old ones.
-    pub(super) state: &'a ProgramState,
+    pub(super) state: &'a ProgramServerState,
     pub(super) event: &'a ProgramEvent,
     /// The received message.
     pub(super) received: Option<&'a Envelope>,
@@ -72,7 +72,10 @@ pub(super) struct ReviewedStep<'a> {
 
 /// Compares a step with Figure 2, and updates the evidence. Returns each kind of difference only once
 /// in a term.
-pub(super) fn judge(step: &ReviewedStep<'_>, evidence: &mut KnowableFacts) -> Vec<Difference> {
+pub(super) fn judge(
+    step: &ProgramStepUnderReview<'_>,
+    evidence: &mut ServerObservedFacts,
+) -> Vec<Difference> {
     // Our algorithm starts from the facts before the event.
     let is_wake = step.has_clock() && matches!(step.event, ProgramEvent::HeartbeatTimeout);
     let ours = (!is_wake).then(|| reference_step::take(step, evidence)).flatten();
@@ -96,7 +99,7 @@ pub(super) fn judge(step: &ReviewedStep<'_>, evidence: &mut KnowableFacts) -> Ve
         differences.extend(allowed.map(|(_, difference)| difference));
     } else {
         differences.retain(|difference| {
-            let topic = difference.broken.map(DifferenceTopic::Wrong);
+            let topic = difference.broken.map(StepDeviationKind::Wrong);
             topic.is_some_and(|topic| evidence.is_new(topic, term))
         });
     }
@@ -123,7 +126,7 @@ impl StepFindings {
     }
 }
 
-impl ReviewedStep<'_> {
+impl ProgramStepUnderReview<'_> {
     fn id(&self) -> NodeId {
         self.state.id
     }
@@ -179,11 +182,11 @@ impl ReviewedStep<'_> {
     }
 
     /// Returns each response with the request that it answers.
-    fn responses(&self) -> impl Iterator<Item = ProgramResponse<'_>> {
+    fn responses(&self) -> impl Iterator<Item = ProgramRpcResponse<'_>> {
         self.answer.send.iter().filter_map(|message| {
             let number = message.reply_to?;
-            let UnansweredRpc { envelope, .. } = self.state.requests.get(&number)?;
-            Some(ProgramResponse {
+            let PendingIncomingRpc { envelope, .. } = self.state.requests.get(&number)?;
+            Some(ProgramRpcResponse {
                 message,
                 request: envelope,
                 is_immediate: self.request_id() == Some(number),
@@ -198,7 +201,7 @@ impl ReviewedStep<'_> {
 }
 
 /// A response of the program.
-struct ProgramResponse<'a> {
+struct ProgramRpcResponse<'a> {
     message: &'a ProgramMessage,
     /// The request that it answers.
     request: &'a Envelope,

@@ -7,7 +7,7 @@ use raft_consensus::{Log, ReplicationState, RoleName};
 use raft_server::machine::{Inspect, SessionTable};
 use raft_server::node::Routes;
 
-use super::ProgramState;
+use super::ProgramServerState;
 use super::server::ProgramServer;
 use crate::check::Ballot;
 use crate::playground::clock::Clock;
@@ -29,7 +29,9 @@ impl<M: Inspect + Default> ProgramServer<M> {
     fn records(&self) -> DiskRecords {
         let state = self.state();
         let text = match state.disk.latest() {
-            Some(saved_state) => format!("its program has saved {}", saved_state.text),
+            Some(persisted_program_state) => {
+                format!("its program has saved {}", persisted_program_state.text)
+            }
             None => "its program has saved nothing".to_owned(),
         };
         DiskRecords::unreadable(state.id, text)
@@ -43,9 +45,12 @@ impl<M: Inspect + Default> ProgramServer<M> {
         let (ballot, log, snapshot) = if self.is_running() {
             (state.ballot, state.log.clone(), state.snapshot.as_ref())
         } else {
-            let log = saved.map(|saved_state| saved_state.log.clone());
-            let ballot = saved.map_or_else(Ballot::default, |saved_state| saved_state.ballot);
-            let snapshot = saved.and_then(|saved_state| saved_state.snapshot.as_ref());
+            let log = saved.map(|persisted_program_state| persisted_program_state.log.clone());
+            let ballot = saved.map_or_else(Ballot::default, |persisted_program_state| {
+                persisted_program_state.ballot
+            });
+            let snapshot =
+                saved.and_then(|persisted_program_state| persisted_program_state.snapshot.as_ref());
             (ballot, log.unwrap_or_else(|| state.log.clone()), snapshot)
         };
         NodeView {
@@ -71,7 +76,9 @@ impl<M: Inspect + Default> ProgramServer<M> {
             failure: None,
             unknown: state.unknown,
             disk: DiskView {
-                used: saved.map_or(0, |saved_state| saved_state.text.len() as u64),
+                used: saved.map_or(0, |persisted_program_state| {
+                    persisted_program_state.text.len() as u64
+                }),
                 ..DiskView::default()
             },
             unreachable: None,
@@ -80,18 +87,18 @@ impl<M: Inspect + Default> ProgramServer<M> {
 }
 
 /// Returns the last index up to which the durable log equals this one.
-fn durable(state: &ProgramState, log: &Log) -> LogIndex {
-    let Some(saved_state) = state.disk.durable() else {
+fn durable(state: &ProgramServerState, log: &Log) -> LogIndex {
+    let Some(persisted_program_state) = state.disk.durable() else {
         return LogIndex::GENESIS;
     };
-    let mut last = saved_state.log.last_index().min(log.last_index());
-    while last > LogIndex::GENESIS && saved_state.log.term_at(last) != log.term_at(last) {
+    let mut last = persisted_program_state.log.last_index().min(log.last_index());
+    while last > LogIndex::GENESIS && persisted_program_state.log.term_at(last) != log.term_at(last) {
         last = last.previous();
     }
     last
 }
 
-fn role(state: &ProgramState) -> RoleView {
+fn role(state: &ProgramServerState) -> RoleView {
     match state.role {
         RoleName::Follower => RoleView::Follower { leader: state.leader },
         RoleName::Candidate | RoleName::PreCandidate => RoleView::Candidate {

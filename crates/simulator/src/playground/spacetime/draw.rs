@@ -7,7 +7,7 @@ use html_escape::encode_text;
 use raft_consensus::types::{NodeId, VirtualTime};
 
 use super::label::ArrowKind;
-use super::{ArrowEnd, LifelineRole, LifelineSpan, MessageArrow, Spacetime};
+use super::{LifelineRole, LifelineSpan, MessageArrow, MessageArrowOutcome, Spacetime};
 use crate::explain::story::Mark;
 use crate::explain::story::row::StoryRow;
 use crate::explain::story::row_content::{RequestStatus, RowContent, TrackedRequest};
@@ -43,7 +43,7 @@ const ROW: f64 = 17.0;
 const LETTER: f64 = 6.6;
 
 /// A row of the Story, with its number in the diagram.
-struct DiagramCaption {
+struct DiagramEventCaption {
     at: VirtualTime,
     node: Option<NodeId>,
     text: String,
@@ -51,7 +51,7 @@ struct DiagramCaption {
     fill: Option<&'static str>,
 }
 
-impl DiagramCaption {
+impl DiagramEventCaption {
     fn of(row: &StoryRow) -> Self {
         let content = row.latest();
         let fill = match (content.requests().first().map(TrackedRequest::status), content) {
@@ -115,9 +115,9 @@ impl<'a> DiagramCanvas<'a> {
         let bottom = self.rows.values().copied().fold(TOP, f64::max);
         let story = &self.diagram.rows;
         let shown = story.most_important(0..story.all().len(), CAPTIONS_MOST);
-        let captions: Vec<DiagramCaption> = shown
+        let captions: Vec<DiagramEventCaption> = shown
             .iter()
-            .map(|row| DiagramCaption::of(&story.all()[*row]))
+            .map(|row| DiagramEventCaption::of(&story.all()[*row]))
             .collect();
 
         let words = bottom + 78.0;
@@ -269,13 +269,13 @@ impl<'a> DiagramCanvas<'a> {
             )
         };
         Some(match arrow.end {
-            ArrowEnd::Lost(_) if end.0 - begin.0 < 1.0 => {
+            MessageArrowOutcome::Lost(_) if end.0 - begin.0 < 1.0 => {
                 let share = 0.35;
                 let x = begin.0 + self.per_nano * 1e6 * LOST_MILLIS;
                 (begin, (x, begin.1 + (end.1 - begin.1) * share))
             }
-            ArrowEnd::Lost(_) => (begin, short(0.85)),
-            ArrowEnd::Arrived(_) | ArrowEnd::UnderWay(_) => (begin, end),
+            MessageArrowOutcome::Lost(_) => (begin, short(0.85)),
+            MessageArrowOutcome::Arrived(_) | MessageArrowOutcome::UnderWay(_) => (begin, end),
         })
     }
 
@@ -301,8 +301,8 @@ impl<'a> DiagramCanvas<'a> {
         };
         let (colour, width) = ink(arrow.label.kind);
         let dashes = match arrow.end {
-            ArrowEnd::Arrived(_) => "",
-            ArrowEnd::Lost(_) | ArrowEnd::UnderWay(_) => " stroke-dasharray=\"5 3\"",
+            MessageArrowOutcome::Arrived(_) => "",
+            MessageArrowOutcome::Lost(_) | MessageArrowOutcome::UnderWay(_) => " stroke-dasharray=\"5 3\"",
         };
         self.line(
             begin,
@@ -311,9 +311,11 @@ impl<'a> DiagramCanvas<'a> {
         );
         let is_whole = self.ends(arrow).is_some_and(|(_, whole)| whole == end);
         match arrow.end {
-            ArrowEnd::Arrived(_) if is_whole => self.head(begin, end, colour),
-            ArrowEnd::Lost(_) if is_whole => self.cross(end),
-            ArrowEnd::Arrived(_) | ArrowEnd::Lost(_) | ArrowEnd::UnderWay(_) => {}
+            MessageArrowOutcome::Arrived(_) if is_whole => self.head(begin, end, colour),
+            MessageArrowOutcome::Lost(_) if is_whole => self.cross(end),
+            MessageArrowOutcome::Arrived(_)
+            | MessageArrowOutcome::Lost(_)
+            | MessageArrowOutcome::UnderWay(_) => {}
         }
     }
 
@@ -364,7 +366,7 @@ impl<'a> DiagramCanvas<'a> {
     }
 
     /// Draws a vertical line for each event that concerns no single node.
-    fn cuts(&mut self, captions: &[DiagramCaption], bottom: f64) {
+    fn cuts(&mut self, captions: &[DiagramEventCaption], bottom: f64) {
         for caption in captions.iter().filter(|caption| caption.node.is_none()) {
             let x = self.x(caption.at);
             self.line(
@@ -376,7 +378,7 @@ impl<'a> DiagramCanvas<'a> {
     }
 
     /// Draws the numbers of the described events. If two are very close, one is above the other.
-    fn marks(&mut self, captions: &[DiagramCaption]) {
+    fn marks(&mut self, captions: &[DiagramEventCaption]) {
         let mut last: BTreeMap<Option<NodeId>, (f64, f64)> = BTreeMap::new();
         for (number, caption) in (1..).zip(captions) {
             let base = match caption.node {
@@ -406,7 +408,7 @@ impl<'a> DiagramCanvas<'a> {
     }
 
     /// Writes the descriptions of the numbered events, and the legend.
-    fn words(&mut self, captions: &[DiagramCaption], top: f64, left_out: usize) {
+    fn words(&mut self, captions: &[DiagramEventCaption], top: f64, left_out: usize) {
         let mut y = top;
         for (number, caption) in (1..).zip(captions) {
             self.text(

@@ -34,13 +34,13 @@ pub struct Branch<C> {
     pub(super) commands: Vec<TimedCommand>,
     /// Checkpoints in order of time. The ones before the branch began are shared with the branch
     /// from which it began.
-    pub(super) kept: Vec<KeptCheckpoint<C>>,
+    pub(super) kept: Vec<TimelineCheckpoint<C>>,
     spacing: u64,
 }
 
 /// A checkpoint with its moment.
 #[derive(Debug)]
-pub(super) struct KeptCheckpoint<C> {
+pub(super) struct TimelineCheckpoint<C> {
     pub(super) moment: Moment,
     pub(super) happened: u64,
     pub(super) told: u64,
@@ -48,7 +48,7 @@ pub(super) struct KeptCheckpoint<C> {
     pub(super) checkpoint: Arc<C>,
 }
 
-impl<C> Clone for KeptCheckpoint<C> {
+impl<C> Clone for TimelineCheckpoint<C> {
     fn clone(&self) -> Self {
         Self {
             checkpoint: Arc::clone(&self.checkpoint),
@@ -117,8 +117,8 @@ impl<C> Branch<C> {
     /// checkpoint, and false after it.
     pub(super) fn checkpoint_before(
         &self,
-        holds: impl Fn(&KeptCheckpoint<C>) -> bool,
-    ) -> Option<KeptCheckpoint<C>> {
+        holds: impl Fn(&TimelineCheckpoint<C>) -> bool,
+    ) -> Option<TimelineCheckpoint<C>> {
         let until = self.kept.partition_point(holds);
         until.checked_sub(1).map(|place| self.kept[place].clone())
     }
@@ -132,7 +132,7 @@ impl<C> Branch<C> {
 
     /// Adds a checkpoint. If checkpoints use too much memory, every second one is dropped, and new
     /// ones are taken half as often.
-    pub(super) fn add_checkpoint(&mut self, moment: KeptCheckpoint<C>) {
+    pub(super) fn add_checkpoint(&mut self, moment: TimelineCheckpoint<C>) {
         self.kept.push(moment);
         let weight: u64 = self.kept.iter().map(|kept| kept.weight).sum();
         let is_heavy = weight > Self::MEMORY_MAX && self.kept.len() > Self::CHECKPOINTS_MIN;

@@ -16,7 +16,7 @@ use super::World;
 use crate::playground::host::{HostRequest, HostResponse};
 
 #[derive(Clone, Debug)]
-pub(super) struct RequestAudit {
+pub(super) struct ClientAnswerAudit {
     open: BTreeMap<ProposalId, ClientRequest>,
     /// The entries from index 1 on. A server applies an entry in the step in which it commits it.
     committed: Vec<Payload>,
@@ -30,7 +30,7 @@ impl<M: Inspect + Default> World<M> {
     pub(crate) fn audit_answers(&mut self) {
         let founders = Configuration::of_voters(self.nodes.keys().copied());
         let has_programs = self.nodes.keys().any(|id| self.host.is_program(*id));
-        self.audit = (!has_programs).then(|| RequestAudit::new(founders));
+        self.audit = (!has_programs).then(|| ClientAnswerAudit::new(founders));
     }
 
     /// Audits what the leader would answer if a new server repeated its request to join at once. No command
@@ -71,7 +71,7 @@ impl<M: Inspect + Default> World<M> {
     }
 }
 
-impl RequestAudit {
+impl ClientAnswerAudit {
     fn new(founders: Configuration) -> Self {
         Self {
             open: BTreeMap::new(),
@@ -234,7 +234,7 @@ mod tests {
                 (Some(Payload::Command("y".into())), false),
                 (Some(entry), true),
             ] {
-                let mut audit = RequestAudit::new(Configuration::of_voters([first]));
+                let mut audit = ClientAnswerAudit::new(Configuration::of_voters([first]));
                 committed.inspect(|entry| audit.applied(index, entry));
                 assert_eq!(audit.justifies(Some(&request), &answer), is_right, "{answer:?}");
             }

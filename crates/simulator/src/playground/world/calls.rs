@@ -17,7 +17,7 @@ use raft_server::node::ClientAnswer;
 
 use super::super::cluster_view::{MessageView, NodeView};
 use super::super::command::CommandError;
-use super::{BacklogEvent, World};
+use super::{FrozenNodeEvent, World};
 
 /// Client requests and their answers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -99,7 +99,7 @@ pub enum RequestOutcome<'a> {
 }
 
 /// A new request outside a session.
-pub(super) struct NewRequest {
+pub(super) struct SessionlessRequest {
     pub(super) what: Asked,
     pub(super) way: Option<ReadWay>,
     pub(super) is_repeated: bool,
@@ -181,7 +181,7 @@ impl Calls {
     }
 
     /// Records a new request outside a session.
-    pub(super) fn ask(&mut self, id: ProposalId, (at, to): (VirtualTime, NodeId), asked: NewRequest) {
+    pub(super) fn ask(&mut self, id: ProposalId, (at, to): (VirtualTime, NodeId), asked: SessionlessRequest) {
         let mut call = Call::new(asked.what, at);
         (call.way, call.is_repeated) = (asked.way, asked.is_repeated);
         self.calls.push(call);
@@ -276,11 +276,11 @@ impl<M: Inspect + Default> World<M> {
         }
         let backlog = self.nodes.values().flat_map(|server| &server.backlog);
         let waiting = backlog.filter_map(|waiting| match waiting {
-            BacklogEvent::Proposal(_, command) => Some(command.clone()),
-            BacklogEvent::Delivery(_)
-            | BacklogEvent::Timer(_)
-            | BacklogEvent::Sync(_)
-            | BacklogEvent::Snapshot(_) => None,
+            FrozenNodeEvent::Proposal(_, command) => Some(command.clone()),
+            FrozenNodeEvent::Delivery(_)
+            | FrozenNodeEvent::Timer(_)
+            | FrozenNodeEvent::Sync(_)
+            | FrozenNodeEvent::Snapshot(_) => None,
         });
         let logged = entries.values().filter_map(Payload::command).cloned();
         let earlier = logged.chain(requests).chain(waiting).collect();

@@ -13,17 +13,17 @@ use raft_server::machine::{Execution, Inspect, StateMachine};
 use raft_server::node::{Applied, ClientAnswer};
 
 use super::super::program::WrongStep;
-use super::examiner::MachineFinding;
-use super::image::PendingEffects;
+use super::examiner::StateMachineFinding;
+use super::image::ImagePendingEffects;
 use super::reference_machine::AnswerComparison;
-use super::replica::CommittedReplica;
+use super::replica::SnapshotReplayChecker;
 use crate::check::{Ballot, Base, Checker, Effect, Fact, Found, Kept, Outline, Property, Violation};
 
 /// The checks, with the violations that they found.
 #[derive(Clone)]
 pub(super) struct SafetyChecks {
     checker: Checker,
-    replica: CommittedReplica,
+    replica: SnapshotReplayChecker,
     violations: Vec<Violation>,
     new_violations: Vec<Violation>,
     /// The number of violations before those that last stopped time.
@@ -32,7 +32,7 @@ pub(super) struct SafetyChecks {
     /// it again.
     found: BTreeSet<Property>,
     /// The latest mistake of the state machine, under the violation that reports it.
-    finding: Option<(Violation, Option<Arc<MachineFinding>>)>,
+    finding: Option<(Violation, Option<Arc<StateMachineFinding>>)>,
     /// Steps of programs that break a rule of Figure 2.
     wrong_steps: Vec<WrongStep>,
     /// True if all checks are off.
@@ -46,7 +46,7 @@ impl SafetyChecks {
     pub(super) fn new(configuration: &Configuration) -> Self {
         Self {
             checker: Checker::new(configuration.clone()),
-            replica: CommittedReplica::new(),
+            replica: SnapshotReplayChecker::new(),
             violations: Vec::new(),
             new_violations: Vec::new(),
             earlier: 0,
@@ -73,7 +73,7 @@ impl SafetyChecks {
             self.replica.applied(index, &payload);
         }
         self.replica.data_through::<M>(last).unwrap_or_else(|| {
-            let data = CommittedReplica::new().data_through::<M>(LogIndex::GENESIS);
+            let data = SnapshotReplayChecker::new().data_through::<M>(LogIndex::GENESIS);
             let data = data.unwrap_or_default();
             self.replica.assume(last, data.clone());
             data
@@ -114,7 +114,7 @@ impl SafetyChecks {
     }
 
     /// Begins all checks, after the servers of a save were found.
-    pub(super) fn begin_at_save(&mut self, pending: PendingEffects) {
+    pub(super) fn begin_at_save(&mut self, pending: ImagePendingEffects) {
         self.checker.begin_at_save(pending.bounds);
         for (_, request, ref command) in pending.requests {
             self.observe(&Fact::CommandSent { request, command });
@@ -210,7 +210,7 @@ impl SafetyChecks {
     }
 
     /// Like [`report_once`](Self::report_once), for a mistake of the state machine.
-    pub(super) fn report_finding(&mut self, finding: Box<MachineFinding>) {
+    pub(super) fn report_finding(&mut self, finding: Box<StateMachineFinding>) {
         let violation = finding.violation.clone();
         if !self.found.contains(&violation.property) {
             self.finding = Some((violation.clone(), Some(finding.into())));
@@ -222,8 +222,8 @@ impl SafetyChecks {
     pub(super) fn finding_of(
         &mut self,
         violation: &Violation,
-        find: impl FnOnce() -> Option<Box<MachineFinding>>,
-    ) -> Option<Arc<MachineFinding>> {
+        find: impl FnOnce() -> Option<Box<StateMachineFinding>>,
+    ) -> Option<Arc<StateMachineFinding>> {
         self.finding.take_if(|(known, _)| known != violation);
         let (_, finding) = self
             .finding

@@ -7,7 +7,7 @@ use raft_server::machine::Inspect;
 use raft_server::node::{Applied, ClientAnswer, Sent};
 
 use super::super::host::StepEffects;
-use super::super::network::PostedMessage;
+use super::super::network::MessageSendOutcome;
 use super::super::random::RandomPurpose;
 use super::super::record::TraceEvent;
 use super::{ScheduledEvent, World};
@@ -178,8 +178,8 @@ impl<M: Inspect + Default> World<M> {
         self.posted(posted, message.into_inner());
     }
 
-    pub(super) fn posted(&mut self, posted: PostedMessage, envelope: Envelope) {
-        let PostedMessage { id, fate } = posted;
+    pub(super) fn posted(&mut self, posted: MessageSendOutcome, envelope: Envelope) {
+        let MessageSendOutcome { id, fate } = posted;
         let lost = fate.err().map(|reason| TraceEvent::Lost {
             message: id,
             envelope: envelope.clone(),

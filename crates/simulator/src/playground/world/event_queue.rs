@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use super::{QueueSlot, ScheduledEvent};
+use super::{EventQueueSlot, ScheduledEvent};
 
 /// Scheduled events in order.
 ///
@@ -11,22 +11,22 @@ use super::{QueueSlot, ScheduledEvent};
 #[derive(Default)]
 pub(super) struct EventQueue {
     /// In ascending order.
-    events: VecDeque<(QueueSlot, ScheduledEvent)>,
+    events: VecDeque<(EventQueueSlot, ScheduledEvent)>,
 }
 
 impl EventQueue {
     /// Returns the position of the next event.
-    pub(super) fn first(&self) -> Option<QueueSlot> {
+    pub(super) fn first(&self) -> Option<EventQueueSlot> {
         self.events.front().map(|(slot, _)| *slot)
     }
 
     /// Removes and returns the next event.
-    pub(super) fn pop_first(&mut self) -> Option<(QueueSlot, ScheduledEvent)> {
+    pub(super) fn pop_first(&mut self) -> Option<(EventQueueSlot, ScheduledEvent)> {
         self.events.pop_front()
     }
 
     /// Adds an event. It replaces an event at the same position.
-    pub(super) fn insert(&mut self, slot: QueueSlot, event: ScheduledEvent) {
+    pub(super) fn insert(&mut self, slot: EventQueueSlot, event: ScheduledEvent) {
         let place = self.events.partition_point(|(other, _)| *other < slot);
         match self.events.get_mut(place) {
             Some((other, before)) if *other == slot => *before = event,
@@ -35,7 +35,7 @@ impl EventQueue {
     }
 
     /// Removes the event at a position. Does nothing if the position is free.
-    pub(super) fn remove(&mut self, slot: &QueueSlot) {
+    pub(super) fn remove(&mut self, slot: &EventQueueSlot) {
         if let Ok(place) = self.events.binary_search_by_key(slot, |(other, _)| *other) {
             self.events.remove(place);
         }
@@ -61,7 +61,7 @@ mod tests {
         ) {
             let (mut event_queue, mut oracle) = (EventQueue::default(), BTreeMap::new());
             for (step, at, order, node) in steps {
-                let slot = QueueSlot { at: VirtualTime::from_nanos(at), order };
+                let slot = EventQueueSlot { at: VirtualTime::from_nanos(at), order };
                 match step {
                     0 => prop_assert_eq!(event_queue.pop_first(), oracle.pop_first()),
                     1 => {

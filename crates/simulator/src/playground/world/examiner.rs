@@ -23,7 +23,7 @@ use raft_server::node::snapshot;
 
 pub use self::difference::StateContents;
 use self::difference::StateDifference;
-pub(super) use self::entry::{ExaminedEntry, describe};
+pub(super) use self::entry::{StateMachineInputEntry, describe};
 use crate::check::{Property, Violation};
 use crate::playground::panics::{CaughtPanic, caught};
 
@@ -35,7 +35,7 @@ const RECENT: usize = 6;
 
 /// A mistake of a state machine. Its text follows the name of an entry.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum MachineMistake {
+pub(super) enum StateMachineMistake {
     #[error(
         "two servers would differ: {0}. Your code must not use a clock, randomness, globals or the \
          order of a `HashMap`"
@@ -59,7 +59,7 @@ pub(super) enum MachineMistake {
     )]
     Hidden(StateDifference),
     #[error("a server would differ from one that {0}: {1}. {advice}", advice = .0.advice())]
-    Restart(restarts::RestartHistory, StateDifference),
+    Restart(restarts::FailedRestartScenario, StateDifference),
     #[error("the state machine panics: {0}")]
     Panic(CaughtPanic),
     #[error("the state machine refuses its own snapshot: {0}")]
@@ -70,30 +70,30 @@ pub(super) enum MachineMistake {
 
 /// A mistake of a state machine, as a violation and as two states.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct MachineFinding {
+pub struct StateMachineFinding {
     /// Its detail quotes the states in short.
     pub violation: Violation,
     /// `None` if the mistake is not a difference, such as a panic.
-    pub sides: Option<[FindingSide; 2]>,
+    pub sides: Option<[StateComparisonSide; 2]>,
 }
 
 /// One of the two states that show a mistake.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct FindingSide {
+pub struct StateComparisonSide {
     /// Says which state it is: `before the entry`.
     pub title: &'static str,
     /// The whole state. If the answers differ, it also has the answer.
     pub contents: StateContents,
 }
 
-impl MachineMistake {
+impl StateMachineMistake {
     /// Describes the mistake as one of a server at an entry.
     pub(super) fn at<M: Inspect>(
         self,
         node: NodeId,
         index: LogIndex,
         payload: &Payload,
-    ) -> Box<MachineFinding> {
+    ) -> Box<StateMachineFinding> {
         let property = match self {
             Self::Lacking(_) | Self::Leftover(_) | Self::Restore(_) => Property::SnapshotEqualsPrefix,
             _ => Property::StateMachineSafety,
@@ -105,13 +105,13 @@ impl MachineMistake {
             terms: Vec::new(),
             indices: vec![index],
         };
-        Box::new(MachineFinding {
+        Box::new(StateMachineFinding {
             violation,
             sides: self.into_sides(),
         })
     }
 
-    fn into_sides(self) -> Option<[FindingSide; 2]> {
+    fn into_sides(self) -> Option<[StateComparisonSide; 2]> {
         let (difference, first, second) = match self {
             Self::Random(difference) => (difference, "one server", "another server"),
             Self::Invariant { change, .. } => (change, "before the entry", "after the entry"),
@@ -122,7 +122,7 @@ impl MachineMistake {
             Self::BareInvariant(_) | Self::Panic(_) | Self::Restore(_) | Self::Io(_) => return None,
         };
 
-        let side = |title, contents| FindingSide { title, contents };
+        let side = |title, contents| StateComparisonSide { title, contents };
         let [one, other] = difference.into_states();
         Some([side(first, one), side(second, other)])
     }
@@ -130,7 +130,7 @@ impl MachineMistake {
 
 /// The number of checks that an examiner has made.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ExaminationCounts {
+pub struct StateMachineCheckCounts {
     /// The commands that it has applied.
     pub commands: u64,
     /// The states that it has compared, and whose invariant it has checked.
@@ -141,7 +141,7 @@ pub struct ExaminationCounts {
     pub restarts: u64,
 }
 
-impl AddAssign for ExaminationCounts {
+impl AddAssign for StateMachineCheckCounts {
     fn add_assign(&mut self, more: Self) {
         self.commands += more.commands;
         self.states += more.states;
@@ -151,12 +151,12 @@ impl AddAssign for ExaminationCounts {
 }
 
 /// Two copies of a state machine that get the committed commands, and the time if it uses that.
-pub(super) struct MachineExaminer<M> {
+pub(super) struct StateMachineExaminer<M> {
     first: M,
     second: M,
     /// The last entry in their state.
     applied: LogIndex,
-    recent: VecDeque<ExaminedEntry>,
+    recent: VecDeque<StateMachineInputEntry>,
     /// The number of commands so far.
     count: usize,
     /// The count from which the states are compared again.
@@ -164,10 +164,10 @@ pub(super) struct MachineExaminer<M> {
     /// The count from which restarts are tried again. It doubles, because they use real files.
     next_restart: usize,
     /// The checks since the last call of [`take_examined`](Self::take_examined).
-    examined: ExaminationCounts,
+    examined: StateMachineCheckCounts,
 }
 
-impl<M: Inspect + Default> MachineExaminer<M> {
+impl<M: Inspect + Default> StateMachineExaminer<M> {
     /// Returns `None` for a state machine that has not asked for these checks, by a name or by a disk.
     pub(super) fn new() -> Option<Self> {
         (M::machine_name().is_some() || restarts::has_disk::<M>()).then(|| Self {
@@ -178,7 +178,7 @@ impl<M: Inspect + Default> MachineExaminer<M> {
             count: 0,
             next_comparison: 0,
             next_restart: 1,
-            examined: ExaminationCounts::default(),
+            examined: StateMachineCheckCounts::default(),
         })
     }
 
@@ -195,21 +195,26 @@ impl<M: Inspect + Default> MachineExaminer<M> {
     }
 
     /// Applies an entry from the past, without checks.
-    pub(super) fn follow(&mut self, entry: &ExaminedEntry) {
+    pub(super) fn follow(&mut self, entry: &StateMachineInputEntry) {
         drop(entry.apply_to(&mut self.first));
         drop(entry.apply_to(&mut self.second));
         self.note(entry.clone());
     }
 
     /// Applies an entry that a server has just applied.
-    pub(super) fn examine(&mut self, node: NodeId, entry: &ExaminedEntry) -> Result<(), Box<MachineFinding>> {
-        let result = caught(|| self.apply(entry)).unwrap_or_else(|panic| Err(MachineMistake::Panic(panic)));
+    pub(super) fn examine(
+        &mut self,
+        node: NodeId,
+        entry: &StateMachineInputEntry,
+    ) -> Result<(), Box<StateMachineFinding>> {
+        let result =
+            caught(|| self.apply(entry)).unwrap_or_else(|panic| Err(StateMachineMistake::Panic(panic)));
         self.note(entry.clone());
         result.map_err(|mistake| mistake.at::<M>(node, entry.index, &entry.payload))
     }
 
     /// Tries what a real server does to a state machine on disk after a crash.
-    pub(super) fn restart(&mut self, node: NodeId) -> Result<(), Box<MachineFinding>> {
+    pub(super) fn restart(&mut self, node: NodeId) -> Result<(), Box<StateMachineFinding>> {
         if self.count < self.next_restart {
             return Ok(());
         }
@@ -217,18 +222,18 @@ impl<M: Inspect + Default> MachineExaminer<M> {
 
         let entries = &*self.recent.make_contiguous();
         let result = caught(|| restarts::try_all::<M>(entries));
-        let result = result.unwrap_or_else(|panic| Err(MachineMistake::Panic(panic)));
+        let result = result.unwrap_or_else(|panic| Err(StateMachineMistake::Panic(panic)));
         let last = &entries[entries.len() - 1];
         self.examined.restarts +=
             result.map_err(|mistake| mistake.at::<M>(node, last.index, &last.payload))?;
         Ok(())
     }
 
-    pub(super) fn take_examined(&mut self) -> ExaminationCounts {
+    pub(super) fn take_examined(&mut self) -> StateMachineCheckCounts {
         std::mem::take(&mut self.examined)
     }
 
-    fn note(&mut self, entry: ExaminedEntry) {
+    fn note(&mut self, entry: StateMachineInputEntry) {
         (self.applied, self.count) = (entry.index, self.count + 1);
         if self.recent.len() == RECENT {
             self.recent.pop_front();
@@ -236,13 +241,13 @@ impl<M: Inspect + Default> MachineExaminer<M> {
         self.recent.push_back(entry);
     }
 
-    fn apply(&mut self, entry: &ExaminedEntry) -> Result<(), MachineMistake> {
+    fn apply(&mut self, entry: &StateMachineInputEntry) -> Result<(), StateMachineMistake> {
         self.examined.commands += u64::from(entry.payload.command().is_some());
         if self.count < self.next_comparison {
             let answer = entry.apply_to(&mut self.first)?;
             let other = entry.apply_to(&mut self.second)?;
             return StateDifference::of_answers([(&self.first, &answer), (&self.second, &other)])
-                .map_err(MachineMistake::Random);
+                .map_err(StateMachineMistake::Random);
         }
 
         let earlier = self.first.contents();
@@ -255,11 +260,11 @@ impl<M: Inspect + Default> MachineExaminer<M> {
         let compare = |machine: &M| StateDifference::of_states(&contents, &machine.contents());
 
         let other = entry.apply_to(&mut self.second)?;
-        compare(&self.second).map_err(MachineMistake::Random)?;
+        compare(&self.second).map_err(StateMachineMistake::Random)?;
         StateDifference::of_answers([(&self.first, &answer), (&self.second, &other)])
-            .map_err(MachineMistake::Random)?;
+            .map_err(StateMachineMistake::Random)?;
 
-        let broken = |reason: Box<dyn Error>| MachineMistake::Invariant {
+        let broken = |reason: Box<dyn Error>| StateMachineMistake::Invariant {
             reason: reason.to_string(),
             change: StateDifference::whole(&earlier, &contents),
         };
@@ -270,20 +275,20 @@ impl<M: Inspect + Default> MachineExaminer<M> {
             return Ok(());
         };
         self.next_comparison = self.count + 1 + after.len() / BYTES_PER_COMMAND;
-        compare(&restored(Some(&after))?).map_err(MachineMistake::Lacking)?;
+        compare(&restored(Some(&after))?).map_err(StateMachineMistake::Lacking)?;
         self.examined.snapshots += 1;
 
         let mut lagging: M = restored(before.as_ref())?;
         lagging.restore(&mut &after[..])?;
-        compare(&lagging).map_err(MachineMistake::Leftover)?;
+        compare(&lagging).map_err(StateMachineMistake::Leftover)?;
 
         // A field that `contents` does not show can still change what a command does.
         if before.is_some() {
             let mut late: M = restored(before.as_ref())?;
             let other = entry.apply_to(&mut late)?;
-            compare(&late).map_err(MachineMistake::Hidden)?;
+            compare(&late).map_err(StateMachineMistake::Hidden)?;
             StateDifference::of_answers([(&self.first, &answer), (&late, &other)])
-                .map_err(MachineMistake::Hidden)?;
+                .map_err(StateMachineMistake::Hidden)?;
         }
         Ok(())
     }

@@ -9,8 +9,8 @@ use super::super::host::{HostInput, HostRequest, HostResponse};
 use super::super::network::MessageInFlight;
 use super::super::program::ProgramInput;
 use super::super::record::{Loss, Stop, Timer, TraceEvent};
-use super::examiner::MachineMistake;
-use super::{BacklogEvent, ScheduledEvent, World};
+use super::examiner::StateMachineMistake;
+use super::{FrozenNodeEvent, ScheduledEvent, World};
 
 impl<M: Inspect + Default> World<M> {
     pub(super) fn execute(&mut self, event: ScheduledEvent) {
@@ -36,7 +36,7 @@ impl<M: Inspect + Default> World<M> {
         message.order = None;
         match self.server(to).condition {
             Condition::Up => {}
-            Condition::Frozen => return self.server(to).backlog.push_back(BacklogEvent::Delivery(id)),
+            Condition::Frozen => return self.server(to).backlog.push_back(FrozenNodeEvent::Delivery(id)),
             Condition::Down => return self.lose(id, Loss::ReceiverDown),
         }
         let MessageInFlight {
@@ -74,7 +74,7 @@ impl<M: Inspect + Default> World<M> {
             .take_timer(timer)
             .expect("only running timers are scheduled");
         if server.condition == Condition::Frozen {
-            return server.backlog.push_back(BacklogEvent::Timer(timer));
+            return server.backlog.push_back(FrozenNodeEvent::Timer(timer));
         }
         self.record(TraceEvent::TimerFired {
             node: id,
@@ -99,7 +99,7 @@ impl<M: Inspect + Default> World<M> {
         let server = self.server(id);
         server.syncs.remove(&sequence);
         if server.condition == Condition::Frozen {
-            return server.backlog.push_back(BacklogEvent::Sync(sequence));
+            return server.backlog.push_back(FrozenNodeEvent::Sync(sequence));
         }
         self.deliver_input(id, HostInput::SyncDue(sequence));
     }
@@ -108,7 +108,7 @@ impl<M: Inspect + Default> World<M> {
         let server = self.server(id);
         if server.condition == Condition::Frozen {
             server.taking = Some((index, None));
-            return server.backlog.push_back(BacklogEvent::Snapshot(index));
+            return server.backlog.push_back(FrozenNodeEvent::Snapshot(index));
         }
         self.deliver_input(id, HostInput::FinishSnapshot);
     }
@@ -142,7 +142,7 @@ impl<M: Inspect + Default> World<M> {
                 let (index, payload, panic) = *panicked;
                 let reason = format!("its state machine panics at entry {index}");
                 self.checks
-                    .report_finding(MachineMistake::Panic(panic).at::<M>(id, index, &payload));
+                    .report_finding(StateMachineMistake::Panic(panic).at::<M>(id, index, &payload));
                 self.stop(id, |_| Stop::Failed { reason });
             }
             HostResponse::Inspected(_)

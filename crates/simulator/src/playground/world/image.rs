@@ -5,7 +5,7 @@ mod pending_effects;
 mod restore;
 mod validate;
 
-pub(super) use self::pending_effects::PendingEffects;
+pub(super) use self::pending_effects::ImagePendingEffects;
 pub use self::restore::restore_world;
 
 pub use self::validate::COUNT_MAX;
@@ -38,7 +38,7 @@ use super::super::settings::{DiskSettings, Settings};
 use super::load::client_pause;
 use super::routes::{gossip_pause, usual_routes};
 use super::start::{NODES_MAX, WorldError, node_settings};
-use super::{BacklogEvent, Clients, ServerState, World};
+use super::{Clients, FrozenNodeEvent, SimulatedServerState, World};
 use crate::check::Violation;
 
 /// The complete state of a world between two events.
@@ -426,7 +426,7 @@ impl<M: Inspect + Default> World<M> {
     }
 }
 
-fn process_image(server: &ServerState, found: NodeDump) -> ProcessImage {
+fn process_image(server: &SimulatedServerState, found: NodeDump) -> ProcessImage {
     let writes = found.syncs.into_iter().map(|(sequence, sync)| {
         let due = server.syncs.get(&sequence).map(|slot| (slot.at, slot.order));
         WriteImage { sequence, sync, due }
@@ -451,19 +451,19 @@ fn process_image(server: &ServerState, found: NodeDump) -> ProcessImage {
     }
 }
 
-impl From<BacklogEvent> for BacklogImage {
-    fn from(waiting: BacklogEvent) -> Self {
+impl From<FrozenNodeEvent> for BacklogImage {
+    fn from(waiting: FrozenNodeEvent) -> Self {
         match waiting {
-            BacklogEvent::Delivery(id) => Self::Message(id),
-            BacklogEvent::Timer(timer) => Self::Timer(timer),
-            BacklogEvent::Sync(sequence) => Self::Write(sequence),
-            BacklogEvent::Snapshot(index) => Self::Snapshot(index),
-            BacklogEvent::Proposal(id, command) => Self::Proposal(id, command),
+            FrozenNodeEvent::Delivery(id) => Self::Message(id),
+            FrozenNodeEvent::Timer(timer) => Self::Timer(timer),
+            FrozenNodeEvent::Sync(sequence) => Self::Write(sequence),
+            FrozenNodeEvent::Snapshot(index) => Self::Snapshot(index),
+            FrozenNodeEvent::Proposal(id, command) => Self::Proposal(id, command),
         }
     }
 }
 
-impl From<BacklogImage> for BacklogEvent {
+impl From<BacklogImage> for FrozenNodeEvent {
     fn from(image: BacklogImage) -> Self {
         match image {
             BacklogImage::Message(id) => Self::Delivery(id),

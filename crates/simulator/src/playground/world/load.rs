@@ -11,13 +11,13 @@ use super::super::command::Command;
 use super::super::load::Load;
 use super::super::random::{RandomPurpose, RandomSource};
 use super::super::record::TraceEvent;
-use super::{QueueSlot, ScheduledEvent, World};
+use super::{EventQueueSlot, ScheduledEvent, World};
 
 /// State of the workload.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct WorkloadState {
     /// The next request, if there is a workload.
-    pub(super) next: Option<QueueSlot>,
+    pub(super) next: Option<EventQueueSlot>,
     /// Number of requests scheduled so far: the ordinal in the keys of random values.
     pub(super) asked: u64,
 }

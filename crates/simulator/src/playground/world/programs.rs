@@ -15,12 +15,12 @@ use super::super::cluster_view::{Condition, MessageId};
 use super::super::command::{Command, CommandError};
 use super::super::host::HostInput;
 use super::super::program::{
-    Difference, OriginalMessage, OutgoingMessage, Program, ProgramFailure, ProgramInput, ProgramServer,
-    ProgramState, ProgramStep, WrongStep,
+    Difference, OutgoingMessage, Program, ProgramFailure, ProgramInput, ProgramServer, ProgramServerState,
+    ProgramStep, RawProgramMessage, WrongStep,
 };
 use super::super::record::{Stop, Timer, TraceEvent};
 use super::recorded::RecordingReplay;
-use super::{BacklogEvent, QueueSlot, RunningTimer, ScheduledEvent, ServerState, World};
+use super::{EventQueueSlot, FrozenNodeEvent, RunningTimer, ScheduledEvent, SimulatedServerState, World};
 use crate::check::Violation;
 use crate::playground::Switch;
 
@@ -31,25 +31,25 @@ const IN_FLIGHT_MAX: usize = 10_000;
 /// The programs of a world at one moment.
 #[derive(Clone)]
 pub(super) struct ProgramsCheckpoint {
-    servers: BTreeMap<NodeId, ServerCheckpoint>,
+    servers: BTreeMap<NodeId, ProgramServerCheckpoint>,
     /// Texts of the messages in flight.
-    originals: BTreeMap<MessageId, Arc<OriginalMessage>>,
+    originals: BTreeMap<MessageId, Arc<RawProgramMessage>>,
     replay: Option<RecordingReplay>,
 }
 
 /// A program, and the part of the world's state of its server that a stopped node does not have.
 #[derive(Clone)]
-struct ServerCheckpoint {
-    state: ProgramState,
+struct ProgramServerCheckpoint {
+    state: ProgramServerState,
     condition: Condition,
     term: Term,
     role: RoleName,
     timers: [Option<RunningTimer>; 2],
-    syncs: BTreeMap<WriteSequence, QueueSlot>,
-    backlog: VecDeque<BacklogEvent>,
+    syncs: BTreeMap<WriteSequence, EventQueueSlot>,
+    backlog: VecDeque<FrozenNodeEvent>,
 }
 
-impl ServerState {
+impl SimulatedServerState {
     /// Returns the running timer of a kind.
     pub(super) fn timer_of(&self, timer: Timer) -> Option<RunningTimer> {
         let mut timers = [self.timer, self.other_timer].into_iter().flatten();
@@ -388,7 +388,7 @@ impl<M: Inspect + Default> World<M> {
         }
         let servers = self.host.programs.iter().map(|(&id, program)| {
             let server = &self.nodes[&id];
-            let checkpoint = ServerCheckpoint {
+            let checkpoint = ProgramServerCheckpoint {
                 state: program.state().clone(),
                 condition: server.condition,
                 term: server.term,

@@ -12,12 +12,12 @@ use raft_server::machine::Inspect;
 
 use super::super::cluster_view::{Condition, MessageId};
 use super::super::command::Command;
-use super::super::program::{Difference, OriginalMessage, OutgoingMessage, ReplayedStep, Rpc};
+use super::super::program::{Difference, OutgoingMessage, RawProgramMessage, ReplayedStep, Rpc};
 use super::super::record::{Loss, Stop, TraceEvent};
 use super::super::recording::{
-    Cause, LoggedMistake, RecordedMessage, RecordedPrint, RecordedStep, Recording,
+    Cause, RecordedMessage, RecordedPrint, RecordedRaftMistake, RecordedStep, Recording,
 };
-use super::{QueueSlot, ScheduledEvent, World};
+use super::{EventQueueSlot, ScheduledEvent, World};
 use crate::check::{Property, Violation};
 
 /// A recording, and how far it was played.
@@ -29,7 +29,7 @@ pub(super) struct RecordingReplay {
     prints: Arc<[RecordedPrint]>,
     /// Position of the next print.
     printed: usize,
-    slot: Option<QueueSlot>,
+    slot: Option<EventQueueSlot>,
     /// Messages in flight, by their number in the log.
     messages: BTreeMap<usize, MessageId>,
     /// Servers with at least one step.
@@ -180,14 +180,14 @@ impl<M: Inspect + Default> World<M> {
         let node = print.node.unwrap_or(RecordedPrint::NOBODY);
         match print.mistake {
             None => self.record_printed(node, vec![print.text]),
-            Some(LoggedMistake::WrongStep(rule)) => {
+            Some(RecordedRaftMistake::WrongStep(rule)) => {
                 let difference = Difference {
                     broken: Some(rule),
                     sentence: print.text,
                 };
                 self.record_difference(node, difference);
             }
-            Some(LoggedMistake::Violation(property)) => {
+            Some(RecordedRaftMistake::Violation(property)) => {
                 self.checks.report(Violation {
                     property,
                     nodes: vec![node],
@@ -389,7 +389,7 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
-    fn receive_recorded(&mut self, number: usize) -> Option<(Envelope, Option<Arc<OriginalMessage>>)> {
+    fn receive_recorded(&mut self, number: usize) -> Option<(Envelope, Option<Arc<RawProgramMessage>>)> {
         let message = self.replay.as_mut()?.messages.remove(&number)?;
         let received = self.network.take(message)?;
         self.delivered += 1;

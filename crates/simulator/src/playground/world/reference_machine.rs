@@ -21,9 +21,12 @@ use raft_consensus::types::{LogIndex, NodeId, Payload, ProposalId, Snapshot};
 use raft_server::machine::{Execution, Inspect, SerialCheck, Sessions, StateMachine, readable};
 use raft_server::node::{Applied, ClientAnswer, snapshot};
 
-use self::changes::NodeReplay;
-pub use self::changes::StateChange;
-use super::examiner::{ExaminationCounts, ExaminedEntry, MachineExaminer, MachineFinding, MachineMistake};
+pub use self::changes::AppliedStateChange;
+use self::changes::StateChangeReplay;
+use super::examiner::{
+    StateMachineCheckCounts, StateMachineExaminer, StateMachineFinding, StateMachineInputEntry,
+    StateMachineMistake,
+};
 use crate::check::{Violation, WrongAnswer};
 use crate::playground::panics::caught;
 
@@ -44,22 +47,22 @@ const ATTEMPTED_ENTRIES_MAX: usize = 2 * KEPT;
 /// The reference machine, with the entries that it has replayed.
 pub(super) struct ReferenceMachine<M> {
     /// State from which all replays begin.
-    origin: ReplayOrigin,
+    origin: ReplayBaseSnapshot,
     /// The next `origin`, once enough entries follow it.
-    next_origin: Option<ReplayOrigin>,
+    next_origin: Option<ReplayBaseSnapshot>,
     /// Entries after the origin, with their answers.
     entries: VecDeque<ReplayedEntry>,
     latest: MachineReplay<M>,
     /// Replays for nodes that answered reads from older states.
     behind: BTreeMap<NodeId, MachineReplay<M>>,
     /// Replays for nodes whose states the screen shows.
-    shown: BTreeMap<NodeId, NodeReplay<M>>,
+    shown: BTreeMap<NodeId, StateChangeReplay<M>>,
     /// Pending reads.
     asked: BTreeMap<ProposalId, Bytes>,
     /// It gets the same commands as `latest`, up to its first finding.
-    examiner: Option<Box<MachineExaminer<M>>>,
+    examiner: Option<Box<StateMachineExaminer<M>>>,
     /// The checks of all examiners so far.
-    pub(super) examined: ExaminationCounts,
+    pub(super) examined: StateMachineCheckCounts,
     /// True if a state machine without an examiner has broken its invariant.
     has_broken_invariant: bool,
     /// True if the check is off.
@@ -67,7 +70,7 @@ pub(super) struct ReferenceMachine<M> {
 }
 
 /// A state from which a replay begins.
-struct ReplayOrigin {
+struct ReplayBaseSnapshot {
     /// Last entry that was applied to it.
     index: LogIndex,
     /// Snapshot of the state. `None` is the initial state.
@@ -100,7 +103,7 @@ pub(super) struct AnswerComparison {
 
 impl<M: StateMachine + Default> MachineReplay<M> {
     /// Creates a state machine from an origin. Returns `None` if its data is invalid.
-    fn from(origin: &ReplayOrigin) -> Option<Self> {
+    fn from(origin: &ReplayBaseSnapshot) -> Option<Self> {
         let mut machine = Sessions::around(M::default());
         if let Some(data) = &origin.data {
             snapshot::restore(&mut machine, &data.clone().into()).ok()?;
@@ -115,9 +118,9 @@ impl<M: StateMachine + Default> MachineReplay<M> {
     }
 
     /// Returns the last entry if it has reached the state machine. A repeated command does not.
-    fn last_entry(&self, payload: &Payload, execution: &Execution) -> Option<ExaminedEntry> {
+    fn last_entry(&self, payload: &Payload, execution: &Execution) -> Option<StateMachineInputEntry> {
         let is_used_time = M::__private_uses_time() && matches!(payload, Payload::ClusterTime(_));
-        (is_used_time || matches!(execution, Execution::Executed(_))).then(|| ExaminedEntry {
+        (is_used_time || matches!(execution, Execution::Executed(_))).then(|| StateMachineInputEntry {
             index: self.applied,
             time: self.machine.table().time(),
             payload: payload.clone(),
@@ -125,11 +128,11 @@ impl<M: StateMachine + Default> MachineReplay<M> {
     }
 
     /// Returns a snapshot of the state, or `None` if the state machine does not support snapshots.
-    fn take_snapshot(&mut self) -> Option<ReplayOrigin> {
+    fn take_snapshot(&mut self) -> Option<ReplayBaseSnapshot> {
         let machine = self.machine.machine_mut();
         machine.perform_snapshot(self.applied).wait().ok()?;
         let state = machine.snapshot()?.into_bytes().ok()?;
-        Some(ReplayOrigin {
+        Some(ReplayBaseSnapshot {
             index: self.applied,
             data: Some(snapshot::encode(self.machine.table(), &state)),
         })
@@ -141,7 +144,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         let machine = Sessions::around(M::default());
         let index = LogIndex::GENESIS;
         Self {
-            origin: ReplayOrigin { index, data: None },
+            origin: ReplayBaseSnapshot { index, data: None },
             next_origin: None,
             entries: VecDeque::new(),
             latest: MachineReplay {
@@ -151,8 +154,8 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             behind: BTreeMap::new(),
             shown: BTreeMap::new(),
             asked: BTreeMap::new(),
-            examiner: MachineExaminer::new().map(Box::new),
-            examined: ExaminationCounts::default(),
+            examiner: StateMachineExaminer::new().map(Box::new),
+            examined: StateMachineCheckCounts::default(),
             has_broken_invariant: false,
             is_off: false,
         }
@@ -193,12 +196,12 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
             return;
         }
         let data = snapshot.data.read_all().ok();
-        let origin = ReplayOrigin { index, data };
+        let origin = ReplayBaseSnapshot { index, data };
         if let Some(latest) = MachineReplay::from(&origin) {
             self.examiner = origin
                 .data
                 .as_ref()
-                .and_then(|data| MachineExaminer::after(index, data))
+                .and_then(|data| StateMachineExaminer::after(index, data))
                 .map(Box::new);
             (self.origin, self.next_origin, self.latest) = (origin, None, latest);
             self.entries.clear();
@@ -207,7 +210,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     }
 
     /// Replays an entry if it is the next one. Returns it if the examiner needs it.
-    fn replay(&mut self, index: LogIndex, payload: &Payload) -> Option<ExaminedEntry> {
+    fn replay(&mut self, index: LogIndex, payload: &Payload) -> Option<StateMachineInputEntry> {
         if index != self.latest.applied.next() {
             return None;
         }
@@ -228,7 +231,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     }
 
     /// Replays an entry that a node has applied, if it is new. Returns a mistake of the state machine.
-    pub(super) fn advance(&mut self, node: NodeId, applied: &Applied) -> Option<Box<MachineFinding>> {
+    pub(super) fn advance(&mut self, node: NodeId, applied: &Applied) -> Option<Box<StateMachineFinding>> {
         if self.is_off {
             return None;
         }
@@ -242,13 +245,13 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     }
 
     /// Reports the first command that breaks the invariant of a state machine without a name.
-    fn check_invariant(&mut self, node: NodeId, applied: &Applied) -> Option<Box<MachineFinding>> {
+    fn check_invariant(&mut self, node: NodeId, applied: &Applied) -> Option<Box<StateMachineFinding>> {
         let reason = self.latest.machine.machine().check_invariant().err()?;
         applied.payload.command()?;
         if std::mem::replace(&mut self.has_broken_invariant, true) {
             return None;
         }
-        Some(MachineMistake::BareInvariant(reason.to_string()).at::<M>(
+        Some(StateMachineMistake::BareInvariant(reason.to_string()).at::<M>(
             node,
             applied.position.index,
             &applied.payload,
@@ -256,14 +259,14 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     }
 
     /// Returns a mistake that the state machine would make at this restart of a node, if it had its own disk.
-    pub(super) fn restarted(&mut self, node: NodeId) -> Option<Box<MachineFinding>> {
+    pub(super) fn restarted(&mut self, node: NodeId) -> Option<Box<StateMachineFinding>> {
         self.examine(|examiner| examiner.restart(node))
     }
 
     fn examine(
         &mut self,
-        check: impl FnOnce(&mut MachineExaminer<M>) -> Result<(), Box<MachineFinding>>,
-    ) -> Option<Box<MachineFinding>> {
+        check: impl FnOnce(&mut StateMachineExaminer<M>) -> Result<(), Box<StateMachineFinding>>,
+    ) -> Option<Box<StateMachineFinding>> {
         let examiner = self.examiner.as_mut()?;
         let checked = check(examiner);
         self.examined += examiner.take_examined();
@@ -276,7 +279,7 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     /// Searches the entries up to a violation for a mistake of the state machine. A save has only the
     /// violation, without the two states. And by chance, the examiner's copies can have agreed although a
     /// node differs.
-    pub(super) fn find_again(&self, violation: &Violation) -> Option<Box<MachineFinding>> {
+    pub(super) fn find_again(&self, violation: &Violation) -> Option<Box<StateMachineFinding>> {
         M::machine_name()?;
         let node = *violation.nodes.first()?;
         let count = self.place(*violation.indices.first()?)? + 1;
@@ -284,8 +287,8 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         let attempt = || {
             let mut replay = MachineReplay::<M>::from(&self.origin)?;
             let mut examiner = match &self.origin.data {
-                Some(data) => MachineExaminer::<M>::after(self.origin.index, data),
-                None => MachineExaminer::new(),
+                Some(data) => StateMachineExaminer::<M>::after(self.origin.index, data),
+                None => StateMachineExaminer::new(),
             }?;
             self.entries.iter().take(count).find_map(|replayed| {
                 let execution = replay.apply(&replayed.payload);

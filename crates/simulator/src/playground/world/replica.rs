@@ -17,7 +17,7 @@ const ATTEMPTS: u32 = 32;
 
 /// Committed entries, and some of the states to which they led.
 #[derive(Clone)]
-pub(super) struct CommittedReplica {
+pub(super) struct SnapshotReplayChecker {
     /// Payloads of committed entries by index, as far as they were seen.
     payloads: LogIndexMap<Payload>,
     /// Data of correct snapshots by their last index. A replay starts from the latest one before
@@ -25,7 +25,7 @@ pub(super) struct CommittedReplica {
     states: BTreeMap<LogIndex, Bytes>,
 }
 
-impl CommittedReplica {
+impl SnapshotReplayChecker {
     /// Returns the approximate number of entries that a clone does not share.
     pub(super) fn entries_copied(&self) -> usize {
         self.payloads.copied()

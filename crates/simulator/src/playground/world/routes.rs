@@ -19,7 +19,7 @@ use super::super::host::{HostInput, HostRequest, HostResponse};
 use super::super::random::{RandomPurpose, RandomSource};
 use super::super::record::{Loss, TraceEvent};
 use super::super::settings::Span;
-use super::{QueueSlot, ScheduledEvent, ServerState, World};
+use super::{EventQueueSlot, ScheduledEvent, SimulatedServerState, World};
 
 /// Range of the pause between two rounds of gossip. It is random, so that nodes don't gossip at the
 /// same time.
@@ -68,7 +68,7 @@ fn configured_route(id: NodeId, moves: u64) -> KnownRoute {
     }
 }
 
-impl ServerState {
+impl SimulatedServerState {
     /// Sets the number of moves, and the address that results from it.
     pub(super) fn set_moves(&mut self, moves: u64) {
         self.moves = moves;
@@ -117,7 +117,7 @@ impl<M: Inspect + Default> World<M> {
 
     fn schedule_gossip(&mut self, id: NodeId, pause: Duration) {
         self.end_gossip(id);
-        let slot: QueueSlot = self.schedule(self.now.after(pause), ScheduledEvent::Gossip(id));
+        let slot: EventQueueSlot = self.schedule(self.now.after(pause), ScheduledEvent::Gossip(id));
         self.server(id).gossip = Some(slot);
     }
 

@@ -15,10 +15,10 @@ use raft_server::storage::wal::{Wal, WalOptions};
 
 use super::super::clock::Clock;
 use super::super::cluster_view::Condition;
-use super::super::data_dir::{self, DataDir, DataDirError, StoredCluster};
+use super::super::data_dir::{self, ClusterFoundingInfo, DataDir, DataDirError};
 use super::super::host::{HostKind, HostRequest, HostResponse, HostedNode, ServerHosts, StoppedNode};
 use super::super::machine_vtable::MachineVtable;
-use super::super::mirror::FileMirror;
+use super::super::mirror::DiskFileMirror;
 use super::super::network::{CLUSTER, SimulatedNetwork};
 use super::super::program::Program;
 use super::super::random::RandomSource;
@@ -28,7 +28,7 @@ use super::super::trace::TraceBuffer;
 use super::checks::SafetyChecks;
 use super::reference_machine::ReferenceMachine;
 use super::routes::{address_of, usual_routes};
-use super::{Clients, Requests, ServerState, World};
+use super::{Clients, Requests, SimulatedServerState, World};
 
 /// Maximum clock drift that leases allow for, in parts per million.
 const DRIFT_PPM: u32 = 100_000;
@@ -129,7 +129,7 @@ impl<M: Inspect + Default> World<M> {
         let data_dir = data_dir.map(|path| DataDir::lasting(vtable, path));
         let stored = match &data_dir {
             Some(folder) => data_dir::power_on(folder, nodes)?,
-            None => StoredCluster {
+            None => ClusterFoundingInfo {
                 founders: nodes,
                 is_founding: true,
             },
@@ -149,7 +149,8 @@ impl<M: Inspect + Default> World<M> {
                     first_nodes(nodes).map(|other| (other, 0)),
                 ),
             };
-            let server = ServerState::stopped(world.node_settings(id, Incarnation::default()), stopped);
+            let server =
+                SimulatedServerState::stopped(world.node_settings(id, Incarnation::default()), stopped);
             world.nodes.insert(id, server);
         }
         world.add_programs(programs);
@@ -199,7 +200,8 @@ impl<M: Inspect + Default> World<M> {
                 routes: self.introduce(id, seed, committed_by),
             };
             self.network.isolate(id);
-            let server = ServerState::stopped(self.node_settings(id, Incarnation::default()), stopped);
+            let server =
+                SimulatedServerState::stopped(self.node_settings(id, Incarnation::default()), stopped);
             self.nodes.insert(id, server);
             if let Err(error) = self.start_node(id) {
                 self.mirror_errors.push(error.to_string());
@@ -211,7 +213,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Returns an empty disk for a new node, and its mirror if the cluster has a data directory.
-    fn files_for(&mut self, id: NodeId) -> (SimulatedDisk, Option<FileMirror>) {
+    fn files_for(&mut self, id: NodeId) -> (SimulatedDisk, Option<DiskFileMirror>) {
         let Some(folder) = self.data_dir.clone() else {
             return (SimulatedDisk::new(), None);
         };
@@ -381,7 +383,7 @@ impl<M: Inspect + Default> World<M> {
     }
 }
 
-impl ServerState {
+impl SimulatedServerState {
     pub(super) fn stopped(settings: NodeSettings, stopped: StoppedNode) -> Self {
         let address = address_of(settings.raft.id, 0);
         Self {
@@ -415,8 +417,8 @@ impl ServerState {
 fn open_files(
     data_dir: Option<&DataDir>,
     id: NodeId,
-    stored: StoredCluster,
-) -> Result<(SimulatedDisk, Option<FileMirror>), WorldError> {
+    stored: ClusterFoundingInfo,
+) -> Result<(SimulatedDisk, Option<DiskFileMirror>), WorldError> {
     let Some(data_dir) = data_dir else {
         return Ok((SimulatedDisk::new(), None));
     };
@@ -430,7 +432,7 @@ fn open_files(
         return Err(DataDirError::Lost { path, node: id }.into());
     }
     let contents = storage::contents(&real).map_err(failed)?;
-    let mirror = FileMirror::begin(real, &contents).map_err(failed)?;
+    let mirror = DiskFileMirror::begin(real, &contents).map_err(failed)?;
     let mut disk = SimulatedDisk::from_contents(contents).map_err(failed)?;
     disk.enable_journal();
     Ok((disk, Some(mirror)))
@@ -441,10 +443,10 @@ pub(super) fn lay_files(
     folder: &DataDir,
     id: NodeId,
     disk: &mut SimulatedDisk,
-) -> Result<FileMirror, WorldError> {
+) -> Result<DiskFileMirror, WorldError> {
     let real = open_folder(folder, id)?;
     let path = real.directory().to_owned();
-    let mirror = FileMirror::begin(real, &disk.contents());
+    let mirror = DiskFileMirror::begin(real, &disk.contents());
     disk.enable_journal();
     disk.drain_journal();
     mirror.map_err(|source| WorldError::Files { path, source })

@@ -12,7 +12,7 @@ use super::super::disk_writes::{DiskRecords, LISTED};
 use super::super::host::{HostRequest, HostResponse};
 use super::super::record::Timer;
 use super::super::recording::Unknown;
-use super::{ServerState, World};
+use super::{SimulatedServerState, World};
 
 impl<M: Inspect + Default> World<M> {
     /// Returns the visible state of the world.
@@ -166,7 +166,7 @@ impl<M: Inspect + Default> World<M> {
 }
 
 /// Returns the state that a stopped node would recover.
-fn stopped_node_view(id: NodeId, server: &ServerState) -> NodeView {
+fn stopped_node_view(id: NodeId, server: &SimulatedServerState) -> NodeView {
     let stopped = server
         .stopped
         .as_ref()

@@ -3,8 +3,8 @@
 //! Each kind has cases that look alike, and need opposite answers. So only the case tells which choice is right.
 
 use super::super::case::{DrillAppendEntries, DrillMessageBody};
-use super::super::exercise::{AskedAspect, DrillExercise};
-use super::super::mistake::StudentMistake;
+use super::super::exercise::{DrillExercise, DrillQuestionAspect};
+use super::super::mistake::DrillDistractorMistake;
 use super::{ExerciseDraft, ExerciseGenerator, ExerciseKind};
 
 /// In the order of their names.
@@ -37,76 +37,80 @@ impl ExerciseDraft<'_> {
 }
 
 fn second_request(mut draft: ExerciseDraft<'_>) -> DrillExercise {
-    let first = StudentMistake::Refuses(
+    let first = DrillDistractorMistake::Refuses(
         "You have not voted in this term, and this log is up-to-date. So you must vote.",
     );
     let (vote, later, step, mistake) = draft.random.one_of(&[
-        (Some(draft.third), 0, 2, StudentMistake::VotesTwice),
-        (Some(draft.third), 0, 2, StudentMistake::VotesTwice),
-        (Some(draft.third), 0, 2, StudentMistake::VotesTwice),
+        (Some(draft.third), 0, 2, DrillDistractorMistake::VotesTwice),
+        (Some(draft.third), 0, 2, DrillDistractorMistake::VotesTwice),
+        (Some(draft.third), 0, 2, DrillDistractorMistake::VotesTwice),
         (None, 0, 2, first),
-        (Some(draft.from), 0, 2, StudentMistake::RefusesRepetition),
-        (Some(draft.third), 1, 1, StudentMistake::KeepsOldVote),
+        (Some(draft.from), 0, 2, DrillDistractorMistake::RefusesRepetition),
+        (Some(draft.third), 1, 1, DrillDistractorMistake::KeepsOldVote),
     ]);
     draft.case.state.vote = vote;
     draft.gets_request(draft.term() + later, draft.last() + 1, draft.old);
-    draft.ask(AskedAspect::Reply, step, &[mistake])
+    draft.ask(DrillQuestionAspect::Reply, step, &[mistake])
 }
 
 fn newer_log(mut draft: ExerciseDraft<'_>) -> DrillExercise {
-    let enough = StudentMistake::Refuses(
+    let enough = DrillDistractorMistake::Refuses(
         "Its log need not be ahead of yours. It must only be at least as up-to-date.",
     );
     let (last, old) = (draft.last(), draft.old);
     let (index, term, mistake) = draft.random.one_of(&[
-        (last + 2, old - 1, StudentMistake::PrefersLength),
-        (last - 1, old - 1, StudentMistake::VotesForAnyLog),
-        (last - 1, old, StudentMistake::VotesForAnyLog),
-        (last - 1, old + 1, StudentMistake::PrefersLength),
+        (last + 2, old - 1, DrillDistractorMistake::PrefersLength),
+        (last - 1, old - 1, DrillDistractorMistake::VotesForAnyLog),
+        (last - 1, old, DrillDistractorMistake::VotesForAnyLog),
+        (last - 1, old + 1, DrillDistractorMistake::PrefersLength),
         (last, old, enough),
         (last + 2, old, enough),
     ]);
     draft.gets_request(draft.term() + 1, index, term);
-    draft.ask(AskedAspect::Reply, 3, &[mistake])
+    draft.ask(DrillQuestionAspect::Reply, 3, &[mistake])
 }
 
 fn previous_entry(mut draft: ExerciseDraft<'_>) -> DrillExercise {
-    let matches = StudentMistake::Refuses(
+    let matches = DrillDistractorMistake::Refuses(
         "That entry has the same index and term in both logs. So both logs are equal up to there.",
     );
     let (term, old) = (draft.term(), draft.old);
     let (term, previous_term, step, mistake) = draft.random.one_of(&[
-        (term, old + 1, 2, StudentMistake::SkipsCheck),
-        (term + 1, old - 1, 2, StudentMistake::SkipsCheck),
-        (term - 1, old, 1, StudentMistake::ObeysOldTerm),
+        (term, old + 1, 2, DrillDistractorMistake::SkipsCheck),
+        (term + 1, old - 1, 2, DrillDistractorMistake::SkipsCheck),
+        (term - 1, old, 1, DrillDistractorMistake::ObeysOldTerm),
         (term, old, 2, matches),
         (term, old, 2, matches),
         (term + 1, old, 2, matches),
     ]);
     let entries = vec![term; draft.random.one_of(&[0, 1])];
     draft.gets_entries(term, (draft.last(), previous_term), &entries);
-    draft.ask(AskedAspect::Reply, step, &[mistake])
+    draft.ask(DrillQuestionAspect::Reply, step, &[mistake])
 }
 
 fn conflict(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let term = draft.term();
-    let stays = StudentMistake::Waits("The entry before matches, so you store the new one right after it.");
+    let stays =
+        DrillDistractorMistake::Waits("The entry before matches, so you store the new one right after it.");
     match draft.random.below(3) {
         0 => {
             draft.gets_entries_after(draft.shared, &[term], 1);
             draft.ask(
-                AskedAspect::Log,
+                DrillQuestionAspect::Log,
                 3,
-                &[StudentMistake::KeepsTail, StudentMistake::AppendsAtEnd],
+                &[
+                    DrillDistractorMistake::KeepsTail,
+                    DrillDistractorMistake::AppendsAtEnd,
+                ],
             )
         }
         1 => {
             draft.gets_entries_after(draft.last(), &[term], 1);
-            draft.ask(AskedAspect::Log, 4, &[stays])
+            draft.ask(DrillQuestionAspect::Log, 4, &[stays])
         }
         _ => {
             draft.gets_entries(term, (draft.last(), draft.old + 1), &[term]);
-            draft.ask(AskedAspect::Log, 2, &[StudentMistake::SkipsCheck])
+            draft.ask(DrillQuestionAspect::Log, 2, &[DrillDistractorMistake::SkipsCheck])
         }
     }
 }
@@ -116,32 +120,33 @@ fn late_entries(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.case.state.term = old;
     draft.case.state.vote = Some(draft.from);
 
-    let stays = StudentMistake::Waits(
+    let stays = DrillDistractorMistake::Waits(
         "You have its first entry already, but you lack the next one. So you add that.",
     );
     if draft.random.one_in(2) {
         draft.gets_entries_after(draft.last() - 1, &[old, old], 1);
-        return draft.ask(AskedAspect::Log, 4, &[stays]);
+        return draft.ask(DrillQuestionAspect::Log, 4, &[stays]);
     }
-    let mistake = draft
-        .random
-        .one_of(&[StudentMistake::AlwaysTruncates, StudentMistake::AppendsAtEnd]);
+    let mistake = draft.random.one_of(&[
+        DrillDistractorMistake::AlwaysTruncates,
+        DrillDistractorMistake::AppendsAtEnd,
+    ]);
     draft.gets_entries_after(draft.shared, &[old], 1);
-    draft.ask(AskedAspect::Log, 3, &[mistake])
+    draft.ask(DrillQuestionAspect::Log, 3, &[mistake])
 }
 
 fn learned_commit(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let last = draft.last();
-    let waits = StudentMistake::Waits(
+    let waits = DrillDistractorMistake::Waits(
         "The message proves that your log matches up to there. So you commit that, too.",
     );
-    let (previous, commit, mistakes): (_, _, &[StudentMistake]) = match draft.random.below(3) {
-        0 => (last - 1, last, &[StudentMistake::CommitsUnchecked, waits]),
+    let (previous, commit, mistakes): (_, _, &[DrillDistractorMistake]) = match draft.random.below(3) {
+        0 => (last - 1, last, &[DrillDistractorMistake::CommitsUnchecked, waits]),
         1 => (last, last, &[waits]),
-        _ => (last, 1, &[StudentMistake::CommitsWhatMatches]),
+        _ => (last, 1, &[DrillDistractorMistake::CommitsWhatMatches]),
     };
     draft.gets_entries_after(previous, &[], commit);
-    draft.ask(AskedAspect::Commit, 5, mistakes)
+    draft.ask(DrillQuestionAspect::Commit, 5, mistakes)
 }
 
 fn timer(mut draft: ExerciseDraft<'_>) -> DrillExercise {
@@ -149,36 +154,36 @@ fn timer(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let (step, mistake) = match draft.random.below(6) {
         0 => {
             draft.gets_request(term, draft.shared, 1);
-            (3, StudentMistake::RestartsAtRefusal)
+            (3, DrillDistractorMistake::RestartsAtRefusal)
         }
         1 => {
             draft.gets_request(term, last, old);
             (
                 3,
-                StudentMistake::KeepsTimer(
+                DrillDistractorMistake::KeepsTimer(
                     "You grant your vote. So you give this candidate the time to win.",
                 ),
             )
         }
         2 | 3 => {
             draft.gets_entries(old, (last, old), &[]);
-            (1, StudentMistake::ObeysOldTerm)
+            (1, DrillDistractorMistake::ObeysOldTerm)
         }
         4 => {
             draft.gets_entries(term, (last, old), &[]);
             (
                 1,
-                StudentMistake::KeepsTimer(
+                DrillDistractorMistake::KeepsTimer(
                     "The leader of your term is alive, so there is no need for an election.",
                 ),
             )
         }
         _ => {
             draft.gets_entries(term, (last + 1, term), &[]);
-            (1, StudentMistake::SleepsAtMismatch)
+            (1, DrillDistractorMistake::SleepsAtMismatch)
         }
     };
-    draft.ask(AskedAspect::Timer, step, &[mistake])
+    draft.ask(DrillQuestionAspect::Timer, step, &[mistake])
 }
 
 fn rival(mut draft: ExerciseDraft<'_>) -> DrillExercise {
@@ -186,39 +191,47 @@ fn rival(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let (term, previous) = (draft.term(), (draft.last(), draft.old));
     match draft.random.below(5) {
         0 => {
-            let waits = StudentMistake::Waits(
+            let waits = DrillDistractorMistake::Waits(
                 "The votes of this term may all be given. Only a new term has new ones.",
             );
-            draft.ask(AskedAspect::Standing, 1, &[waits])
+            draft.ask(DrillQuestionAspect::Standing, 1, &[waits])
         }
         1 | 2 => {
             draft.gets_entries(term - 1, previous, &[]);
-            draft.ask(AskedAspect::Standing, 1, &[StudentMistake::GivesUp])
+            draft.ask(
+                DrillQuestionAspect::Standing,
+                1,
+                &[DrillDistractorMistake::GivesUp],
+            )
         }
         _ => {
-            let waits = StudentMistake::Waits(
+            let waits = DrillDistractorMistake::Waits(
                 "Only a leader sends AppendEntries. Your term has its winner, so you can't win it any more.",
             );
             draft.gets_entries(term, previous, &[]);
-            draft.ask(AskedAspect::Standing, 1, &[StudentMistake::ClearsVote, waits])
+            draft.ask(
+                DrillQuestionAspect::Standing,
+                1,
+                &[DrillDistractorMistake::ClearsVote, waits],
+            )
         }
     }
 }
 
 fn tally(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.campaigns();
-    let waits = StudentMistake::Waits(
+    let waits = DrillDistractorMistake::Waits(
         "A majority is enough, and your own vote counts. The other servers may be down.",
     );
     let (earlier, step, mistake) = match draft.random.below(6) {
-        0 => (1, 1, StudentMistake::ObeysOldTerm),
+        0 => (1, 1, DrillDistractorMistake::ObeysOldTerm),
         1 => {
             draft.from = draft.third;
-            (0, 2, StudentMistake::CountsTwice)
+            (0, 2, DrillDistractorMistake::CountsTwice)
         }
         2 => {
             draft.case.state.votes.remove(&draft.third);
-            (0, 3, StudentMistake::LeadsEarly)
+            (0, 3, DrillDistractorMistake::LeadsEarly)
         }
         _ => (0, 3, waits),
     };
@@ -226,7 +239,7 @@ fn tally(mut draft: ExerciseDraft<'_>) -> DrillExercise {
         draft.term() - earlier,
         DrillMessageBody::VoteReply { is_granted: true },
     );
-    draft.ask(AskedAspect::Standing, step, &[mistake])
+    draft.ask(DrillQuestionAspect::Standing, step, &[mistake])
 }
 
 fn next_index(mut draft: ExerciseDraft<'_>) -> DrillExercise {
@@ -235,14 +248,15 @@ fn next_index(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     draft.gets_reply(draft.term(), is_success, count);
 
     // The paper allows larger steps back, so no wrong choice has a lower `nextIndex` after a refusal.
-    let waits = StudentMistake::Waits("If nextIndex stayed, you would send the same request for ever.");
+    let waits =
+        DrillDistractorMistake::Waits("If nextIndex stayed, you would send the same request for ever.");
     let beyond = if is_success {
-        StudentMistake::MatchesWholeLog
+        DrillDistractorMistake::MatchesWholeLog
     } else {
-        StudentMistake::IgnoresRefusal
+        DrillDistractorMistake::IgnoresRefusal
     };
     let mistake = draft.random.one_of(&[waits, beyond]);
-    draft.ask(AskedAspect::Progress, 2, &[mistake])
+    draft.ask(DrillQuestionAspect::Progress, 2, &[mistake])
 }
 
 fn other_term(mut draft: ExerciseDraft<'_>) -> DrillExercise {
@@ -252,25 +266,36 @@ fn other_term(mut draft: ExerciseDraft<'_>) -> DrillExercise {
         0 => {
             draft.gets_reply(term + 1, false, 2);
             draft.ask(
-                AskedAspect::Standing,
+                DrillQuestionAspect::Standing,
                 1,
-                &[StudentMistake::KeepsTerm, StudentMistake::KeepsOldVote],
+                &[
+                    DrillDistractorMistake::KeepsTerm,
+                    DrillDistractorMistake::KeepsOldVote,
+                ],
             )
         }
         1 => {
             draft.gets_reply(term, false, 2);
-            draft.ask(AskedAspect::Standing, 1, &[StudentMistake::GivesUp])
+            draft.ask(
+                DrillQuestionAspect::Standing,
+                1,
+                &[DrillDistractorMistake::GivesUp],
+            )
         }
         2 => {
             draft.gets_reply(draft.old, true, 2);
-            draft.ask(AskedAspect::Progress, 1, &[StudentMistake::TrustsOldReply])
+            draft.ask(
+                DrillQuestionAspect::Progress,
+                1,
+                &[DrillDistractorMistake::TrustsOldReply],
+            )
         }
         _ => {
-            let waits = StudentMistake::Waits(
+            let waits = DrillDistractorMistake::Waits(
                 "This reply is from your own term. So the follower has those entries now.",
             );
             draft.gets_reply(term, true, 2);
-            draft.ask(AskedAspect::Progress, 2, &[waits])
+            draft.ask(DrillQuestionAspect::Progress, 2, &[waits])
         }
     }
 }
@@ -280,8 +305,12 @@ fn copies(mut draft: ExerciseDraft<'_>) -> DrillExercise {
     let count = draft.random.one_of(&[2, 3]);
     draft.gets_reply(draft.term(), true, count);
 
-    let waits = StudentMistake::Waits(
+    let waits = DrillDistractorMistake::Waits(
         "With your own copy, a majority has an entry of your term. That commits all entries before it, too.",
     );
-    draft.ask(AskedAspect::Commit, 4, &[StudentMistake::CommitsOldEntry, waits])
+    draft.ask(
+        DrillQuestionAspect::Commit,
+        4,
+        &[DrillDistractorMistake::CommitsOldEntry, waits],
+    )
 }

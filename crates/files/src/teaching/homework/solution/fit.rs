@@ -8,7 +8,7 @@ use crate::teaching::homework::{Task, TaskText};
 
 /// How well a solution fits a task. A greater value is stronger evidence.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum TaskFit {
+pub enum SolutionTaskFit {
     /// It is a solution of another task.
     Other,
     /// Its task has another name, but may be an earlier version. For example, it shares a question.
@@ -26,12 +26,12 @@ pub enum TaskFit {
 /// Compares the task that a solution records with a task.
 ///
 /// Returns `None` if that decides nothing, for example because a typed solution names no task.
-pub fn compare_with_task(solution: &Solution, text: &TaskText) -> Option<TaskFit> {
+pub fn compare_with_task(solution: &Solution, text: &TaskText) -> Option<SolutionTaskFit> {
     let task = solution.task(text).ok()?;
     let script = &solution.script;
     let is_included = task.revision.is_some();
     if is_included && script.task.as_ref() == Some(&task.name) {
-        return Some(TaskFit::Exact);
+        return Some(SolutionTaskFit::Exact);
     }
 
     // Teacher and student keep the file of a task in different folders.
@@ -49,29 +49,29 @@ pub fn compare_with_task(solution: &Solution, text: &TaskText) -> Option<TaskFit
             .all(|question| basis.questions.contains(question));
 
     Some(match (has_same_name, has_same_content) {
-        (true, true) => TaskFit::Exact,
-        (false, true) => TaskFit::SameContent,
-        (true, false) => TaskFit::SameName,
-        (false, false) if has_same_goals => TaskFit::SameGoals,
-        (false, false) if solution.is_of(&task, basis) => TaskFit::Similar,
-        (false, false) => TaskFit::Other,
+        (true, true) => SolutionTaskFit::Exact,
+        (false, true) => SolutionTaskFit::SameContent,
+        (true, false) => SolutionTaskFit::SameName,
+        (false, false) if has_same_goals => SolutionTaskFit::SameGoals,
+        (false, false) if solution.is_of(&task, basis) => SolutionTaskFit::Similar,
+        (false, false) => SolutionTaskFit::Other,
     })
 }
 
 /// Handles the solutions of early releases and typed ones. They record at most a name and a start.
-fn compare_start(solution: &Solution, task: &Task, has_same_name: bool) -> Option<TaskFit> {
+fn compare_start(solution: &Solution, task: &Task, has_same_name: bool) -> Option<SolutionTaskFit> {
     let has_same_start = task.is_start_of(&solution.script);
     let Some(name) = &solution.script.task else {
-        return (has_same_start == Some(false)).then_some(TaskFit::Other);
+        return (has_same_start == Some(false)).then_some(SolutionTaskFit::Other);
     };
 
     let may_be_renamed = task.revision.is_none() && TaskText::included(name).is_none();
     Some(match (has_same_name, has_same_start) {
-        (true, Some(true) | None) => TaskFit::Exact,
-        (true, Some(false)) => TaskFit::SameName,
-        (false, Some(true)) => TaskFit::Similar,
-        (false, None) if may_be_renamed => TaskFit::Similar,
-        (false, Some(false) | None) => TaskFit::Other,
+        (true, Some(true) | None) => SolutionTaskFit::Exact,
+        (true, Some(false)) => SolutionTaskFit::SameName,
+        (false, Some(true)) => SolutionTaskFit::Similar,
+        (false, None) if may_be_renamed => SolutionTaskFit::Similar,
+        (false, Some(false) | None) => SolutionTaskFit::Other,
     })
 }
 

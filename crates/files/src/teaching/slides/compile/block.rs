@@ -5,7 +5,7 @@ use raft_simulator::playground::{Command, NODES_MAX};
 
 use super::LectureCompiler;
 use crate::language::{
-    ClusterVerb, WaitCommand, any_rule_named, command_in, count, required, seed, switch, verb_called,
+    ClusterCommandSpec, WaitCommand, any_rule_named, command_in, count, required, seed, switch, verb_called,
 };
 use crate::lesson::Step;
 use crate::rehearsal::RunSegment;
@@ -15,29 +15,29 @@ use crate::teaching::possible;
 use crate::teaching::possible::State;
 use crate::teaching::possible::typed::remarks_on;
 use crate::teaching::slides::included::story_start;
-use crate::teaching::slides::markdown::BlockLine;
+use crate::teaching::slides::markdown::CommandBlockLine;
 use crate::teaching::slides::recipe::{ClusterOrigin, RunRecipe};
-use crate::teaching::slides::slide::SlideSetup;
-use crate::teaching::slides::{AuthorFinding, ContentLoss};
+use crate::teaching::slides::slide::SlideClusterSetup;
+use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
 
 /// The result of a block.
-pub(super) struct PlayedBlock {
+pub(super) struct PlayedCommandBlock {
     /// The new cluster, if the block begins one.
-    pub(super) setup: Option<SlideSetup>,
+    pub(super) setup: Option<SlideClusterSetup>,
     /// `None` if it has no command and lets no time run.
     pub(super) run: Option<RunSegment>,
-    pub(super) included: IncludedSlides,
+    pub(super) included: ClusterSlideSource,
 }
 
 /// Slides that come with a new cluster.
-pub(in crate::teaching::slides) enum IncludedSlides {
+pub(in crate::teaching::slides) enum ClusterSlideSource {
     None,
     Scene(Vec<Step>),
     Story(AnyRule),
 }
 
 /// The meaning of a line.
-pub(super) enum Statement {
+pub(super) enum ScriptStatement {
     Origin(ClusterOrigin),
     Seed(u64),
     Figure2(bool),
@@ -46,13 +46,13 @@ pub(super) enum Statement {
     /// The text after `until`. Its names belong to the cluster of its moment, so it is read then.
     Until(String),
     /// A command for the cluster, with its arguments.
-    Typed(&'static ClusterVerb, String),
+    Typed(&'static ClusterCommandSpec, String),
     Released(Command),
     View(String),
 }
 
 /// Lines with their meanings.
-type Statements<'a> = Vec<(&'a BlockLine, Statement)>;
+type ScriptStatements<'a> = Vec<(&'a CommandBlockLine, ScriptStatement)>;
 
 /// The cluster that the first lines of a block describe.
 #[derive(Debug, Default)]
@@ -67,7 +67,10 @@ pub struct ClusterSetup {
 
 impl LectureCompiler<'_> {
     /// Returns the lines that begin a cluster, and the others.
-    pub(super) fn read_block<'a>(&mut self, lines: &'a [BlockLine]) -> (Statements<'a>, Statements<'a>) {
+    pub(super) fn read_block<'a>(
+        &mut self,
+        lines: &'a [CommandBlockLine],
+    ) -> (ScriptStatements<'a>, ScriptStatements<'a>) {
         let mut statements = Vec::new();
         for line in lines {
             match self.meaning_of(line) {
@@ -76,10 +79,13 @@ impl LectureCompiler<'_> {
             }
         }
 
-        let is_start = |statement: &Statement| {
+        let is_start = |statement: &ScriptStatement| {
             matches!(
                 statement,
-                Statement::Origin(_) | Statement::Seed(_) | Statement::Figure2(_) | Statement::Story(_)
+                ScriptStatement::Origin(_)
+                    | ScriptStatement::Seed(_)
+                    | ScriptStatement::Figure2(_)
+                    | ScriptStatement::Story(_)
             )
         };
         let head = statements
@@ -88,7 +94,7 @@ impl LectureCompiler<'_> {
             .count();
         let rest = statements.split_off(head);
 
-        if let ([(_, Statement::Story(rule))], Some((line, _))) = (&statements[..], rest.first()) {
+        if let ([(_, ScriptStatement::Story(rule))], Some((line, _))) = (&statements[..], rest.first()) {
             let problem =
                 format!("Nothing can follow `without` in its block. `break {rule}` acts on your own cluster");
             self.refuse_line(line, problem);
@@ -96,34 +102,34 @@ impl LectureCompiler<'_> {
         (statements, rest)
     }
 
-    pub(super) fn rehearse(&mut self, lines: &[BlockLine], is_unseen: bool) -> PlayedBlock {
+    pub(super) fn rehearse(&mut self, lines: &[CommandBlockLine], is_unseen: bool) -> PlayedCommandBlock {
         let (head, rest) = self.read_block(lines);
         let begins = !head.is_empty();
         let mut included = self.start(head);
-        let setup = begins.then(|| self.current_cluster.setup());
+        let setup = begins.then(|| self.lecture_cluster_state.setup());
 
         let before = self
-            .current_cluster
+            .lecture_cluster_state
             .rehearsal
-            .run_after(self.current_cluster.rehearsal.commands());
-        let skipped = self.current_cluster.rehearsal.commands();
+            .run_after(self.lecture_cluster_state.rehearsal.commands());
+        let skipped = self.lecture_cluster_state.rehearsal.commands();
         let decider = self.perform(rest, is_unseen);
-        let run = Some(self.current_cluster.rehearsal.run_after(skipped))
+        let run = Some(self.lecture_cluster_state.rehearsal.run_after(skipped))
             .filter(|run| *run != before)
             .map(|run| RunSegment { decider, ..run });
         if run.is_some() {
             // The notes of a scene are about its beginning.
-            included = IncludedSlides::None;
+            included = ClusterSlideSource::None;
         }
-        PlayedBlock { setup, run, included }
+        PlayedCommandBlock { setup, run, included }
     }
 
-    fn meaning_of(&mut self, line: &BlockLine) -> Result<Statement, String> {
+    fn meaning_of(&mut self, line: &CommandBlockLine) -> Result<ScriptStatement, String> {
         if line.text.contains(is_unsafe) {
             return Err("This line has an invisible or control character. Delete it".to_owned());
         }
         if let Ok(command) = ron_options().from_str(&line.text) {
-            return Ok(Statement::Released(command));
+            return Ok(ScriptStatement::Released(command));
         }
 
         let (typed, _) = command_in(&line.text);
@@ -139,22 +145,22 @@ impl LectureCompiler<'_> {
         Ok(match name {
             "nodes" => {
                 let most = u32::try_from(NODES_MAX).unwrap_or(u32::MAX);
-                Statement::Origin(ClusterOrigin::Nodes(count(text, most)?.into()))
+                ScriptStatement::Origin(ClusterOrigin::Nodes(count(text, most)?.into()))
             }
             "logs" => {
                 let logs =
                     required(text).map_err(|_| "Write all logs in this line, as in: logs 1 1 2 / 1 / 1 3")?;
-                Statement::Origin(ClusterOrigin::Logs(logs.parse::<State>()?))
+                ScriptStatement::Origin(ClusterOrigin::Logs(logs.parse::<State>()?))
             }
-            "open" => Statement::Origin(self.origin_named(required(text)?, line.number)?),
-            "without" => Statement::Story(any_rule_named(required(text)?)?),
-            "seed" => Statement::Seed(seed(text)?),
-            "figure-2" => Statement::Figure2(text.is_empty() || switch(text)?.is_on()),
-            "until" => Statement::Until(text.to_owned()),
-            "wait" => Statement::Wait(WaitCommand::time(text)?),
+            "open" => ScriptStatement::Origin(self.origin_named(required(text)?, line.number)?),
+            "without" => ScriptStatement::Story(any_rule_named(required(text)?)?),
+            "seed" => ScriptStatement::Seed(seed(text)?),
+            "figure-2" => ScriptStatement::Figure2(text.is_empty() || switch(text)?.is_on()),
+            "until" => ScriptStatement::Until(text.to_owned()),
+            "wait" => ScriptStatement::Wait(WaitCommand::time(text)?),
             _ => match verb_called(name) {
-                Some(verb) => Statement::Typed(verb, text.to_owned()),
-                None => Statement::View(format!("{name} {text}").trim_end().to_owned()),
+                Some(verb) => ScriptStatement::Typed(verb, text.to_owned()),
+                None => ScriptStatement::View(format!("{name} {text}").trim_end().to_owned()),
             },
         })
     }
@@ -167,22 +173,22 @@ impl LectureCompiler<'_> {
         self.lecture.opens_file.get_or_insert(line);
         let run = self.surroundings.load(name)?;
         if let Some(warning) = self.surroundings.warning_about_save(name) {
-            let finding = AuthorFinding::of_loss(ContentLoss::OtherFile, line, warning);
+            let finding = AuthorFinding::of_loss(SlideContentProblem::OtherFile, line, warning);
             self.lecture.findings.push(finding);
         }
         Ok(ClusterOrigin::File(name.to_owned(), Box::new(run)))
     }
 
-    pub(super) fn head_of(&mut self, lines: Statements<'_>) -> ClusterSetup {
+    pub(super) fn head_of(&mut self, lines: ScriptStatements<'_>) -> ClusterSetup {
         let mut setup = ClusterSetup::default();
         for (line, statement) in lines {
             match statement {
-                Statement::Story(_) => {
+                ScriptStatement::Story(_) => {
                     self.refuse_line(line, "`without` has its own cluster. Give it its own block");
                 }
-                Statement::Origin(origin) if setup.origin.is_none() => setup.origin = Some(origin),
-                Statement::Seed(own) => setup.seed = Some(own),
-                Statement::Figure2(own) => setup.is_figure_2 = Some(own),
+                ScriptStatement::Origin(origin) if setup.origin.is_none() => setup.origin = Some(origin),
+                ScriptStatement::Seed(own) => setup.seed = Some(own),
+                ScriptStatement::Figure2(own) => setup.is_figure_2 = Some(own),
                 _ => self.refuse_line(
                     line,
                     "This block has begun a cluster already. Keep only one of the two lines",
@@ -193,10 +199,10 @@ impl LectureCompiler<'_> {
     }
 
     /// Begins the cluster that the first lines of a block describe.
-    fn start(&mut self, head: Statements<'_>) -> IncludedSlides {
+    fn start(&mut self, head: ScriptStatements<'_>) -> ClusterSlideSource {
         let first = match head[..] {
-            [] => return IncludedSlides::None,
-            [(line, Statement::Story(rule))] => return self.start_story(rule, line),
+            [] => return ClusterSlideSource::None,
+            [(line, ScriptStatement::Story(rule))] => return self.start_story(rule, line),
             [(first, _), ..] => first,
         };
         let ClusterSetup {
@@ -206,7 +212,7 @@ impl LectureCompiler<'_> {
         } = self.head_of(head);
 
         // As on the screen, `seed` alone begins the current cluster again.
-        let mut recipe = origin.map_or_else(|| self.current_cluster.recipe.clone(), RunRecipe::from);
+        let mut recipe = origin.map_or_else(|| self.lecture_cluster_state.recipe.clone(), RunRecipe::from);
         recipe.seed = seed.or(recipe.seed);
         recipe.is_figure_2 = is_figure_2.or(recipe.is_figure_2);
         if let ClusterOrigin::Logs(state) = &recipe.origin {
@@ -224,20 +230,20 @@ impl LectureCompiler<'_> {
             Vec::new()
         });
 
-        if matches!(self.current_cluster.recipe.origin, ClusterOrigin::Logs(_))
-            && let Some(warning) = possible::warning(&self.current_cluster.rehearsal.snapshot())
+        if matches!(self.lecture_cluster_state.recipe.origin, ClusterOrigin::Logs(_))
+            && let Some(warning) = possible::warning(&self.lecture_cluster_state.rehearsal.snapshot())
         {
             self.remark(first.number, warning);
         }
-        IncludedSlides::Scene(notes)
+        ClusterSlideSource::Scene(notes)
     }
 
-    fn start_story(&mut self, rule: AnyRule, line: &BlockLine) -> IncludedSlides {
+    fn start_story(&mut self, rule: AnyRule, line: &CommandBlockLine) -> ClusterSlideSource {
         match story_start(rule).and_then(|recipe| self.begin(recipe.clone(), recipe.cluster()?, true)) {
-            Ok(()) => IncludedSlides::Story(rule),
+            Ok(()) => ClusterSlideSource::Story(rule),
             Err(problem) => {
                 self.refuse_line(line, problem);
-                IncludedSlides::None
+                ClusterSlideSource::None
             }
         }
     }

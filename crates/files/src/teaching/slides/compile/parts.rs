@@ -9,14 +9,14 @@ use crate::rehearsal::RunSegment;
 use crate::teaching::slides::content::{RichText, TextBlock, TextSpan, words_of};
 use crate::teaching::slides::markdown::{HiddenElementKind, MarkdownElement};
 use crate::teaching::slides::slide::{
-    ClusterVisibility, LecturePart, LectureSlide, PartHeading, SlideSetup, lettered,
+    ClusterVisibility, LecturePart, LectureSlide, PartHeading, SlideClusterSetup, lettered,
 };
 
 /// The lowest level of a heading that begins a section. A section has its own view, and no cluster at first.
 const SECTION: u8 = 2;
 
 /// The part that is being written.
-pub(super) struct PartDraft {
+pub(super) struct LecturePartDraft {
     part: LecturePart,
     /// The line at which it begins.
     line: usize,
@@ -30,12 +30,12 @@ pub(super) struct PartDraft {
     notes: Vec<String>,
     /// The line of a slide that must come next, even if no text does.
     reserved: Option<usize>,
-    last_block: LastBlockDistance,
+    last_block: CommandBlockRecency,
 }
 
 /// The distance from the last block of commands.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum LastBlockDistance {
+enum CommandBlockRecency {
     /// No block has come yet, or the lesson has moved on from its cluster.
     None,
     InEarlierSection,
@@ -46,7 +46,7 @@ enum LastBlockDistance {
     Spent,
 }
 
-impl PartDraft {
+impl LecturePartDraft {
     pub(super) fn new(title: String) -> Self {
         Self {
             part: LecturePart::of(title, []),
@@ -56,13 +56,13 @@ impl PartDraft {
             answer: None,
             notes: Vec::new(),
             reserved: None,
-            last_block: LastBlockDistance::None,
+            last_block: CommandBlockRecency::None,
         }
     }
 
     /// True if the last slide can take more text, and a block.
     fn is_open(&self) -> bool {
-        !self.part.slides.is_empty() && self.last_block != LastBlockDistance::Spent
+        !self.part.slides.is_empty() && self.last_block != CommandBlockRecency::Spent
     }
 
     fn last(&mut self) -> &mut LectureSlide {
@@ -154,8 +154,8 @@ impl LectureCompiler<'_> {
         let draft = &mut self.draft;
         if level <= SECTION && draft.part.setup.is_none() {
             self.view.clear();
-            if draft.last_block != LastBlockDistance::None {
-                draft.last_block = LastBlockDistance::InEarlierSection;
+            if draft.last_block != CommandBlockRecency::None {
+                draft.last_block = CommandBlockRecency::InEarlierSection;
             }
         }
 
@@ -175,7 +175,7 @@ impl LectureCompiler<'_> {
 
     pub(super) fn add_content(&mut self, block: TextBlock, line: usize) {
         // A short text can be about the cluster of an earlier section, but a list or a table hardly is.
-        let needs_room = !block.is_prose() && self.draft.last_block == LastBlockDistance::InEarlierSection;
+        let needs_room = !block.is_prose() && self.draft.last_block == CommandBlockRecency::InEarlierSection;
 
         if self.draft.is_open() {
             self.draft.extend(block);
@@ -249,7 +249,7 @@ impl LectureCompiler<'_> {
         let draft = &mut self.draft;
         draft.reserved = None;
         if draft.part.setup.is_none() {
-            draft.part.setup = Some(self.current_cluster.setup());
+            draft.part.setup = Some(self.lecture_cluster_state.setup());
         }
         if let Some(last) = draft.part.slides.last_mut()
             && (last.answer.is_some() || last.plays() && last.note.show.contains('?'))
@@ -258,11 +258,13 @@ impl LectureCompiler<'_> {
         }
 
         let visibility = match draft.last_block {
-            LastBlockDistance::None => ClusterVisibility::Hidden,
-            LastBlockDistance::InEarlierSection if self.lecture.is_deck => ClusterVisibility::Hidden,
-            LastBlockDistance::InEarlierSection | LastBlockDistance::InSection => ClusterVisibility::IfRoom,
-            LastBlockDistance::Unseen | LastBlockDistance::Spent => {
-                draft.last_block = LastBlockDistance::InSection;
+            CommandBlockRecency::None => ClusterVisibility::Hidden,
+            CommandBlockRecency::InEarlierSection if self.lecture.is_deck => ClusterVisibility::Hidden,
+            CommandBlockRecency::InEarlierSection | CommandBlockRecency::InSection => {
+                ClusterVisibility::IfRoom
+            }
+            CommandBlockRecency::Unseen | CommandBlockRecency::Spent => {
+                draft.last_block = CommandBlockRecency::InSection;
                 ClusterVisibility::Shown
             }
         };
@@ -270,7 +272,7 @@ impl LectureCompiler<'_> {
         let mut slide = LectureSlide {
             view: self.view.clone(),
             line,
-            state: self.current_cluster.rehearsal.summary(),
+            state: self.lecture_cluster_state.rehearsal.summary(),
             blocks: Some(place..place),
             visibility,
             is_authored: true,
@@ -365,12 +367,16 @@ impl LectureCompiler<'_> {
 
     /// Lets the part begin at this moment.
     pub(super) fn begin_unseen(&mut self) {
-        self.draft.part.setup = Some(self.current_cluster.setup());
-        self.draft.last_block = LastBlockDistance::Unseen;
+        self.draft.part.setup = Some(self.lecture_cluster_state.setup());
+        self.draft.last_block = CommandBlockRecency::Unseen;
     }
 
     /// Says what the `PgDn` after the last slide does.
-    pub(in crate::teaching::slides) fn attach(&mut self, setup: Option<SlideSetup>, run: Option<RunSegment>) {
+    pub(in crate::teaching::slides) fn attach(
+        &mut self,
+        setup: Option<SlideClusterSetup>,
+        run: Option<RunSegment>,
+    ) {
         let is_prose = self.draft.part.blocks.last().is_none_or(TextBlock::is_prose);
         let slide = self.draft.last();
         match (&setup, slide.visibility) {
@@ -382,8 +388,8 @@ impl LectureCompiler<'_> {
         slide.note.again = setup.is_some();
         slide.setup = setup;
         slide.run = run;
-        slide.ending = Some(self.current_cluster.rehearsal.summary());
-        self.draft.last_block = LastBlockDistance::Spent;
+        slide.ending = Some(self.lecture_cluster_state.rehearsal.summary());
+        self.draft.last_block = CommandBlockRecency::Spent;
     }
 
     pub(super) fn end_part(&mut self) {
@@ -405,9 +411,9 @@ impl LectureCompiler<'_> {
         let draft = &mut self.draft;
         if matches!(
             draft.last_block,
-            LastBlockDistance::Unseen | LastBlockDistance::Spent
+            CommandBlockRecency::Unseen | CommandBlockRecency::Spent
         ) {
-            draft.last_block = LastBlockDistance::InSection;
+            draft.last_block = CommandBlockRecency::InSection;
         }
         draft.is_headed = false;
 

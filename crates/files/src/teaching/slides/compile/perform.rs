@@ -5,16 +5,16 @@ use raft_server::machine::{Inspect, KeyValueCommand};
 use raft_simulator::playground::{Command, NODES_MAX};
 
 use super::LectureCompiler;
-use super::block::Statement;
-use super::script::{StatusForm, StatusPrint};
-use crate::language::{ClusterVerb, ParseContext, WaitCommand, decider_of};
+use super::block::ScriptStatement;
+use super::script::{ScriptStatusRequest, StatusOutputFormat};
+use crate::language::{ClusterCommandSpec, ParseContext, WaitCommand, decider_of};
 use crate::lesson::CommandKind;
 use crate::rehearsal::{
     CommandPrerequisite, RehearsalError, RunSegment, awaits_elections, comes_first, takes_time,
 };
 use crate::save::scalar::brief;
 use crate::teaching::homework::permit::AttemptedCommands;
-use crate::teaching::slides::markdown::BlockLine;
+use crate::teaching::slides::markdown::CommandBlockLine;
 
 /// The commands since time last ran.
 struct PendingCommands {
@@ -26,25 +26,29 @@ struct PendingCommands {
 
 /// The state of a block between two lines.
 #[derive(Default)]
-struct BlockState {
+struct CommandBlockState {
     pending: Option<PendingCommands>,
     /// The server whose answer the last line has waited for.
     decider: Option<NodeId>,
     /// The `status` lines since the last command. They show its effect, if time runs for that.
-    statuses: Vec<StatusForm>,
+    statuses: Vec<StatusOutputFormat>,
 }
 
 impl<M: Inspect + Default> LectureCompiler<'_, M> {
     /// Returns the server whose answer ends the block.
-    pub(super) fn perform(&mut self, lines: Vec<(&BlockLine, Statement)>, is_unseen: bool) -> Option<NodeId> {
-        self.current_cluster.rehearsal.begin_block();
-        let mut state = BlockState::default();
+    pub(super) fn perform(
+        &mut self,
+        lines: Vec<(&CommandBlockLine, ScriptStatement)>,
+        is_unseen: bool,
+    ) -> Option<NodeId> {
+        self.lecture_cluster_state.rehearsal.begin_block();
+        let mut state = CommandBlockState::default();
         for (line, statement) in lines {
-            if self.gives_up() || self.current_cluster.is_derailed {
+            if self.gives_up() || self.lecture_cluster_state.is_derailed {
                 return None;
             }
             if let Err(error) = self.perform_line(line, statement, &mut state) {
-                self.current_cluster.is_derailed = matches!(error, RehearsalError::Unmet { .. });
+                self.lecture_cluster_state.is_derailed = matches!(error, RehearsalError::Unmet { .. });
                 self.refuse_line(line, error);
             }
         }
@@ -58,7 +62,7 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
         }) = state.pending.take().filter(is_due)
         {
             let may_elect = was_led && !is_unseen && awaits_elections(commands.iter());
-            if let Err(error) = self.current_cluster.rehearsal.settle(may_elect) {
+            if let Err(error) = self.lecture_cluster_state.rehearsal.settle(may_elect) {
                 self.refuse(line, error);
             }
         }
@@ -67,11 +71,11 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     }
 
     /// Gives the `status` lines since the last command the current moment.
-    fn place_statuses(&mut self, state: &mut BlockState) {
-        let rehearsal = &self.current_cluster.rehearsal;
+    fn place_statuses(&mut self, state: &mut CommandBlockState) {
+        let rehearsal = &self.lecture_cluster_state.rehearsal;
         let commands = rehearsal.commands();
         let RunSegment { until, events, .. } = rehearsal.run_after(commands);
-        let placed = state.statuses.drain(..).map(|form| StatusPrint {
+        let placed = state.statuses.drain(..).map(|form| ScriptStatusRequest {
             form,
             at: until,
             events,
@@ -82,36 +86,39 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
 
     fn perform_line(
         &mut self,
-        line: &BlockLine,
-        statement: Statement,
-        state: &mut BlockState,
+        line: &CommandBlockLine,
+        statement: ScriptStatement,
+        state: &mut CommandBlockState,
     ) -> Result<(), RehearsalError> {
-        let rehearsal = &mut self.current_cluster.rehearsal;
+        let rehearsal = &mut self.lecture_cluster_state.rehearsal;
         match statement {
-            Statement::Typed(verb, arguments) => {
+            ScriptStatement::Typed(verb, arguments) => {
                 self.pause_before(verb.kind, state)?;
                 self.give_typed(line, verb, &arguments, state)
             }
-            Statement::Released(command) => {
+            ScriptStatement::Released(command) => {
                 self.pause_before(CommandKind::of(&command), state)?;
                 self.give(line, None, vec![command], state)
             }
-            Statement::Until(text) => {
+            ScriptStatement::Until(text) => {
                 let wait = rehearsal.with_cluster(|context| WaitCommand::until(&text, context));
                 let wait = wait.map_err(RehearsalError::Unreadable)?;
                 self.wait(&wait, line, state)
             }
-            Statement::Wait(wait) => self.wait(&wait, line, state),
-            Statement::View(text) => {
+            ScriptStatement::Wait(wait) => self.wait(&wait, line, state),
+            ScriptStatement::View(text) => {
                 let text = rehearsal.with_cluster(|context| with_usual_server(text, context));
                 let checked = self.surroundings.check_view(&text, &rehearsal.snapshot());
                 checked.map_err(RehearsalError::Unreadable)?;
 
-                state.statuses.extend(StatusForm::of(&text));
+                state.statuses.extend(StatusOutputFormat::of(&text));
                 self.view.push(text);
                 Ok(())
             }
-            Statement::Origin(_) | Statement::Seed(_) | Statement::Figure2(_) | Statement::Story(_) => {
+            ScriptStatement::Origin(_)
+            | ScriptStatement::Seed(_)
+            | ScriptStatement::Figure2(_)
+            | ScriptStatement::Story(_) => {
                 let problem = "This begins a new cluster, so it must come first in its block";
                 Err(RehearsalError::Unreadable(problem.to_owned()))
             }
@@ -119,11 +126,15 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     }
 
     /// Lets the last command have its effect, if the next one builds on it.
-    fn pause_before(&mut self, next: CommandKind, state: &mut BlockState) -> Result<(), RehearsalError> {
+    fn pause_before(
+        &mut self,
+        next: CommandKind,
+        state: &mut CommandBlockState,
+    ) -> Result<(), RehearsalError> {
         let last = state.pending.as_ref().and_then(|pending| pending.commands.last());
         if last.is_some_and(|last| comes_first(last, next)) {
             state.pending = None;
-            self.current_cluster.rehearsal.settle(false)?;
+            self.lecture_cluster_state.rehearsal.settle(false)?;
         }
         self.place_statuses(state);
         Ok(())
@@ -132,12 +143,12 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     /// Gives a command. If its leader or its message is not there yet, waits for that first.
     fn give_typed(
         &mut self,
-        line: &BlockLine,
-        verb: &ClusterVerb,
+        line: &CommandBlockLine,
+        verb: &ClusterCommandSpec,
         arguments: &str,
-        state: &mut BlockState,
+        state: &mut CommandBlockState,
     ) -> Result<(), RehearsalError> {
-        let rehearsal = &mut self.current_cluster.rehearsal;
+        let rehearsal = &mut self.lecture_cluster_state.rehearsal;
         let prerequisite =
             rehearsal.with_cluster(|context| CommandPrerequisite::message(verb, arguments, context));
         if let Some(prerequisite @ CommandPrerequisite::Message(from, to)) = prerequisite {
@@ -156,12 +167,12 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
 
         let text = format!("{} {arguments}", verb.name);
         let mut attempt = |this: &mut Self| {
-            let commands = this.current_cluster.rehearsal.read(text.trim_end())?;
+            let commands = this.lecture_cluster_state.rehearsal.read(text.trim_end())?;
             this.give(line, Some(verb.name), commands, state)
         };
         match attempt(self) {
             Err(RehearsalError::NoLeader) => {
-                self.current_cluster
+                self.lecture_cluster_state
                     .rehearsal
                     .wait(&CommandPrerequisite::Leader.wait())
                     .map_err(|error| match error {
@@ -178,15 +189,15 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
 
     fn give(
         &mut self,
-        line: &BlockLine,
+        line: &CommandBlockLine,
         verb: Option<&str>,
         commands: Vec<Command>,
-        state: &mut BlockState,
+        state: &mut CommandBlockState,
     ) -> Result<(), RehearsalError> {
         if let Some(referee) = &self.referee {
             let (given, (now, _)) = (
-                self.current_cluster.rehearsal.commands(),
-                self.current_cluster.rehearsal.moment(),
+                self.lecture_cluster_state.rehearsal.commands(),
+                self.lecture_cluster_state.rehearsal.moment(),
             );
             let attempt = AttemptedCommands {
                 verb,
@@ -197,20 +208,25 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
             }
         }
 
-        let was_led = !self.current_cluster.rehearsal.snapshot().leaders().is_empty();
+        let was_led = !self
+            .lecture_cluster_state
+            .rehearsal
+            .snapshot()
+            .leaders()
+            .is_empty();
         state.decider = None;
 
         for command in commands {
-            self.current_cluster.rehearsal.give(command.clone())?;
+            self.lecture_cluster_state.rehearsal.give(command.clone())?;
 
             // A slide can be about a refusal, so it is no mistake.
-            if let Some(refusal) = self.current_cluster.rehearsal.refusal() {
+            if let Some(refusal) = self.lecture_cluster_state.rehearsal.refusal() {
                 self.remark(line.number, format!("`{}`: {refusal}", brief(&line.text)));
             }
             if let Command::Propose { command, .. } = &command
                 && let Some(doubt) = doubt_about(command)
                 && !self
-                    .current_cluster
+                    .lecture_cluster_state
                     .rehearsal
                     .with_cluster(|context| context.machine_vtable.is_own())
             {
@@ -230,12 +246,12 @@ impl<M: Inspect + Default> LectureCompiler<'_, M> {
     fn wait(
         &mut self,
         wait: &WaitCommand,
-        line: &BlockLine,
-        state: &mut BlockState,
+        line: &CommandBlockLine,
+        state: &mut CommandBlockState,
     ) -> Result<(), RehearsalError> {
         self.place_statuses(state);
         let follows_command = state.pending.take().is_some();
-        let rehearsal = &mut self.current_cluster.rehearsal;
+        let rehearsal = &mut self.lecture_cluster_state.rehearsal;
         let WaitCommand::Until(condition) = wait else {
             state.decider = None;
             return rehearsal.wait(wait);

@@ -7,24 +7,24 @@ use raft_consensus::types::VirtualTime;
 use raft_server::machine::Inspect;
 use raft_simulator::playground::TimedCommand;
 
-use super::block::{ClusterSetup, Statement};
-use super::{CurrentCluster, LectureCompiler};
+use super::block::{ClusterSetup, ScriptStatement};
+use super::{LectureClusterState, LectureCompiler};
 use crate::rehearsal::{Rehearsal, RunSegment};
-use crate::teaching::homework::referee::TaskReferee;
+use crate::teaching::homework::referee::TaskLimitEnforcer;
 use crate::teaching::slides::included::story_start;
-use crate::teaching::slides::markdown::{BlockLine, lines_of};
-use crate::teaching::slides::{AuthorFinding, CompileEnvironment, CompiledLecture, LINES_MAX};
+use crate::teaching::slides::markdown::{CommandBlockLine, lines_of};
+use crate::teaching::slides::{AuthorFinding, CompiledLecture, LINES_MAX, LectureCompileHost};
 
 /// A script that has been read, but not played.
 #[derive(Default)]
-pub struct PlainScript {
+pub struct ParsedCommandScript {
     /// The cluster that its first lines describe.
     pub setup: ClusterSetup,
     /// The lines that can't be read.
     pub findings: Vec<AuthorFinding>,
     /// The task that limits its commands.
-    pub referee: Option<Box<TaskReferee>>,
-    lines: Vec<(BlockLine, Statement)>,
+    pub referee: Option<Box<TaskLimitEnforcer>>,
+    lines: Vec<(CommandBlockLine, ScriptStatement)>,
 }
 
 /// The result of playing a script.
@@ -37,16 +37,16 @@ pub struct PlayedScript {
     /// The commands for the view.
     pub view: Vec<String>,
     /// Its `status` lines.
-    pub statuses: Vec<StatusPrint>,
+    pub statuses: Vec<ScriptStatusRequest>,
     /// Mistakes and remarks, in the order of their lines.
     pub findings: Vec<AuthorFinding>,
 }
 
 /// A moment at which a script prints the cluster.
 #[derive(Clone, Copy, Debug)]
-pub struct StatusPrint {
+pub struct ScriptStatusRequest {
     /// The form of the output.
-    pub form: StatusForm,
+    pub form: StatusOutputFormat,
     /// The time.
     pub at: VirtualTime,
     /// Number of events that are executed at that time.
@@ -57,14 +57,14 @@ pub struct StatusPrint {
 
 /// The output of a `status` line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StatusForm {
+pub enum StatusOutputFormat {
     /// A row for each server.
     Table,
     /// The object of `run --format json`.
     Json,
 }
 
-impl StatusForm {
+impl StatusOutputFormat {
     /// Returns `None` for any other line about the view.
     pub(super) fn of(line: &str) -> Option<Self> {
         match line.to_lowercase().as_str() {
@@ -75,12 +75,12 @@ impl StatusForm {
     }
 }
 
-impl PlainScript {
+impl ParsedCommandScript {
     /// The number of each line that is from the command line, and not from the file.
     pub const ADDED_LINE: usize = 0;
 
     /// Puts these lines before its own commands.
-    pub fn begin_with(&mut self, text: &str, surroundings: &dyn CompileEnvironment) {
+    pub fn begin_with(&mut self, text: &str, surroundings: &dyn LectureCompileHost) {
         let mut lines = lines_of(text, 1);
         for line in &mut lines {
             line.number = Self::ADDED_LINE;
@@ -104,7 +104,7 @@ impl PlainScript {
     }
 
     /// Reads a text.
-    pub fn read(text: &str, surroundings: &dyn CompileEnvironment) -> Self {
+    pub fn read(text: &str, surroundings: &dyn LectureCompileHost) -> Self {
         let mut compiler = compiler(Vec::new(), surroundings);
         let mut lines = lines_of(text, 1);
         if let Some(line) = lines.get(LINES_MAX) {
@@ -118,7 +118,7 @@ impl PlainScript {
         }
 
         let (head, rest) = compiler.read_block(&lines);
-        let setup = if let [(line, Statement::Story(rule))] = head[..] {
+        let setup = if let [(line, ScriptStatement::Story(rule))] = head[..] {
             let recipe = story_start(rule).map_err(|problem| compiler.refuse_line(line, problem));
             ClusterSetup {
                 origin: recipe.ok().map(|recipe| recipe.origin),
@@ -140,7 +140,7 @@ impl PlainScript {
     }
 
     /// True if a line of a text begins or changes a cluster, or lets time run.
-    pub fn has_command(text: &str, surroundings: &dyn CompileEnvironment) -> bool {
+    pub fn has_command(text: &str, surroundings: &dyn LectureCompileHost) -> bool {
         // The row `d 1 1 2` of typed logs must not count as an abbreviated command.
         const SHORTEST_NAME: usize = 3;
 
@@ -152,7 +152,7 @@ impl PlainScript {
         !head.is_empty()
             || rest
                 .iter()
-                .any(|(_, statement)| !matches!(statement, Statement::View(_)))
+                .any(|(_, statement)| !matches!(statement, ScriptStatement::View(_)))
     }
 
     /// True if all of its commands are from the command line.
@@ -169,9 +169,10 @@ impl PlainScript {
     pub fn play<M: Inspect + Default>(
         self,
         rehearsal: Rehearsal<M>,
-        surroundings: &dyn CompileEnvironment,
+        surroundings: &dyn LectureCompileHost,
     ) -> PlayedScript {
-        let (lines, statements): (Vec<BlockLine>, Vec<Statement>) = self.lines.into_iter().unzip();
+        let (lines, statements): (Vec<CommandBlockLine>, Vec<ScriptStatement>) =
+            self.lines.into_iter().unzip();
         let mut compiler = compiler(self.findings, surroundings).on(rehearsal);
         compiler.referee = self.referee;
         compiler.perform(lines.iter().zip(statements).collect(), false);
@@ -179,8 +180,8 @@ impl PlainScript {
         let mut findings = compiler.lecture.findings;
         findings.sort_by_key(|finding| finding.line);
         PlayedScript {
-            run: compiler.current_cluster.rehearsal.run_after(0),
-            scheduled: compiler.current_cluster.rehearsal.scheduled_commands(),
+            run: compiler.lecture_cluster_state.rehearsal.run_after(0),
+            scheduled: compiler.lecture_cluster_state.rehearsal.scheduled_commands(),
             view: compiler.view,
             statuses: compiler.statuses,
             findings,
@@ -188,7 +189,7 @@ impl PlainScript {
     }
 }
 
-fn compiler(findings: Vec<AuthorFinding>, surroundings: &dyn CompileEnvironment) -> LectureCompiler<'_> {
+fn compiler(findings: Vec<AuthorFinding>, surroundings: &dyn LectureCompileHost) -> LectureCompiler<'_> {
     let lecture = CompiledLecture {
         findings,
         ..CompiledLecture::default()
@@ -200,13 +201,13 @@ impl<'a> LectureCompiler<'a> {
     /// Gives its commands to another cluster. It can't make slides any more.
     fn on<M>(self, rehearsal: Rehearsal<M>) -> LectureCompiler<'a, M> {
         LectureCompiler {
-            current_cluster: CurrentCluster {
+            lecture_cluster_state: LectureClusterState {
                 rehearsal,
-                recipe: self.current_cluster.recipe,
-                start: self.current_cluster.start,
-                is_story: self.current_cluster.is_story,
-                is_derailed: self.current_cluster.is_derailed,
-                transcript: self.current_cluster.transcript,
+                recipe: self.lecture_cluster_state.recipe,
+                start: self.lecture_cluster_state.start,
+                is_story: self.lecture_cluster_state.is_story,
+                is_derailed: self.lecture_cluster_state.is_derailed,
+                transcript: self.lecture_cluster_state.transcript,
             },
             surroundings: self.surroundings,
             lecture: self.lecture,

@@ -12,12 +12,12 @@ use std::ops::Range;
 use pulldown_cmark::{CodeBlockKind, Event, Options, Parser, Tag};
 
 use super::OPTIONS;
-use super::divs::NoteDivs;
+use super::divs::SpeakerNoteDivs;
 use super::html::{is_among, lost_setting};
 use super::lost_text::check_front_matter;
 use super::marks::check_marks;
 use super::source::MarkdownSource;
-use crate::teaching::slides::{AuthorFinding, ContentLoss};
+use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
 
 /// Settings in the front matter that only tools for slides have. Any document can have a `title`.
 const SETTINGS_OF_TOOLS: &str = "\
@@ -33,7 +33,7 @@ const THEMES_OF_TOOLS: &str = "\
 
 /// The meaning of `>`.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum QuotationMeaning {
+pub(super) enum BlockquoteRole {
     SpeakerNotes,
     /// Speaker notes that 0.1.6 showed, because front matter or a line with `Note:` suggested another tool.
     FormerlyShown,
@@ -49,14 +49,14 @@ pub(super) enum QuotationMeaning {
 pub(super) struct SlideDeck<'a> {
     /// False for lecture notes, which are one piece.
     pub(super) has_slides: bool,
-    pub(super) quotations: QuotationMeaning,
+    pub(super) quotations: BlockquoteRole,
     /// True if a comment or a setting is for reveal.js.
     pub(super) is_for_reveal: bool,
     /// True if the front matter or a `layout` suggests Slidev.
     pub(super) may_be_slidev: bool,
     /// True if the file has a mark of Slidev, Pandoc or Quarto. These show lines with `Note:` or `>`.
     pub(super) shows_note_lines: bool,
-    pub(super) note_divs: NoteDivs,
+    pub(super) note_divs: SpeakerNoteDivs,
     pub(super) title: Option<String>,
     pub(super) sections: Vec<DeckSection<'a>>,
     pub(super) findings: Vec<AuthorFinding>,
@@ -78,7 +78,7 @@ pub(super) struct FrontMatter<'a> {
 
 /// The places of a text that decide where it is cut, as ranges of bytes in their order.
 #[derive(Default)]
-struct DeckLandmarks {
+struct DeckSplitMarkers {
     rules: Vec<Range<usize>>,
     /// The headings with their levels.
     headings: Vec<(usize, Range<usize>)>,
@@ -89,14 +89,14 @@ struct DeckLandmarks {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum SlideTool {
+enum MarkdownSlideDialect {
     Presenterm,
     Marp,
     Reveal,
 }
 
 /// A place at which a new piece begins.
-struct SectionBreak {
+struct SlideOrNotesBreak {
     /// The bytes that belong to neither piece.
     range: Range<usize>,
     begins_notes: bool,
@@ -107,14 +107,14 @@ impl<'a> SlideDeck<'a> {
         let front = FrontMatter::of(text);
         let body = &text[front.text.len()..];
         let first_line = 1 + front.text.matches('\n').count();
-        let landmarks = DeckLandmarks::of(body);
+        let landmarks = DeckSplitMarkers::of(body);
 
         let tool = if landmarks.lines(body).any(|(_, line)| is_end_of_slide(line)) {
-            Some(SlideTool::Presenterm)
+            Some(MarkdownSlideDialect::Presenterm)
         } else if front.get("marp") == Some("true") {
-            Some(SlideTool::Marp)
+            Some(MarkdownSlideDialect::Marp)
         } else {
-            (!landmarks.rules.is_empty()).then_some(SlideTool::Reveal)
+            (!landmarks.rules.is_empty()).then_some(MarkdownSlideDialect::Reveal)
         };
         let cuts = tool.map_or_else(Vec::new, |tool| landmarks.cuts(body, tool, &front));
 
@@ -122,17 +122,17 @@ impl<'a> SlideDeck<'a> {
         let has_hint =
             !front.text.is_empty() || has_attributes(body) || cuts.iter().any(|cut| cut.begins_notes);
         let quotations = match tool {
-            Some(SlideTool::Presenterm | SlideTool::Marp) => QuotationMeaning::Shown,
-            Some(SlideTool::Reveal) if landmarks.has_attributes || front.is_for_slides() => {
-                QuotationMeaning::Shown
+            Some(MarkdownSlideDialect::Presenterm | MarkdownSlideDialect::Marp) => BlockquoteRole::Shown,
+            Some(MarkdownSlideDialect::Reveal) if landmarks.has_attributes || front.is_for_slides() => {
+                BlockquoteRole::Shown
             }
-            Some(SlideTool::Reveal) if has_hint => QuotationMeaning::FormerlyShown,
-            Some(SlideTool::Reveal) | None => QuotationMeaning::SpeakerNotes,
+            Some(MarkdownSlideDialect::Reveal) if has_hint => BlockquoteRole::FormerlyShown,
+            Some(MarkdownSlideDialect::Reveal) | None => BlockquoteRole::SpeakerNotes,
         };
 
         let source = MarkdownSource::new(body, first_line);
         let mut findings = [front.losses(), check_front_matter(&front)].concat();
-        let note_divs = NoteDivs::find(&source, &mut findings);
+        let note_divs = SpeakerNoteDivs::find(&source, &mut findings);
 
         let mut deck = Self {
             has_slides: tool.is_some(),
@@ -146,14 +146,14 @@ impl<'a> SlideDeck<'a> {
             findings,
         };
 
-        if tool == Some(SlideTool::Presenterm) {
+        if tool == Some(MarkdownSlideDialect::Presenterm) {
             deck.sections.extend(front.first_slide());
         }
         if tool.is_none() && !front.text.is_empty() {
             deck.doubt_headings(body, &landmarks, first_line);
         }
         deck.cut(body, &cuts, first_line);
-        if tool != Some(SlideTool::Marp) && tool != Some(SlideTool::Presenterm) {
+        if tool != Some(MarkdownSlideDialect::Marp) && tool != Some(MarkdownSlideDialect::Presenterm) {
             deck.guess_tool(&front);
         }
 
@@ -191,8 +191,8 @@ impl<'a> SlideDeck<'a> {
         }
     }
 
-    fn cut(&mut self, body: &'a str, cuts: &[SectionBreak], mut line: usize) {
-        let end = SectionBreak {
+    fn cut(&mut self, body: &'a str, cuts: &[SlideOrNotesBreak], mut line: usize) {
+        let end = SlideOrNotesBreak {
             range: body.len()..body.len(),
             begins_notes: false,
         };
@@ -216,7 +216,7 @@ impl<'a> SlideDeck<'a> {
     }
 
     /// Front matter suggests a deck, but this text has no rule.
-    fn doubt_headings(&mut self, body: &str, landmarks: &DeckLandmarks, first_line: usize) {
+    fn doubt_headings(&mut self, body: &str, landmarks: &DeckSplitMarkers, first_line: usize) {
         const DOUBT: &str =
             "This is a heading, because `---` follows it. For a slide, put an empty line between them";
 
@@ -296,7 +296,7 @@ impl<'a> FrontMatter<'a> {
     fn losses(&self) -> Vec<AuthorFinding> {
         let loss = |(line, number)| {
             Some(AuthorFinding::of_loss(
-                ContentLoss::Unshown,
+                SlideContentProblem::Unshown,
                 number,
                 lost_setting(line)?,
             ))
@@ -322,7 +322,7 @@ impl<'a> FrontMatter<'a> {
     }
 }
 
-impl DeckLandmarks {
+impl DeckSplitMarkers {
     fn of(body: &str) -> Self {
         let mut landmarks = Self::default();
         let mut depth = 0_usize;
@@ -363,14 +363,19 @@ impl DeckLandmarks {
         })
     }
 
-    fn cuts(&self, body: &str, tool: SlideTool, front: &FrontMatter<'_>) -> Vec<SectionBreak> {
-        let slide = |range: Range<usize>| SectionBreak {
+    fn cuts(
+        &self,
+        body: &str,
+        tool: MarkdownSlideDialect,
+        front: &FrontMatter<'_>,
+    ) -> Vec<SlideOrNotesBreak> {
+        let slide = |range: Range<usize>| SlideOrNotesBreak {
             range,
             begins_notes: false,
         };
 
         let mut cuts = Vec::new();
-        if tool != SlideTool::Presenterm || front.text.contains("end_slide_shorthand: true") {
+        if tool != MarkdownSlideDialect::Presenterm || front.text.contains("end_slide_shorthand: true") {
             cuts.extend(self.rules.iter().cloned().map(slide));
         }
         if let Some(lowest) = front.get("headingDivider").and_then(|level| level.parse().ok()) {
@@ -380,13 +385,17 @@ impl DeckLandmarks {
 
         for (range, line) in self.lines(body) {
             match tool {
-                SlideTool::Presenterm if is_end_of_slide(line) => cuts.push(slide(range)),
-                SlideTool::Reveal if ["--", "---", "----", "---v"].contains(&line) => cuts.push(slide(range)),
-                SlideTool::Reveal => cuts.extend(mark_of_notes(line).map(|mark| SectionBreak {
-                    range: range.start..range.start + mark.len(),
-                    begins_notes: true,
-                })),
-                SlideTool::Presenterm | SlideTool::Marp => {}
+                MarkdownSlideDialect::Presenterm if is_end_of_slide(line) => cuts.push(slide(range)),
+                MarkdownSlideDialect::Reveal if ["--", "---", "----", "---v"].contains(&line) => {
+                    cuts.push(slide(range));
+                }
+                MarkdownSlideDialect::Reveal => {
+                    cuts.extend(mark_of_notes(line).map(|mark| SlideOrNotesBreak {
+                        range: range.start..range.start + mark.len(),
+                        begins_notes: true,
+                    }));
+                }
+                MarkdownSlideDialect::Presenterm | MarkdownSlideDialect::Marp => {}
             }
         }
         cuts.sort_by_key(|cut| cut.range.start);

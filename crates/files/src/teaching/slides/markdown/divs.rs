@@ -6,14 +6,14 @@
 use std::collections::BTreeMap;
 
 use super::source::MarkdownSource;
-use crate::teaching::slides::{AuthorFinding, ContentLoss};
+use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
 
 /// The classes of a div that the audience never sees.
 const HIDDEN_CLASSES: [&str; 3] = ["notes", "hidden", "content-hidden"];
 
 /// The use of a line.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum LineRole {
+pub(super) enum NoteDivLineRole {
     Slide,
     Note,
     /// A line of colons that opens or closes the notes, or a div in them.
@@ -22,9 +22,9 @@ pub(super) enum LineRole {
 
 /// The lines of all divs with speaker notes.
 #[derive(Default)]
-pub(super) struct NoteDivs {
+pub(super) struct SpeakerNoteDivs {
     /// By the number of the line. The lines of the slides are left out.
-    roles: BTreeMap<usize, LineRole>,
+    roles: BTreeMap<usize, NoteDivLineRole>,
     /// True if the text has a div of any class, so it was written for Pandoc or Quarto.
     pub(super) has_div: bool,
 }
@@ -36,7 +36,7 @@ enum DivFence<'a> {
     Closes,
 }
 
-impl NoteDivs {
+impl SpeakerNoteDivs {
     /// Finds the divs, and adds a remark for each one with a mistake.
     pub(super) fn find(source: &MarkdownSource<'_>, findings: &mut Vec<AuthorFinding>) -> Self {
         const UNCLOSED: &str = "These speaker notes have no end, so the rest of the slide is hidden. \
@@ -52,35 +52,39 @@ impl NoteDivs {
                 continue;
             };
             divs.has_div = true;
-            if !hides_content(attributes) || divs.role_of(first) != LineRole::Slide {
+            if !hides_content(attributes) || divs.role_of(first) != NoteDivLineRole::Slide {
                 continue;
             }
 
             let below = &lines[index + 1..];
             let last = closers.get(&first).copied().unwrap_or_else(|| {
-                findings.push(AuthorFinding::of_loss(ContentLoss::Unshown, first, UNCLOSED));
+                findings.push(AuthorFinding::of_loss(
+                    SlideContentProblem::Unshown,
+                    first,
+                    UNCLOSED,
+                ));
                 let next_slide = below.iter().find(|(_, text)| begins_slide(text));
                 next_slide.map_or(last_line, |(number, _)| number - 1)
             });
 
             divs.roles
-                .extend((first..=last).map(|number| (number, LineRole::Note)));
+                .extend((first..=last).map(|number| (number, NoteDivLineRole::Note)));
             for (number, text) in lines[index..].iter().take_while(|(number, _)| *number <= last) {
                 if parse_fence(text).is_some() {
-                    divs.roles.insert(*number, LineRole::Fence);
+                    divs.roles.insert(*number, NoteDivLineRole::Fence);
                 }
             }
         }
         divs
     }
 
-    pub(super) fn role_of(&self, line: usize) -> LineRole {
-        self.roles.get(&line).copied().unwrap_or(LineRole::Slide)
+    pub(super) fn role_of(&self, line: usize) -> NoteDivLineRole {
+        self.roles.get(&line).copied().unwrap_or(NoteDivLineRole::Slide)
     }
 
     /// True if the audience sees nothing of this line.
     pub(super) fn hides(&self, line: usize) -> bool {
-        self.role_of(line) != LineRole::Slide
+        self.role_of(line) != NoteDivLineRole::Slide
     }
 }
 

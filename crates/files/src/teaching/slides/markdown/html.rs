@@ -28,7 +28,7 @@ pub(super) struct HtmlTag<'a> {
 
 /// The effect of a tag on a slide.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum TagEffect {
+pub(super) enum HtmlTagEffect {
     Bold,
     Italic,
     Code,
@@ -64,28 +64,28 @@ impl<'a> HtmlTag<'a> {
     }
 
     /// Returns `None` if it only looks like a tag, as in `Vec<T>`.
-    pub(super) fn effect(&self) -> Option<TagEffect> {
+    pub(super) fn effect(&self) -> Option<HtmlTagEffect> {
         let is_notes = || {
             self.attribute("class")
                 .is_some_and(|class| class.contains("notes"))
         };
         Some(match self.name.as_str() {
-            "b" | "strong" => TagEffect::Bold,
-            "i" | "em" | "cite" | "var" => TagEffect::Italic,
-            "code" | "kbd" | "samp" | "tt" => TagEffect::Code,
-            "s" | "del" | "strike" => TagEffect::Struck,
-            "h1" | "h2" | "h3" | "h4" | "h5" | "h6" => TagEffect::Heading,
-            "li" => TagEffect::Item,
-            "td" | "th" => TagEffect::Cell,
-            "sup" => TagEffect::Sign("^"),
-            "sub" => TagEffect::Sign("_"),
-            "img" => TagEffect::Picture,
-            "aside" if is_notes() => TagEffect::Notes,
-            "style" => TagEffect::Hides(false),
-            "script" | "svg" => TagEffect::Hides(true),
-            "audio" | "canvas" | "embed" | "iframe" | "object" | "video" => TagEffect::Embeds,
-            name if is_among(name, BLOCKS) => TagEffect::Line,
-            name if is_among(name, NEUTRAL) => TagEffect::None,
+            "b" | "strong" => HtmlTagEffect::Bold,
+            "i" | "em" | "cite" | "var" => HtmlTagEffect::Italic,
+            "code" | "kbd" | "samp" | "tt" => HtmlTagEffect::Code,
+            "s" | "del" | "strike" => HtmlTagEffect::Struck,
+            "h1" | "h2" | "h3" | "h4" | "h5" | "h6" => HtmlTagEffect::Heading,
+            "li" => HtmlTagEffect::Item,
+            "td" | "th" => HtmlTagEffect::Cell,
+            "sup" => HtmlTagEffect::Sign("^"),
+            "sub" => HtmlTagEffect::Sign("_"),
+            "img" => HtmlTagEffect::Picture,
+            "aside" if is_notes() => HtmlTagEffect::Notes,
+            "style" => HtmlTagEffect::Hides(false),
+            "script" | "svg" => HtmlTagEffect::Hides(true),
+            "audio" | "canvas" | "embed" | "iframe" | "object" | "video" => HtmlTagEffect::Embeds,
+            name if is_among(name, BLOCKS) => HtmlTagEffect::Line,
+            name if is_among(name, NEUTRAL) => HtmlTagEffect::None,
             _ => return None,
         })
     }

@@ -6,13 +6,13 @@ use std::sync::Arc;
 use pulldown_cmark::{Event, Tag, TagEnd};
 
 use super::deck::SlideDeck;
-use super::divs::{LineRole, NoteDivs};
-use super::html::{self, TagEffect};
+use super::divs::{NoteDivLineRole, SpeakerNoteDivs};
+use super::html::{self, HtmlTagEffect};
 use super::{HiddenElementKind, plain, printable};
 use crate::save::scalar::brief;
 use crate::teaching::slides::content::{RichText, TextSpan, TextStyle};
 use crate::teaching::slides::picture::{PictureCache, SlidePicture};
-use crate::teaching::slides::{AuthorFinding, ContentLoss};
+use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
 
 /// Takes the place of a line break within HTML. Markdown reads it as a space.
 pub(super) const HTML_BREAK: char = '\u{c}';
@@ -30,7 +30,7 @@ pub(super) struct InlineParser<'a, 'p> {
     styles: BTreeMap<InlineStyle, usize>,
     address: Option<Arc<str>>,
     diversion: Option<OffSlideText>,
-    note_divs: &'a NoteDivs,
+    note_divs: &'a SpeakerNoteDivs,
     /// The words from a div with speaker notes since the last block.
     div_words: String,
     /// Set if a part of the current element has gone to the speaker notes, although 0.1.7 showed it.
@@ -172,7 +172,7 @@ impl<'a, 'p> InlineParser<'a, 'p> {
     }
 
     pub(super) fn lose(&mut self, problem: impl std::fmt::Display) {
-        let finding = AuthorFinding::of_loss(ContentLoss::Unshown, self.line, problem);
+        let finding = AuthorFinding::of_loss(SlideContentProblem::Unshown, self.line, problem);
         if self.findings.last() != Some(&finding) && !self.note_divs.hides(self.line) {
             self.findings.push(finding);
         }
@@ -195,7 +195,7 @@ impl<'a, 'p> InlineParser<'a, 'p> {
     }
 
     fn write_div_note(&mut self, words: &str) {
-        if self.note_divs.role_of(self.line) == LineRole::Note {
+        if self.note_divs.role_of(self.line) == NoteDivLineRole::Note {
             self.div_words.push_str(words);
         }
         if !words.trim().is_empty() {
@@ -280,12 +280,12 @@ impl<'a, 'p> InlineParser<'a, 'p> {
         let file = self.pictures.load(source);
         self.findings.push(match &file {
             Ok(_) => AuthorFinding::of_loss(
-                ContentLoss::Picture,
+                SlideContentProblem::Picture,
                 self.line,
                 "A terminal shows only the description of this picture. The web page shows the picture",
             ),
             Err(reason) => AuthorFinding::of_loss(
-                ContentLoss::Unshown,
+                SlideContentProblem::Unshown,
                 self.line,
                 format!("The picture `{}` is not shown, because {reason}", brief(source)),
             ),
@@ -328,48 +328,48 @@ impl<'a, 'p> InlineParser<'a, 'p> {
     fn add_tag(&mut self, tag: &html::HtmlTag<'_>, html: &str) {
         let is_closed = self.closed.contains(&tag.name);
         // A deck can define its own elements for the layout.
-        let effect = tag.effect().or(is_closed.then_some(TagEffect::Line));
+        let effect = tag.effect().or(is_closed.then_some(HtmlTagEffect::Line));
         let opens = !tag.is_closing;
         match effect {
             None => self.write(html),
-            Some(TagEffect::Hides(_) | TagEffect::Notes) if !is_closed => self.write(html),
+            Some(HtmlTagEffect::Hides(_) | HtmlTagEffect::Notes) if !is_closed => self.write(html),
 
-            Some(TagEffect::Bold) => self.switch(InlineStyle::Bold, opens),
-            Some(TagEffect::Italic) => self.switch(InlineStyle::Italic, opens),
-            Some(TagEffect::Code) => self.switch(InlineStyle::Code, opens),
-            Some(TagEffect::Struck) => self.switch(InlineStyle::Struck, opens),
-            Some(TagEffect::Heading) => {
+            Some(HtmlTagEffect::Bold) => self.switch(InlineStyle::Bold, opens),
+            Some(HtmlTagEffect::Italic) => self.switch(InlineStyle::Italic, opens),
+            Some(HtmlTagEffect::Code) => self.switch(InlineStyle::Code, opens),
+            Some(HtmlTagEffect::Struck) => self.switch(InlineStyle::Struck, opens),
+            Some(HtmlTagEffect::Heading) => {
                 self.break_line();
                 self.switch(InlineStyle::Bold, opens);
             }
-            Some(TagEffect::Line) => self.break_line(),
+            Some(HtmlTagEffect::Line) => self.break_line(),
 
             Some(_) if !opens => {}
-            Some(TagEffect::Item) => {
+            Some(HtmlTagEffect::Item) => {
                 self.break_line();
                 self.write("• ");
             }
-            Some(TagEffect::Cell) if self.text.last().is_some_and(|last| *last != TextSpan::Break) => {
+            Some(HtmlTagEffect::Cell) if self.text.last().is_some_and(|last| *last != TextSpan::Break) => {
                 self.write(" | ");
             }
-            Some(TagEffect::Sign(sign)) => self.write(sign),
-            Some(TagEffect::Picture) => {
+            Some(HtmlTagEffect::Sign(sign)) => self.write(sign),
+            Some(HtmlTagEffect::Picture) => {
                 let source = tag.attribute("src").or_else(|| tag.attribute("data-src"));
                 self.add_picture(
                     source.unwrap_or_default(),
                     tag.attribute("alt").unwrap_or_default(),
                 );
             }
-            Some(TagEffect::Notes) => self.diversion = Some(OffSlideText::Notes(String::new())),
-            Some(effect @ (TagEffect::Hides(_) | TagEffect::Embeds)) => {
-                if effect != TagEffect::Hides(false) {
+            Some(HtmlTagEffect::Notes) => self.diversion = Some(OffSlideText::Notes(String::new())),
+            Some(effect @ (HtmlTagEffect::Hides(_) | HtmlTagEffect::Embeds)) => {
+                if effect != HtmlTagEffect::Hides(false) {
                     self.lose(format!("`<{}>` is not shown. Use text or a picture", tag.name));
                 }
-                if effect != TagEffect::Embeds {
+                if effect != HtmlTagEffect::Embeds {
                     self.diversion = Some(OffSlideText::Hidden(tag.name.clone()));
                 }
             }
-            Some(TagEffect::Cell | TagEffect::None) => {}
+            Some(HtmlTagEffect::Cell | HtmlTagEffect::None) => {}
         }
     }
 }

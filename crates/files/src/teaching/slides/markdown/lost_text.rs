@@ -9,7 +9,7 @@ use super::deck::{DeckSection, FrontMatter, SETTINGS_OF_SLIDES, SlideDeck};
 use super::html::is_among;
 use super::marks::{is_hiding_setting, report_exposed};
 use crate::save::scalar::brief;
-use crate::teaching::slides::{AuthorFinding, ContentLoss};
+use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
 
 /// Settings of a single slide that must be numbers.
 const NUMERIC_SETTINGS: &str = "clicks clicksStart level zoom";
@@ -53,13 +53,17 @@ pub(super) fn check_front_matter(front: &FrontMatter<'_>) -> Vec<AuthorFinding> 
             findings.push(report_exposed(number, line));
         } else if name == "src" || asks_for_slides && is_among(name, TITLE_SLIDE_SETTINGS) {
             let problem = format!("The setting `{name}` is not shown. Put its content on a slide");
-            findings.push(AuthorFinding::of_loss(ContentLoss::Unshown, number, problem));
+            findings.push(AuthorFinding::of_loss(
+                SlideContentProblem::Unshown,
+                number,
+                problem,
+            ));
         }
     }
 
     if !front.text.is_empty() && (first_prose_line.is_some() || !has_known_setting) {
         findings.push(AuthorFinding::of_loss(
-            ContentLoss::Unshown,
+            SlideContentProblem::Unshown,
             first_prose_line.unwrap_or(2),
             SWALLOWED,
         ));
@@ -86,7 +90,11 @@ pub(super) fn check_settings(section: &DeckSection<'_>, deck: &SlideDeck<'_>) ->
             findings.push(report_exposed(number, line));
         } else if is_among(name, "background image src url") {
             let problem = format!("The setting `{name}` has no effect here. Change the slide itself");
-            findings.push(AuthorFinding::of_loss(ContentLoss::Unshown, number, problem));
+            findings.push(AuthorFinding::of_loss(
+                SlideContentProblem::Unshown,
+                number,
+                problem,
+            ));
         } else if !deck.may_be_slidev || !has_form_of_settings || !is_layout_setting(name, value) {
             first_doubt.get_or_insert((number, line));
         }
@@ -97,7 +105,11 @@ pub(super) fn check_settings(section: &DeckSection<'_>, deck: &SlideDeck<'_>) ->
             "`{}` is read as a setting for Slidev, and is not shown. If it is text, put an empty line below the `---`",
             brief(line)
         );
-        findings.push(AuthorFinding::of_loss(ContentLoss::Unshown, number, problem));
+        findings.push(AuthorFinding::of_loss(
+            SlideContentProblem::Unshown,
+            number,
+            problem,
+        ));
     }
     findings
 }
@@ -134,7 +146,7 @@ pub(super) fn check_notes(section: &DeckSection<'_>, deck: &SlideDeck<'_>) -> Op
          To show the line, begin it with another word. To end the notes, write `---`"
     );
     Some(AuthorFinding::of_loss(
-        ContentLoss::Unshown,
+        SlideContentProblem::Unshown,
         section.line,
         problem,
     ))
@@ -154,7 +166,11 @@ pub(super) fn check_link_definitions(text: &str, definitions: &RefDefs<'_>) -> V
                 "`[{}]:` defines a link, so this line is not shown. Write \\ before it",
                 brief(label)
             );
-            findings.push(AuthorFinding::of_loss(ContentLoss::Unshown, line, problem));
+            findings.push(AuthorFinding::of_loss(
+                SlideContentProblem::Unshown,
+                line,
+                problem,
+            ));
         }
     }
     findings

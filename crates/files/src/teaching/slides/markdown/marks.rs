@@ -9,7 +9,7 @@ use pulldown_cmark::{CodeBlockKind, Event, Tag};
 use super::html::{self, is_among};
 use super::source::MarkdownSource;
 use crate::save::scalar::brief;
-use crate::teaching::slides::{AuthorFinding, ContentLoss};
+use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
 
 /// Classes that hide an element in at least one tool.
 const HIDING_CLASSES: &str =
@@ -89,7 +89,7 @@ pub(super) fn report_exposed(line: usize, mark: &str) -> AuthorFinding {
         "`{}` hides nothing here, so the audience sees this. Delete it, or put it in <!-- a comment -->",
         brief(mark)
     );
-    AuthorFinding::of_loss(ContentLoss::Exposed, line, problem)
+    AuthorFinding::of_loss(SlideContentProblem::Exposed, line, problem)
 }
 
 fn report_missing(line: usize, mark: &str) -> AuthorFinding {
@@ -97,12 +97,12 @@ fn report_missing(line: usize, mark: &str) -> AuthorFinding {
         "`{}` inserts nothing here. Put its content on the slide",
         brief(mark)
     );
-    AuthorFinding::of_loss(ContentLoss::Unshown, line, problem)
+    AuthorFinding::of_loss(SlideContentProblem::Unshown, line, problem)
 }
 
 fn report_open_comment(line: usize) -> AuthorFinding {
     let problem = "The audience sees this comment. Begin it on a line of its own, and end it with `-->`";
-    AuthorFinding::of_loss(ContentLoss::Exposed, line, problem)
+    AuthorFinding::of_loss(SlideContentProblem::Exposed, line, problem)
 }
 
 fn begins_comment(text: &str, offset: usize) -> bool {
@@ -197,7 +197,7 @@ fn check_comment(line: usize, comment: &str) -> Option<AuthorFinding> {
 /// Checks a tag without its `>`. `after` is the HTML that follows it.
 fn check_tag(line: usize, markup: &str, after: &str) -> Option<AuthorFinding> {
     let tag = html::HtmlTag::of(markup);
-    if tag.is_closing || tag.effect() == Some(html::TagEffect::Notes) {
+    if tag.is_closing || tag.effect() == Some(html::HtmlTagEffect::Notes) {
         return None;
     }
 
@@ -236,7 +236,11 @@ fn check_unclosed_tag(line: usize, markup: &str, closed_tags: &BTreeSet<String>)
         "`{}` is read as HTML, and is not shown. Put it between backticks, or close it",
         brief(markup)
     );
-    Some(AuthorFinding::of_loss(ContentLoss::Unshown, line, problem))
+    Some(AuthorFinding::of_loss(
+        SlideContentProblem::Unshown,
+        line,
+        problem,
+    ))
 }
 
 /// True for a rule such as `.answer { display: none`. Themes often hide page numbers and footers, too.

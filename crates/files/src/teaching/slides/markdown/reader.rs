@@ -5,13 +5,13 @@ use std::ops::Range;
 
 use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 
-use super::deck::{DeckSection, QuotationMeaning, SlideDeck};
-use super::divs::LineRole;
+use super::deck::{BlockquoteRole, DeckSection, SlideDeck};
+use super::divs::NoteDivLineRole;
 use super::inline::{HTML_BREAK, InlineParser, is_inline};
 use super::{HiddenElementKind, MarkdownElement, MarkdownOutline, lines_of, printable};
 use crate::teaching::slides::content::{ColumnAlignment, ListItem, RichText, TextBlock, TextSpan};
-use crate::teaching::slides::stamp::BlockStamp;
-use crate::teaching::slides::{AuthorFinding, ContentLoss};
+use crate::teaching::slides::stamp::CommandBlockChecksum;
+use crate::teaching::slides::{AuthorFinding, SlideContentProblem};
 
 /// Maximum depth of lists and quotations. Deeper ones become lines of text, so that nothing recurses far.
 const DEPTH_MAX: usize = 8;
@@ -108,9 +108,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
             (_, Some(MarkdownElement::Heading(..) | MarkdownElement::Paragraph(_))) => None,
             (Event::Start(Tag::Heading { .. }), _) => Some(HiddenElementKind::Heading),
             (Event::Start(Tag::Paragraph | Tag::FootnoteDefinition(_)), _) => Some(moved),
-            (Event::Start(Tag::BlockQuote(_)), _)
-                if self.deck.quotations == QuotationMeaning::SpeakerNotes =>
-            {
+            (Event::Start(Tag::BlockQuote(_)), _) if self.deck.quotations == BlockquoteRole::SpeakerNotes => {
                 None
             }
             (_, Some(_)) => None,
@@ -136,18 +134,18 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
         }
 
         match (self.deck.quotations, &block) {
-            (QuotationMeaning::Shown, _) => {}
-            (QuotationMeaning::SpeakerNotes, TextBlock::Quotation(_)) => {
+            (BlockquoteRole::Shown, _) => {}
+            (BlockquoteRole::SpeakerNotes, TextBlock::Quotation(_)) => {
                 if self.deck.shows_note_lines {
                     self.remark_on_quotation(range);
                 }
                 return Some(MarkdownElement::SpeakerNotes(block.lines()));
             }
-            (QuotationMeaning::FormerlyShown, TextBlock::Quotation(_)) => {
+            (BlockquoteRole::FormerlyShown, TextBlock::Quotation(_)) => {
                 self.remark_on_quotation(range);
                 return Some(MarkdownElement::FormerQuotation(block.lines()));
             }
-            (QuotationMeaning::SpeakerNotes | QuotationMeaning::FormerlyShown, _) => {
+            (BlockquoteRole::SpeakerNotes | BlockquoteRole::FormerlyShown, _) => {
                 let notes = take_quotations(&mut block);
                 if !notes.is_empty() {
                     self.remark_on_quotation(range);
@@ -178,7 +176,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
 
         let line = self.line_at(range.start);
         self.quotation_remarks.push(if self.deck.shows_note_lines {
-            AuthorFinding::of_loss(ContentLoss::Unshown, line, LOST)
+            AuthorFinding::of_loss(SlideContentProblem::Unshown, line, LOST)
         } else {
             AuthorFinding::remark(line, SHOWN)
         });
@@ -331,9 +329,11 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
             {
                 let problem =
                     "This row has more cells than its header, so its end is not shown. Write | as \\|";
-                self.inline
-                    .findings
-                    .push(AuthorFinding::of_loss(ContentLoss::Unshown, line, problem));
+                self.inline.findings.push(AuthorFinding::of_loss(
+                    SlideContentProblem::Unshown,
+                    line,
+                    problem,
+                ));
             }
             cells.resize(alignments.len(), Vec::new());
             rows.push(cells);
@@ -418,12 +418,12 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
 
         for (text, line) in html.split_inclusive('\n').zip(first_line..) {
             match self.deck.note_divs.role_of(line) {
-                LineRole::Slide => {
+                NoteDivLineRole::Slide => {
                     shown.push_str(text);
                     first_shown_line.get_or_insert(line);
                 }
-                LineRole::Note => self.inline.move_to_notes(text),
-                LineRole::Fence => self.inline.move_to_notes(""),
+                NoteDivLineRole::Note => self.inline.move_to_notes(text),
+                NoteDivLineRole::Fence => self.inline.move_to_notes(""),
             }
         }
         self.inline.line = first_shown_line.unwrap_or(first_line);
@@ -446,7 +446,7 @@ impl<'a, 'p> MarkdownReader<'a, 'p> {
         }
 
         let mut lines = (first + 1..).zip(content.lines());
-        let stamp = lines.find_map(|(number, line)| Some((number, BlockStamp::in_line(line)?)));
+        let stamp = lines.find_map(|(number, line)| Some((number, CommandBlockChecksum::in_line(line)?)));
         MarkdownElement::Commands(lines_of(&content, first + 1), stamp)
     }
 }

@@ -9,7 +9,7 @@ use raft_server::machine::KeyValue;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::{BarEnd, ClientBar, ClientsVerdict, Command, HostKind, NodeView, World};
 
-use super::super::game::LevelGame;
+use super::super::game::LevelSimulation;
 use super::super::hint::{MoveHint, win_after};
 use super::*;
 use crate::cluster::simulated::NarratedWorld;
@@ -59,7 +59,7 @@ fn show(chapter: &Chapter, moves: &[LevelMove], has_rule: bool) -> (LevelAttempt
 
 /// Makes random moves, until there are `most` or the level is won. The flag is true for a win.
 fn wander(setup: &LevelSetup, most: u64, random: &mut Random) -> (Vec<LevelMove>, bool) {
-    let (mut game, mut last) = LevelGame::begin(setup);
+    let (mut game, mut last) = LevelSimulation::begin(setup);
     let mut moves = Vec::new();
     while (moves.len() as u64) < most && last.harm.is_none() {
         let next = random.one_of(&setup.moves_after(&last));
@@ -271,7 +271,7 @@ fn a_level_is_won_exactly_when_the_words_of_its_goal_hold() {
             // Each try begins like the solution, so that many come near the goal.
             let mut random = Random::new(seed, 3);
             let mut planned = setup.solution.iter().take((seed % 4) as usize).copied();
-            let (mut game, mut last) = LevelGame::begin(&setup);
+            let (mut game, mut last) = LevelSimulation::begin(&setup);
             let mut moves = Vec::new();
 
             while moves.len() < 10 && last.harm.is_none() {

@@ -5,11 +5,11 @@ use raft_play_files::course::CourseStep;
 
 use super::super::attack::{AttemptState, LevelAttempt};
 use super::super::game::{LevelMove, MOVES_MAX};
-use super::super::hint::{HintAdvice, MoveHint};
-use super::super::report::{self, MarkedSentence};
+use super::super::hint::{HintReply, MoveHint};
+use super::super::report::{self, SentenceWithLogMarks};
 use super::super::{CourseActivity, gap, harm};
-use crate::describe::decision::{DecisionDisplay, LogMark};
-use crate::state::course::{Button, LevelScore, Panel, Paragraph, ParagraphKind, Tool};
+use crate::describe::decision::{DecisionAnnotations, LogMark};
+use crate::state::course::{Button, LevelProgressPanel, Panel, Paragraph, ParagraphKind, Tool};
 
 /// The lines that a terminal of 80×24 has below the goal and the rule.
 const LINES: usize = 5;
@@ -42,13 +42,13 @@ pub(super) fn of(
     let may_move = !step.defends && matches!(attempt.state, AttemptState::Open | AttemptState::Running);
     let tools = attempt.setup.tools().into_iter().filter(|_| may_move);
     let wanted = match course.advice() {
-        Some(&HintAdvice::Step(MoveHint::Make(LevelMove { tool, id }), _))
+        Some(&HintReply::Step(MoveHint::Make(LevelMove { tool, id }), _))
             if !tool.needs_server() || selected == Some(id) =>
         {
             Some(tool.button().key)
         }
-        Some(HintAdvice::Step(MoveHint::Undo(_), _)) => Some("u"),
-        Some(HintAdvice::Step(..) | HintAdvice::Idea) | None => None,
+        Some(HintReply::Step(MoveHint::Undo(_), _)) => Some("u"),
+        Some(HintReply::Step(..) | HintReply::Idea) | None => None,
     };
     let harm = attempt
         .last()
@@ -62,11 +62,11 @@ pub(super) fn of(
     } = text(course, attempt);
     marks.sort_by_key(|mark| (mark.server, mark.index));
     marks.dedup();
-    let marks = (!marks.is_empty()).then(|| DecisionDisplay {
+    let marks = (!marks.is_empty()).then(|| DecisionAnnotations {
         // The next move can be about any log, so none is dimmed.
         servers: attempt.last().seen.nodes.iter().map(|node| node.id).collect(),
         marks,
-        ..DecisionDisplay::default()
+        ..DecisionAnnotations::default()
     });
 
     Panel {
@@ -83,7 +83,7 @@ pub(super) fn of(
     }
 }
 
-fn score(course: &CourseActivity, attempt: &LevelAttempt, selected: Option<NodeId>) -> LevelScore {
+fn score(course: &CourseActivity, attempt: &LevelAttempt, selected: Option<NodeId>) -> LevelProgressPanel {
     let is_won = attempt.state == AttemptState::Won;
     let (moves, best) = (attempt.made().len(), attempt.setup.solution.len());
     let won = match moves {
@@ -94,7 +94,7 @@ fn score(course: &CourseActivity, attempt: &LevelAttempt, selected: Option<NodeI
 
     let tools = attempt.setup.tools().into_iter();
     let refusals = tools.filter_map(|tool| Some((tool, attempt.choose(tool, selected?).err()?)));
-    LevelScore {
+    LevelProgressPanel {
         rule: course.chapter().rule.clone(),
         parts: vec![(harm::goal(attempt.setup.level.promise), is_won)],
         moves,
@@ -106,7 +106,7 @@ fn score(course: &CourseActivity, attempt: &LevelAttempt, selected: Option<NodeI
 }
 
 impl LevelText {
-    fn add(&mut self, kind: ParagraphKind, sentence: MarkedSentence) {
+    fn add(&mut self, kind: ParagraphKind, sentence: SentenceWithLogMarks) {
         self.paragraphs.push(kind.with(sentence.text));
         self.marks.extend(sentence.marks);
     }
@@ -136,7 +136,7 @@ impl LevelText {
                     self.has_room_for(text)
                 })
             }
-            None => MarkedSentence::new(&step.text),
+            None => SentenceWithLogMarks::new(&step.text),
         };
 
         if !report.text.is_empty() && self.has_room_for(&report.text) {
@@ -162,32 +162,34 @@ fn text(course: &CourseActivity, attempt: &LevelAttempt) -> LevelText {
         (AttemptState::Won, ..) => {
             text.add(
                 ParagraphKind::Text,
-                MarkedSentence::new(step.then.clone().unwrap_or_default()),
+                SentenceWithLogMarks::new(step.then.clone().unwrap_or_default()),
             );
             if let Some(harm) = &turn.harm {
                 text.add(ParagraphKind::Harm, harm.sentence.clone());
             }
         }
-        (_, Some(HintAdvice::Idea), _) => {
-            text.add(ParagraphKind::Text, MarkedSentence::new(&step.text));
+        (_, Some(HintReply::Idea), _) => {
+            text.add(ParagraphKind::Text, SentenceWithLogMarks::new(&step.text));
             text.add(
                 ParagraphKind::Task,
-                MarkedSentence::new(format!("Hint: {} The next hint names a move.", level.idea)),
+                SentenceWithLogMarks::new(format!("Hint: {} The next hint names a move.", level.idea)),
             );
             return text;
         }
-        (_, Some(HintAdvice::Step(_, words)), _) => text.add(ParagraphKind::Task, MarkedSentence::new(words)),
+        (_, Some(HintReply::Step(_, words)), _) => {
+            text.add(ParagraphKind::Task, SentenceWithLogMarks::new(words));
+        }
         (AttemptState::Running, None, Some(made)) => {
             text.add(
                 ParagraphKind::Text,
-                MarkedSentence::new(format!("You used {made}.")),
+                SentenceWithLogMarks::new(format!("You used {made}.")),
             );
             return text;
         }
         (AttemptState::Lost, None, _) => {
             text.add(
                 ParagraphKind::Wrong,
-                MarkedSentence::new(format!("A try ends after {MOVES_MAX} moves. Try a hint.")),
+                SentenceWithLogMarks::new(format!("A try ends after {MOVES_MAX} moves. Try a hint.")),
             );
         }
         (AttemptState::Open, None, Some(_)) => text.add(ParagraphKind::Hint, gap::of(level.promise, turn)),
@@ -211,7 +213,7 @@ fn replay(step: &CourseStep, attempt: &LevelAttempt) -> LevelText {
             .map(|aside| format!(" {aside}"));
         text.add(
             ParagraphKind::Text,
-            MarkedSentence::new(format!("Replaying {made}.{}", aside.unwrap_or_default())),
+            SentenceWithLogMarks::new(format!("Replaying {made}.{}", aside.unwrap_or_default())),
         );
         return text;
     }
@@ -219,7 +221,7 @@ fn replay(step: &CourseStep, attempt: &LevelAttempt) -> LevelText {
     let reason = step.then.as_deref().unwrap_or_default();
     text.add(
         ParagraphKind::Right,
-        MarkedSentence::new(format!("Your attack fails. {reason}")),
+        SentenceWithLogMarks::new(format!("Your attack fails. {reason}")),
     );
 
     // A learner who has skipped the replay must still know that a move was not the same.
@@ -229,7 +231,7 @@ fn replay(step: &CourseStep, attempt: &LevelAttempt) -> LevelText {
     if let Some((number, aside)) = changed.last() {
         text.add(
             ParagraphKind::Hint,
-            MarkedSentence::new(format!("Move {number}: {aside}")),
+            SentenceWithLogMarks::new(format!("Move {number}: {aside}")),
         );
     }
 

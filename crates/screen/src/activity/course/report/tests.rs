@@ -4,7 +4,7 @@ use raft_play_files::course::Course;
 use raft_simulator::fuzz::Random;
 use raft_simulator::playground::RoleView;
 
-use super::super::game::{LevelGame, LevelSetup};
+use super::super::game::{LevelSetup, LevelSimulation};
 use super::super::gap;
 use super::*;
 
@@ -21,11 +21,11 @@ fn node(turn: &LevelTurn, id: NodeId) -> &NodeView {
     turn.seen.node(id).unwrap()
 }
 
-fn has_all(turn: &LevelTurn, id: NodeId, entries: &[NamedLevelEntry]) -> bool {
+fn has_all(turn: &LevelTurn, id: NodeId, entries: &[CourseLogEntry]) -> bool {
     entries.iter().all(|entry| entry.is_in(node(turn, id)))
 }
 
-fn has_none(turn: &LevelTurn, id: NodeId, entries: &[NamedLevelEntry]) -> bool {
+fn has_none(turn: &LevelTurn, id: NodeId, entries: &[CourseLogEntry]) -> bool {
     !entries.iter().any(|entry| entry.is_in(node(turn, id)))
 }
 
@@ -38,13 +38,13 @@ impl Played<'_> {
         }
     }
 
-    fn holds_data(&self, server: NodeId, data: &CarriedData) -> bool {
+    fn holds_data(&self, server: NodeId, data: &MessageOrDiskPayload) -> bool {
         match data {
-            CarriedData::Vote(candidate) => {
+            MessageOrDiskPayload::Vote(candidate) => {
                 let own = node(self.after, server);
                 own.vote == Some(*candidate) && own.term >= node(self.before, server).term
             }
-            CarriedData::Entries(_) | CarriedData::Confirmation(_) => {
+            MessageOrDiskPayload::Entries(_) | MessageOrDiskPayload::Confirmation(_) => {
                 has_all(self.after, server, data.entries())
             }
         }
@@ -80,11 +80,11 @@ impl Played<'_> {
                         .any(|turn| entries[0].is_in(node(turn, *id)))
                 };
                 let is_way = match how {
-                    EntryArrival::Ordinary => true,
-                    EntryArrival::Again => followers
+                    EntryArrivalKind::Ordinary => true,
+                    EntryArrivalKind::Again => followers
                         .iter()
                         .all(|id| had(id) || node(after, *id).disk.room.is_some()),
-                    EntryArrival::AfterStop => !node(after, *leader).is_up(),
+                    EntryArrivalKind::AfterStop => !node(after, *leader).is_up(),
                 };
                 followers.iter().all(got) && is_way
             }
@@ -117,12 +117,12 @@ impl Played<'_> {
             TurnEvent::Installed { follower, .. } => node(after, *follower).snapshot.is_some(),
             TurnEvent::Saved { server, data } => {
                 let is_durable =
-                    |entry: &NamedLevelEntry| entry.position.index <= node(after, *server).durable;
+                    |entry: &CourseLogEntry| entry.position.index <= node(after, *server).durable;
                 !node(before, *server).writes.is_empty() && data.entries().iter().all(is_durable)
             }
             TurnEvent::Stopped { server, data, effect } => {
                 !node(after, *server).is_up()
-                    && self.holds_data(*server, data) == (*effect != CrashEffect::Erased)
+                    && self.holds_data(*server, data) == (*effect != UnsavedDataOutcome::Erased)
             }
             TurnEvent::DiskFull { server } => node(after, *server).failure.is_some(),
             TurnEvent::Confirmed { leader, entry, by } => {
@@ -203,7 +203,7 @@ impl Played<'_> {
                 let mut messages = self.after.seen.messages.iter();
                 let is_sent = messages.any(|own| (own.envelope.from, own.envelope.to) == (*from, *to));
                 is_sent
-                    && (matches!(data, CarriedData::Confirmation(_))
+                    && (matches!(data, MessageOrDiskPayload::Confirmation(_))
                         || has_none(self.after, *to, data.entries()))
             }),
         }
@@ -247,7 +247,7 @@ fn each_reported_fact_is_true_of_the_cluster() {
             // Random moves alone would seldom reach the moments that a level is about.
             let mut random = Random::new(seed, 2);
             let mut planned = setup.solution.iter().copied().take((seed % 4) as usize);
-            let (mut game, mut before) = LevelGame::begin(setup);
+            let (mut game, mut before) = LevelSimulation::begin(setup);
             let mut moves = Vec::new();
 
             while moves.len() < 8 && before.harm.is_none() {

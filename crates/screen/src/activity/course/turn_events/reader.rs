@@ -1,30 +1,35 @@
 //! Chooses the effects of a turn that are news, and groups those that are alike.
 
 use raft_consensus::types::{Entries, Envelope, LogIndex, NodeId, Payload};
-use raft_simulator::__private::explain::{ClusterOutlook, EffectFinder, ServerEffect, UnreachableReason};
+use raft_simulator::__private::explain::{
+    ClusterOutlook, ServerEffect, ServerEffectExtractor, UnreachableReason,
+};
 use raft_simulator::playground::{BarEnd, MessageId, Record, Stop, Whereabouts};
 
-use super::super::wording::NamedLevelEntry;
-use super::{CarriedData, CrashEffect, EntryArrival, GameMoment, TurnEvent, TurnJournal};
+use super::super::wording::CourseLogEntry;
+use super::{
+    ClusterWithRequests, EntryArrivalKind, LevelEventJournal, MessageOrDiskPayload, TurnEvent,
+    UnsavedDataOutcome,
+};
 use crate::describe::request;
 
-struct TurnEventReader<'a> {
-    earlier: &'a TurnJournal,
-    before: GameMoment<'a>,
-    now: GameMoment<'a>,
-    finder: EffectFinder,
+struct TurnEventCollector<'a> {
+    earlier: &'a LevelEventJournal,
+    before: ClusterWithRequests<'a>,
+    now: ClusterWithRequests<'a>,
+    finder: ServerEffectExtractor,
     news: Vec<TurnEvent>,
     /// The write that a leader has taken in this turn.
-    written: Option<(NodeId, NamedLevelEntry)>,
+    written: Option<(NodeId, CourseLogEntry)>,
 }
 
 pub(super) fn read(
-    earlier: &TurnJournal,
+    earlier: &LevelEventJournal,
     records: &[Record],
-    before: GameMoment<'_>,
-    now: GameMoment<'_>,
-) -> (Vec<TurnEvent>, EffectFinder) {
-    let mut reader = TurnEventReader {
+    before: ClusterWithRequests<'_>,
+    now: ClusterWithRequests<'_>,
+) -> (Vec<TurnEvent>, ServerEffectExtractor) {
+    let mut reader = TurnEventCollector {
         earlier,
         before,
         now,
@@ -44,16 +49,16 @@ pub(super) fn read(
     (reader.news, reader.finder)
 }
 
-impl TurnEventReader<'_> {
+impl TurnEventCollector<'_> {
     fn note(&mut self, server: NodeId, effect: ServerEffect) {
-        let named = |(index, entry)| NamedLevelEntry::new(index, &entry);
+        let named = |(index, entry)| CourseLogEntry::new(index, &entry);
         match effect {
             ServerEffect::Written(index) => {
                 self.written = self
                     .now
                     .seen
                     .node(server)
-                    .and_then(|node| Some((server, NamedLevelEntry::at(node, index)?)));
+                    .and_then(|node| Some((server, CourseLogEntry::at(node, index)?)));
             }
             ServerEffect::Stored(leader, entries) => self.note_copy(leader, server, &entries),
             ServerEffect::Deleted {
@@ -117,17 +122,17 @@ impl TurnEventReader<'_> {
         let told = entries
             .iter()
             .filter(|(_, entry)| !matches!(entry.payload, Payload::ClusterTime(_)));
-        let new: Vec<NamedLevelEntry> = told
-            .map(|(index, entry)| NamedLevelEntry::new(index, entry))
+        let new: Vec<CourseLogEntry> = told
+            .map(|(index, entry)| CourseLogEntry::new(index, entry))
             .collect();
         let Some(first) = new.first() else { return };
 
         let how = if self.finder.is_down(leader) {
-            EntryArrival::AfterStop
+            EntryArrivalKind::AfterStop
         } else if self.earlier.arrival(follower, first).is_some() {
-            EntryArrival::Again
+            EntryArrivalKind::Again
         } else {
-            EntryArrival::Ordinary
+            EntryArrivalKind::Ordinary
         };
 
         // One sentence tells several messages to one follower, or the same message to several.
@@ -165,19 +170,19 @@ impl TurnEventReader<'_> {
         {
             self.tell_once(TurnEvent::Saved {
                 server,
-                data: CarriedData::Vote(candidate),
+                data: MessageOrDiskPayload::Vote(candidate),
             });
         }
 
         let Some(node) = self.before.seen.node(server).filter(|node| node.is_up()) else {
             return;
         };
-        let is_told = |event: &TurnEvent| matches!(event, TurnEvent::Saved { server: own, data: CarriedData::Entries(_) } if *own == server);
-        let mut saved: Vec<NamedLevelEntry> = NamedLevelEntry::all_of(node).collect();
+        let is_told = |event: &TurnEvent| matches!(event, TurnEvent::Saved { server: own, data: MessageOrDiskPayload::Entries(_) } if *own == server);
+        let mut saved: Vec<CourseLogEntry> = CourseLogEntry::all_of(node).collect();
         saved.retain(|entry| entry.position.index > node.durable && entry.position.index <= through);
 
         if !saved.is_empty() && !self.news.iter().any(is_told) {
-            let data = CarriedData::Entries(saved);
+            let data = MessageOrDiskPayload::Entries(saved);
             self.news.push(TurnEvent::Saved { server, data });
         }
     }
@@ -193,7 +198,7 @@ impl TurnEventReader<'_> {
         if matches!(message.whereabouts, Whereabouts::Held { .. }) {
             self.news.push(TurnEvent::Unstuck { to, loss });
         } else if let Some(why) = loss
-            && let Some(data) = CarriedData::of(&message.envelope, seen)
+            && let Some(data) = MessageOrDiskPayload::of(&message.envelope, seen)
             && ClusterOutlook::of(seen).absence(to, from).is_none()
         {
             self.tell_once(TurnEvent::Lost { from, to, data, why });
@@ -209,8 +214,8 @@ impl TurnEventReader<'_> {
         let (entries, vote) = match *how {
             Stop::Failed { .. } => return self.news.push(TurnEvent::DiskFull { server }),
             Stop::Crash { unsynced_from } => (
-                unsynced_from.map(|first| (first, last, CrashEffect::SavedAfterCrash)),
-                unsaved_vote.map(|vote| (vote, CrashEffect::SavedAfterCrash)),
+                unsynced_from.map(|first| (first, last, UnsavedDataOutcome::SavedAfterCrash)),
+                unsaved_vote.map(|vote| (vote, UnsavedDataOutcome::SavedAfterCrash)),
             ),
             Stop::PowerCut { lost } => {
                 let is_kept = self
@@ -219,13 +224,13 @@ impl TurnEventReader<'_> {
                     .node(server)
                     .is_some_and(|own| (own.term, own.vote) == (node.term, node.vote));
                 let effect = if is_kept {
-                    CrashEffect::SavedInTime
+                    UnsavedDataOutcome::SavedInTime
                 } else {
-                    CrashEffect::Erased
+                    UnsavedDataOutcome::Erased
                 };
-                let erased = lost.map(|(first, last)| (first, last, CrashEffect::Erased));
+                let erased = lost.map(|(first, last)| (first, last, UnsavedDataOutcome::Erased));
                 (
-                    erased.or(Some((last, last, CrashEffect::SavedInTime))),
+                    erased.or(Some((last, last, UnsavedDataOutcome::SavedInTime))),
                     node.vote
                         .filter(|vote| *vote != server)
                         .map(|vote| (vote, effect)),
@@ -235,10 +240,10 @@ impl TurnEventReader<'_> {
 
         let entries = entries.map(|(first, last, effect)| {
             let within =
-                NamedLevelEntry::all_of(node).filter(|own| (first..=last).contains(&own.position.index));
-            (CarriedData::Entries(within.collect()), effect)
+                CourseLogEntry::all_of(node).filter(|own| (first..=last).contains(&own.position.index));
+            (MessageOrDiskPayload::Entries(within.collect()), effect)
         });
-        let vote = vote.map(|(candidate, effect)| (CarriedData::Vote(candidate), effect));
+        let vote = vote.map(|(candidate, effect)| (MessageOrDiskPayload::Vote(candidate), effect));
         for (data, effect) in vote.into_iter().chain(entries) {
             self.news.push(TurnEvent::Stopped { server, data, effect });
         }

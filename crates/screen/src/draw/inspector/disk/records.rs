@@ -29,7 +29,7 @@ const UNTIL: u16 = 24;
 
 /// A row of the table.
 #[derive(Clone, Copy)]
-enum RecordRow<'a> {
+enum DiskRecordRow<'a> {
     /// The number of earlier writes that are not listed.
     Earlier(u64),
     /// The start of a segment.
@@ -42,43 +42,43 @@ enum RecordRow<'a> {
     Torn(&'a TornTail),
 }
 
-fn rows(records: &DiskRecords) -> Vec<RecordRow<'_>> {
+fn rows(records: &DiskRecords) -> Vec<DiskRecordRow<'_>> {
     let mut rows = Vec::new();
     if records.earlier > 0 {
-        rows.push(RecordRow::Earlier(records.earlier));
+        rows.push(DiskRecordRow::Earlier(records.earlier));
     }
     let safe = records.safe();
     let mut segment = None;
     for (place, write) in records.writes.iter().enumerate() {
         if place == safe {
-            rows.push(RecordRow::Mark);
+            rows.push(DiskRecordRow::Mark);
         }
         if segment.replace(write.segment) != Some(write.segment) {
-            rows.push(RecordRow::Segment(write.segment));
+            rows.push(DiskRecordRow::Segment(write.segment));
         }
-        rows.extend((0..write.records.len()).map(|record| RecordRow::Record(place, record)));
+        rows.extend((0..write.records.len()).map(|record| DiskRecordRow::Record(place, record)));
     }
     if safe == records.writes.len() {
-        rows.push(RecordRow::Mark);
+        rows.push(DiskRecordRow::Mark);
     }
-    rows.extend(records.torn.as_ref().map(RecordRow::Torn));
+    rows.extend(records.torn.as_ref().map(DiskRecordRow::Torn));
     rows
 }
 
 /// Returns the visible rows: the newest, or those up to the write that the user has scrolled to.
-fn in_view(records: &DiskRecords, scroll: Option<u64>, inner: Rect) -> Vec<RecordRow<'_>> {
+fn in_view(records: &DiskRecords, scroll: Option<u64>, inner: Rect) -> Vec<DiskRecordRow<'_>> {
     let mut rows = rows(records);
     let height = usize::from(inner.height - head_rows(inner));
     let last =
         scroll.map(|scroll| usize::try_from(scroll.saturating_sub(records.earlier)).unwrap_or(usize::MAX));
-    let is_past = |row: &RecordRow<'_>| match (row, last) {
-        (RecordRow::Record(write, _), Some(last)) => *write > last,
+    let is_past = |row: &DiskRecordRow<'_>| match (row, last) {
+        (DiskRecordRow::Record(write, _), Some(last)) => *write > last,
         (
-            RecordRow::Record(..)
-            | RecordRow::Earlier(_)
-            | RecordRow::Segment(_)
-            | RecordRow::Mark
-            | RecordRow::Torn(_),
+            DiskRecordRow::Record(..)
+            | DiskRecordRow::Earlier(_)
+            | DiskRecordRow::Segment(_)
+            | DiskRecordRow::Mark
+            | DiskRecordRow::Torn(_),
             _,
         ) => false,
     };
@@ -92,8 +92,11 @@ pub fn writes_in_view(records: &DiskRecords, scroll: Option<u64>, inner: Rect) -
     let rows = in_view(records, scroll, inner);
     let writes = || {
         rows.iter().filter_map(|row| match row {
-            RecordRow::Record(write, _) => Some(records.earlier + *write as u64),
-            RecordRow::Earlier(_) | RecordRow::Segment(_) | RecordRow::Mark | RecordRow::Torn(_) => None,
+            DiskRecordRow::Record(write, _) => Some(records.earlier + *write as u64),
+            DiskRecordRow::Earlier(_)
+            | DiskRecordRow::Segment(_)
+            | DiskRecordRow::Mark
+            | DiskRecordRow::Torn(_) => None,
         })
     };
     Some((writes().min()?, writes().max()?))
@@ -118,20 +121,20 @@ pub fn draw(input: &PaneInput<'_>, records: &DiskRecords, theme: &Theme, inner: 
     for (line, row) in (head..inner.height).zip(in_view(records, input.view.disk_scroll, inner)) {
         let mut pen = Pen::new(buffer, inner, line);
         match row {
-            RecordRow::Earlier(count) => {
+            DiskRecordRow::Earlier(count) => {
                 let text = format!("  {count} earlier writes");
                 pen.write(&text, theme.faint);
             }
-            RecordRow::Segment(number) => {
+            DiskRecordRow::Segment(number) => {
                 let name = SegmentNumber::new(number).file_name();
                 pen.write(&format!(" file {name}"), theme.faint);
             }
-            RecordRow::Record(write, record) => {
+            DiskRecordRow::Record(write, record) => {
                 let write = &records.writes[write];
                 draw_record(input, write, record, theme, &mut pen);
             }
-            RecordRow::Mark => draw_mark(records, inner.width, theme, &mut pen),
-            RecordRow::Torn(torn) => {
+            DiskRecordRow::Mark => draw_mark(records, inner.width, theme, &mut pen),
+            DiskRecordRow::Torn(torn) => {
                 let TornTail {
                     offset,
                     bytes,

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use raft_consensus::types::{LogIndex, NodeId};
 use raft_simulator::__private::ServerNames;
 use raft_simulator::__private::explain::{
-    CampaignObstacle, ClusterOutlook, CommitProgress, DecidingFactor, Feasibility, ReplicationStage,
+    CampaignObstacle, ClusterOutlook, Feasibility, NextCommitStatus, ReplicationStage, UncertaintyFactor,
     VoteProspect, list_of,
 };
 use raft_simulator::playground::{NodeView, Place, RoleView};
@@ -59,7 +59,7 @@ pub(super) fn why_not_committed(
     };
 
     let answer = match outlook.commit(node) {
-        CommitProgress::Complete => {
+        NextCommitStatus::Complete => {
             let answer = if node.log.last_index() == LogIndex::GENESIS {
                 "the log is empty"
             } else {
@@ -67,25 +67,25 @@ pub(super) fn why_not_committed(
             };
             return ("Is its whole log committed?".to_owned(), answer.to_owned());
         }
-        CommitProgress::Down => {
+        NextCommitStatus::Down => {
             let answer =
                 "unknown: a server does not save its commit index. When it restarts, the leader tells it";
             return ("What is committed?".to_owned(), answer.to_owned());
         }
-        CommitProgress::NoLeader => {
+        NextCommitStatus::NoLeader => {
             return whether(format!("{name} can't know until it hears from a leader"));
         }
-        CommitProgress::Unannounced(_) => {
+        NextCommitStatus::Unannounced(_) => {
             return whether(format!("yes, but {name} won't know until a leader tells it"));
         }
-        CommitProgress::Differs(leader) => format!(
+        NextCommitStatus::Differs(leader) => format!(
             "{}, its leader, has a different entry there, or none",
             names.of(leader)
         ),
-        CommitProgress::AtLeader(leader) => {
+        NextCommitStatus::AtLeader(leader) => {
             format!("{}, its leader, has not committed it yet", names.of(leader))
         }
-        CommitProgress::EarlierTerm(own) => {
+        NextCommitStatus::EarlierTerm(own) => {
             let own = match own {
                 Some(own) => format!("entry {own} (§5.4.2), which has {}", copies(own)),
                 None => format!("an entry of term {} (§5.4.2)", node.term),
@@ -101,10 +101,10 @@ pub(super) fn why_not_committed(
                  It waits for {own}"
             )
         }
-        CommitProgress::Awaits(_) if cluster.is_committed(node, index) => {
+        NextCommitStatus::Awaits(_) if cluster.is_committed(node, index) => {
             return whether(format!("yes, by another leader, but {name} does not know that"));
         }
-        CommitProgress::Awaits(stages) => format!(
+        NextCommitStatus::Awaits(stages) => format!(
             "it has {}: {}",
             copies(index),
             clauses(stages, of_stage, names).join(", ")
@@ -174,9 +174,9 @@ fn chances(candidate: &NodeView, outlook: &ClusterOutlook<'_>, names: &ServerNam
             return "no: it times out before its disk has saved its own vote".to_owned();
         }
         (None, Feasibility::Yes) => "yes",
-        (None, Feasibility::Depends(DecidingFactor::Loss)) => "yes, unless messages are lost",
-        (None, Feasibility::Depends(DecidingFactor::Timing)) => "timing decides",
-        (None, Feasibility::Depends(DecidingFactor::Disk)) => "perhaps, but a disk can fail",
+        (None, Feasibility::Depends(UncertaintyFactor::Loss)) => "yes, unless messages are lost",
+        (None, Feasibility::Depends(UncertaintyFactor::Timing)) => "timing decides",
+        (None, Feasibility::Depends(UncertaintyFactor::Disk)) => "perhaps, but a disk can fail",
         (None, Feasibility::No) => "no",
     };
 

@@ -11,7 +11,7 @@ use crate::cluster::story::Step;
 use crate::input::palette::CommandScope;
 use crate::state::action::{Action, Question};
 use crate::state::explanation::Explainable;
-use crate::state::intent::TypedIntent;
+use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 use crate::state::view::{Motion, Pane, Tab, ThemeName};
 
@@ -26,10 +26,10 @@ pub(super) fn zoom(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
     one_of(text, &choices)
 }
 
-pub(super) fn status(text: &str, _: &CommandScope<'_>) -> Result<TypedIntent, String> {
+pub(super) fn status(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
     match text {
-        "" => Ok(TypedIntent::Action(Action::Zoom(Some(Pane::Logs)))),
-        "json" => Ok(TypedIntent::Report),
+        "" => Ok(PaletteIntent::Action(Action::Zoom(Some(Pane::Logs)))),
+        "json" => Ok(PaletteIntent::Report),
         _ => Err("Examples: status, status 3, status json".to_owned()),
     }
 }
@@ -84,13 +84,13 @@ pub(super) fn tab(text: &str, _: &CommandScope<'_>) -> Result<Action, String> {
 }
 
 /// Parses the name of a lecture, and its first slide as on the command line.
-pub(super) fn lecture(text: &str, _: &CommandScope<'_>) -> Result<TypedIntent, String> {
+pub(super) fn lecture(text: &str, _: &CommandScope<'_>) -> Result<PaletteIntent, String> {
     let Some((name, slide)) = required(text)?.rsplit_once(" --from ") else {
-        return Ok(TypedIntent::Action(Action::Lecture(text.to_owned())));
+        return Ok(PaletteIntent::Action(Action::Lecture(text.to_owned())));
     };
 
     match parse_place(slide.trim()) {
-        Ok(numbers @ (1.., 1..)) => Ok(TypedIntent::Open(Opening::Lecture(
+        Ok(numbers @ (1.., 1..)) => Ok(PaletteIntent::Open(Opening::Lecture(
             name.trim().to_owned(),
             numbers,
         ))),
@@ -111,11 +111,11 @@ pub(super) fn notes(text: &str, _: &CommandScope<'_>) -> Result<Action, String> 
 }
 
 /// Parses the text of a slide. `note hide` and the like are short for `notes hide`.
-pub(super) fn note(text: &str, scope: &CommandScope<'_>) -> Result<TypedIntent, String> {
+pub(super) fn note(text: &str, scope: &CommandScope<'_>) -> Result<PaletteIntent, String> {
     if let Ok(action) = notes(text, scope) {
-        return Ok(TypedIntent::Action(action));
+        return Ok(PaletteIntent::Action(action));
     }
-    Ok(TypedIntent::Note(
+    Ok(PaletteIntent::Note(
         Some(required(text)?)
             .filter(|text| *text != "off")
             .map(str::to_owned),

@@ -31,7 +31,7 @@ fn meaning(line: &str, scope: &CommandScope<'_>) -> Result<String, String> {
     let mut palette = open_with(line, scope);
     match confirm(&mut palette, scope) {
         Entered::Run(Action::Words(words)) => intent(&words, scope).map(|intent| format!("{intent:?}")),
-        Entered::Run(action) => Ok(format!("{:?}", TypedIntent::Action(action))),
+        Entered::Run(action) => Ok(format!("{:?}", PaletteIntent::Action(action))),
         Entered::Stay => Err(palette.error.unwrap_or_default()),
     }
 }

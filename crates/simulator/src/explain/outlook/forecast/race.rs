@@ -5,21 +5,21 @@ use std::time::Duration;
 use raft_consensus::Rule;
 use raft_consensus::types::{ElectionOrigin, Message, RequestVoteResponse, Term, VirtualTime};
 
-use super::{ClusterOutlook, DecidingFactor, Feasibility, VoteProspect};
+use super::{ClusterOutlook, Feasibility, UncertaintyFactor, VoteProspect};
 use crate::explain::memory::is_of_leader;
 use crate::playground::{MessageView, NodeView, RoleView, Span, Whereabouts};
 
 /// The time from now to a step of a vote, and the chance that it gets there.
 #[derive(Clone, Copy)]
-struct VoteArrival {
+struct VoteArrivalEstimate {
     earliest: Duration,
     latest: Duration,
     chance: Feasibility,
 }
 
-const TIMING: Feasibility = Feasibility::Depends(DecidingFactor::Timing);
+const TIMING: Feasibility = Feasibility::Depends(UncertaintyFactor::Timing);
 
-impl VoteArrival {
+impl VoteArrivalEstimate {
     const fn within(earliest: Duration, latest: Duration) -> Self {
         Self {
             earliest,
@@ -37,7 +37,7 @@ impl VoteArrival {
         }
     }
 
-    fn doubted(self, is_doubtful: bool, factor: DecidingFactor) -> Self {
+    fn doubted(self, is_doubtful: bool, factor: UncertaintyFactor) -> Self {
         let chance = if is_doubtful {
             self.chance.max(Feasibility::Depends(factor))
         } else {
@@ -47,7 +47,7 @@ impl VoteArrival {
     }
 }
 
-pub(super) struct VoteRace<'a> {
+pub(super) struct VoteForecaster<'a> {
     outlook: &'a ClusterOutlook<'a>,
     candidate: &'a NodeView,
     pub(super) term: Term,
@@ -55,8 +55,8 @@ pub(super) struct VoteRace<'a> {
     has_pre_vote: bool,
 }
 
-impl<'a> VoteRace<'a> {
-    const NOW: VoteArrival = VoteArrival::within(Duration::ZERO, Duration::ZERO);
+impl<'a> VoteForecaster<'a> {
+    const NOW: VoteArrivalEstimate = VoteArrivalEstimate::within(Duration::ZERO, Duration::ZERO);
 
     pub(super) fn new(outlook: &'a ClusterOutlook<'a>, candidate: &'a NodeView) -> Self {
         let is_running = matches!(candidate.role, RoleView::Candidate { .. });
@@ -80,7 +80,7 @@ impl<'a> VoteRace<'a> {
         match self.loyalty(own, Self::NOW) {
             _ if self.is_running => {
                 Self::NOW
-                    .doubted(own.disk.room.is_some(), DecidingFactor::Disk)
+                    .doubted(own.disk.room.is_some(), UncertaintyFactor::Disk)
                     .chance
             }
             Feasibility::Yes if is_installing || (self.has_pre_vote && self.hears_leader(own)) => TIMING,
@@ -113,11 +113,14 @@ impl<'a> VoteRace<'a> {
             return (VoteProspect::Late, Feasibility::No);
         }
         let is_close = arrival.latest >= likely || self.has_rival(candidate, self.term.next(), arrival);
-        (prospect, arrival.doubted(is_close, DecidingFactor::Timing).chance)
+        (
+            prospect,
+            arrival.doubted(is_close, UncertaintyFactor::Timing).chance,
+        )
     }
 
     /// Returns the state of a vote and its arrival at the candidate, or else why it never arrives.
-    fn way_of_vote(&self, voter: &NodeView) -> Result<(VoteProspect, VoteArrival), VoteProspect> {
+    fn way_of_vote(&self, voter: &NodeView) -> Result<(VoteProspect, VoteArrivalEstimate), VoteProspect> {
         let (faults, candidate) = (self.outlook.faults(), self.candidate);
         if voter.id == candidate.id {
             return match self.start() {
@@ -172,13 +175,13 @@ impl<'a> VoteRace<'a> {
             }
             return Ok((
                 VoteProspect::Willing,
-                VoteArrival::within(Duration::ZERO, busy).doubted(true, DecidingFactor::Timing),
+                VoteArrivalEstimate::within(Duration::ZERO, busy).doubted(true, UncertaintyFactor::Timing),
             ));
         };
 
         let is_close =
             loyalty != Feasibility::Yes || self.has_rival(voter, self.term, asked) || self.gets_ahead(voter);
-        let saved = self.saved(voter, asked.doubted(is_close, DecidingFactor::Timing));
+        let saved = self.saved(voter, asked.doubted(is_close, UncertaintyFactor::Timing));
         Ok((VoteProspect::Willing, self.sent(voter, candidate, saved)))
     }
 
@@ -200,7 +203,7 @@ impl<'a> VoteRace<'a> {
     }
 
     /// Returns when the requests leave. `None` if they have left.
-    fn departure(&self) -> Option<VoteArrival> {
+    fn departure(&self) -> Option<VoteArrivalEstimate> {
         match &self.candidate.role {
             RoleView::Candidate { granted, .. } if granted.contains(&self.candidate.id) => None,
             RoleView::Candidate { .. } => Some(self.begun_write(self.candidate)),
@@ -213,7 +216,7 @@ impl<'a> VoteRace<'a> {
         from: &NodeView,
         to: &NodeView,
         fits: impl Fn(&Message) -> bool,
-    ) -> Option<VoteArrival> {
+    ) -> Option<VoteArrivalEstimate> {
         let is_it = |own: &&MessageView| {
             own.envelope.term == self.term
                 && own.whereabouts == Whereabouts::OnTheWire
@@ -225,10 +228,10 @@ impl<'a> VoteRace<'a> {
             .filter(is_it)
             .map(|own| self.outlook.until(own.due))
             .min()?;
-        Some(VoteArrival::within(left, left))
+        Some(VoteArrivalEstimate::within(left, left))
     }
 
-    fn sent(&self, from: &NodeView, to: &NodeView, leaves: VoteArrival) -> VoteArrival {
+    fn sent(&self, from: &NodeView, to: &NodeView, leaves: VoteArrivalEstimate) -> VoteArrivalEstimate {
         let link = self.outlook.cluster.link(from.id, to.id);
         let queue = self
             .outlook
@@ -237,33 +240,33 @@ impl<'a> VoteRace<'a> {
             .max();
         leaves
             .after(link.latency, queue)
-            .doubted(link.loss_ppm > 0, DecidingFactor::Loss)
+            .doubted(link.loss_ppm > 0, UncertaintyFactor::Loss)
             .doubted(
                 link.reordering_ppm > 0 || link.straggling_ppm > 0,
-                DecidingFactor::Timing,
+                UncertaintyFactor::Timing,
             )
     }
 
-    fn saved(&self, node: &NodeView, mut begun: VoteArrival) -> VoteArrival {
+    fn saved(&self, node: &NodeView, mut begun: VoteArrivalEstimate) -> VoteArrivalEstimate {
         if self.outlook.keeps(Rule::PersistVoteBeforeAnswering) {
             begun = begun.after(self.outlook.faults().sync_time(node.id), self.outlook.busy(node));
         }
         begun.doubted(
             node.disk.syncs_fail || node.disk.room.is_some(),
-            DecidingFactor::Disk,
+            UncertaintyFactor::Disk,
         )
     }
 
     /// Returns the end of the write of a vote. A server writes nothing after that in the same term.
-    fn begun_write(&self, node: &NodeView) -> VoteArrival {
+    fn begun_write(&self, node: &NodeView) -> VoteArrivalEstimate {
         let left = self.outlook.busy(node).unwrap_or_default();
         let waits = self.outlook.keeps(Rule::PersistVoteBeforeAnswering);
-        VoteArrival::within(if waits { left } else { Duration::ZERO }, left)
-            .doubted(node.disk.syncs_fail, DecidingFactor::Disk)
+        VoteArrivalEstimate::within(if waits { left } else { Duration::ZERO }, left)
+            .doubted(node.disk.syncs_fail, UncertaintyFactor::Disk)
     }
 
     /// Returns the chance that a server no longer ignores candidates when it is asked.
-    fn loyalty(&self, node: &NodeView, asked: VoteArrival) -> Feasibility {
+    fn loyalty(&self, node: &NodeView, asked: VoteArrivalEstimate) -> Feasibility {
         let (outlook, settings) = (self.outlook, &self.outlook.cluster.settings);
         let is_own = node.id == self.candidate.id;
         let checks_quorum = settings.protections.check_quorum;
@@ -354,7 +357,7 @@ impl<'a> VoteRace<'a> {
     }
 
     /// True if a server can enter this term or a later one for another server, before something arrives.
-    fn has_rival(&self, node: &NodeView, term: Term, arrival: VoteArrival) -> bool {
+    fn has_rival(&self, node: &NodeView, term: Term, arrival: VoteArrivalEstimate) -> bool {
         let outlook = self.outlook;
 
         // The pre-votes take a round trip, too.

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::{NodeId, Term};
 
-use super::{CurrentLine, StoryRows};
+use super::{IncomingStoryLine, StoryRows};
 use crate::explain::cause::{ElectionFailure, ElectionFailureKind};
-use crate::explain::line_facts::{LifelineRole, LifelineState};
+use crate::explain::line_facts::{LifelineRole, LifelineServerState};
 use crate::explain::story::row_content::{ElectionSummary, ElectionWinner, RowContent};
 
 /// The candidate that reaches most voters tells why there is no winner. Those that are cut off never could.
@@ -28,7 +28,7 @@ impl StoryRows {
         });
     }
 
-    fn begin_election(&mut self, current: CurrentLine<'_>, term: Term) -> usize {
+    fn begin_election(&mut self, current: IncomingStoryLine<'_>, term: Term) -> usize {
         let election = ElectionSummary {
             first: term,
             last: term,
@@ -40,7 +40,7 @@ impl StoryRows {
 
     pub(super) fn campaign(
         &mut self,
-        current: CurrentLine<'_>,
+        current: IncomingStoryLine<'_>,
         candidate: NodeId,
         term: Term,
         is_pre_vote: bool,
@@ -78,13 +78,13 @@ impl StoryRows {
     }
 
     /// Notes whether the candidates of the current election have given up.
-    pub(super) fn follow_candidates(&mut self, current: CurrentLine<'_>) {
+    pub(super) fn follow_candidates(&mut self, current: IncomingStoryLine<'_>) {
         let lifelines = &current.facts.lifelines;
         let Some(row) = self.joinable.election.filter(|_| *lifelines != self.lifelines) else {
             return;
         };
         self.change_election(row, |election| {
-            let asks = |own: &LifelineState| {
+            let asks = |own: &LifelineServerState| {
                 own.role == LifelineRole::Candidate && election.candidates.contains_key(&own.id)
             };
             election.is_pending = lifelines.iter().any(asks);
@@ -111,7 +111,7 @@ impl StoryRows {
 
     pub(super) fn win(
         &mut self,
-        current: CurrentLine<'_>,
+        current: IncomingStoryLine<'_>,
         id: NodeId,
         term: Term,
         counted: &BTreeSet<NodeId>,

@@ -6,14 +6,14 @@ use std::sync::Arc;
 use raft_consensus::types::{Configuration, NodeId, ProposalId};
 
 use super::requests::fate_after;
-use super::{CurrentLine, StoryRows, key};
+use super::{IncomingStoryLine, StoryRows, key};
 use crate::explain::cause::{EventReason, StoryLineId};
 use crate::explain::line_facts::{
-    AppendPurpose, EntryRange, LifelineRole, LifelineState, NamedEntry, RequestAnswer, RequestContent,
-    StoryEvent,
+    AppendPurpose, LabelledEntryRange, LabelledLogEntry, LifelineRole, LifelineServerState, RequestAnswer,
+    RequestContent, StoryEvent,
 };
 use crate::explain::story::row_content::{
-    AnonymousEntries, EntryFate, RequestLines, RowContent, TrackedRequest, WorkloadSummary,
+    EntriesWithoutRequests, EntryFate, RequestStoryLineIds, RowContent, TrackedRequest, WorkloadSummary,
 };
 use crate::playground::{Command, Mark};
 
@@ -23,11 +23,11 @@ const ENTRIES_MAX: usize = 4096;
 impl StoryRows {
     pub(super) fn request(
         &mut self,
-        current: CurrentLine<'_>,
+        current: IncomingStoryLine<'_>,
         id: ProposalId,
         content: &RequestContent,
     ) -> usize {
-        let is_frozen = |own: &LifelineState| Some(own.id) == current.line.node && own.is_frozen;
+        let is_frozen = |own: &LifelineServerState| Some(own.id) == current.line.node && own.is_frozen;
         let leaders = current
             .facts
             .lifelines
@@ -51,9 +51,9 @@ impl StoryRows {
             holders: BTreeSet::new(),
             members: self.requests.newest_members(),
             refusal: None,
-            lines: RequestLines {
+            lines: RequestStoryLineIds {
                 sent: StoryLineId(current.line.ordinal),
-                ..RequestLines::default()
+                ..RequestStoryLineIds::default()
             },
             committer: None,
             fate: EntryFate::Open,
@@ -66,7 +66,7 @@ impl StoryRows {
         *self.latest_request.insert(row)
     }
 
-    pub(super) fn request_of_workload(&mut self, current: CurrentLine<'_>, id: ProposalId) -> usize {
+    pub(super) fn request_of_workload(&mut self, current: IncomingStoryLine<'_>, id: ProposalId) -> usize {
         let row = self.change_workload(current, |workload| workload.waiting += 1);
         self.of_workload.insert(id, row);
         *self.latest_request.insert(row)
@@ -74,7 +74,7 @@ impl StoryRows {
 
     fn change_workload(
         &mut self,
-        current: CurrentLine<'_>,
+        current: IncomingStoryLine<'_>,
         change: impl FnOnce(&mut WorkloadSummary),
     ) -> usize {
         let row = self.if_open(self.joinable.workload);
@@ -96,7 +96,7 @@ impl StoryRows {
         own.or(self.of_workload.get(&id)).copied()
     }
 
-    pub(super) fn note_answer(&mut self, current: CurrentLine<'_>) {
+    pub(super) fn note_answer(&mut self, current: IncomingStoryLine<'_>) {
         let Some((id, answer)) = &current.facts.answer else {
             return;
         };
@@ -116,7 +116,7 @@ impl StoryRows {
     }
 
     /// Tells what this line has done to requests: in their own rows, or else in new ones.
-    pub(super) fn tell_requests(&mut self, current: CurrentLine<'_>) {
+    pub(super) fn tell_requests(&mut self, current: IncomingStoryLine<'_>) {
         if self.has_changed_servers(current) {
             self.requests.note_stops(&current.facts.lifelines);
         }
@@ -162,9 +162,9 @@ impl StoryRows {
 
     pub(super) fn append(
         &mut self,
-        current: CurrentLine<'_>,
+        current: IncomingStoryLine<'_>,
         leader: NodeId,
-        entry: &NamedEntry,
+        entry: &LabelledLogEntry,
         purpose: AppendPurpose,
         members: Option<&Arc<Configuration>>,
     ) -> usize {
@@ -199,10 +199,15 @@ impl StoryRows {
     }
 
     /// Adds an entry without a request to a row.
-    fn list_entry(&mut self, current: CurrentLine<'_>, leader: Option<NodeId>, entry: &NamedEntry) -> usize {
+    fn list_entry(
+        &mut self,
+        current: IncomingStoryLine<'_>,
+        leader: Option<NodeId>,
+        entry: &LabelledLogEntry,
+    ) -> usize {
         let row = self.if_open(self.joinable.entries.get(&leader).copied());
         let row = row.unwrap_or_else(|| {
-            let entries = AnonymousEntries {
+            let entries = EntriesWithoutRequests {
                 leader,
                 first: entry.clone(),
                 last: entry.clone(),
@@ -223,7 +228,11 @@ impl StoryRows {
         row
     }
 
-    pub(super) fn commit(&mut self, current: CurrentLine<'_>, committed: &EntryRange) -> Option<usize> {
+    pub(super) fn commit(
+        &mut self,
+        current: IncomingStoryLine<'_>,
+        committed: &LabelledEntryRange,
+    ) -> Option<usize> {
         let leader = current
             .line
             .node
@@ -250,7 +259,11 @@ impl StoryRows {
     }
 
     /// Returns the row of the last entry, or the follower's restart or repair if that is later.
-    pub(super) fn row_of_copy(&self, follower: Option<NodeId>, entries: &EntryRange) -> Option<usize> {
+    pub(super) fn row_of_copy(
+        &self,
+        follower: Option<NodeId>,
+        entries: &LabelledEntryRange,
+    ) -> Option<usize> {
         let of_entry = entries.last().and_then(|last| self.of_entry.get(&key(last)));
         let of_follower = follower.and_then(|id| self.of_follower.get(&id));
         of_entry.max(of_follower).copied()

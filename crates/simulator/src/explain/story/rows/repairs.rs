@@ -4,16 +4,16 @@ use std::collections::BTreeSet;
 
 use raft_consensus::types::{LogIndex, LogPosition, NodeId};
 
-use super::{CurrentLine, StoryRows};
-use crate::explain::line_facts::EntryRange;
-use crate::explain::story::row_content::{LogRepair, RowContent};
+use super::{IncomingStoryLine, StoryRows};
+use crate::explain::line_facts::LabelledEntryRange;
+use crate::explain::story::row_content::{LogRepairSummary, RowContent};
 
 impl StoryRows {
     pub(super) fn start(
         &mut self,
-        current: CurrentLine<'_>,
+        current: IncomingStoryLine<'_>,
         node: NodeId,
-        unsynced: &EntryRange,
+        unsynced: &LabelledEntryRange,
         last: LogPosition,
     ) -> usize {
         self.requests.add_copies(node, unsynced);
@@ -31,9 +31,9 @@ impl StoryRows {
 
     pub(super) fn save(
         &mut self,
-        current: CurrentLine<'_>,
+        current: IncomingStoryLine<'_>,
         node: NodeId,
-        entries: &EntryRange,
+        entries: &LabelledEntryRange,
         is_caught_up: bool,
     ) -> Option<usize> {
         self.requests.add_copies(node, entries);
@@ -46,15 +46,15 @@ impl StoryRows {
 
     pub(super) fn repair(
         &mut self,
-        current: CurrentLine<'_>,
+        current: IncomingStoryLine<'_>,
         follower: NodeId,
-        change: impl FnOnce(&mut LogRepair),
+        change: impl FnOnce(&mut LogRepairSummary),
     ) -> usize {
         let row = self.if_open(self.joinable.repairs.get(&follower).copied());
         let row = row.unwrap_or_else(|| {
-            let repair = LogRepair {
+            let repair = LogRepairSummary {
                 follower,
-                deleted: EntryRange::default(),
+                deleted: LabelledEntryRange::default(),
                 has_snapshot: false,
                 is_done: false,
             };
@@ -73,14 +73,19 @@ impl StoryRows {
         row
     }
 
-    pub(super) fn delete(&mut self, current: CurrentLine<'_>, node: NodeId, entries: &EntryRange) -> usize {
+    pub(super) fn delete(
+        &mut self,
+        current: IncomingStoryLine<'_>,
+        node: NodeId,
+        entries: &LabelledEntryRange,
+    ) -> usize {
         self.requests.delete_copies(node, entries);
         self.repair(current, node, |repair| repair.deleted = entries.clone())
     }
 
     pub(super) fn install(
         &mut self,
-        current: CurrentLine<'_>,
+        current: IncomingStoryLine<'_>,
         node: NodeId,
         last: LogIndex,
         keeps_rest: bool,
@@ -89,7 +94,7 @@ impl StoryRows {
         self.repair(current, node, |repair| repair.has_snapshot = true)
     }
 
-    pub(super) fn snapshot(&mut self, current: CurrentLine<'_>, node: NodeId) -> usize {
+    pub(super) fn snapshot(&mut self, current: IncomingStoryLine<'_>, node: NodeId) -> usize {
         let row = self.if_open(self.joinable.snapshots);
         let row = row.unwrap_or_else(|| self.begin(current, RowContent::Snapshots(BTreeSet::new())));
 

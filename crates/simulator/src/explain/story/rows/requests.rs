@@ -9,7 +9,7 @@ use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, Propos
 use super::{EntryKey, key};
 use crate::explain::cause::StoryLineId;
 use crate::explain::line_facts::{
-    EntryRange, LifelineRole, LifelineState, NamedEntry, RequestAnswer, RequestContent,
+    LabelledEntryRange, LabelledLogEntry, LifelineRole, LifelineServerState, RequestAnswer, RequestContent,
 };
 use crate::explain::story::row_content::{EntryFate, RequestStatus, TrackedRequest};
 
@@ -30,7 +30,7 @@ pub(super) struct TrackedRequests {
 }
 
 /// Returns what the commit of some entries decides about this one.
-pub(super) fn fate_after(committed: &EntryRange, (index, term): EntryKey) -> Option<EntryFate> {
+pub(super) fn fate_after(committed: &LabelledEntryRange, (index, term): EntryKey) -> Option<EntryFate> {
     let last = committed.last()?;
     match committed.term_at(index) {
         Some(own) if own == term => Some(EntryFate::Committed),
@@ -133,7 +133,7 @@ impl TrackedRequests {
         }
     }
 
-    fn change_among(&mut self, entries: &EntryRange, change: impl Fn(&mut TrackedRequest)) {
+    fn change_among(&mut self, entries: &LabelledEntryRange, change: impl Fn(&mut TrackedRequest)) {
         let of_term = |&(first, last): &(LogIndex, LogPosition)| {
             let range = self.by_entry.range((first, last.term)..=key(last));
             range.filter(move |((_, term), _)| *term == last.term)
@@ -208,7 +208,7 @@ impl TrackedRequests {
         &mut self,
         id: ProposalId,
         leader: NodeId,
-        entry: &NamedEntry,
+        entry: &LabelledLogEntry,
         members: Option<&Arc<Configuration>>,
     ) {
         let Some((request, _)) = self.all.get(&id) else {
@@ -242,11 +242,11 @@ impl TrackedRequests {
         });
     }
 
-    pub(super) fn add_copies(&mut self, node: NodeId, entries: &EntryRange) {
+    pub(super) fn add_copies(&mut self, node: NodeId, entries: &LabelledEntryRange) {
         self.change_among(entries, |request| request.set_copy(node, true));
     }
 
-    pub(super) fn delete_copies(&mut self, node: NodeId, entries: &EntryRange) {
+    pub(super) fn delete_copies(&mut self, node: NodeId, entries: &LabelledEntryRange) {
         self.change_among(entries, |request| request.set_copy(node, false));
     }
 
@@ -291,16 +291,16 @@ impl TrackedRequests {
     }
 
     /// A server that has stopped no longer saves anything.
-    pub(super) fn note_stops(&mut self, lifelines: &[LifelineState]) {
+    pub(super) fn note_stops(&mut self, lifelines: &[LifelineServerState]) {
         let is_stopped = |_, request: &TrackedRequest| {
             let is_its =
-                |own: &LifelineState| Some(own.id) == request.saving && own.role == LifelineRole::Down;
+                |own: &LifelineServerState| Some(own.id) == request.saving && own.role == LifelineRole::Down;
             lifelines.iter().any(is_its)
         };
         self.change_from(LogIndex::GENESIS, is_stopped, |_, request| request.saving = None);
     }
 
-    pub(super) fn withhold(&mut self, entries: &EntryRange) {
+    pub(super) fn withhold(&mut self, entries: &LabelledEntryRange) {
         self.change_among(entries, |request| {
             if request.fate == EntryFate::Open {
                 request.fate = EntryFate::Withheld;
@@ -309,7 +309,7 @@ impl TrackedRequests {
     }
 
     /// `leader` is `None` if a follower has only learned of the commit.
-    pub(super) fn commit(&mut self, entries: &EntryRange, leader: Option<NodeId>) {
+    pub(super) fn commit(&mut self, entries: &LabelledEntryRange, leader: Option<NodeId>) {
         let (Some((first, _)), Some(last)) = (entries.terms.first(), entries.last()) else {
             return;
         };

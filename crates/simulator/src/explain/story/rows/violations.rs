@@ -1,11 +1,15 @@
 //! The rows of violations. One broken rule violates several properties, but gets one row for its harm.
 
-use super::{CurrentLine, StoryRows};
+use super::{IncomingStoryLine, StoryRows};
 use crate::explain::cause::{ExplainedViolation, UnsafeStep};
 use crate::explain::story::row_content::RowContent;
 
 impl StoryRows {
-    pub(super) fn violation(&mut self, current: CurrentLine<'_>, violation: &ExplainedViolation) -> usize {
+    pub(super) fn violation(
+        &mut self,
+        current: IncomingStoryLine<'_>,
+        violation: &ExplainedViolation,
+    ) -> usize {
         let last = self.last_open().map(|(row, own)| (row, own.latest()));
         match (last, &violation.unsafe_step) {
             (Some((row, RowContent::Violation(earlier))), _)

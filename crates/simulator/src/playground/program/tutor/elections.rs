@@ -3,12 +3,12 @@
 use raft_consensus::RoleName;
 use raft_consensus::types::{Envelope, Message, NodeId};
 
-use super::{KnowableFacts, ProgramResponse, ReviewedStep, StepFindings, StepRule};
+use super::{ProgramRpcResponse, ProgramStepUnderReview, ServerObservedFacts, StepFindings, StepRule};
 use crate::explain::words::node_names;
 use crate::playground::program::events::role as role_name;
 use crate::playground::program::{ProgramEvent, Rpc};
 
-impl ReviewedStep<'_> {
+impl ProgramStepUnderReview<'_> {
     /// True if the election timer has run out.
     pub(super) fn is_election_timeout(&self) -> bool {
         matches!(self.event, ProgramEvent::ElectionTimeout)
@@ -39,7 +39,7 @@ impl ReviewedStep<'_> {
         }
     }
 
-    pub(super) fn check_terms(&self, evidence: &KnowableFacts, found: &mut StepFindings) {
+    pub(super) fn check_terms(&self, evidence: &ServerObservedFacts, found: &mut StepFindings) {
         let (id, before, term) = (self.id(), self.before.ballot.term, self.term());
         if term < before {
             let sentence = format!("{id} goes back from term {before} to term {term}");
@@ -66,7 +66,12 @@ impl ReviewedStep<'_> {
         }
     }
 
-    fn check_received_term(&self, envelope: &Envelope, evidence: &KnowableFacts, found: &mut StepFindings) {
+    fn check_received_term(
+        &self,
+        envelope: &Envelope,
+        evidence: &ServerObservedFacts,
+        found: &mut StepFindings,
+    ) {
         let (id, before, term, role) = (self.id(), self.before.ballot.term, self.term(), self.role());
         let Envelope {
             from, term: theirs, ..
@@ -94,11 +99,11 @@ impl ReviewedStep<'_> {
     ///
     /// It may ignore candidates while it has a leader (§6). A response can come too late: many
     /// servers cancel a request when their term or role changes.
-    fn may_ignore(&self, envelope: &Envelope, evidence: &KnowableFacts) -> bool {
+    fn may_ignore(&self, envelope: &Envelope, evidence: &ServerObservedFacts) -> bool {
         match &envelope.message {
             _ if self.is_postponed() => true,
             Message::RequestVote(_) => {
-                let is_granted = |response: ProgramResponse<'_>| {
+                let is_granted = |response: ProgramRpcResponse<'_>| {
                     matches!(
                         response.message.rpc,
                         Rpc::RequestVoteResponse {
@@ -120,7 +125,7 @@ impl ReviewedStep<'_> {
         self.has_clock() && !self.responses().any(|response| response.is_immediate)
     }
 
-    fn check_majority(&self, evidence: &KnowableFacts, found: &mut StepFindings) {
+    fn check_majority(&self, evidence: &ServerObservedFacts, found: &mut StepFindings) {
         let mut votes = evidence.votes.clone();
         votes.insert(self.id());
         let members = self.state.configuration();
@@ -212,7 +217,7 @@ impl ReviewedStep<'_> {
         before.vote.filter(|_| before.term == request.term)
     }
 
-    fn check_granted_vote(&self, response: &ProgramResponse<'_>, found: &mut StepFindings) {
+    fn check_granted_vote(&self, response: &ProgramRpcResponse<'_>, found: &mut StepFindings) {
         let Message::RequestVote(request) = &response.request.message else {
             return;
         };
@@ -250,7 +255,7 @@ impl ReviewedStep<'_> {
         }
     }
 
-    fn check_refused_vote(&self, response: &ProgramResponse<'_>, found: &mut StepFindings) {
+    fn check_refused_vote(&self, response: &ProgramRpcResponse<'_>, found: &mut StepFindings) {
         let Message::RequestVote(request) = &response.request.message else {
             return;
         };

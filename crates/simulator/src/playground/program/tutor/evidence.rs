@@ -11,14 +11,14 @@ use raft_consensus::types::{
 };
 
 use super::reference_step::AllowedDeviation;
-use super::{ReviewedStep, StepRule};
+use super::{ProgramStepUnderReview, StepRule};
 
 /// Number of requests to each follower that are remembered.
 const REQUESTS_KEPT: usize = 64;
 
 /// Facts that a correct program could know.
 #[derive(Clone, Debug, Default)]
-pub(in crate::playground::program) struct KnowableFacts {
+pub(in crate::playground::program) struct ServerObservedFacts {
     /// Term of the request that the last received response answers.
     pub(in crate::playground::program) request_term: Option<Term>,
     /// The term of the facts below.
@@ -27,7 +27,7 @@ pub(in crate::playground::program) struct KnowableFacts {
     pub(super) votes: BTreeSet<NodeId>,
     /// Last entry that each follower has acknowledged to this leader.
     pub(in crate::playground::program) matched: BTreeMap<NodeId, LogIndex>,
-    followers: BTreeMap<NodeId, SentEntries>,
+    followers: BTreeMap<NodeId, FollowerSendHistory>,
     /// Last entry that is known to equal the leader's.
     pub(super) verified: LogIndex,
     /// The highest commit index that the leader has sent.
@@ -35,19 +35,19 @@ pub(in crate::playground::program) struct KnowableFacts {
     /// True if a leader has sent a message since the last election timeout, in any term.
     pub(super) has_heard: bool,
     /// The last term in which each difference was reported.
-    reported: BTreeMap<DifferenceTopic, Term>,
+    reported: BTreeMap<StepDeviationKind, Term>,
 }
 
 /// Kind of a difference.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum DifferenceTopic {
+pub(super) enum StepDeviationKind {
     Wrong(StepRule),
     Allowed(AllowedDeviation),
 }
 
 /// Entries that a leader has sent to a follower.
 #[derive(Clone, Debug, Default)]
-struct SentEntries {
+struct FollowerSendHistory {
     /// The latest requests: their numbers, and the index before their first entry.
     sent: VecDeque<(Round, LogIndex)>,
     /// The index at which the follower has refused entries, until the leader goes back.
@@ -56,9 +56,9 @@ struct SentEntries {
     snapshot: LogIndex,
 }
 
-impl KnowableFacts {
+impl ServerObservedFacts {
     /// Notes the event of a step.
-    pub(super) fn note_event(&mut self, step: &ReviewedStep<'_>) {
+    pub(super) fn note_event(&mut self, step: &ProgramStepUnderReview<'_>) {
         let term = step.term();
         if term != self.term {
             *self = Self {
@@ -99,7 +99,7 @@ impl KnowableFacts {
         }
     }
 
-    fn note_entries(&mut self, step: &ReviewedStep<'_>, request: &AppendEntries) {
+    fn note_entries(&mut self, step: &ProgramStepUnderReview<'_>, request: &AppendEntries) {
         self.has_heard = true;
         self.leader_commit = self.leader_commit.max(request.commit);
         let log = &step.state.log;
@@ -116,26 +116,28 @@ impl KnowableFacts {
 
     fn note_response(&mut self, from: NodeId, response: &AppendEntriesResponse) {
         let matched = self.matched.entry(from).or_default();
-        let sent_entries = self.followers.entry(from).or_default();
+        let follower_send_history = self.followers.entry(from).or_default();
         match *response {
             AppendEntriesResponse::Matched { through, .. } => {
                 *matched = through.max(*matched);
-                sent_entries.refused = sent_entries.refused.filter(|refused| *refused > *matched);
+                follower_send_history.refused = follower_send_history
+                    .refused
+                    .filter(|refused| *refused > *matched);
             }
             AppendEntriesResponse::Diverged { rejected, round, .. }
-                if rejected > *matched && rejected > sent_entries.snapshot =>
+                if rejected > *matched && rejected > follower_send_history.snapshot =>
             {
                 // A late response proves nothing if the leader has gone back since the request.
-                let is_kept = sent_entries.sent.iter().any(|(sent, _)| *sent == round);
-                let has_gone_back = sent_entries
+                let is_kept = follower_send_history.sent.iter().any(|(sent, _)| *sent == round);
+                let has_gone_back = follower_send_history
                     .sent
                     .iter()
                     .any(|(sent, previous)| *sent > round && *previous < rejected);
                 if is_kept && !has_gone_back {
-                    let lowest = sent_entries
+                    let lowest = follower_send_history
                         .refused
                         .map_or(rejected, |refused| refused.min(rejected));
-                    sent_entries.refused = Some(lowest);
+                    follower_send_history.refused = Some(lowest);
                 }
             }
             AppendEntriesResponse::Diverged { .. } | AppendEntriesResponse::StaleTerm => {}
@@ -163,14 +165,14 @@ impl KnowableFacts {
 
     /// True if a difference of this kind was not reported in this term yet. A server can repeat the
     /// same mistake with each heartbeat.
-    pub(super) fn is_new(&mut self, topic: DifferenceTopic, term: Term) -> bool {
+    pub(super) fn is_new(&mut self, topic: StepDeviationKind, term: Term) -> bool {
         self.reported.insert(topic, term) != Some(term)
     }
 }
 
-impl KnowableFacts {
+impl ServerObservedFacts {
     /// True if a leader or a candidate received a response to a request of its current term.
-    pub(super) fn is_awaited_response(&self, step: &ReviewedStep<'_>) -> bool {
+    pub(super) fn is_awaited_response(&self, step: &ProgramStepUnderReview<'_>) -> bool {
         let Some(envelope) = step.received else {
             return false;
         };

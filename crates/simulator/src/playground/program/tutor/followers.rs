@@ -3,10 +3,10 @@
 use raft_consensus::types::{AppendEntries, Entries, Entry, Envelope, LogIndex, Message, NodeId};
 use raft_consensus::{Log, RoleName};
 
-use super::{KnowableFacts, ProgramResponse, ReviewedStep, StepFindings, StepRule};
+use super::{ProgramRpcResponse, ProgramStepUnderReview, ServerObservedFacts, StepFindings, StepRule};
 use crate::playground::program::{ProgramEvent, Rpc};
 
-impl ReviewedStep<'_> {
+impl ProgramStepUnderReview<'_> {
     pub(super) fn check_log(&self, found: &mut StepFindings) {
         if self.role() == RoleName::Leader {
             return self.check_leaders_log(found);
@@ -46,7 +46,7 @@ impl ReviewedStep<'_> {
 
     fn check_success(
         &self,
-        response: &ProgramResponse<'_>,
+        response: &ProgramRpcResponse<'_>,
         request: &AppendEntries,
         found: &mut StepFindings,
     ) {
@@ -92,7 +92,7 @@ impl ReviewedStep<'_> {
 
     fn check_refusal(
         &self,
-        response: &ProgramResponse<'_>,
+        response: &ProgramRpcResponse<'_>,
         request: &AppendEntries,
         found: &mut StepFindings,
     ) {
@@ -182,7 +182,7 @@ impl ReviewedStep<'_> {
     }
 
     /// Checks the commit index of any server.
-    pub(super) fn check_commit(&self, evidence: &KnowableFacts, found: &mut StepFindings) {
+    pub(super) fn check_commit(&self, evidence: &ServerObservedFacts, found: &mut StepFindings) {
         let (id, before, commit) = (self.id(), self.before.commit, self.commit());
         if commit < before {
             let sentence = format!("{id} reduces commitIndex from {before} to {commit}");

@@ -1,8 +1,8 @@
 //! Checks of a leader's log and commit index (§5.3, §5.4.2).
 
-use super::{KnowableFacts, ReviewedStep, StepFindings, StepRule};
+use super::{ProgramStepUnderReview, ServerObservedFacts, StepFindings, StepRule};
 
-impl ReviewedStep<'_> {
+impl ProgramStepUnderReview<'_> {
     pub(super) fn check_leaders_log(&self, found: &mut StepFindings) {
         let Some(change) = self.change else { return };
         let (id, term) = (self.id(), self.term());
@@ -19,7 +19,7 @@ impl ReviewedStep<'_> {
         }
     }
 
-    pub(super) fn check_leaders_commit(&self, evidence: &KnowableFacts, found: &mut StepFindings) {
+    pub(super) fn check_leaders_commit(&self, evidence: &ServerObservedFacts, found: &mut StepFindings) {
         let (id, term, commit) = (self.id(), self.term(), self.commit());
         let followers = self.state.others();
         let has_it = |id| {

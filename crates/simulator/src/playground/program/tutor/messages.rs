@@ -5,19 +5,19 @@ use raft_consensus::types::{
 };
 use raft_consensus::{Log, RoleName, TimerChange};
 
-use super::{KnowableFacts, ProgramResponse, ReviewedStep, StepFindings, StepRule};
+use super::{ProgramRpcResponse, ProgramStepUnderReview, ServerObservedFacts, StepFindings, StepRule};
 use crate::check::Ballot;
 use crate::playground::program::{ProgramEvent, Rpc};
 
 /// State that a restart would read.
 #[derive(Default)]
-struct StateAfterRestart<'a> {
+struct DurableStateView<'a> {
     ballot: Ballot,
     log: Option<&'a Log>,
 }
 
-impl ReviewedStep<'_> {
-    pub(super) fn check_messages(&self, evidence: &mut KnowableFacts, found: &mut StepFindings) {
+impl ProgramStepUnderReview<'_> {
+    pub(super) fn check_messages(&self, evidence: &mut ServerObservedFacts, found: &mut StepFindings) {
         self.check_saved(found);
         self.check_timer(found);
         let requests = self
@@ -132,7 +132,7 @@ impl ReviewedStep<'_> {
             return;
         }
         let saved = self.state.disk.latest();
-        let saved = saved.map_or_else(StateAfterRestart::default, |state| StateAfterRestart {
+        let saved = saved.map_or_else(DurableStateView::default, |state| DurableStateView {
             ballot: state.ballot,
             log: Some(&state.log),
         });
@@ -151,7 +151,7 @@ impl ReviewedStep<'_> {
             let sentence = format!("{id} sends {name} to {to}, but has not saved {what}");
             return found.add(StepRule::SaveBeforeSending, sentence);
         }
-        for ProgramResponse { message, request, .. } in self.responses() {
+        for ProgramRpcResponse { message, request, .. } in self.responses() {
             let (Rpc::AppendEntriesResponse { success: true, .. }, Message::AppendEntries(append)) =
                 (&message.rpc, &request.message)
             else {

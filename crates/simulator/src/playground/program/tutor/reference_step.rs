@@ -13,7 +13,7 @@ use raft_consensus::{
     Protections, Raft, Reading, ReplicationState, Role, RoleName, RuleSet, Settings, State, Volatile,
 };
 
-use super::{Difference, DifferenceTopic, KnowableFacts, ReviewedStep};
+use super::{Difference, ProgramStepUnderReview, ServerObservedFacts, StepDeviationKind};
 use crate::check::Ballot;
 use crate::playground::program::{ProgramEvent, Rpc};
 
@@ -40,7 +40,10 @@ pub(super) struct ReferenceStep {
 
 /// Takes the step. Returns `None` if our algorithm can't reach the program's state, or if the log
 /// is long. The rules of Figure 2 are checked all the same.
-pub(super) fn take(step: &ReviewedStep<'_>, evidence: &KnowableFacts) -> Option<ReferenceStep> {
+pub(super) fn take(
+    step: &ProgramStepUnderReview<'_>,
+    evidence: &ServerObservedFacts,
+) -> Option<ReferenceStep> {
     let log = &step.before.log;
     if log.last_index().number() - log.base().index.number() > ENTRIES_MAX {
         return None;
@@ -82,7 +85,7 @@ fn settings(id: NodeId) -> Settings {
 }
 
 /// Returns the program's state before the event as a state of our algorithm.
-fn state(step: &ReviewedStep<'_>, evidence: &KnowableFacts) -> State {
+fn state(step: &ProgramStepUnderReview<'_>, evidence: &ServerObservedFacts) -> State {
     let before = step.before;
     let last = before.log.last_index();
     let mut granted = evidence.votes.clone();
@@ -144,7 +147,7 @@ fn state(step: &ReviewedStep<'_>, evidence: &KnowableFacts) -> State {
 
 impl ReferenceStep {
     /// True if the program has the same state and gives the same answer.
-    pub(super) fn is_same(&self, step: &ReviewedStep<'_>) -> bool {
+    pub(super) fn is_same(&self, step: &ProgramStepUnderReview<'_>) -> bool {
         let state = self.raft.state();
         let metadata = state.persistent.metadata;
         let ballot = Ballot {
@@ -158,7 +161,7 @@ impl ReferenceStep {
             && self.is_same_answer(step)
     }
 
-    fn is_same_answer(&self, step: &ReviewedStep<'_>) -> bool {
+    fn is_same_answer(&self, step: &ProgramStepUnderReview<'_>) -> bool {
         let Some(envelope) = step.received else {
             return true;
         };
@@ -186,7 +189,10 @@ impl ReferenceStep {
     }
 
     /// Describes a difference that the paper allows. Returns `None` if the steps are equal.
-    pub(super) fn difference(&self, step: &ReviewedStep<'_>) -> Option<(DifferenceTopic, Difference)> {
+    pub(super) fn difference(
+        &self,
+        step: &ProgramStepUnderReview<'_>,
+    ) -> Option<(StepDeviationKind, Difference)> {
         let id = step.id();
         let state = self.raft.state();
         let (deviation, sentence) = if step.is_election_timeout()
@@ -250,11 +256,11 @@ impl ReferenceStep {
             broken: None,
             sentence,
         };
-        Some((DifferenceTopic::Allowed(deviation), difference))
+        Some((StepDeviationKind::Allowed(deviation), difference))
     }
 
     /// Names what is not the same as after our step.
-    fn differing_part(&self, step: &ReviewedStep<'_>) -> &'static str {
+    fn differing_part(&self, step: &ProgramStepUnderReview<'_>) -> &'static str {
         let state = self.raft.state();
         let metadata = state.persistent.metadata;
         if metadata.term != step.state.ballot.term {
@@ -295,7 +301,7 @@ fn is_same_change(ours: Option<&Write>, theirs: Option<&Write>) -> bool {
 }
 
 /// True if the program refuses entries without the optional hint.
-fn lacks_hint(step: &ReviewedStep<'_>) -> bool {
+fn lacks_hint(step: &ProgramStepUnderReview<'_>) -> bool {
     step.responses().any(|response| {
         matches!(
             response.message.rpc,

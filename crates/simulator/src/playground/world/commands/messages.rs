@@ -9,7 +9,7 @@ use raft_server::machine::Inspect;
 use crate::playground::cluster_view::MessageId;
 use crate::playground::network::MessageInFlight;
 use crate::playground::record::{Handling, Loss, TraceEvent};
-use crate::playground::world::{BacklogEvent, QueueSlot, World};
+use crate::playground::world::{EventQueueSlot, FrozenNodeEvent, World};
 
 impl<M: Inspect + Default> World<M> {
     pub(super) fn drop_message(&mut self, id: MessageId) {
@@ -60,7 +60,7 @@ impl<M: Inspect + Default> World<M> {
             (None, Some(_)) => self.schedule_delivery(copy, original.due),
             (None, None) => {
                 let backlog = &mut self.server(original.envelope.to).backlog;
-                backlog.push_back(BacklogEvent::Delivery(copy));
+                backlog.push_back(FrozenNodeEvent::Delivery(copy));
             }
         }
     }
@@ -78,12 +78,12 @@ impl<M: Inspect + Default> World<M> {
         match (message.order, message.held) {
             (Some(order), _) => {
                 let at = message.due;
-                self.queue.remove(&QueueSlot { at, order });
+                self.queue.remove(&EventQueueSlot { at, order });
             }
             (None, Some(_)) => {}
             (None, None) => {
                 let backlog = &mut self.server(message.envelope.to).backlog;
-                backlog.retain(|waiting| *waiting != BacklogEvent::Delivery(id));
+                backlog.retain(|waiting| *waiting != FrozenNodeEvent::Delivery(id));
             }
         }
     }

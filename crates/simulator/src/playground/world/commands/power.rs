@@ -9,7 +9,7 @@ use crate::playground::cluster_view::Condition;
 use crate::playground::host::{HostInput, HostRequest};
 use crate::playground::record::{Loss, Stop, TraceEvent};
 use crate::playground::settings::DiskFault;
-use crate::playground::world::{BacklogEvent, QueueSlot, ScheduledEvent, World};
+use crate::playground::world::{EventQueueSlot, FrozenNodeEvent, ScheduledEvent, World};
 
 /// Effect of a power failure on unsynced writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -127,7 +127,7 @@ impl<M: Inspect + Default> World<M> {
             .chain(server.gossip.take())
             .chain(server.waits_due.take())
             .chain(server.taking.take().and_then(|(_, slot)| slot));
-        let slots: Vec<QueueSlot> = slots.collect();
+        let slots: Vec<EventQueueSlot> = slots.collect();
         server.syncs.clear();
         server.last_sync_due = VirtualTime::default();
         let backlog = std::mem::take(&mut server.backlog);
@@ -136,9 +136,9 @@ impl<M: Inspect + Default> World<M> {
         }
         for waiting in backlog {
             match waiting {
-                BacklogEvent::Delivery(message) => self.lose(message, Loss::ReceiverDown),
-                BacklogEvent::Proposal(proposal, _) => open.push(proposal),
-                BacklogEvent::Timer(_) | BacklogEvent::Sync(_) | BacklogEvent::Snapshot(_) => {}
+                FrozenNodeEvent::Delivery(message) => self.lose(message, Loss::ReceiverDown),
+                FrozenNodeEvent::Proposal(proposal, _) => open.push(proposal),
+                FrozenNodeEvent::Timer(_) | FrozenNodeEvent::Sync(_) | FrozenNodeEvent::Snapshot(_) => {}
             }
         }
         for proposal in open {
@@ -154,17 +154,17 @@ impl<M: Inspect + Default> World<M> {
         let mut proposals = Vec::new();
         for waiting in backlog {
             match waiting {
-                BacklogEvent::Delivery(message) => self.schedule_delivery(message, self.now),
-                BacklogEvent::Sync(sequence) => self.schedule_sync(id, sequence),
-                BacklogEvent::Snapshot(index) => {
+                FrozenNodeEvent::Delivery(message) => self.schedule_delivery(message, self.now),
+                FrozenNodeEvent::Sync(sequence) => self.schedule_sync(id, sequence),
+                FrozenNodeEvent::Snapshot(index) => {
                     let slot = self.schedule(self.now, ScheduledEvent::Snapshot(id, index));
                     self.server(id).taking = Some((index, Some(slot)));
                 }
-                BacklogEvent::Timer(timer) => {
+                FrozenNodeEvent::Timer(timer) => {
                     let duration = self.timer_duration(id, timer);
                     self.set_timer(id, timer, self.now, duration);
                 }
-                BacklogEvent::Proposal(proposal, command) => proposals.push((proposal, command)),
+                FrozenNodeEvent::Proposal(proposal, command) => proposals.push((proposal, command)),
             }
         }
         self.postpone_later_syncs(id);

@@ -8,8 +8,8 @@ use raft_server::machine::Inspect;
 use crate::playground::cluster_view::Condition;
 use crate::playground::command::Command;
 use crate::playground::host::HostInput;
-use crate::playground::world::calls::NewRequest;
-use crate::playground::world::{Asked, BacklogEvent, World};
+use crate::playground::world::calls::SessionlessRequest;
+use crate::playground::world::{Asked, FrozenNodeEvent, World};
 
 impl<M: Inspect + Default> World<M> {
     pub(in crate::playground::world) fn new_proposal_id(&mut self) -> ProposalId {
@@ -47,7 +47,7 @@ impl<M: Inspect + Default> World<M> {
         self.clients.propose(command.clone());
         self.checks.write_began(id, &command);
         let what = Asked::Command(command.clone());
-        let request = NewRequest {
+        let request = SessionlessRequest {
             what,
             way: None,
             is_repeated,
@@ -55,7 +55,7 @@ impl<M: Inspect + Default> World<M> {
         self.ask(id, to, request);
         let server = self.server(to);
         if server.condition == Condition::Frozen {
-            return server.backlog.push_back(BacklogEvent::Proposal(id, command));
+            return server.backlog.push_back(FrozenNodeEvent::Proposal(id, command));
         }
         self.deliver_input(to, HostInput::Request(id, ClientRequest::Propose(command)));
     }
@@ -65,7 +65,7 @@ impl<M: Inspect + Default> World<M> {
         let query = Bytes::from(query);
         self.checks.read_began(id);
         self.reference_machine.asked(id, query.clone());
-        let request = NewRequest {
+        let request = SessionlessRequest {
             what: Asked::Query(query.clone()),
             way: Some(way),
             is_repeated: false,
@@ -74,7 +74,7 @@ impl<M: Inspect + Default> World<M> {
         self.deliver_input(at, HostInput::Read(id, way, query));
     }
 
-    fn ask(&mut self, id: ProposalId, to: NodeId, asked: NewRequest) {
+    fn ask(&mut self, id: ProposalId, to: NodeId, asked: SessionlessRequest) {
         if let Some(calls) = &mut self.calls {
             calls.ask(id, (self.now, to), asked);
         }

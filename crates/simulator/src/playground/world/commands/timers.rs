@@ -4,7 +4,7 @@ use raft_consensus::types::NodeId;
 use raft_server::machine::Inspect;
 
 use crate::playground::record::Timer;
-use crate::playground::world::{QueueSlot, World};
+use crate::playground::world::{EventQueueSlot, World};
 
 impl<M: Inspect + Default> World<M> {
     pub(super) fn fire_now(&mut self, id: NodeId) {
@@ -41,7 +41,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Returns the running election timers of these nodes. An empty list means all nodes.
-    pub(super) fn election_timers(&self, ids: &[NodeId]) -> Vec<(NodeId, QueueSlot)> {
+    pub(super) fn election_timers(&self, ids: &[NodeId]) -> Vec<(NodeId, EventQueueSlot)> {
         let timers = self
             .nodes
             .iter()

@@ -9,14 +9,14 @@ use raft_server::machine::{Inspect, StateMachine};
 
 /// A command that a server executes, or an advance of the cluster's time.
 #[derive(Clone, Debug)]
-pub(in crate::playground::world) struct ExaminedEntry {
+pub(in crate::playground::world) struct StateMachineInputEntry {
     pub index: LogIndex,
     /// The cluster's time, with this entry.
     pub time: ClusterTime,
     pub payload: Payload,
 }
 
-impl ExaminedEntry {
+impl StateMachineInputEntry {
     /// Returns the answer, which is empty for the time.
     pub(super) fn apply_to(&self, machine: &mut impl StateMachine) -> io::Result<Bytes> {
         let Some(command) = self.payload.command() else {

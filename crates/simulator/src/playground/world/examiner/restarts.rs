@@ -12,44 +12,44 @@ use raft_server::machine::Inspect;
 use tempfile::TempDir;
 
 use super::difference::StateDifference;
-use super::{ExaminedEntry, MachineMistake, restored, snapshot_of};
+use super::{StateMachineInputEntry, StateMachineMistake, restored, snapshot_of};
 use crate::playground::panics::caught;
 
 /// The last steps of a state machine that went wrong.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::playground::world) struct RestartHistory {
+pub(in crate::playground::world) struct FailedRestartScenario {
     /// The last entry before the crash.
     stored: LogIndex,
     /// The last entry of the server's snapshot.
     snapshot: Option<LogIndex>,
-    sequel: AfterRestart,
+    sequel: StepAfterRestart,
 }
 
 #[derive(Clone, Copy, Debug)]
-enum AfterRestart {
+enum StepAfterRestart {
     None,
     SecondCrash,
     OwnSnapshot,
 }
 
-impl RestartHistory {
+impl FailedRestartScenario {
     /// Names the step that the simpler histories, which have passed, did not have.
     pub(super) fn advice(&self) -> &'static str {
         match (self.snapshot, self.sequel) {
-            (None, AfterRestart::None) => {
+            (None, StepAfterRestart::None) => {
                 "`open_in` must find the state and its index, and entries up to that are skipped"
             }
-            (None, AfterRestart::SecondCrash) => "Check what it writes after `open_in`",
-            (Some(_), AfterRestart::None) => "Check `applied`, and the index after `restore`",
-            (Some(_), AfterRestart::SecondCrash) => {
+            (None, StepAfterRestart::SecondCrash) => "Check what it writes after `open_in`",
+            (Some(_), StepAfterRestart::None) => "Check `applied`, and the index after `restore`",
+            (Some(_), StepAfterRestart::SecondCrash) => {
                 "`restore` must write the state and its index to the disk"
             }
-            (_, AfterRestart::OwnSnapshot) => "A snapshot after a restart must have the whole state",
+            (_, StepAfterRestart::OwnSnapshot) => "A snapshot after a restart must have the whole state",
         }
     }
 }
 
-impl fmt::Display for RestartHistory {
+impl fmt::Display for FailedRestartScenario {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.stored {
             LogIndex::GENESIS => write!(formatter, "restarts with an empty state")?,
@@ -59,9 +59,9 @@ impl fmt::Display for RestartHistory {
             write!(formatter, " and a snapshot through {last}")?;
         }
         formatter.write_str(match self.sequel {
-            AfterRestart::None => "",
-            AfterRestart::SecondCrash => ", and then restarts again",
-            AfterRestart::OwnSnapshot => ", and then sends a snapshot",
+            StepAfterRestart::None => "",
+            StepAfterRestart::SecondCrash => ", and then restarts again",
+            StepAfterRestart::OwnSnapshot => ", and then sends a snapshot",
         })
     }
 }
@@ -84,7 +84,9 @@ pub(super) fn has_disk<M: Inspect>() -> bool {
 
 /// Crashes after each entry, and restarts with and without a snapshot. That can be older or newer than the
 /// state. Returns the number of restarts, which is 0 if the state machine has no disk.
-pub(super) fn try_all<M: Inspect + Default>(entries: &[ExaminedEntry]) -> Result<u64, MachineMistake> {
+pub(super) fn try_all<M: Inspect + Default>(
+    entries: &[StateMachineInputEntry],
+) -> Result<u64, StateMachineMistake> {
     let folder = match TempDir::new() {
         Ok(folder) => folder,
         Err(_) if !has_disk::<M>() => return Ok(0),
@@ -113,24 +115,24 @@ pub(super) fn try_all<M: Inspect + Default>(entries: &[ExaminedEntry]) -> Result
     for snapshot in [None].into_iter().chain(snapshot.iter().map(Some)) {
         for (stored, before) in crashed.iter().rev() {
             let check = |machine: &M, sequel| {
-                let history = RestartHistory {
+                let history = FailedRestartScenario {
                     stored: *stored,
                     snapshot: snapshot.map(|(last, _)| *last),
                     sequel,
                 };
                 let compared = StateDifference::of_states(&expected, &machine.contents());
-                compared.map_err(|difference| MachineMistake::Restart(history, difference))
+                compared.map_err(|difference| StateMachineMistake::Restart(history, difference))
             };
 
             let once = before.crash()?.start(snapshot, entries)?;
-            check(&once.machine, AfterRestart::None)?;
+            check(&once.machine, StepAfterRestart::None)?;
 
             let mut twice = once.crash()?.start(snapshot, entries)?;
-            check(&twice.machine, AfterRestart::SecondCrash)?;
+            check(&twice.machine, StepAfterRestart::SecondCrash)?;
             restarts += 2;
 
             if let Some(state) = snapshot_of(&mut twice.machine, entries[entries.len() - 1].index)? {
-                check(&restored(Some(&state))?, AfterRestart::OwnSnapshot)?;
+                check(&restored(Some(&state))?, StepAfterRestart::OwnSnapshot)?;
             }
         }
     }
@@ -154,8 +156,8 @@ impl<M: Inspect> MachineOnDisk<M> {
     fn start(
         mut self,
         snapshot: Option<&(LogIndex, Bytes)>,
-        entries: &[ExaminedEntry],
-    ) -> Result<Self, MachineMistake> {
+        entries: &[StateMachineInputEntry],
+    ) -> Result<Self, StateMachineMistake> {
         let mut first = LogIndex::GENESIS;
         if let Some((last, state)) = snapshot {
             if self.machine.applied() < *last {

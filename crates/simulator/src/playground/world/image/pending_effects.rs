@@ -6,17 +6,17 @@ use bytes::Bytes;
 use raft_consensus::types::{ClientRequest, Envelope, Message, NodeId, ProposalId, SessionCommand};
 
 use super::{BacklogImage, ProcessImage, WorldImage};
-use crate::check::LoadedBounds;
+use crate::check::UnobservedHistoryBounds;
 
 #[derive(Default)]
-pub(in crate::playground::world) struct PendingEffects {
-    pub bounds: LoadedBounds,
+pub(in crate::playground::world) struct ImagePendingEffects {
+    pub bounds: UnobservedHistoryBounds,
     /// The server that a client has asked, the ID of the request, and its command. A request counts once,
     /// even if several messages have it.
     pub requests: BTreeSet<(NodeId, ProposalId, Bytes)>,
 }
 
-impl PendingEffects {
+impl ImagePendingEffects {
     pub(super) fn in_image(image: &WorldImage) -> Self {
         let mut pending = Self::default();
         for message in &image.messages {

@@ -15,15 +15,18 @@ use super::super::super::cluster_view::Condition;
 use super::super::super::data_dir::{self, DataDir};
 use super::super::super::host::{HostKind, HostRequest, HostResponse, HostedNode, StoppedNode};
 use super::super::super::machine_vtable::MachineVtable;
-use super::super::super::mirror::FileMirror;
+use super::super::super::mirror::DiskFileMirror;
 use super::super::super::network::{MessageInFlight, SimulatedNetwork};
 use super::super::super::random::RandomSource;
 use super::super::super::trace::TraceBuffer;
 use super::super::start::{WorldError, lay_files, node_settings, open_folder};
-use super::super::{BacklogEvent, QueueSlot, RunningTimer, ScheduledEvent, ServerState, World};
+use super::super::{
+    EventQueueSlot, FrozenNodeEvent, RunningTimer, ScheduledEvent, SimulatedServerState, World,
+};
 use super::validate::{check_snapshot, check_timer, check_writes};
 use super::{
-    BacklogImage, ImageError, MessageImage, NodeImage, PendingEffects, ProcessImage, TimerImage, WorldImage,
+    BacklogImage, ImageError, ImagePendingEffects, MessageImage, NodeImage, ProcessImage, TimerImage,
+    WorldImage,
 };
 
 /// Like [`World::restore`], for the state machine `vtable`. A data folder gets its name.
@@ -93,7 +96,7 @@ impl<M: Inspect + Default> World<M> {
             .map(|(at, order)| world.restore_event(at, order, ScheduledEvent::Client));
         world.restore_network(&image);
 
-        let pending = PendingEffects::in_image(&image);
+        let pending = ImagePendingEffects::in_image(&image);
         for node in image.nodes {
             world.restore_node(node)?;
         }
@@ -144,7 +147,7 @@ impl<M: Inspect + Default> World<M> {
                 stopped.mirror = Some(lay_files(folder, id, &mut stopped.disk)?);
                 continue;
             }
-            let mirror = FileMirror::waiting(open_folder(folder, id)?);
+            let mirror = DiskFileMirror::waiting(open_folder(folder, id)?);
             if let HostResponse::Done(Some(mirror_error)) =
                 self.host.call(id, HostRequest::BeginMirror(mirror))
             {
@@ -198,8 +201,8 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
-    fn restore_event(&mut self, at: VirtualTime, order: u64, event: ScheduledEvent) -> QueueSlot {
-        let slot = QueueSlot { at, order };
+    fn restore_event(&mut self, at: VirtualTime, order: u64, event: ScheduledEvent) -> EventQueueSlot {
+        let slot = EventQueueSlot { at, order };
         self.queue.insert(slot, event);
         slot
     }
@@ -229,7 +232,7 @@ impl<M: Inspect + Default> World<M> {
             id,
             (incarnation, started),
         );
-        let mut server = ServerState::stopped(
+        let mut server = SimulatedServerState::stopped(
             settings.clone(),
             StoppedNode {
                 disk,
@@ -270,7 +273,7 @@ impl<M: Inspect + Default> World<M> {
     fn restore_process(
         &mut self,
         id: NodeId,
-        server: &mut ServerState,
+        server: &mut SimulatedServerState,
         process: ProcessImage,
     ) -> Result<(), ImageError> {
         let ProcessImage {
@@ -350,7 +353,7 @@ impl<M: Inspect + Default> World<M> {
         server.backlog = frozen
             .into_iter()
             .flatten()
-            .map(BacklogEvent::from)
+            .map(FrozenNodeEvent::from)
             .collect::<VecDeque<_>>();
         self.host.start(id, hosted);
         Ok(())

@@ -14,7 +14,7 @@ use crate::playground::panics::caught;
 
 /// The last command that a node has applied, or a later advance of the time that has changed its state.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StateChange {
+pub struct AppliedStateChange {
     /// The index of the entry.
     pub index: LogIndex,
     /// The description of its command or its time.
@@ -26,9 +26,9 @@ pub struct StateChange {
 }
 
 /// The replay for one node.
-pub(super) struct NodeReplay<M> {
+pub(super) struct StateChangeReplay<M> {
     replay: MachineReplay<M>,
-    change: Option<Arc<StateChange>>,
+    change: Option<Arc<AppliedStateChange>>,
 }
 
 impl<M: Inspect + Default> ReferenceMachine<M> {
@@ -37,27 +37,32 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         &mut self,
         node: NodeId,
         applied: LogIndex,
-    ) -> Option<Arc<StateChange>> {
+    ) -> Option<Arc<AppliedStateChange>> {
         let kept = self.shown.remove(&node);
         if !(self.origin.index..=self.latest.applied).contains(&applied) {
             return None;
         }
 
         // After a restart, a node begins again from its snapshot.
-        let kept =
-            kept.filter(|node_replay| (self.origin.index..=applied).contains(&node_replay.replay.applied));
-        let mut node_replay = kept.or_else(|| {
-            MachineReplay::from(&self.origin).map(|replay| NodeReplay { replay, change: None })
+        let kept = kept.filter(|state_change_replay| {
+            (self.origin.index..=applied).contains(&state_change_replay.replay.applied)
+        });
+        let mut state_change_replay = kept.or_else(|| {
+            MachineReplay::from(&self.origin).map(|replay| StateChangeReplay { replay, change: None })
         })?;
 
-        let pending = self.place(node_replay.replay.applied.next())?..self.place(applied.next())?;
+        let pending = self.place(state_change_replay.replay.applied.next())?..self.place(applied.next())?;
         let payloads: Vec<&Payload> = self.entries.range(pending).map(|entry| &entry.payload).collect();
-        caught(|| node_replay.follow(&payloads)).ok()?;
-        self.shown.entry(node).or_insert(node_replay).change.clone()
+        caught(|| state_change_replay.follow(&payloads)).ok()?;
+        self.shown
+            .entry(node)
+            .or_insert(state_change_replay)
+            .change
+            .clone()
     }
 }
 
-impl<M: Inspect + Default> NodeReplay<M> {
+impl<M: Inspect + Default> StateChangeReplay<M> {
     fn follow(&mut self, payloads: &[&Payload]) {
         let last_command = payloads.iter().rposition(|payload| payload.command().is_some());
         let (earlier, latest) = payloads.split_at(last_command.unwrap_or(0));
@@ -71,7 +76,7 @@ impl<M: Inspect + Default> NodeReplay<M> {
             let after = self.replay.machine.machine().contents();
 
             if payload.command().is_some() || before != after {
-                self.change = Some(Arc::new(StateChange {
+                self.change = Some(Arc::new(AppliedStateChange {
                     index: self.replay.applied,
                     what: plain(&describe::<M>(payload)),
                     before,

@@ -6,7 +6,7 @@ use super::super::complete::{
     STORY, any_node, broken_rules, compactions, followers, kept_rules, known_routes, stories, switches,
 };
 use super::super::{PaletteCommand, intent, verb};
-use crate::state::intent::TypedIntent;
+use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 
 pub(super) fn words() -> Vec<PaletteCommand> {
@@ -47,8 +47,8 @@ pub(super) fn words() -> Vec<PaletteCommand> {
     ]
 }
 
-fn story(rule: &str) -> Result<TypedIntent, String> {
-    Ok(TypedIntent::Open(Opening::Story(
+fn story(rule: &str) -> Result<PaletteIntent, String> {
+    Ok(PaletteIntent::Open(Opening::Story(
         any_rule_named(rule)?.to_string(),
     )))
 }

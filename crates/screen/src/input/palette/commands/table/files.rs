@@ -6,7 +6,7 @@ use raft_simulator::playground::Switch;
 use super::super::{NOTE, PaletteCommand, intent, screen, word};
 use crate::state::action::{Action, Exit};
 use crate::state::course::Learn;
-use crate::state::intent::TypedIntent;
+use crate::state::intent::PaletteIntent;
 use crate::state::opening::Opening;
 
 pub(super) fn words() -> Vec<PaletteCommand> {
@@ -45,7 +45,7 @@ fn of_files() -> Vec<PaletteCommand> {
             "seed",
             "seed NUMBER",
             "begin again with other timeouts and delays",
-            |text, _| seed(required(text)?).map(TypedIntent::Seed),
+            |text, _| seed(required(text)?).map(PaletteIntent::Seed),
         )
         .like("seed 7"),
         intent(
@@ -126,10 +126,10 @@ fn of_teaching() -> Vec<PaletteCommand> {
                     .map(raft_play_files::course::parse_place)
                     .transpose()
                 {
-                    return Ok(TypedIntent::Action(Action::Learn(Learn::Begin(numbers))));
+                    return Ok(PaletteIntent::Action(Action::Learn(Learn::Begin(numbers))));
                 }
                 raft_play_files::course::Course::included().find(text)?;
-                Ok(TypedIntent::Open(Opening::Course(Some(text.to_owned()))))
+                Ok(PaletteIntent::Open(Opening::Course(Some(text.to_owned()))))
             },
         )
         .in_full("learn [CHAPTER]")
@@ -148,7 +148,7 @@ fn of_teaching() -> Vec<PaletteCommand> {
             "begin again without the no-op and conflict hints",
             |text, _| {
                 let setting = optional(text).map_or(Ok(Switch::On), switch)?;
-                Ok(TypedIntent::Figure2(setting.is_on()))
+                Ok(PaletteIntent::Figure2(setting.is_on()))
             },
         )
         .in_full("figure-2 [off]")
@@ -160,8 +160,10 @@ fn of_teaching() -> Vec<PaletteCommand> {
             |text, scope| {
                 // Among own names, `S1` can be the second server.
                 Ok(match text.parse() {
-                    Ok(question) if scope.names.is_empty() => TypedIntent::Action(Action::Possible(question)),
-                    Ok(_) | Err(_) => TypedIntent::Possible(text.to_owned()),
+                    Ok(question) if scope.names.is_empty() => {
+                        PaletteIntent::Action(Action::Possible(question))
+                    }
+                    Ok(_) | Err(_) => PaletteIntent::Possible(text.to_owned()),
                 })
             },
         )
@@ -169,8 +171,8 @@ fn of_teaching() -> Vec<PaletteCommand> {
         .like("possible S2 leads next"),
         intent("quiz", "quiz", "answer questions about logs", |text, _| {
             Ok(match optional(text) {
-                None => TypedIntent::Action(Action::Learn(Learn::Quiz(None))),
-                Some(seed) => TypedIntent::Open(Opening::quiz(seed.parse()?)),
+                None => PaletteIntent::Action(Action::Learn(Learn::Quiz(None))),
+                Some(seed) => PaletteIntent::Open(Opening::quiz(seed.parse()?)),
             })
         })
         .in_full("quiz [SEED]")
@@ -198,9 +200,11 @@ fn of_the_program() -> Vec<PaletteCommand> {
             "help",
             "list the keys, or search for an answer",
             |text, _| {
-                Ok(optional(text).map_or(TypedIntent::Action(Action::Help), |text| {
-                    TypedIntent::Help(text.to_owned())
-                }))
+                Ok(
+                    optional(text).map_or(PaletteIntent::Action(Action::Help), |text| {
+                        PaletteIntent::Help(text.to_owned())
+                    }),
+                )
             },
         )
         .in_full("help [WORDS]")

@@ -5,7 +5,7 @@ use raft_play_files::__private::language::bare;
 use super::super::complete::{any_node, shapes};
 use super::super::{PaletteCommand, verb, word};
 use crate::state::action::{Action, Question};
-use crate::state::intent::TypedIntent;
+use crate::state::intent::PaletteIntent;
 
 pub(super) fn words() -> Vec<PaletteCommand> {
     vec![
@@ -30,7 +30,7 @@ pub(super) fn words() -> Vec<PaletteCommand> {
             |text, _| bare(text, Action::Ask(Question::Sliders)),
         ),
         verb("heal")
-            .except(|text| (text == "all").then_some(Ok(TypedIntent::EndFaults)))
+            .except(|text| (text == "all").then_some(Ok(PaletteIntent::EndFaults)))
             .with(|_| {
                 vec![(
                     "all".to_owned(),

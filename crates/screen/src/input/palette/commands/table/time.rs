@@ -7,7 +7,7 @@ use super::super::time::{bookmark, bookmarks, branch, branches, compare, go, oth
 use super::super::{PaletteCommand, intent, word};
 use crate::cluster::story::Step;
 use crate::state::action::{Action, Question};
-use crate::state::intent::TypedIntent;
+use crate::state::intent::PaletteIntent;
 
 pub(super) fn words() -> Vec<PaletteCommand> {
     vec![
@@ -24,13 +24,13 @@ pub(super) fn words() -> Vec<PaletteCommand> {
             "next-row",
             "next-row",
             "go to the next row of the Story",
-            |text, _| bare(text, TypedIntent::Row(Step::Forward)),
+            |text, _| bare(text, PaletteIntent::Row(Step::Forward)),
         ),
         intent(
             "previous-row",
             "previous-row",
             "go to the previous row of the Story",
-            |text, _| bare(text, TypedIntent::Row(Step::Back)),
+            |text, _| bare(text, PaletteIntent::Row(Step::Back)),
         ),
         word(
             "previous-mark",
@@ -66,11 +66,11 @@ pub(super) fn words() -> Vec<PaletteCommand> {
             "until",
             "until CONDITION",
             "let time run until a condition is met",
-            |text, scope| WaitCommand::until(required(text)?, &scope.context()).map(TypedIntent::Wait),
+            |text, scope| WaitCommand::until(required(text)?, &scope.context()).map(PaletteIntent::Wait),
         )
         .like("until entry x=1 committed"),
         intent("wait", "wait TIME", "let some time pass", |text, _| {
-            WaitCommand::time(required(text)?).map(TypedIntent::Wait)
+            WaitCommand::time(required(text)?).map(PaletteIntent::Wait)
         })
         .like("wait 300ms"),
         word("undo", "undo", "undo the last action", |text, _| {
