@@ -93,6 +93,7 @@ impl<W: Playable> App<W> {
             }
             OverlayInput::Row(row) if row < dialog.rows.len() => {
                 let previous = std::mem::replace(&mut dialog.chosen, row);
+                self.refresh_preview();
                 self.confirm_second(previous == row);
             }
             OverlayInput::Confirm => {

@@ -1,6 +1,7 @@
 //! Saving, opening and quitting.
 
 use super::*;
+use crate::app::overlay::OverlayInput;
 
 #[test]
 fn overwriting_asks_once() {
@@ -48,6 +49,23 @@ fn an_opened_save_is_paused_and_has_its_notes_and_its_past() {
     assert_eq!(commands(&keyboard), given);
     keyboard.press("PgDn PgDn");
     assert_eq!(keyboard.app.scene().view.notes.current, 1);
+}
+
+#[test]
+fn a_click_in_the_open_dialog_previews_the_clicked_row() {
+    let preview = |keyboard: &Keyboard| match &keyboard.app.scene().view.overlay {
+        Some(Overlay::Open(dialog)) => dialog.preview.clone(),
+        other => panic!("the open dialog is closed: {other:?}"),
+    };
+    let mut keyboard = Keyboard::new(3, 1);
+    keyboard.store.put("three", "(nodes: 3)");
+    keyboard.store.put("seven", "(nodes: 7)");
+    let first = preview(keyboard.press("o"));
+    let second = preview(keyboard.press("↓"));
+    assert_ne!(first, second);
+
+    keyboard.app.handle_overlay_input(OverlayInput::Row(0));
+    assert_eq!(preview(&keyboard), first);
 }
 
 #[test]
