@@ -1,6 +1,6 @@
 //! The commands that a user types after `:`. The screen and all files read them with this parser.
 //!
-//! A line such as `isolate leader` means something only in a cluster. So a file keeps it as an [`StoredCommand`],
+//! A line such as `isolate leader` means something only in a cluster. So a file keeps it as a [`StoredCommand`],
 //! until a [rehearsal](crate::rehearsal) has reached its moment.
 
 mod arguments;

@@ -1,4 +1,4 @@
-//! Predictions from a `ClusterView` alone. The inspector asks an `ClusterOutlook`, which also has the record.
+//! Predictions from a `ClusterView` alone. The inspector asks a `ClusterOutlook`, which also has the record.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -43,7 +43,7 @@ use crate::wire::{Encoder, Limits};
 /// options.peers.push((other, address("server-2:7101")));
 /// let begin = Begin::Found(Configuration::of_voters([id, other]));
 /// let links = TcpLinks::bind("0.0.0.0:7101")?;
-/// let directory = std::path::ElectionSearchPath::new("data");
+/// let directory = std::path::Path::new("data");
 /// let server = Server::start(&options, begin, directory, KeyValue::default(), |mailbox| {
 ///     links.open(mailbox)
 /// })?;
