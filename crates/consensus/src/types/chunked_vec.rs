@@ -55,9 +55,8 @@ impl<T: Clone> ChunkedVec<T> {
     pub fn push(&mut self, value: T) {
         self.tail.push(value);
         if self.tail.len() == CHUNK_LEN {
-            let next = Vec::with_capacity(CHUNK_LEN);
-            self.chunks
-                .push(Arc::new(std::mem::replace(&mut self.tail, next)));
+            let full_chunk = std::mem::replace(&mut self.tail, Vec::with_capacity(CHUNK_LEN));
+            self.chunks.push(Arc::new(full_chunk));
         }
     }
 
@@ -77,16 +76,18 @@ impl<T: Clone> ChunkedVec<T> {
         if index < self.first {
             return None;
         }
-        let before = self.chunks.len() * CHUNK_LEN;
+        let tail_start = self.chunks.len() * CHUNK_LEN;
         match self.chunks.get_mut(index / CHUNK_LEN) {
             Some(chunk) => Arc::make_mut(chunk).get_mut(index % CHUNK_LEN),
-            None => self.tail.get_mut(index - before),
+            None => self.tail.get_mut(index - tail_start),
         }
     }
 
     /// Removes all elements before an index.
     pub fn take_out_before(&mut self, index: usize) {
         let index = index.min(self.end());
+
+        // Release the chunks that have no remaining element. Empty ones keep their places, so indices stay.
         for chunk in self
             .chunks
             .iter_mut()
@@ -140,31 +141,31 @@ mod tests {
         /// Compares the sequence with a `Vec`. Also checks that a clone does not change with its
         /// original.
         #[test]
-        fn it_behaves_like_a_vec(steps in prop::collection::vec((0_u8..8, 0_usize..1_500, any::<u8>()), 1..40)) {
-            let (mut row, mut oracle) = (ChunkedVec::new(), Vec::new());
+        fn chunked_vec_behaves_like_a_vec(steps in prop::collection::vec((0_u8..8, 0_usize..1_500, any::<u8>()), 1..40)) {
+            let (mut sequence, mut oracle) = (ChunkedVec::new(), Vec::new());
             let mut first = 0;
             let mut clones = Vec::new();
             for (step, index, value) in steps {
                 match step {
-                    0 => clones.push((row.clone(), oracle.clone(), first)),
+                    0 => clones.push((sequence.clone(), oracle.clone(), first)),
                     1 => {
-                        row.take_out_before(index);
+                        sequence.take_out_before(index);
                         first = first.max(index.min(oracle.len()));
                     }
                     2 => {
-                        let there = oracle.get_mut(index).filter(|_| index >= first);
-                        prop_assert_eq!(row.get(index), there.as_deref());
-                        if let (Some(own), Some(there)) = (row.get_mut(index), there) {
-                            (*own, *there) = (value, value);
+                        let expected = oracle.get_mut(index).filter(|_| index >= first);
+                        prop_assert_eq!(sequence.get(index), expected.as_deref());
+                        if let (Some(actual), Some(expected)) = (sequence.get_mut(index), expected) {
+                            (*actual, *expected) = (value, value);
                         }
                     }
                     _ => {
-                        (0..index).for_each(|_| row.push(value));
+                        (0..index).for_each(|_| sequence.push(value));
                         oracle.extend(std::iter::repeat_n(value, index));
                     }
                 }
-                prop_assert_eq!((row.end(), row.len()), (oracle.len(), oracle.len() - first));
-                prop_assert!(row.iter().eq(&oracle[first..]));
+                prop_assert_eq!((sequence.end(), sequence.len()), (oracle.len(), oracle.len() - first));
+                prop_assert!(sequence.iter().eq(&oracle[first..]));
             }
             for (clone, oracle, first) in clones {
                 prop_assert!(clone.iter().eq(&oracle[first..]));

@@ -56,7 +56,7 @@ impl ClientRequest {
             Self::Propose(command) => Some(Payload::Command(command.clone())),
             Self::OpenSession { timeout } => Some(Payload::OpenSession { timeout: *timeout }),
             Self::CloseSession(session) => Some(Payload::CloseSession(*session)),
-            Self::ProposeIn(guarded) => Some(Payload::SessionCommand(guarded.clone())),
+            Self::ProposeIn(command) => Some(Payload::SessionCommand(command.clone())),
             Self::Read(_) | Self::Reconfigure(_) | Self::Transfer(_) => None,
         }
     }
@@ -80,7 +80,7 @@ impl Caller {
         }
     }
 
-    /// Returns the other server that has this caller, or `None` if this server has it.
+    /// Returns the server that forwarded the request, or `None` for a client of this server.
     pub fn remote_node(self) -> Option<NodeId> {
         match self {
             Self::Here(_) => None,
@@ -117,16 +117,18 @@ pub struct Forward {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(Serialize, Deserialize))]
 pub struct ForwardResponse {
-    /// Incarnation of the receiver that forwarded the request.
+    /// Incarnation of the server that forwarded the request.
     pub incarnation: Incarnation,
-    /// Request ID on the receiver.
+    /// Request ID on that server.
     pub id: ProposalId,
     /// Outcome of the request.
     pub outcome: ProposalOutcome,
 }
 
-/// The leader's answer to the server that has the client. It can be a place in the log, for which
-/// that server waits before it answers the client.
+/// The outcome of a client request, as far as the algorithm knows it.
+///
+/// `Appended` and `ReadAt` are not final. They name a log index, and the host must apply the log up to there
+/// before it answers the client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[cfg_attr(feature = "serde", derive(Serialize, Deserialize))]
 pub enum ProposalOutcome {

@@ -153,14 +153,14 @@ impl Configuration {
             .collect()
     }
 
-    /// Returns all members except `own`. A leader replicates its log to them.
-    pub fn peers_of(&self, own: NodeId) -> impl Iterator<Item = NodeId> + use<> {
-        self.members().into_iter().filter(move |&id| id != own)
+    /// Returns all members except `own_id`. A leader replicates its log to them.
+    pub fn peers_of(&self, own_id: NodeId) -> impl Iterator<Item = NodeId> + use<> {
+        self.members().into_iter().filter(move |&id| id != own_id)
     }
 
-    /// Returns all voters except `own`. A candidate asks them for their votes.
-    pub fn voters_beside(&self, own: NodeId) -> impl Iterator<Item = NodeId> + use<> {
-        self.all_voters().into_iter().filter(move |&id| id != own)
+    /// Returns all voters except `own_id`. A candidate asks them for their votes.
+    pub fn voters_beside(&self, own_id: NodeId) -> impl Iterator<Item = NodeId> + use<> {
+        self.all_voters().into_iter().filter(move |&id| id != own_id)
     }
 }
 
@@ -169,17 +169,18 @@ impl Configuration {
 impl fmt::Display for Configuration {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         if let Some(outgoing) = &self.outgoing {
-            write!(formatter, "{{{}}}>", numbers(outgoing))?;
+            write!(formatter, "{{{}}}>", format_ids(outgoing))?;
         }
-        write!(formatter, "{{{}}}", numbers(&self.voters))?;
+        write!(formatter, "{{{}}}", format_ids(&self.voters))?;
         if !self.learners.is_empty() {
-            write!(formatter, "+{}", numbers(&self.learners))?;
+            write!(formatter, "+{}", format_ids(&self.learners))?;
         }
         Ok(())
     }
 }
 
-fn numbers(ids: &BTreeSet<NodeId>) -> String {
+/// Formats IDs as `1 2 3`.
+fn format_ids(ids: &BTreeSet<NodeId>) -> String {
     let numbers: Vec<String> = ids.iter().map(|id| id.number().to_string()).collect();
     numbers.join(" ")
 }

@@ -31,8 +31,8 @@ pub trait ReadAt: Send + Sync {
 ///
 /// A write is visible to readers immediately, but it survives a power failure only after a sync:
 ///
-/// - File contents are durable when a sync that began after the write was passed to
-///   [`settle`](Self::settle).
+/// - A write to a file is durable when [`settle`](Self::settle) has received a sync that began after
+///   the write.
 /// - Creations, renames and removals are durable when a later
 ///   [`sync_directory`](Self::sync_directory) has returned.
 ///

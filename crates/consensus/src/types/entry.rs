@@ -69,13 +69,13 @@ impl Payload {
             Self::Configuration(configuration) => configuration.to_string(),
             Self::OpenSession { .. } => "+session".to_owned(),
             Self::CloseSession(session) => format!("{session} end"),
-            Self::SessionCommand(guarded) => {
+            Self::SessionCommand(session_command) => {
                 let SessionCommand {
                     session,
                     serial,
                     command,
                     ..
-                } = guarded;
+                } = session_command;
                 format!("{session}{serial} {}", describe(command))
             }
             Self::ClusterTime(time) => {
@@ -121,16 +121,17 @@ impl Entry {
     #[inline]
     pub fn weight(&self) -> u64 {
         const OVERHEAD: u64 = 16;
-        const MEMBER: u64 = 8;
+        const BYTES_PER_MEMBER: u64 = 8;
         match &self.payload {
             Payload::Noop
             | Payload::OpenSession { .. }
             | Payload::CloseSession(_)
             | Payload::ClusterTime(_) => OVERHEAD,
-            Payload::SessionCommand(guarded) => OVERHEAD + guarded.command.len() as u64,
+            Payload::SessionCommand(session_command) => OVERHEAD + session_command.command.len() as u64,
             Payload::Command(command) => OVERHEAD + command.len() as u64,
             Payload::Configuration(configuration) => {
-                OVERHEAD + MEMBER * (configuration.members().len() + configuration.joined.len()) as u64
+                OVERHEAD
+                    + BYTES_PER_MEMBER * (configuration.members().len() + configuration.joined.len()) as u64
             }
         }
     }
@@ -145,7 +146,9 @@ pub struct Entries {
     first: LogIndex,
     /// `None` if the run is empty.
     shared: Option<Arc<[Entry]>>,
+    /// The part of `shared` that belongs to this run.
     range: Range<usize>,
+    /// Total weight of that part in bytes.
     weight: u64,
 }
 
@@ -243,7 +246,7 @@ impl Entries {
         self.weight_of_part(self.offset_of(index), self.len())
     }
 
-    /// Returns the entries from `index` on, shared. Entries before the run are ignored.
+    /// Returns the entries from `index` on, shared. Returns the whole run if `index` is before it.
     #[must_use]
     pub fn starting_at(&self, index: LogIndex) -> Self {
         self.part(self.offset_of(index), self.len())
@@ -267,10 +270,12 @@ impl Entries {
         before.min(self.len())
     }
 
+    /// Returns the entries at the offsets `start..end`, shared.
     fn part(&self, start: usize, end: usize) -> Self {
         let first = LogIndex::new(self.first.number() + start as u64);
-        let Some(shared) = self.shared.as_ref().filter(|_| start < end) else {
-            return Self::empty(first);
+        let shared = match &self.shared {
+            Some(shared) if start < end => shared,
+            Some(_) | None => return Self::empty(first),
         };
         if end - start == self.len() {
             return self.clone();
@@ -301,16 +306,12 @@ fn weight_of(entries: &[Entry]) -> u64 {
 
 impl PartialEq for Entries {
     fn eq(&self, other: &Self) -> bool {
-        let is_same = |(own, others)| Arc::ptr_eq(own, others);
-        let is_shared = || {
-            self.range == other.range
-                && self
-                    .shared
-                    .as_ref()
-                    .zip(other.shared.as_ref())
-                    .is_some_and(is_same)
+        // Runs that share their memory need no comparison of the entries.
+        let shares_memory = || match (&self.shared, &other.shared) {
+            (Some(left), Some(right)) => self.range == other.range && Arc::ptr_eq(left, right),
+            _ => false,
         };
-        self.first == other.first && (is_shared() || self.as_slice() == other.as_slice())
+        self.first == other.first && (shares_memory() || self.as_slice() == other.as_slice())
     }
 }
 

@@ -47,12 +47,14 @@ impl<T: Clone> LogIndexMap<T> {
         if self.get(index).is_some() {
             return;
         }
+
         if self.dense.is_empty() {
-            (self.first, self.dense) = (index, ChunkedVec::new());
+            self.first = index;
+            self.dense = ChunkedVec::new();
         }
-        if index == self.next() {
+        if index == self.next_dense_index() {
             self.dense.push(make());
-            self.move_adjacent();
+            self.move_adjacent_to_dense();
         } else {
             self.sparse.insert(index, make());
         }
@@ -68,16 +70,16 @@ impl<T: Clone> LogIndexMap<T> {
     }
 
     /// Moves values from `sparse` to `dense` while they are next in line.
-    fn move_adjacent(&mut self) {
+    fn move_adjacent_to_dense(&mut self) {
         while !self.sparse.is_empty()
-            && let Some(value) = self.sparse.remove(&self.next())
+            && let Some(value) = self.sparse.remove(&self.next_dense_index())
         {
             self.dense.push(value);
         }
     }
 
     /// Returns the index after the last one in `dense`.
-    fn next(&self) -> LogIndex {
+    fn next_dense_index(&self) -> LogIndex {
         LogIndex::new(self.first.number() + self.dense.end() as u64)
     }
 
@@ -99,7 +101,7 @@ mod tests {
 
         /// Compares the map with a `BTreeMap`.
         #[test]
-        fn it_behaves_like_a_btree_map(steps in prop::collection::vec((0_u8..9, 1_u64..40, any::<u8>()), 0..60)) {
+        fn log_index_map_behaves_like_a_btree_map(steps in prop::collection::vec((0_u8..9, 1_u64..40, any::<u8>()), 0..60)) {
             let (mut map, mut oracle) = (LogIndexMap::new(), BTreeMap::new());
             let mut next = 10;
             for (step, number, value) in steps {

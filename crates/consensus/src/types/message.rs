@@ -171,6 +171,8 @@ pub enum AppendEntriesResponse {
         round: Round,
     },
     /// The request is from an earlier term. The envelope contains the current one.
+    ///
+    /// A follower also sends this in the leader's own term, as a sign of life while a long message arrives.
     StaleTerm,
 }
 
@@ -220,7 +222,7 @@ pub enum InstallSnapshotResponse {
     StaleTerm,
 }
 
-/// Kind of a message. It is part of the key for random values that belong to the message.
+/// Kind of a message, without its content. The simulator uses it in the key for a message's random values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(Serialize, Deserialize))]
 pub enum MessageKind {

@@ -118,10 +118,12 @@ impl<V> NodeMap<V> {
         let Some((first, _)) = self.pairs.first() else {
             return Err(0);
         };
+
+        // If the IDs are consecutive, the distance from the first ID is the position.
         let guess = node.number().wrapping_sub(first.number());
         match usize::try_from(guess) {
-            Ok(guess) if self.pairs.get(guess).is_some_and(|(found, _)| *found == node) => Ok(guess),
-            Ok(_) | Err(_) => self.pairs.binary_search_by_key(&node, |(found, _)| *found),
+            Ok(guess) if self.pairs.get(guess).is_some_and(|(id, _)| *id == node) => Ok(guess),
+            Ok(_) | Err(_) => self.pairs.binary_search_by_key(&node, |(id, _)| *id),
         }
     }
 }
@@ -165,7 +167,7 @@ mod tests {
 
         /// Compares the map with a `BTreeMap`.
         #[test]
-        fn it_behaves_like_a_btree_map(steps in prop::collection::vec((1_u64..9, 0_u8..3, any::<u8>()), 0..40)) {
+        fn node_map_behaves_like_a_btree_map(steps in prop::collection::vec((1_u64..9, 0_u8..3, any::<u8>()), 0..40)) {
             let (mut map, mut oracle) = (NodeMap::new(), BTreeMap::new());
             for (number, step, value) in steps {
                 let node = NodeId::new(number);

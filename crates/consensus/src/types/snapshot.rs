@@ -115,12 +115,13 @@ impl From<Vec<u8>> for SnapshotData {
 impl PartialEq for SnapshotData {
     fn eq(&self, other: &Self) -> bool {
         match (self, other) {
-            (Self::Memory(own), Self::Memory(others)) => own == others,
-            (Self::Stored(own), Self::Stored(others)) if Arc::ptr_eq(&own.file, &others.file) => true,
+            (Self::Memory(left), Self::Memory(right)) => left == right,
+            (Self::Stored(left), Self::Stored(right)) if Arc::ptr_eq(&left.file, &right.file) => true,
             (Self::Memory(_) | Self::Stored(_), _) => {
-                let is_as_long = self.len() == other.len();
-                is_as_long
-                    && matches!((self.read_all(), other.read_all()), (Ok(own), Ok(others)) if own == others)
+                if self.len() != other.len() {
+                    return false;
+                }
+                matches!((self.read_all(), other.read_all()), (Ok(left), Ok(right)) if left == right)
             }
         }
     }
@@ -172,8 +173,8 @@ impl SnapshotReader {
 
 impl Read for SnapshotReader {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let most = usize::try_from(self.rest()).unwrap_or(usize::MAX);
-        let count = buffer.len().min(most);
+        let remaining = usize::try_from(self.rest()).unwrap_or(usize::MAX);
+        let count = buffer.len().min(remaining);
         let buffer = &mut buffer[..count];
         match &self.data {
             SnapshotData::Memory(bytes) => {
