@@ -79,11 +79,17 @@ impl Raft {
     pub(super) fn take_output(&mut self, out: &mut Output) {
         self.batch.is_round_begun = false;
         self.batch.awaiting_commit.clear();
-        out.write = self.flush_write();
+        out.write = self.take_write();
+
+        // The messages come after the write, because they may wait for it. Their buffer is reused.
         let mut unsent_messages = std::mem::take(&mut self.batch.unsent_messages);
-        out.messages
-            .extend(unsent_messages.drain(..).map(|unsent| self.hold(unsent)));
+        out.messages.extend(
+            unsent_messages
+                .drain(..)
+                .map(|unsent| self.hold_until_durable(unsent)),
+        );
         self.batch.unsent_messages = unsent_messages;
+
         out.election = self.batch.election.take();
         out.heartbeat = self.batch.heartbeat.take();
         out.commit = self.batch.commit.take();
@@ -94,31 +100,40 @@ impl Raft {
         out.repeated.append(&mut self.batch.repeated);
     }
 
-    fn flush_write(&mut self) -> Option<Write> {
-        let metadata =
-            std::mem::take(&mut self.batch.is_metadata_changed).then_some(self.state.persistent.metadata);
+    /// Collects the changes of this batch into one write. Returns `None` if nothing has changed.
+    fn take_write(&mut self) -> Option<Write> {
+        let is_metadata_changed = std::mem::take(&mut self.batch.is_metadata_changed);
+        let metadata = is_metadata_changed.then_some(self.state.persistent.metadata);
         let truncate = self.batch.truncated_from.take();
-        let changed = self.batch.changed_from.take();
+        let changed_from = self.batch.changed_from.take();
         let new_snapshot = self.batch.new_snapshot.take();
         let compact = self.batch.compacted.take();
-        let is_snapshot_unchanged = new_snapshot.is_none() && compact.is_none();
-        if metadata.is_none() && truncate.is_none() && changed.is_none() && is_snapshot_unchanged {
+
+        let is_log_changed = truncate.is_some() || changed_from.is_some() || compact.is_some();
+        if !is_metadata_changed && !is_log_changed && new_snapshot.is_none() {
             return None;
         }
-        let snapshot = self.state.persistent.snapshot.as_ref();
-        let snapshot = snapshot.filter(|_| new_snapshot.is_some()).cloned();
+
+        let snapshot = if new_snapshot.is_some() {
+            self.state.persistent.snapshot.clone()
+        } else {
+            None
+        };
         let log = &self.state.persistent.log;
-        let append = match changed {
+        let append = match changed_from {
             Some(from) => log.slice(from, usize::MAX, u64::MAX),
             None => Entries::empty(log.last_index().next()),
         };
-        let sequence = self.state.volatile.durability.begin(log.last_index());
+
+        // Remember what this write contains, so that messages and elections can wait for it.
+        let sequence = self.state.volatile.durability.begin_write(log.last_index());
         if metadata.is_some() {
             self.state.volatile.durability.metadata = sequence;
         }
         if new_snapshot == Some(SnapshotOrigin::Leader) {
             self.state.volatile.durability.installed = sequence;
         }
+
         Some(Write {
             sequence,
             metadata,
@@ -130,7 +145,7 @@ impl Raft {
     }
 
     /// Wraps a message so that it can't be sent before the state that it depends on is durable.
-    fn hold(&self, unsent: UnsentMessage) -> PendingSend<Envelope> {
+    fn hold_until_durable(&self, unsent: UnsentMessage) -> PendingSend<Envelope> {
         let durability = &self.state.volatile.durability;
         let waits_for = match unsent.requirement {
             DurabilityRequirement::Nothing => WriteSequence::default(),
@@ -150,6 +165,7 @@ impl Raft {
         )
     }
 
+    /// Sets the term and vote. If they have changed, the next write contains them.
     pub(super) fn set_metadata(&mut self, metadata: Metadata) {
         assert!(metadata.term >= self.term(), "the term must not decrease");
         if metadata != self.state.persistent.metadata {
@@ -160,7 +176,7 @@ impl Raft {
 
     /// Marks all entries from `index` on for the next write.
     #[inline]
-    pub(super) fn mark_changed(&mut self, index: LogIndex) {
+    pub(super) fn mark_log_changed_from(&mut self, index: LogIndex) {
         let from = self.batch.changed_from.map_or(index, |before| before.min(index));
         self.batch.changed_from = Some(from);
     }
@@ -169,8 +185,10 @@ impl Raft {
     pub(super) fn truncate_log(&mut self, index: LogIndex) {
         self.state.persistent.log.truncate_from(index);
         self.state.volatile.durability.truncate_from(index);
-        let written = self.batch.changed_from.is_none_or(|from| index < from);
-        if written {
+
+        // Entries that were appended in this batch are not on disk, so the disk need not remove them.
+        let removes_written_entries = self.batch.changed_from.is_none_or(|from| index < from);
+        if removes_written_entries {
             let from = self
                 .batch
                 .truncated_from
@@ -179,6 +197,7 @@ impl Raft {
         }
     }
 
+    /// Puts a snapshot in force, and marks it for the next write.
     pub(super) fn replace_snapshot(&mut self, snapshot: Snapshot, origin: SnapshotOrigin) {
         self.state.persistent.snapshot = Some(snapshot);
         // If the batch contains a snapshot from a leader, the write counts as an installation. This
@@ -197,20 +216,23 @@ impl Raft {
     pub(super) fn compact_log(&mut self, base: LogPosition, configuration: Arc<Configuration>) {
         let log = &mut self.state.persistent.log;
         if base == log.base() {
+            // No entry is discarded, so only the configuration at the base can change.
             if base.index > LogIndex::GENESIS {
                 log.compact(base, configuration);
             }
             return;
         }
-        let first = base.index.next();
+
+        let first_kept = base.index.next();
         if log.term_at(base.index) == Some(base.term) {
-            let past = |index: LogIndex| index.max(first);
-            self.batch.truncated_from = self.batch.truncated_from.map(past);
-            self.batch.changed_from = self.batch.changed_from.map(past);
+            // The next write must not touch the discarded entries.
+            let after_base = |index: LogIndex| index.max(first_kept);
+            self.batch.truncated_from = self.batch.truncated_from.map(after_base);
+            self.batch.changed_from = self.batch.changed_from.map(after_base);
         } else {
-            let kept = self.state.volatile.commit.next();
-            self.state.volatile.durability.truncate_from(kept);
-            self.batch.truncated_from = Some(first);
+            let first_uncommitted = self.state.volatile.commit.next();
+            self.state.volatile.durability.truncate_from(first_uncommitted);
+            self.batch.truncated_from = Some(first_kept);
             self.batch.changed_from = None;
         }
         log.compact(base, configuration);
@@ -222,6 +244,7 @@ impl Raft {
         self.batch.is_metadata_changed
     }
 
+    /// Queues a message in the current term. It can be sent when `requirement` is durable.
     pub(super) fn draft(&mut self, to: NodeId, message: Message, requirement: DurabilityRequirement) {
         let envelope = Envelope {
             from: self.id(),

@@ -16,7 +16,7 @@
 //!
 //! # How the types enforce it
 //!
-//! The core wraps each message in [`PendingSend`]. A held message can be neither read nor sent.
+//! The core wraps each message in [`PendingSend`]. While wrapped, it can be neither read nor sent.
 //! [`PendingSend::release`] takes a proof of type [`DurabilityProof`] and returns an [`Outbound`]
 //! message. Transports accept only this type.
 //!
@@ -36,8 +36,8 @@
 //! A message that depends on nothing waits for write 0, which recovery has made durable. So all messages
 //! take the same path.
 //!
-//! A store hears of syncs in the order of its writes. After a failed sync, a later one can succeed without
-//! the lost data. So a sync that ends early waits until the earlier ones have succeeded.
+//! After a failed sync, a later one can succeed without the lost data. So the driver settles syncs in the
+//! order of the writes: a sync that ends early waits until the earlier ones have succeeded.
 
 #[cfg(feature = "simulation")]
 pub(crate) mod simulation;
@@ -134,7 +134,10 @@ pub trait LogReader: Send {
     fn read(&mut self, first: LogIndex) -> io::Result<Entries>;
 }
 
-/// A log store. Libraries can provide their own implementation.
+/// Storage for a server's term, vote, log and snapshot. Implement it to use your own storage.
+///
+/// Each write takes three steps, so that the slow one can run on another thread: [`begin`](Self::begin),
+/// [`sync`](Self::sync) and [`settle`](Self::settle). A [`Driver`] calls them.
 pub trait Store {
     /// A write that was not synced yet. It can move to another thread.
     type Sync: Send + 'static;
@@ -236,8 +239,8 @@ impl<T> PendingSend<T> {
     /// Returns the held value if the proof is for an earlier write, another server or another
     /// incarnation.
     pub fn release(self, proof: &DurabilityProof) -> Result<Outbound<T>, Self> {
-        let same = self.node == proof.node && self.incarnation == proof.incarnation;
-        if same && self.waits_for <= proof.through {
+        let is_same_incarnation = self.node == proof.node && self.incarnation == proof.incarnation;
+        if is_same_incarnation && self.waits_for <= proof.through {
             Ok(Outbound {
                 value: self.value,
                 stamp: None,
@@ -284,9 +287,9 @@ pub struct Outbound<T> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Stamp {
-    /// The hello of a link names the same cluster.
+    /// The hello message of the connection names this cluster.
     InHello(ClusterId),
-    /// The hello may name an earlier number, so the frame must name this one.
+    /// The hello message may name an earlier cluster ID, so the message's frame must name this one.
     InFrame(ClusterId),
 }
 
@@ -306,7 +309,7 @@ impl<T> Outbound<T> {
         &self.value
     }
 
-    /// Returns the value by move, for a transport.
+    /// Unwraps the value, for a transport.
     pub fn into_inner(self) -> T {
         self.value
     }
@@ -334,7 +337,7 @@ impl<T> Inbound<T> {
         &self.value
     }
 
-    /// Returns the value by move.
+    /// Unwraps the value.
     pub fn into_inner(self) -> T {
         self.value
     }
@@ -366,11 +369,14 @@ pub struct Driver<S: Store> {
     store: S,
     node: NodeId,
     incarnation: Incarnation,
+    /// The last write that was started.
     begun: WriteSequence,
+    /// The last write that is durable together with all earlier ones.
     proven: WriteSequence,
     /// Syncs that finished before an earlier one. The key is the first write of the sync, and the
     /// value contains the last one. The store learns of them when the earlier sync has succeeded.
     synced_ahead: BTreeMap<WriteSequence, (WriteSequence, S::Synced)>,
+    /// True once a write or a sync has failed.
     failed: bool,
 }
 
@@ -466,14 +472,8 @@ impl<S: Store> Driver<S> {
             synced_ahead: BTreeMap::new(),
             failed: false,
         };
-        (
-            driver,
-            DurabilityProof {
-                node,
-                incarnation,
-                through: proven,
-            },
-        )
+        let proof = driver.proof();
+        (driver, proof)
     }
 
     fn pending(&self, sequence: WriteSequence, sync: S::Sync) -> Pending<S> {
@@ -485,11 +485,13 @@ impl<S: Store> Driver<S> {
         }
     }
 
-    /// Passes a write to the store.
+    /// Passes a write to the store. Call [`Pending::sync`] on the result, and pass that to
+    /// [`complete`](Self::complete).
     ///
     /// # Errors
     ///
-    /// Fails if the store refuses the write. All later calls then fail, too.
+    /// Fails if the store refuses the write. All later calls then fail, too. Also fails if the write does
+    /// not have the next sequence number.
     pub fn begin(&mut self, write: &Write) -> Result<Pending<S>, DriverError<S::Error>> {
         if self.failed {
             return Err(DriverError::Failed);
@@ -501,7 +503,8 @@ impl<S: Store> Driver<S> {
                 found: write.sequence,
             });
         }
-        let sync = self.store.begin(write).map_err(|error| self.fail(error))?;
+
+        let sync = self.store.begin(write).map_err(|error| self.mark_failed(error))?;
         self.begun = expected;
         Ok(self.pending(expected, sync))
     }
@@ -522,20 +525,24 @@ impl<S: Store> Driver<S> {
             finished.node == self.node && finished.incarnation == self.incarnation,
             "the sync must belong to a write of this driver"
         );
-        let synced = finished.result.map_err(|error| self.fail(error))?;
-        let before = self.proven;
-        if finished.first == before.next() {
+        let synced = finished.result.map_err(|error| self.mark_failed(error))?;
+
+        // Settle this sync only if all earlier ones have succeeded.
+        let proven_before = self.proven;
+        if finished.first == proven_before.next() {
             self.store.settle(synced);
             self.proven = finished.sequence;
         } else {
             let group = (finished.sequence, synced);
             self.synced_ahead.insert(finished.first, group);
         }
+
+        // Settle the syncs that were waiting for this one.
         while let Some((last, synced)) = self.synced_ahead.remove(&self.proven.next()) {
             self.store.settle(synced);
             self.proven = last;
         }
-        Ok((self.proven > before).then(|| self.proof()))
+        Ok((self.proven > proven_before).then(|| self.proof()))
     }
 
     /// Returns a proof for all writes that are durable now. It releases messages that do not wait
@@ -573,7 +580,7 @@ impl<S: Store> Driver<S> {
         self.proven
     }
 
-    fn fail(&mut self, error: S::Error) -> DriverError<S::Error> {
+    fn mark_failed(&mut self, error: S::Error) -> DriverError<S::Error> {
         self.failed = true;
         DriverError::Store(error)
     }

@@ -497,7 +497,7 @@ pub enum Event {
 pub struct Tally {
     /// Term of the election.
     pub term: Term,
-    /// Servers that granted their vote. Only those of voters count.
+    /// Servers that granted their vote. Only the votes of voters count.
     pub granted: BTreeSet<NodeId>,
     /// Servers that refused their vote.
     pub refused: BTreeSet<NodeId>,
@@ -514,9 +514,9 @@ impl Tally {
 
     /// True if the refusal of this voter made it impossible for the candidate to win.
     pub fn is_lost_by(&self, voter: NodeId) -> bool {
-        let mut before = self.refused.clone();
-        before.remove(&voter);
-        self.result(&self.refused) == Election::Lost && self.result(&before) != Election::Lost
+        let mut refused_before = self.refused.clone();
+        refused_before.remove(&voter);
+        self.result(&self.refused) == Election::Lost && self.result(&refused_before) != Election::Lost
     }
 
     fn result(&self, refused: &BTreeSet<NodeId>) -> Election {
@@ -675,7 +675,7 @@ pub enum IgnoreReason {
     RuleBroken,
 }
 
-/// Receiver of a server's events.
+/// Receiver of a server's events. Use [`NoopObserver`] to discard them, or a `Vec<Event>` to collect them.
 pub trait Observer {
     /// False if the observer discards all events. The events are then not created at all.
     const ENABLED: bool = true;

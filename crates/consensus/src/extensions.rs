@@ -1,7 +1,8 @@
 //! Everything beyond Figure 2, and the hooks through which [`figure2`](crate::figure2) reaches it.
 //!
-//! The questions come first, and then the events. The order of the calls in a hook decides the order
-//! of the events in a trace, so it must not change.
+//! `figure2` never calls the submodules directly, so some hooks only delegate. The hooks that answer a
+//! question come first, and those that react to an event follow. The order of the calls in a hook decides
+//! the order of the events in a trace, so it must not change.
 
 mod admission;
 mod cache;
@@ -35,16 +36,13 @@ use crate::types::{
 };
 
 impl Raft {
-    /// §6: a server uses the latest configuration in its log, committed or not.
+    /// Returns the configuration in force: the latest one in the log, committed or not (§6).
     pub(super) fn configuration(&self) -> &Arc<Configuration> {
-        let is_kept = self.rules().keeps(Rule::ConfigurationAtAppend);
-        if is_kept {
-            self.state.persistent.log.configuration()
+        let log = &self.state.persistent.log;
+        if self.rules().keeps(Rule::ConfigurationAtAppend) {
+            log.configuration()
         } else {
-            self.state
-                .persistent
-                .log
-                .configuration_at(self.state.volatile.commit)
+            log.configuration_at(self.state.volatile.commit)
         }
     }
 
@@ -68,8 +66,8 @@ impl Raft {
         self.rules().keeps(Rule::JointNeedsBothMajorities)
     }
 
-    /// Returns the votes as part of an event.
-    pub(super) fn tally_of(&self, granted: &BTreeSet<NodeId>, refused: &BTreeSet<NodeId>) -> Tally {
+    /// Returns a copy of the votes and of the configuration that counts them, for an event.
+    pub(super) fn build_tally(&self, granted: &BTreeSet<NodeId>, refused: &BTreeSet<NodeId>) -> Tally {
         Tally {
             term: self.term(),
             granted: granted.clone(),
@@ -90,27 +88,29 @@ impl Raft {
         self.term().next() < Term::LAST
     }
 
-    /// Returns why a server stays what it is, although its election timer has expired.
+    /// Returns why this server must not start an election although its timer has expired, or `None`.
     pub(super) fn reason_not_to_campaign(&self) -> Option<Quiet> {
-        let not_a_voter = (!self.may_campaign()).then_some(Quiet::NoVoter);
-        let no_term_left = (!self.has_next_term()).then_some(Quiet::NoTermLeft);
-        let installing = self.is_installing().then_some(Quiet::Installing);
-        not_a_voter
-            .or(no_term_left)
-            .or(installing)
-            .or_else(|| self.reason_to_abstain())
+        if !self.may_campaign() {
+            Some(Quiet::NoVoter)
+        } else if !self.has_next_term() {
+            Some(Quiet::NoTermLeft)
+        } else if self.is_installing() {
+            Some(Quiet::Installing)
+        } else {
+            self.reason_to_abstain()
+        }
     }
 
-    /// Returns why a leader can't take an entry now.
+    /// Returns why the leader must refuse a command of this length in `bytes`, or `None`.
     pub(super) fn reason_to_refuse_proposal(&self, leader: &Leader, bytes: u64) -> Option<ProposalRefusal> {
         if let Some(Transfer { target, .. }) = leader.transfer {
             Some(ProposalRefusal::Transferring { target })
         } else if bytes > self.settings.limits.command_bytes {
-            Some(self.too_long(bytes))
+            Some(self.too_long_refusal(bytes))
         } else {
             let weight = leader.uncommitted;
             let limit = self.settings.limits.uncommitted_weight;
-            self.is_full(weight, bytes)
+            self.exceeds_uncommitted_limit(weight, bytes)
                 .then_some(ProposalRefusal::TooMuchUncommitted { weight, limit })
         }
     }
@@ -126,31 +126,31 @@ impl Raft {
         self.reason_to_drop(from, to, term, message)
     }
 
-    /// False for the request of a pre-vote, which must change no term.
+    /// True if the recipient may adopt the message's term. A PreVote request must change no term.
     pub(super) fn sender_is_in_term(kind: MessageKind) -> bool {
         kind != MessageKind::RequestPreVote
     }
 
-    /// True for a request that no leader can have made.
+    /// True for a request that no correct leader can have sent.
     pub(super) fn is_malformed(&self, request: &AppendEntries) -> bool {
         !self.is_well_formed(request)
     }
 
-    /// True for a request that only a leader without a committed entry can have made.
+    /// True if the request shows that its leader lacks a committed entry. Also records that for the host.
     pub(super) fn is_from_broken_cluster(&mut self, request: &AppendEntries) -> bool {
         let is_broken = self.contradicts_commit(request);
         if is_broken {
-            self.note_contradiction();
+            self.record_contradicting_leader();
         }
         is_broken
     }
 
-    /// Returns a piece of the snapshot for a follower whose next entry was compacted.
+    /// Returns the next snapshot chunk for a follower whose next entry was compacted.
     pub(super) fn chunk_for(&mut self, peer: NodeId) -> Option<InstallSnapshot> {
         self.next_chunk(peer)
     }
 
-    /// Returns what takes the place of a heartbeat while a follower gets a snapshot.
+    /// Returns the empty chunk that replaces a heartbeat, if the follower is receiving a snapshot.
     pub(super) fn heartbeat_in_snapshot(&self, peer: NodeId) -> Option<InstallSnapshot> {
         self.empty_chunk(peer)
     }
@@ -172,7 +172,7 @@ impl Raft {
                 self.on_pre_vote_granted(from, asked, observer);
             }
             // A response of an earlier leader stays true in later terms.
-            Message::ForwardResponse(reply) => self.on_forward_reply(from, term, reply, observer),
+            Message::ForwardResponse(response) => self.on_forward_response(from, term, response, observer),
             Message::Forward(forward) => self.on_forward(from, term, forward, observer),
             Message::InstallSnapshot(_) if is_stale => self.refuse_stale_snapshot(from, term, observer),
             _ if is_stale => self.ignore_stale(from, term, message.kind(), observer),
@@ -180,7 +180,9 @@ impl Raft {
                 self.on_pre_vote_refused(from, observer);
             }
             Message::InstallSnapshot(request) => self.on_install_snapshot(from, &request, observer),
-            Message::InstallSnapshotResponse(reply) => self.on_snapshot_reply(from, reply, observer),
+            Message::InstallSnapshotResponse(response) => {
+                self.on_install_snapshot_response(from, response, observer);
+            }
             Message::TimeoutNow(request) => self.on_timeout_now(from, request, observer),
             Message::RequestVote(_)
             | Message::RequestVoteResponse(_)
@@ -201,7 +203,7 @@ impl Raft {
 
     /// With PreVote, a server becomes a candidate only after a majority has answered it. So an
     /// election is evidence of a reachable majority.
-    pub(super) fn note_majority_contact(&mut self) {
+    pub(super) fn record_majority_contact(&mut self) {
         if self.settings.protections.pre_vote {
             self.state.volatile.contact = Some(self.batch.now);
         }
@@ -210,15 +212,14 @@ impl Raft {
     /// The server has just become the leader, and has appended nothing yet.
     pub(super) fn after_election(&mut self) {
         let catch_up = CatchUp::first(self.state.persistent.log.last_index(), self.batch.now);
-        let learners = self
-            .state
-            .configuration()
-            .learners
+        let learners = &self.state.configuration().learners;
+        let catching_up = learners
             .iter()
-            .filter(|&&learner| learner != self.id());
-        let catching_up = learners.map(|&learner| (learner, catch_up)).collect();
+            .filter(|&&learner| learner != self.id())
+            .map(|&learner| (learner, catch_up))
+            .collect();
         let uncommitted = self.state.weight_past(self.state.volatile.commit);
-        let reading = self.first_round();
+        let reading = self.initial_read_state();
 
         if let Role::Leader(leader) = &mut self.state.role {
             leader.catching_up = catching_up;
@@ -230,30 +231,30 @@ impl Raft {
         self.state.volatile.served = SeenRequests::default();
     }
 
-    /// A new leader takes requests: this server or another one.
+    /// A leader has become available for requests. It can be this server or another one.
     pub(super) fn after_new_leader(&mut self, observer: &mut impl Observer) {
-        // A leader must finish the change of the members that it inherits.
-        let (index, members) = self.state.persistent.log.latest_configuration();
-        if *index > self.state.volatile.commit || members.is_joint() {
+        // A leader must finish a membership change that it inherits.
+        let (index, configuration) = self.state.persistent.log.latest_configuration();
+        if *index > self.state.volatile.commit || configuration.is_joint() {
             self.append_late_noop(observer);
         }
 
-        self.follow_up_forwarded(observer);
+        self.advance_forwarded_requests(observer);
     }
 
     /// A message of the current leader has arrived. `is_new` is true for its first one.
     pub(super) fn after_leader_contact(&mut self, is_new: bool, observer: &mut impl Observer) {
-        let is_back = self.disconnected_leader.take().is_some();
+        let has_reconnected = self.disconnected_leader.take().is_some();
         self.state.volatile.heard = Some(self.batch.now);
         self.state.volatile.contact = Some(self.batch.now);
-        if is_new || is_back {
+        if is_new || has_reconnected {
             self.after_new_leader(observer);
         }
     }
 
     /// A leader is about to become a follower.
     pub(super) fn before_stepping_down(&mut self, observer: &mut impl Observer) {
-        self.end_reads(observer);
+        self.end_waiting_reads(observer);
         if let Role::Leader(leader) = &mut self.state.role {
             self.state.volatile.served = std::mem::take(&mut leader.served);
         }
@@ -268,11 +269,11 @@ impl Raft {
         self.serve_reads(observer);
         self.abort_late_transfer(observer);
         self.check_quorum(observer);
-        self.note_stalls();
+        self.update_stalls();
     }
 
     /// Answers a client of this server, or the server that has forwarded the request.
-    pub(super) fn tell_caller(&mut self, caller: Caller, outcome: ProposalOutcome) {
+    pub(super) fn answer_caller(&mut self, caller: Caller, outcome: ProposalOutcome) {
         self.answer(caller, outcome);
     }
 
@@ -282,7 +283,7 @@ impl Raft {
         self.serve_reads(observer);
     }
 
-    /// A follower has acknowledged entries. `before` is its match index until now.
+    /// A follower has acknowledged entries. `before` is its previous match index.
     pub(super) fn after_match(
         &mut self,
         follower: NodeId,
@@ -291,12 +292,12 @@ impl Raft {
         observer: &mut impl Observer,
     ) {
         if through > before {
-            self.advance_catch_up(follower, (before, through), observer);
+            self.advance_catch_up(follower, before, through, observer);
             self.send_timeout_now_when_ready(observer);
         } else if self.settings.auto_promote {
             // A learner that already has all entries may still wait to become a voter. No
             // later entry may ever arrive that would trigger the next attempt.
-            self.advance_catch_up(follower, (before, before), observer);
+            self.advance_catch_up(follower, before, before, observer);
         }
     }
 
@@ -311,7 +312,7 @@ impl Raft {
         self.on_lost_data(follower, rejected, next, observer);
     }
 
-    /// A follower has stored entries. `before` is its configuration until then.
+    /// A follower has stored entries. `before` is its previous configuration.
     pub(super) fn after_entries(&mut self, before: &Arc<Configuration>, observer: &mut impl Observer) {
         self.report_configuration_change(before, observer);
     }
@@ -324,8 +325,8 @@ impl Raft {
         through: LogIndex,
         round: Round,
     ) -> LogIndex {
-        let through = self.last_with_room(through);
-        self.acknowledge_durable(leader, through, round);
+        let through = self.last_acknowledgeable_index(through);
+        self.acknowledge_durable_prefix(leader, through, round);
         through
     }
 
@@ -335,26 +336,32 @@ impl Raft {
         if let Role::Leader(leader) = &mut self.state.role {
             let weight = self.state.persistent.log.weight_between(before, commit);
             leader.uncommitted = leader.uncommitted.saturating_sub(weight);
-            let waiting = leader.served.waiting_for(before, commit);
-            self.batch.awaiting_commit.extend(waiting);
-            // These reads use the commit index as their read index.
+
+            // Followers whose clients wait for these entries must not wait for the next heartbeat.
+            let forwarders = leader.served.forwarders_awaiting_commit(before, commit);
+            self.batch.awaiting_commit.extend(forwarders);
+
+            // Reads without a read index get the new commit index, so their followers need it, too.
             let reads = leader.reading.waiting.iter();
-            let reads = reads.filter(|read| read.index.is_none());
-            let remote = reads.filter_map(|read| read.caller.remote_node());
-            self.batch.awaiting_commit.extend(remote);
+            let readers = reads
+                .filter(|read| read.index.is_none())
+                .filter_map(|read| read.caller.remote_node());
+            self.batch.awaiting_commit.extend(readers);
         }
-        self.drop_superseded_incoming();
+        self.drop_superseded_incoming_snapshot();
     }
 
     /// The leader has committed the entries after `before` by counting their copies.
     pub(super) fn after_own_commit(&mut self, before: LogIndex, observer: &mut impl Observer) {
         // The leader must act on a committed configuration, but only once. If an earlier leader
         // committed it, this leader acts when it commits the first entry of its own term.
-        let may_be_new = self.state.persistent.log.latest_configuration().0 > before
-            || self.state.persistent.log.term_at(before) != Some(self.term());
+        let log = &self.state.persistent.log;
+        let (configuration_index, _) = log.latest_configuration();
+        let may_have_committed_configuration =
+            *configuration_index > before || log.term_at(before) != Some(self.term());
 
         self.serve_reads(observer);
-        if may_be_new {
+        if may_have_committed_configuration {
             self.after_configuration_commit(observer);
         }
     }

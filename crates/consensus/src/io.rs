@@ -34,7 +34,7 @@ pub enum Input {
         commands: Vec<Bytes>,
     },
     /// Client sessions are open. The value is the latest cluster time that the state machine has
-    /// applied. A leader then writes the time into the log from time to time.
+    /// applied. A leader then appends the current cluster time, if its last such entry is old enough.
     SessionsOpen(ClusterTime),
     /// A write to disk is durable.
     Durable(DurabilityProof),
@@ -63,7 +63,8 @@ pub enum Input {
 /// A host can reuse the value: [`Raft::flush`](super::Raft::flush) clears it first.
 #[derive(Debug, Default)]
 pub struct Output {
-    /// Changes to write to disk. The host must start this write before it releases any message.
+    /// Changes to write to disk. The host must start this write before it releases any message, and
+    /// report its completion with [`Input::Durable`].
     pub write: Option<Write>,
     /// Messages to send. Each one must wait until the write that it depends on is durable.
     pub messages: Vec<PendingSend<Envelope>>,
@@ -71,7 +72,8 @@ pub struct Output {
     pub election: Option<TimerChange>,
     /// Change of the heartbeat timer.
     pub heartbeat: Option<TimerChange>,
-    /// The commit index, if it advanced. The state machine can apply all entries up to here.
+    /// The commit index, if it advanced. The state machine can apply all entries up to here. The host
+    /// reports its progress with [`Input::Applied`].
     pub commit: Option<LogIndex>,
     /// A snapshot from the leader. The host must restore the state machine from it before it
     /// applies further entries.
@@ -80,7 +82,7 @@ pub struct Output {
     /// them](super::Raft::set_host_keeps_pieces).
     pub received: Vec<InstallSnapshot>,
     /// Byte ranges of the current snapshot, and the followers that need them. The host must read
-    /// the data and insert it into the message to that follower.
+    /// the data and insert it into the message to that follower, with [`PendingSend::fill_chunk`].
     pub unread: Vec<(NodeId, Range<u64>)>,
     /// Answers to clients.
     pub answers: Vec<Answer>,
@@ -104,7 +106,12 @@ impl Output {
             answers,
             repeated,
         } = self;
-        (*write, *election, *heartbeat, *commit, *restore) = (None, None, None, None, None);
+
+        *write = None;
+        *election = None;
+        *heartbeat = None;
+        *commit = None;
+        *restore = None;
         messages.clear();
         received.clear();
         unread.clear();
@@ -113,7 +120,8 @@ impl Output {
     }
 }
 
-/// Change of a timer. The host chooses its duration.
+/// Change of a timer. The host chooses its duration. It must draw each election timeout at random, and never
+/// below [`Settings::election_timeout`](crate::Settings::election_timeout).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum TimerChange {
     /// Start the timer again with its full duration.

@@ -74,6 +74,16 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
+//! # Words in these pages
+//!
+//! - The *core* is [`Raft`], as opposed to its host.
+//! - The *weight* of an entry is its approximate size in bytes. Limits use it.
+//! - The *base* of a log is the position before its first entry.
+//! - A *run* is a sequence of consecutive entries in shared memory: [`types::Entries`].
+//! - A *round* is one heartbeat to each follower. Responses repeat its number.
+//! - An *incarnation* is the time from one start of a server to the next.
+//! - A *save* is a stored state of a simulated cluster.
+//!
 //! # Figure 2, rule by rule
 //!
 //! The module [`figure2`] has the rules of Figure 2 in the paper's order, each with its reason. It begins
@@ -98,8 +108,8 @@
 //! - **Reads** (§8, thesis §6.4): through the log, with one round of heartbeats, or with a lease.
 //!   [`Raft::on_read`].
 //! - **Sessions** (§8, thesis §6.3): a command takes effect once, even if the client sends it
-//!   again. The state machine stores the answers. The core only writes
-//!   the time into the log by which sessions expire. [`Raft::append_cluster_time`].
+//!   again. The state machine stores the answers. This crate only appends the cluster time, by
+//!   which sessions expire. [`Raft::append_cluster_time`].
 //! - **Request forwarding** (thesis §6.2): followers forward client requests to the leader.
 //!   [`Raft::on_client_request`], [`Raft::on_forward`].
 //! - **Rules that can be disabled**: [`Rule`] names the rules that guarantee safety and progress.

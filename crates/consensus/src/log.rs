@@ -1,4 +1,10 @@
-//! The replicated log in memory: what is known of evicted entries, shared runs, and a growing tail.
+//! The replicated log in memory.
+//!
+//! After its base, a log has three parts, any of which can be empty:
+//!
+//! 1. *Evicted* entries are only in the store. The log keeps their terms and weights.
+//! 2. *Sealed* entries are in immutable runs, which messages, writes and clones share.
+//! 3. The *tail* collects new entries, until [`Log::seal`] turns it into a run.
 
 mod evicted;
 mod runs;
@@ -9,11 +15,13 @@ use std::hash::{Hash, Hasher};
 use std::sync::Arc;
 
 use self::evicted::EvictedEntryMetadata;
-use self::runs::{SealedLogChunks, fitting};
+use self::runs::{SealedLogChunks, count_within_limits};
 use crate::types::{Configuration, Entries, Entry, LogIndex, LogPosition, Payload, Term};
 
-/// A log. Two logs are equal if they have equal entries at equal indices. The division into runs
-/// does not matter.
+/// The log of one server: the entries after its [base](Self::base), and the configurations among them.
+///
+/// Two logs are equal if they have equal entries at equal indices. The division into
+/// [runs](Entries) does not matter.
 ///
 /// Invariant: terms never decrease from one entry to the next. The caller must ensure this.
 #[derive(Clone)]
@@ -55,7 +63,7 @@ impl Log {
         }
     }
 
-    /// Creates a log that starts at index 1, after the genesis configuration.
+    /// Creates a log that starts at index 1. `genesis` is the cluster's initial configuration.
     pub fn of(genesis: impl Into<Arc<Configuration>>, entries: Entries) -> Self {
         Self::recovered(LogPosition::GENESIS, genesis.into(), entries)
     }
@@ -68,7 +76,7 @@ impl Log {
         log
     }
 
-    /// Returns the position before the first entry.
+    /// Returns the position before the first entry: the last compacted entry, or index 0 if there is none.
     pub fn base(&self) -> LogPosition {
         self.base
     }
@@ -87,8 +95,8 @@ impl Log {
     /// Returns the configuration that was in force at `index`. If `index` is before the base,
     /// returns the one at the base.
     pub fn configuration_at(&self, index: LogIndex) -> &Arc<Configuration> {
-        let since = self.configurations.partition_point(|(at, _)| *at <= index);
-        &self.configurations[since.saturating_sub(1)].1
+        let started_count = self.configurations.partition_point(|(at, _)| *at <= index);
+        &self.configurations[started_count.saturating_sub(1)].1
     }
 
     /// Returns the configuration at the base and all later ones, each with the index from which it
@@ -149,22 +157,22 @@ impl Log {
         index <= self.last.index && !is_evicted
     }
 
-    /// Makes evicted entries available again. Returns false if they are not those of this log.
+    /// Makes evicted entries available again. Returns false if they do not match this log.
     pub(crate) fn load(&mut self, entries: &Entries) -> bool {
         // Later entries may have been replaced since they were read.
         let entries = entries.ending_before(self.__private_last_evicted().next());
-        let is_own = entries.first_index() > self.base.index
+        let matches_log = entries.first_index() > self.base.index
             && !entries.is_empty()
             && entries.last_position() == self.position_at(entries.last_index());
-        if is_own {
+        if matches_log {
             self.evicted.load(entries);
         }
-        is_own
+        matches_log
     }
 
     /// Evicts the loaded runs again that contain none of these entries.
-    pub(crate) fn keep_loaded(&mut self, needed: &[LogIndex]) {
-        self.evicted.keep_loaded(needed);
+    pub(crate) fn retain_loaded_runs(&mut self, needed: &[LogIndex]) {
+        self.evicted.retain_loaded_runs(needed);
     }
 
     /// Iterates over the terms of all entries in order. Evicted entries can share one item.
@@ -198,8 +206,10 @@ impl Log {
             Some(self.base.term)
         } else if let Some(entry) = self.entry(index) {
             Some(entry.term)
+        } else if index > self.base.index {
+            self.evicted.term_at(index)
         } else {
-            self.evicted.term_at(index).filter(|_| index > self.base.index)
+            None
         }
     }
 
@@ -208,11 +218,11 @@ impl Log {
         self.term_at(index).map(|term| LogPosition::new(index, term))
     }
 
-    /// Returns the entry at `index`.
+    /// Returns the entry at `index`, or `None` if it is outside the log or [evicted](Self::evict_through).
     pub fn entry(&self, index: LogIndex) -> Option<&Entry> {
-        let sealed_last = self.sealed_last();
-        if index > sealed_last {
-            let offset = usize::try_from(index.since(sealed_last) - 1).ok()?;
+        let last_sealed_index = self.last_sealed_index();
+        if index > last_sealed_index {
+            let offset = usize::try_from(index.since(last_sealed_index) - 1).ok()?;
             return self.tail.get(offset);
         }
         let loaded = || self.evicted.loaded_run(index)?.entry(index);
@@ -221,9 +231,10 @@ impl Log {
 
     /// Iterates over the entries with their indices.
     pub fn iter(&self) -> impl Iterator<Item = (LogIndex, &Entry)> {
-        let sealed_last = self.sealed_last().number();
+        let last_sealed_index = self.last_sealed_index().number();
         let tail = self.tail.iter().enumerate();
-        let tail = tail.map(move |(offset, entry)| (LogIndex::new(sealed_last + 1 + offset as u64), entry));
+        let tail =
+            tail.map(move |(offset, entry)| (LogIndex::new(last_sealed_index + 1 + offset as u64), entry));
         self.runs.iter().flat_map(Entries::iter).chain(tail)
     }
 
@@ -251,10 +262,10 @@ impl Log {
 
     /// Returns the weight of all entries up to and including `index`.
     fn weight_through(&self, index: LogIndex) -> u64 {
-        let in_tail = usize::try_from(index.since(self.sealed_last())).unwrap_or(usize::MAX);
-        let in_tail = &self.tail[..in_tail.min(self.tail.len())];
-        let sealed = self.evicted.weight_through(index) + self.runs.weight_through(index);
-        sealed + in_tail.iter().map(Entry::weight).sum::<u64>()
+        let tail_count = usize::try_from(index.since(self.last_sealed_index())).unwrap_or(usize::MAX);
+        let tail_entries = &self.tail[..tail_count.min(self.tail.len())];
+        let sealed_weight = self.evicted.weight_through(index) + self.runs.weight_through(index);
+        sealed_weight + tail_entries.iter().map(Entry::weight).sum::<u64>()
     }
 
     /// Appends an entry.
@@ -296,19 +307,23 @@ impl Log {
             return;
         };
         self.configurations.retain(|(at, _)| *at < index);
-        let sealed_last = self.sealed_last();
-        let kept = usize::try_from(index.since(sealed_last).saturating_sub(1)).unwrap_or(usize::MAX);
-        let cut = self.tail.drain(kept.min(self.tail.len())..);
-        self.tail_weight -= cut.map(|entry| entry.weight()).sum::<u64>();
+
+        let last_sealed_index = self.last_sealed_index();
+        let kept_in_tail =
+            usize::try_from(index.since(last_sealed_index).saturating_sub(1)).unwrap_or(usize::MAX);
+        let removed = self.tail.drain(kept_in_tail.min(self.tail.len())..);
+        self.tail_weight -= removed.map(|entry| entry.weight()).sum::<u64>();
+
         self.runs.truncate_from(index);
         self.evicted.truncate_from(index, self.base.index);
         self.last = last;
     }
 
-    /// Converts the tail to a shared run.
+    /// Moves the entries that were [pushed](Self::push) since the last call into a shared run. Call this
+    /// before [`slice`](Self::slice) or [`run_from`](Self::run_from).
     pub fn seal(&mut self) {
         if !self.tail.is_empty() {
-            let first = self.sealed_last().next();
+            let first = self.last_sealed_index().next();
             // `drain` keeps the allocated buffer for the next tail.
             let tail: Arc<[Entry]> = self.tail.drain(..).collect();
             self.tail_weight = 0;
@@ -327,7 +342,8 @@ impl Log {
             return self.runs.slice(from, max_entries, max_weight);
         };
         let rest = loaded.starting_at(from);
-        rest.take(fitting(rest.as_slice().iter(), max_entries, max_weight))
+        let count = count_within_limits(rest.as_slice().iter(), max_entries, max_weight);
+        rest.take(count)
     }
 
     /// Returns the entries from `from` to the end of their run, without copying. The log must be
@@ -357,16 +373,17 @@ impl Log {
     /// Returns the next index to send to a follower that responded with this hint. If the entry
     /// there was compacted, the follower needs a snapshot.
     pub fn next_after_hint(&self, hint: LogPosition) -> LogIndex {
-        let common = self.last_not_after(hint.index, hint.term);
-        let is_before_base = hint.index < self.base.index || common.term > hint.term;
+        let last_possible_match = self.last_not_after(hint.index, hint.term);
+        let is_before_base = hint.index < self.base.index || last_possible_match.term > hint.term;
         if is_before_base {
             hint.index.next().min(self.base.index)
         } else {
-            common.index.next()
+            last_possible_match.index.next()
         }
     }
 
-    fn sealed_last(&self) -> LogIndex {
+    /// Returns the last index before the tail.
+    fn last_sealed_index(&self) -> LogIndex {
         let last = self.runs.last_index();
         last.unwrap_or_else(|| self.__private_last_evicted())
     }

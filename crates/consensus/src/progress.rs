@@ -108,30 +108,32 @@ impl Sending {
         }
     }
 
-    /// Records that the follower has this number of bytes. `round` is the round of the request that
-    /// it answers.
+    /// Records that the follower has received `bytes` bytes of the snapshot. `round` is the round of the
+    /// request that it answers.
     ///
     /// If the number has not increased, the response counts only if its round started after the
     /// chunk was sent. In that case the chunk or all received data was lost. So delayed and
     /// duplicate responses never cause a chunk to be sent twice.
     pub fn note(&mut self, bytes: u64, round: Round, now: LocalTime) -> ChunkOutcome {
-        let is_later = match self.piece {
+        let answers_later_round = match self.piece {
             Piece::Ready => false,
             Piece::Out(sent) => round > sent,
         };
-        let effect = if bytes > self.received {
+        let outcome = if bytes > self.received {
             ChunkOutcome::More
-        } else if is_later {
+        } else if answers_later_round {
             ChunkOutcome::Lost
         } else {
             return ChunkOutcome::Nothing;
         };
+
         self.received = bytes;
         self.piece = Piece::Ready;
         if bytes > self.most {
-            (self.most, self.grew) = (bytes, now);
+            self.most = bytes;
+            self.grew = now;
         }
-        effect
+        outcome
     }
 }
 
@@ -177,15 +179,18 @@ impl Progress {
     }
 
     /// True if a rejection proves that the follower lost an entry that it had acknowledged.
-    /// `newest` is the leader's current round.
+    /// `round` is the round of the rejected request, and `current_round` is the leader's latest one.
     ///
     /// A single rejection proves nothing, because it can be older than the acknowledgement. The
     /// proof is a rejection of a request that was sent after another such rejection had arrived.
-    pub fn proves_loss(&mut self, rejected: LogIndex, round: Round, newest: Round) -> bool {
+    /// So the first such rejection is recorded in [`doubted`](Self::doubted).
+    pub fn proves_loss(&mut self, rejected: LogIndex, round: Round, current_round: Round) -> bool {
         if rejected == LogIndex::GENESIS || rejected > self.matched || self.is_before_loss(round) {
             return false;
         }
-        round > *self.doubted.get_or_insert(newest)
+
+        let doubted_since = *self.doubted.get_or_insert(current_round);
+        round > doubted_since
     }
 
     /// True if a response belongs to a round before the follower lost data.
@@ -197,8 +202,8 @@ impl Progress {
     /// The leader sends all entries from `next` on again. `since` is the first round after the
     /// loss.
     pub fn lose(&mut self, next: LogIndex, since: Round) {
-        let before = self.lost.map_or(LogIndex::GENESIS, |lost| lost.acknowledged);
-        let acknowledged = self.matched.max(before);
+        let lost_earlier = self.lost.map_or(LogIndex::GENESIS, |lost| lost.acknowledged);
+        let acknowledged = self.matched.max(lost_earlier);
         self.lost = Some(LostData { acknowledged, since });
         self.doubted = None;
         self.matched = LogIndex::GENESIS;
@@ -209,7 +214,7 @@ impl Progress {
     /// True if the progress is valid for a leader's log that ends at `last`. The requests in flight
     /// must be in ascending order between `matched` and `next`.
     pub(super) fn is_valid_for(&self, last: LogIndex) -> bool {
-        let in_order = match &self.flow {
+        let is_in_order = match &self.flow {
             ReplicationState::Probe(_) => true,
             ReplicationState::Snapshot(sending) => sending.last.index.next() == self.next,
             ReplicationState::Replicate { in_flight } => {
@@ -220,7 +225,7 @@ impl Progress {
                     .is_sorted_by(|earlier, later| earlier < later)
             }
         };
-        in_order && self.matched < self.next && self.next <= last.next()
+        is_in_order && self.matched < self.next && self.next <= last.next()
     }
 
     /// Records that the follower has all entries up to and including `through`. `base` is the last
@@ -233,12 +238,14 @@ impl Progress {
         if through < self.matched {
             return Acknowledged::Known;
         }
-        let advanced = through > self.matched;
+
+        let has_advanced = through > self.matched;
         self.matched = through;
-        if advanced {
+        if has_advanced {
             // Earlier rejections say nothing about the newly acknowledged entries.
             self.doubted = None;
         }
+
         match &mut self.flow {
             ReplicationState::Snapshot(_) if through < base => {}
             ReplicationState::Probe(_) | ReplicationState::Snapshot(_) => {
@@ -254,7 +261,7 @@ impl Progress {
                 }
             }
         }
-        if advanced {
+        if has_advanced {
             Acknowledged::Advanced
         } else {
             Acknowledged::Known
@@ -282,7 +289,7 @@ impl Progress {
         self.flow = ReplicationState::Probe(Probe::Ready);
     }
 
-    /// Records a request whose last entry is `last`. `weight` is in bytes.
+    /// Records that the leader has sent a request whose last entry is `last`. `weight` is in bytes.
     pub fn sent(&mut self, last: LogIndex, weight: u64) {
         match &mut self.flow {
             ReplicationState::Probe(probe) => *probe = Probe::Awaiting,
@@ -296,7 +303,7 @@ impl Progress {
         }
     }
 
-    /// True if a message other than a heartbeat may be due. `last` is the last index in the
+    /// True if the leader may have more than a heartbeat to send. `last` is the last index in the
     /// leader's log.
     pub fn may_be_sent(&self, last: LogIndex) -> bool {
         match &self.flow {

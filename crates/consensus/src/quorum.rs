@@ -23,15 +23,15 @@ pub fn election(
     granted: &BTreeSet<NodeId>,
     refused: &BTreeSet<NodeId>,
 ) -> Election {
-    let mut results = configuration
+    // §6: a joint configuration needs both majorities. If one of them is lost, the election is lost.
+    configuration
         .electorates()
-        .map(|voters| majority_vote(voters, granted, refused));
-    // §6: a joint configuration needs both majorities. If one of them is lost, the election is
-    // lost.
-    results.by_ref().fold(Election::Won, Election::and)
+        .map(|voters| majority_vote(voters, granted, refused))
+        .fold(Election::Won, Election::and)
 }
 
 impl Election {
+    /// Combines the results of two voter sets that must both agree.
     fn and(self, other: Self) -> Self {
         match (self, other) {
             (Self::Lost, _) | (_, Self::Lost) => Self::Lost,
@@ -58,7 +58,8 @@ fn majority_vote(
     }
 }
 
-/// Returns the highest index that is replicated to a majority of each voter set.
+/// Returns the highest index that is replicated to a majority of each voter set. `matched` returns the
+/// match index of a voter.
 pub fn committed(configuration: &Configuration, matched: impl Fn(NodeId) -> LogIndex) -> LogIndex {
     agreed(configuration, matched)
 }
@@ -76,6 +77,7 @@ fn reached_by_majority<T: Ord + Copy + Default>(
     voters: &BTreeSet<NodeId>,
     value: &impl Fn(NodeId) -> T,
 ) -> T {
+    // Sort in descending order, and take the last value of the first majority: 5 in `[7, 5, 2]`.
     let mut values: SmallVec<[T; 9]> = voters.iter().map(|&id| value(id)).collect();
     values.sort_unstable_by(|left, right| right.cmp(left));
     values.get(majority_of(voters) - 1).copied().unwrap_or_default()

@@ -26,12 +26,12 @@ pub struct Raft {
     pub(super) is_restoring: bool,
     /// The leader, while the connection from it is closed. It has probably crashed.
     pub(super) disconnected_leader: Option<NodeId>,
-    /// `None` until they are [enabled](Self::enable_safeguards).
+    /// State of the safeguards. `None` until they are [enabled](Self::enable_safeguards).
     pub(super) safeguards: Option<OperationalSafeguards>,
 }
 
 impl Raft {
-    /// Starts a server with the state that was recovered from its disk. The first
+    /// Starts a server with the state that was [recovered](State::recovered) from its disk. The first
     /// [`flush`](Self::flush) starts the election timer.
     ///
     /// # Errors
@@ -43,7 +43,8 @@ impl Raft {
         Ok(raft)
     }
 
-    /// Continues a server from a save. The save was made between two steps.
+    /// Continues a server from a copy of its complete [state](Self::state), taken between two steps.
+    /// Simulators use this to load a save. It starts no timer. After a crash, use [`start`](Self::start).
     ///
     /// # Errors
     ///
@@ -78,12 +79,14 @@ impl Raft {
         self.settings.id = before.id;
         self.settings.incarnation = before.incarnation;
         self.settings.started = before.started;
-        let (old, new) = (before.protections, self.settings.protections);
-        let is_check_quorum_new = new.check_quorum && !old.check_quorum;
-        let needs_new_lease = !old.lease
+
+        // Heartbeats that were sent under other settings must not give a lease.
+        let protections = self.settings.protections;
+        let is_check_quorum_new = protections.check_quorum && !before.protections.check_quorum;
+        let needs_new_lease = !before.protections.lease
             || self.settings.election_timeout != before.election_timeout
             || (is_check_quorum_new && self.rules().keeps(Rule::CheckQuorumRenewsLease));
-        if new.lease && needs_new_lease {
+        if protections.lease && needs_new_lease {
             self.renew_lease();
         }
     }
@@ -96,12 +99,13 @@ impl Raft {
     }
 
     /// Declares that the host has started to restore the state machine. The server does not start
-    /// an election until the host has finished.
+    /// an election until the host passes [`Input::SnapshotRestored`].
     pub fn begin_restoring(&mut self) {
         self.is_restoring = true;
     }
 
-    /// Processes one input and returns its results.
+    /// Processes one input, and replaces the contents of `out` with the results. This is
+    /// [`absorb`](Self::absorb) followed by [`flush`](Self::flush).
     pub fn step(&mut self, now: LocalTime, input: Input, observer: &mut impl Observer, out: &mut Output) {
         self.absorb(now, input, observer);
         self.flush(out);
@@ -112,8 +116,9 @@ impl Raft {
     pub fn absorb(&mut self, now: LocalTime, input: Input, observer: &mut impl Observer) {
         self.batch.now = now;
         if let Some(safeguards) = &mut self.safeguards {
-            safeguards.note(&input);
+            safeguards.track_input(&input);
         }
+
         match input {
             Input::Receive(inbound) => self.on_message(inbound.into_inner(), observer),
             Input::ElectionTimeout => self.on_election_timeout(observer),
@@ -128,10 +133,11 @@ impl Raft {
             Input::SnapshotLost(last) => self.on_snapshot_lost(last),
             Input::Disconnected(from) => self.on_disconnected(from, observer),
         }
-        self.begin_snapshots(observer);
+
+        self.begin_snapshot_transfers(observer);
     }
 
-    /// Returns the results of all inputs since the last call.
+    /// Replaces the contents of `out` with the results of all inputs since the last call.
     pub fn flush(&mut self, out: &mut Output) {
         out.clear();
         self.batch.now = LocalTime::default();
@@ -164,6 +170,7 @@ impl Raft {
         self.draft(to, Message::Gossip(gossip), DurabilityRequirement::Metadata);
     }
 
+    /// Reports that a message was ignored, and why.
     pub(super) fn ignore_message(
         from: NodeId,
         kind: MessageKind,

@@ -130,6 +130,7 @@ impl fmt::Display for Rule {
 /// The set of rules that a server follows.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct RuleSet {
+    /// One bit for each disabled rule. A [`Rule`] counts from bit 0 up, and a [`Pitfall`] from bit 63 down.
     broken: u64,
 }
 
@@ -147,10 +148,12 @@ impl RuleSet {
         }
     }
 
-    /// Returns the set with this rule.
+    /// Returns the set with this rule, including all its parts.
     #[must_use]
     pub const fn with(self, rule: Rule) -> Self {
         let mut broken = self.broken & !(1 << rule as u64);
+
+        // A `const fn` can't use a `for` loop.
         let mut rest = Pitfall::ALL.as_slice();
         while let [pitfall, others @ ..] = rest {
             if pitfall.whole() as u64 == rule as u64 {
@@ -171,7 +174,7 @@ impl RuleSet {
         self.broken & (1 << rule as u64) == 0
     }
 
-    /// Returns the rules in order that are disabled, as a whole or in part.
+    /// Returns the rules that are disabled, as a whole or in part, in the order of [`Rule::ALL`].
     pub fn broken(self) -> impl Iterator<Item = Rule> {
         Rule::ALL
             .iter()

@@ -12,7 +12,7 @@ use crate::types::{Incarnation, LocalTime, NodeId};
 pub struct Settings {
     /// ID of the server.
     pub id: NodeId,
-    /// Number of times that the server was started.
+    /// Number of times that the server was started, from 1. It must be higher after each restart.
     pub incarnation: Incarnation,
     /// Time of the start, on the server's own clock.
     pub started: LocalTime,
@@ -52,7 +52,7 @@ pub struct Protections {
 pub struct Limits {
     /// Maximum number of entries in one AppendEntries request. Values below 1 count as 1.
     pub entries_per_request: usize,
-    /// Maximum weight of the entries in one request, in bytes. A single entry can exceed it.
+    /// Maximum [weight](crate::types::Entry::weight) of one request, in bytes. A single entry can exceed it.
     pub weight_per_request: u64,
     /// Maximum amount of unacknowledged requests to one follower.
     pub in_flight: InFlightLimit,

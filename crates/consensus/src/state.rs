@@ -44,8 +44,8 @@ pub struct Persistent {
 }
 
 impl Persistent {
-    /// Does what a write asks for. A [store](crate::durable::Store) that keeps its writes can recover its
-    /// content with this.
+    /// Applies a write to this state. A [store](crate::durable::Store) that keeps a list of its writes can
+    /// recover by applying them in order.
     ///
     /// # Panics
     ///
@@ -55,7 +55,9 @@ impl Persistent {
         if let Some(snapshot) = &write.snapshot {
             self.snapshot = Some(snapshot.clone());
         }
-        if let Some(base) = write.compact.filter(|base| base.index >= self.log.base().index) {
+        if let Some(base) = write.compact
+            && base.index >= self.log.base().index
+        {
             let snapshot = self
                 .snapshot
                 .as_ref()
@@ -163,27 +165,30 @@ impl Durability {
         Some(covering.map_or(self.begun, |(sequence, _)| *sequence))
     }
 
-    pub(super) fn begin(&mut self, last: LogIndex) -> WriteSequence {
+    /// Records a new write, after which the log on disk ends at `last`. Returns its sequence number.
+    pub(super) fn begin_write(&mut self, last: LogIndex) -> WriteSequence {
         self.begun = self.begun.next();
         self.under_way.push_back((self.begun, last));
         self.begun
     }
 
+    /// Records that all writes up to and including `sequence` are durable.
     pub(super) fn flush_through(&mut self, sequence: WriteSequence) {
-        while let Some(&(first, last)) = self.under_way.front()
-            && first <= sequence
+        while let Some(&(write, last)) = self.under_way.front()
+            && write <= sequence
         {
             self.through = last;
-            self.flushed = first;
+            self.flushed = write;
             self.under_way.pop_front();
         }
     }
 
+    /// Stops counting the entries from `index` on as written, also for the writes in progress.
     pub(super) fn truncate_from(&mut self, index: LogIndex) {
-        let kept = index.previous();
-        self.through = self.through.min(kept);
+        let last_kept = index.previous();
+        self.through = self.through.min(last_kept);
         for (_, last) in &mut self.under_way {
-            *last = (*last).min(kept);
+            *last = (*last).min(last_kept);
         }
     }
 }
@@ -227,7 +232,7 @@ pub struct Incoming {
 
 impl Incoming {
     /// Creates an empty state for the snapshot that a chunk belongs to.
-    pub(super) fn begin(chunk: &InstallSnapshot) -> Self {
+    pub(super) fn empty_for(chunk: &InstallSnapshot) -> Self {
         Self {
             last: chunk.last,
             configuration: Arc::clone(&chunk.configuration),
@@ -274,7 +279,7 @@ pub struct Leader {
     pub catching_up: BTreeMap<NodeId, CatchUp>,
     /// Rounds of heartbeats, and the reads that wait for them.
     pub reading: Reading,
-    /// Weight of the uncommitted entries in bytes.
+    /// [Weight](crate::types::Entry::weight) of the uncommitted entries in bytes.
     pub uncommitted: u64,
     /// Requests that other servers forwarded to this leader.
     pub served: SeenRequests,
@@ -410,7 +415,8 @@ impl Role {
 }
 
 impl State {
-    /// Creates the state of a server that starts with the recovered data.
+    /// Creates the state of a server that starts with the data from its disk. It is a follower, and only
+    /// the entries in the snapshot count as committed and applied.
     pub fn recovered(metadata: Metadata, log: Log, snapshot: Option<Snapshot>) -> Self {
         let durability = Durability::recovered(log.last_index());
         let commit = snapshot

@@ -40,7 +40,7 @@ pub fn restore_driver<S: Store>(
     Driver::starting_at(store, node, incarnation, begun, proven)
 }
 
-/// Restores a write from a save that was not synced yet.
+/// Restores a write that was not synced yet, from a save.
 pub fn restore_pending_write<S: Store>(
     driver: &Driver<S>,
     sequence: WriteSequence,

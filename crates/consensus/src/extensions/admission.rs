@@ -1,4 +1,4 @@
-//! The limits for proposals, and many proposals at once.
+//! Admission of proposals: the size limits, and a fast path for many proposals at once.
 
 use bytes::Bytes;
 
@@ -19,7 +19,9 @@ impl Raft {
     ) {
         let ids = (first.number()..).map(ProposalId::new);
         let mut requests = ids.zip(commands);
-        if self.takes_proposals() {
+
+        // Fast path: append commands until one exceeds a limit.
+        if self.accepts_proposals() {
             let term = self.term();
             self.batch.answers.reserve(requests.size_hint().0);
             let mut refused = None;
@@ -27,7 +29,7 @@ impl Raft {
                 let entry = Entry::command(term, command);
                 let bytes = entry.payload_bytes();
                 let is_too_long = bytes > self.settings.limits.command_bytes;
-                if is_too_long || self.is_full(self.uncommitted(), bytes) {
+                if is_too_long || self.exceeds_uncommitted_limit(self.uncommitted_weight(), bytes) {
                     refused = Some((id, entry.payload));
                     break;
                 }
@@ -38,20 +40,22 @@ impl Raft {
                 self.on_propose(Caller::Here(id), payload, observer);
             }
         }
+
+        // The remaining commands take the normal path, which can also refuse or forward them.
         for (id, command) in requests {
             self.on_client_request(id, ClientRequest::Propose(command), observer);
         }
     }
 
     /// True if this server is a leader that accepts proposals.
-    fn takes_proposals(&self) -> bool {
+    fn accepts_proposals(&self) -> bool {
         match &self.state.role {
             Role::Leader(leader) => leader.transfer.is_none(),
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => false,
         }
     }
 
-    fn uncommitted(&self) -> u64 {
+    fn uncommitted_weight(&self) -> u64 {
         match &self.state.role {
             Role::Leader(leader) => leader.uncommitted,
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => 0,
@@ -60,12 +64,12 @@ impl Raft {
 
     /// True if a command must be refused because too much is uncommitted. If nothing is
     /// uncommitted, a command of any length is accepted.
-    pub(super) fn is_full(&self, uncommitted: u64, command_bytes: u64) -> bool {
-        let after = uncommitted.saturating_add(command_bytes);
-        uncommitted > 0 && after > self.settings.limits.uncommitted_weight
+    pub(super) fn exceeds_uncommitted_limit(&self, uncommitted: u64, command_bytes: u64) -> bool {
+        let weight_after = uncommitted.saturating_add(command_bytes);
+        uncommitted > 0 && weight_after > self.settings.limits.uncommitted_weight
     }
 
-    pub(super) fn too_long(&self, bytes: u64) -> ProposalRefusal {
+    pub(super) fn too_long_refusal(&self, bytes: u64) -> ProposalRefusal {
         let limit = self.settings.limits.command_bytes;
         ProposalRefusal::TooLong { bytes, limit }
     }

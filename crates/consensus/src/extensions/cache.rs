@@ -23,8 +23,8 @@ impl Raft {
         self.state.persistent.log.evict_through(through);
     }
 
-    /// Forgets the loaded entries that were used. Returns the evicted entries that are needed next, and
-    /// not loaded. This is no API.
+    /// Returns the indices of the evicted entries that the host must read back, for the state machine or
+    /// for a follower. Also evicts the loaded entries that are no longer needed. This is no API.
     #[doc(hidden)]
     pub fn __private_missing_entries(&mut self) -> Vec<LogIndex> {
         let log = &self.state.persistent.log;
@@ -41,18 +41,18 @@ impl Raft {
         if let Role::Leader(leader) = &self.state.role {
             // A probe needs no entries.
             let peers = leader.peers.values();
-            let matching = peers.filter(|peer| matches!(peer.flow, ReplicationState::Replicate { .. }));
-            needed.extend(matching.map(|peer| peer.next));
+            let replicating = peers.filter(|peer| matches!(peer.flow, ReplicationState::Replicate { .. }));
+            needed.extend(replicating.map(|peer| peer.next));
         }
 
         let log = &mut self.state.persistent.log;
-        log.keep_loaded(&needed);
+        log.retain_loaded_runs(&needed);
         let is_missing = |index: &LogIndex| evicted.contains(index) && !log.has_in_memory(*index);
         needed.into_iter().filter(is_missing).collect()
     }
 
-    /// Takes evicted entries from the store. Returns false if they are not those of the log. This is no
-    /// API.
+    /// Accepts evicted entries that the host has read back. Returns false if they do not match the log.
+    /// This is no API.
     #[doc(hidden)]
     pub fn __private_load(&mut self, entries: &Entries) -> bool {
         self.state.persistent.log.load(entries)

@@ -51,10 +51,11 @@ impl Raft {
         if let Role::Leader(leader) = &self.state.role {
             return self.has_heard_quorum(leader).then_some(Quiet::Leads);
         }
-        let ago = self.batch.now.since(self.state.volatile.heard?);
-        (ago < timeout).then(|| Quiet::HeardLeader {
-            ago_nanos: nanos(ago),
-            promise_nanos: nanos(timeout),
+
+        let elapsed = self.batch.now.since(self.state.volatile.heard?);
+        (elapsed < timeout).then(|| Quiet::HeardLeader {
+            ago_nanos: saturating_nanos(elapsed),
+            promise_nanos: saturating_nanos(timeout),
         })
     }
 
@@ -62,12 +63,13 @@ impl Raft {
     /// know when it last heard from a leader. On the first start ever there was no leader before.
     fn restarted_recently(&self) -> Option<Quiet> {
         let timeout = self.settings.election_timeout;
-        let ago = self.batch.now.since(self.settings.started);
+        let elapsed = self.batch.now.since(self.settings.started);
         let has_restarted = self.settings.incarnation.number() > 1;
-        let must_abstain = has_restarted && ago < timeout && self.rules().keeps(Rule::RestartedVoterQuiet);
+        let must_abstain =
+            has_restarted && elapsed < timeout && self.rules().keeps(Rule::RestartedVoterQuiet);
         must_abstain.then(|| Quiet::Restarted {
-            ago_nanos: nanos(ago),
-            promise_nanos: nanos(timeout),
+            ago_nanos: saturating_nanos(elapsed),
+            promise_nanos: saturating_nanos(timeout),
         })
     }
 
@@ -84,6 +86,7 @@ impl Raft {
         peers.chain([self.id()]).collect()
     }
 
+    /// True if the leader heard from a majority of each voter set within the last election timeout.
     fn has_heard_quorum(&self, leader: &Leader) -> bool {
         let heard = self.recently_heard_from(leader);
         quorum::election(&self.deciding_configuration(), &heard, &BTreeSet::new()) == Election::Won
@@ -98,13 +101,14 @@ impl Raft {
         if !self.settings.protections.check_quorum || self.has_heard_quorum(leader) {
             return;
         }
-        let heard = self.tally_of(&self.recently_heard_from(leader), &BTreeSet::new());
+
+        let heard = self.build_tally(&self.recently_heard_from(leader), &BTreeSet::new());
         emit(observer, || Event::LostQuorum { heard });
         self.become_follower(None, observer);
         self.batch.election = Some(TimerChange::Restart);
     }
 }
 
-fn nanos(duration: std::time::Duration) -> u64 {
+fn saturating_nanos(duration: std::time::Duration) -> u64 {
     u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX)
 }

@@ -25,7 +25,7 @@
 //! leader, or for the same one if it connects again.
 //!
 //! If an earlier leader may have accepted a command in a session, a later refusal does not prove that it
-//! had no effect. The caller then hears "unknown".
+//! had no effect. The client then gets "unknown".
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -48,12 +48,15 @@ const MAX_REMEMBERED: usize = 1024;
 
 /// Next step for a forwarded request without an answer.
 enum NextForwardingStep {
+    /// Keep the request as it is.
     Wait,
+    /// Send the request to this leader.
     ForwardTo(NodeId),
-    /// This server is the leader now.
-    Handle,
+    /// Handle the request here, because this server has become the leader.
+    HandleLocally,
     /// There is a later leader, but the earlier one may still answer.
     WaitForEarlierLeader,
+    /// Stop waiting, and answer the client.
     Fail,
 }
 
@@ -70,36 +73,37 @@ impl Raft {
             let outcome = Self::refuse_request(id, &request, ProposalRefusal::NotAMember, observer);
             return self.answer(Caller::Here(id), outcome);
         }
+
         match self.reachable_leader() {
             Some(_) if request.command_bytes() > self.settings.limits.command_bytes => {
-                let reason = self.too_long(request.command_bytes());
+                let reason = self.too_long_refusal(request.command_bytes());
                 let outcome = Self::refuse_proposal(id, reason, observer);
                 self.answer(Caller::Here(id), outcome);
             }
             Some(leader) if self.settings.reroute && self.disconnected_leader == Some(leader) => {
-                self.keep_for(leader, id, request);
+                self.queue_for_leader(leader, id, request);
             }
             Some(leader) if self.settings.reroute => {
-                let request = self.new_forwarded(leader, id, request);
+                let request = self.new_forwarded_request(leader, id, request);
                 self.forward_to_leader(&request, observer);
                 self.state.volatile.passed_on.push_back(request);
             }
-            Some(_) | None => self.handle(Caller::Here(id), request, observer),
+            Some(_) | None => self.handle_locally(Caller::Here(id), request, observer),
         }
     }
 
-    /// Keeps a request until a leader can be reached, probably this one.
-    pub(crate) fn keep_for(&mut self, leader: NodeId, id: ProposalId, request: ClientRequest) {
-        // It was sent in no term, so it had no effect.
+    /// Queues a request without sending it, until `leader` or a later leader can be reached.
+    pub(crate) fn queue_for_leader(&mut self, leader: NodeId, id: ProposalId, request: ClientRequest) {
+        // Term 0 and a refusal mark it as without effect, so it may be sent to any leader.
         let request = ForwardedRequest {
             term: Term::default(),
             refusal: Some(ProposalRefusal::NotLeader { leader: None }),
-            ..self.new_forwarded(leader, id, request)
+            ..self.new_forwarded_request(leader, id, request)
         };
         self.state.volatile.passed_on.push_back(request);
     }
 
-    fn new_forwarded(&self, to: NodeId, id: ProposalId, request: ClientRequest) -> ForwardedRequest {
+    fn new_forwarded_request(&self, to: NodeId, id: ProposalId, request: ClientRequest) -> ForwardedRequest {
         ForwardedRequest {
             id,
             request,
@@ -112,6 +116,7 @@ impl Raft {
         }
     }
 
+    /// Reports the refusal of a request as an event, and returns the outcome for its client.
     fn refuse_request(
         id: ProposalId,
         request: &ClientRequest,
@@ -131,12 +136,13 @@ impl Raft {
     fn reachable_leader(&self) -> Option<NodeId> {
         let leader = self.state.role.leader()?;
         let limit = self.election_timeouts(NO_CONTACT_LIMIT);
-        let is_silent = |heard| self.batch.now.since(heard) >= limit;
-        (!self.state.volatile.heard.is_some_and(is_silent)).then_some(leader)
+        let last_heard = self.state.volatile.heard;
+        let is_silent = last_heard.is_some_and(|heard| self.batch.now.since(heard) >= limit);
+        if is_silent { None } else { Some(leader) }
     }
 
     /// Handles a request on this server. Only a leader accepts it.
-    fn handle(&mut self, caller: Caller, request: ClientRequest, observer: &mut impl Observer) {
+    fn handle_locally(&mut self, caller: Caller, request: ClientRequest, observer: &mut impl Observer) {
         match request {
             ClientRequest::Propose(command) => self.on_propose(caller, Payload::Command(command), observer),
             ClientRequest::OpenSession { timeout } => {
@@ -146,9 +152,9 @@ impl Raft {
             ClientRequest::CloseSession(session) => {
                 self.on_propose(caller, Payload::CloseSession(session), observer);
             }
-            ClientRequest::ProposeIn(guarded) => {
+            ClientRequest::ProposeIn(command) => {
                 self.refresh_cluster_time(observer);
-                self.on_propose(caller, Payload::SessionCommand(guarded), observer);
+                self.on_propose(caller, Payload::SessionCommand(command), observer);
             }
             ClientRequest::Read(way) => self.on_read(caller, way, observer),
             ClientRequest::Reconfigure(change) => self.on_reconfigure(caller, &change, observer),
@@ -156,13 +162,16 @@ impl Raft {
         }
     }
 
-    fn forward_to_leader(&mut self, request: &ForwardedRequest, observer: &mut impl Observer) {
-        let (id, leader, request) = (request.id, request.to, &request.request);
+    fn forward_to_leader(&mut self, forwarded: &ForwardedRequest, observer: &mut impl Observer) {
+        let id = forwarded.id;
+        let leader = forwarded.to;
+        let request = &forwarded.request;
         emit(observer, || Event::PassedOn {
             id,
             leader,
             request: request.clone(),
         });
+
         let forward = Forward {
             incarnation: self.settings.incarnation,
             id,
@@ -173,22 +182,23 @@ impl Raft {
 
     /// Repeats forwarded requests if that is safe and useful, and fails those that are known to be
     /// lost.
-    pub(crate) fn follow_up_forwarded(&mut self, observer: &mut impl Observer) {
-        let on_the_way = self.forwarding_time();
+    pub(crate) fn advance_forwarded_requests(&mut self, observer: &mut impl Observer) {
+        let transit_time = self.forwarding_transit_time();
         let requests = std::mem::take(&mut self.state.volatile.passed_on);
-        let waiting = requests.into_iter();
-        let waiting = waiting.filter_map(|request| self.follow_up(request, on_the_way, observer));
-        self.state.volatile.passed_on = waiting.collect();
+        self.state.volatile.passed_on = requests
+            .into_iter()
+            .filter_map(|request| self.advance_forwarded_request(request, transit_time, observer))
+            .collect();
     }
 
     /// Takes the next step for a forwarded request. Returns the request if it must wait longer.
-    fn follow_up(
+    fn advance_forwarded_request(
         &mut self,
         request: ForwardedRequest,
-        on_the_way: Duration,
+        transit_time: Duration,
         observer: &mut impl Observer,
     ) -> Option<ForwardedRequest> {
-        match self.next_step(&request, on_the_way) {
+        match self.next_forwarding_step(&request, transit_time) {
             NextForwardingStep::Wait => Some(request),
             NextForwardingStep::WaitForEarlierLeader => {
                 let superseded = request.superseded.or(Some(self.batch.now));
@@ -198,7 +208,7 @@ impl Raft {
                 })
             }
             NextForwardingStep::ForwardTo(leader) => {
-                self.note_repetition(&request);
+                self.report_possible_duplicate(&request);
                 let request = ForwardedRequest {
                     to: leader,
                     term: self.term(),
@@ -210,9 +220,9 @@ impl Raft {
                 self.forward_to_leader(&request, observer);
                 Some(request)
             }
-            NextForwardingStep::Handle => {
-                self.note_repetition(&request);
-                self.handle(Caller::Here(request.id), request.request, observer);
+            NextForwardingStep::HandleLocally => {
+                self.report_possible_duplicate(&request);
+                self.handle_locally(Caller::Here(request.id), request.request, observer);
                 None
             }
             NextForwardingStep::Fail => {
@@ -222,34 +232,42 @@ impl Raft {
         }
     }
 
-    fn next_step(&self, request: &ForwardedRequest, on_the_way: Duration) -> NextForwardingStep {
+    /// Decides what to do with a forwarded request. `transit_time` extends its time limits.
+    fn next_forwarding_step(&self, request: &ForwardedRequest, transit_time: Duration) -> NextForwardingStep {
         let now = self.batch.now;
+        let was_refused = request.refusal.is_some();
+
+        // A refused request waits for the next leader, but only up to `NO_CONTACT_LIMIT`.
         let is_refused_for_long =
-            request.refusal.is_some() && now.since(request.since) >= self.election_timeouts(NO_CONTACT_LIMIT);
-        if now >= self.longer_wait_end(request.since, on_the_way) || is_refused_for_long {
+            was_refused && now.since(request.since) >= self.election_timeouts(NO_CONTACT_LIMIT);
+        if now >= self.extended_wait_deadline(request.since, transit_time) || is_refused_for_long {
             return NextForwardingStep::Fail;
         }
-        let leader = self.state.role.leader();
-        let leader = leader.filter(|_| self.disconnected_leader != leader);
-        if request.term < self.term() && (leader.is_some() || self.is_leader()) {
-            let may_repeat = request.refusal.is_some() || is_idempotent(&request.request);
-            let limit = self.settings.election_timeout / 4;
-            return match leader {
-                None if may_repeat => NextForwardingStep::Handle,
+
+        let known_leader = self.state.role.leader();
+        let connected_leader = known_leader.filter(|&leader| self.disconnected_leader != Some(leader));
+
+        // A later leader does not remember the request, so it gets a copy only if that is harmless.
+        if request.term < self.term() && (connected_leader.is_some() || self.is_leader()) {
+            let may_repeat = was_refused || is_idempotent(&request.request);
+            let grace_period = self.settings.election_timeout / 4;
+            let is_grace_period_over = request.superseded.is_some_and(|at| now.since(at) >= grace_period);
+            return match connected_leader {
+                None if may_repeat => NextForwardingStep::HandleLocally,
                 Some(leader) if may_repeat && self.settings.reroute => NextForwardingStep::ForwardTo(leader),
-                _ if request.superseded.is_some_and(|at| now.since(at) >= limit) => NextForwardingStep::Fail,
+                _ if is_grace_period_over => NextForwardingStep::Fail,
                 _ => NextForwardingStep::WaitForEarlierLeader,
             };
         }
-        match leader {
-            Some(leader)
-                if request.refusal.is_none()
-                    && leader == request.to
-                    && now.since(request.sent) >= self.settings.election_timeout + on_the_way =>
-            {
-                NextForwardingStep::ForwardTo(leader)
-            }
-            Some(_) | None => NextForwardingStep::Wait,
+
+        // The same leader remembers the request, so it can safely get another copy if no answer comes.
+        if !was_refused
+            && connected_leader == Some(request.to)
+            && now.since(request.sent) >= self.settings.election_timeout + transit_time
+        {
+            NextForwardingStep::ForwardTo(request.to)
+        } else {
+            NextForwardingStep::Wait
         }
     }
 
@@ -259,12 +277,14 @@ impl Raft {
         if self.state.role.leader() == Some(from) {
             self.disconnected_leader = Some(from);
         }
+
         let is_lost = |request: &ForwardedRequest| {
             request.to == from && request.refusal.is_none() && !is_idempotent(&request.request)
         };
         let requests = std::mem::take(&mut self.state.volatile.passed_on);
         let (lost, waiting): (Vec<_>, Vec<_>) = requests.into_iter().partition(is_lost);
         self.state.volatile.passed_on = waiting.into();
+
         for request in &lost {
             self.fail_forwarded(request, observer);
         }
@@ -272,17 +292,20 @@ impl Raft {
 
     /// Records that an earlier leader may have accepted a request that another leader receives now.
     /// A later refusal then does not prove that the request had no effect.
-    fn note_repetition(&mut self, request: &ForwardedRequest) {
+    fn report_possible_duplicate(&mut self, request: &ForwardedRequest) {
         let may_be_accepted = request.term < self.term() && request.refusal.is_none();
         if may_be_accepted && !matches!(request.request, ClientRequest::Read(_)) {
             self.batch.repeated.push(request.id);
         }
     }
 
+    /// Answers the client of a forwarded request for which this server stops waiting.
     fn fail_forwarded(&mut self, request: &ForwardedRequest, observer: &mut impl Observer) {
-        let (id, leader) = (request.id, request.to);
+        let id = request.id;
+        let leader = request.to;
         let outcome = match request.refusal {
             Some(reason) => ProposalOutcome::Refused(reason),
+            // A read has no effect, so it can always be refused.
             None if matches!(request.request, ClientRequest::Read(_)) => {
                 ProposalOutcome::Refused(self.reason_not_to_serve())
             }
@@ -294,27 +317,32 @@ impl Raft {
 
     /// Handles a leader's answer to a forwarded request. `term` is the leader's term when it
     /// answered.
-    pub(crate) fn on_forward_reply(
+    pub(crate) fn on_forward_response(
         &mut self,
         from: NodeId,
         term: Term,
-        reply: ForwardResponse,
+        response: ForwardResponse,
         observer: &mut impl Observer,
     ) {
         let ForwardResponse {
             incarnation,
             id,
             outcome,
-        } = reply;
-        // If the refusal is from an earlier term than the last forwarding, it refers only to an
+        } = response;
+
+        // Find the request. A refusal from an earlier term than the last forwarding refers only to an
         // earlier copy of the request.
-        let is_of_last = |request: &ForwardedRequest| {
-            request.term <= term || !matches!(outcome, ProposalOutcome::Refused(_))
+        let is_refusal = matches!(outcome, ProposalOutcome::Refused(_));
+        let is_answered = |request: &ForwardedRequest| {
+            let refuses_earlier_copy = is_refusal && term < request.term;
+            request.id == id && request.to == from && !refuses_earlier_copy
         };
-        let is_asked =
-            |request: &ForwardedRequest| request.id == id && request.to == from && is_of_last(request);
-        let index = self.state.volatile.passed_on.iter().position(is_asked);
-        let Some(index) = index.filter(|_| incarnation == self.settings.incarnation) else {
+        let index = if incarnation == self.settings.incarnation {
+            self.state.volatile.passed_on.iter().position(is_answered)
+        } else {
+            None
+        };
+        let Some(index) = index else {
             let reason = IgnoreReason::OutOfDate;
             return Self::ignore_message(from, MessageKind::ForwardResponse, reason, observer);
         };
@@ -323,26 +351,28 @@ impl Raft {
             leader: from,
             outcome,
         });
+
         if let ProposalOutcome::Refused(
             reason @ (ProposalRefusal::NotLeader { .. } | ProposalRefusal::Transferring { .. }),
         ) = outcome
         {
-            // Another server is or will soon be the leader.
+            // Another server is or will soon be the leader, so the request can get another try.
             let forwarded = &mut self.state.volatile.passed_on;
             let request = forwarded.remove(index).expect("the index was found above");
             let refusal = Some(reason);
             let request = ForwardedRequest { refusal, ..request };
-            if let Some(request) = self.follow_up(request, Duration::ZERO, observer) {
+            if let Some(request) = self.advance_forwarded_request(request, Duration::ZERO, observer) {
                 self.state.volatile.passed_on.insert(index, request);
             }
             return;
         }
+
         self.state.volatile.passed_on.remove(index);
         self.batch.answers.push(Answer { id, outcome });
     }
 
-    /// True if this server waits for an answer from another one.
-    pub(crate) fn has_asked(&self, leader: NodeId) -> bool {
+    /// True if this server waits for `leader` to answer a forwarded request.
+    pub(crate) fn awaits_forward_response(&self, leader: NodeId) -> bool {
         let mut forwarded = self.state.volatile.passed_on.iter();
         forwarded.any(|request| request.to == leader)
     }
@@ -362,6 +392,7 @@ fn is_idempotent(request: &ClientRequest) -> bool {
 
 /// Forwarding: the server that receives the forwarded request.
 impl Raft {
+    /// Handles a request that another server forwarded in `term`. Each request is accepted at most once.
     pub(crate) fn on_forward(
         &mut self,
         from: NodeId,
@@ -379,14 +410,23 @@ impl Raft {
             incarnation,
             id,
         };
-        let own = self.term();
-        if term == self.state.volatile.led && !(term == own && self.is_leader()) {
+
+        let own_term = self.term();
+        let leads_that_term = term == own_term && self.is_leader();
+        if term == self.state.volatile.led && !leads_that_term {
             return self.on_late_forward(remote, &request, observer);
         }
+
         let mut ignore = |reason| Self::ignore_message(from, MessageKind::Forward, reason, observer);
-        if term < own {
-            return ignore(IgnoreReason::StaleTerm { theirs: term, own });
+        if term < own_term {
+            return ignore(IgnoreReason::StaleTerm {
+                theirs: term,
+                own: own_term,
+            });
         }
+
+        // A server that voted for itself may have led this term before a restart, and appended a copy of
+        // the request. A refusal would wrongly claim that the request had no effect.
         let may_have_appended = self.state.persistent.metadata.vote == Some(self.id())
             && self.rules().keeps(Rule::RefuseOnlyWithoutEffect);
         let role = self.state.role.name();
@@ -398,11 +438,12 @@ impl Raft {
                         let outcome = Self::refuse_request(id, &request, reason, observer);
                         self.answer(Caller::At(remote), outcome);
                     }
-                    None => self.handle(Caller::At(remote), request, observer),
+                    None => self.handle_locally(Caller::At(remote), request, observer),
                 },
+                // The first response may have been lost.
                 RequestDedupStatus::Answered(outcome) => {
                     ignore(IgnoreReason::OutOfDate);
-                    self.reply_to(remote, outcome);
+                    self.send_forward_response(remote, outcome);
                 }
                 RequestDedupStatus::Open | RequestDedupStatus::Forgotten => ignore(IgnoreReason::OutOfDate),
             },
@@ -416,7 +457,7 @@ impl Raft {
                     proposal: id,
                     reason: refusal,
                 });
-                self.reply_to(remote, ProposalOutcome::Refused(refusal));
+                self.send_forward_response(remote, ProposalOutcome::Refused(refusal));
             }
         }
     }
@@ -429,16 +470,17 @@ impl Raft {
         request: &ClientRequest,
         observer: &mut impl Observer,
     ) {
-        let is_new = self.state.volatile.served.record_arrival(remote) == RequestDedupStatus::New;
-        if !is_new && self.rules().keeps(Rule::RefuseOnlyWithoutEffect) {
+        let status = self.state.volatile.served.record_arrival(remote);
+        if status != RequestDedupStatus::New && self.rules().keeps(Rule::RefuseOnlyWithoutEffect) {
             let reason = IgnoreReason::OutOfDate;
             return Self::ignore_message(remote.node, MessageKind::Forward, reason, observer);
         }
+
         let leader = self.state.role.leader();
         let reason = ProposalRefusal::NotLeader { leader };
         let outcome = Self::refuse_request(remote.id, request, reason, observer);
         self.state.volatile.served.record_outcome(remote, outcome);
-        self.reply_to(remote, outcome);
+        self.send_forward_response(remote, outcome);
     }
 
     /// Answers a client of this server or of another one.
@@ -449,25 +491,25 @@ impl Raft {
                 if let Role::Leader(leader) = &mut self.state.role {
                     leader.served.record_outcome(remote, outcome);
                 }
-                self.reply_to(remote, outcome);
+                self.send_forward_response(remote, outcome);
             }
         }
     }
 
-    fn reply_to(&mut self, caller: RemoteCaller, outcome: ProposalOutcome) {
+    fn send_forward_response(&mut self, caller: RemoteCaller, outcome: ProposalOutcome) {
         let RemoteCaller {
             node,
             incarnation,
             id,
         } = caller;
-        let reply = ForwardResponse {
+        let response = ForwardResponse {
             incarnation,
             id,
             outcome,
         };
         self.draft(
             node,
-            Message::ForwardResponse(reply),
+            Message::ForwardResponse(response),
             DurabilityRequirement::Metadata,
         );
     }
@@ -512,7 +554,8 @@ enum RequestDedupStatus {
 }
 
 impl SeenRequests {
-    /// Iterates over the remembered requests with their outcomes, in order.
+    /// Iterates over the remembered requests, ordered by server and request ID. The outcome is `None` if
+    /// the request has none yet.
     pub fn iter(&self) -> impl Iterator<Item = (RemoteCaller, Option<ProposalOutcome>)> + '_ {
         self.forwarders.iter().flat_map(|(&node, forwarder)| {
             let incarnation = forwarder.incarnation;
@@ -529,7 +572,7 @@ impl SeenRequests {
 
     /// Returns the servers with a client that waits for an entry after `before`, up to and
     /// including `commit`.
-    pub(crate) fn waiting_for(
+    pub(crate) fn forwarders_awaiting_commit(
         &self,
         before: LogIndex,
         commit: LogIndex,
@@ -538,17 +581,18 @@ impl SeenRequests {
             matches!(outcome, Some(ProposalOutcome::Appended(entry))
                 if before < entry.index && entry.index <= commit)
         };
-        let forwarders = self.forwarders.iter();
-        let waiting =
-            forwarders.filter(move |(_, forwarder)| forwarder.outcomes.values().rev().any(is_awaited));
-        waiting.map(|(&node, _)| node)
+        self.forwarders
+            .iter()
+            .filter(move |(_, forwarder)| forwarder.outcomes.values().rev().any(is_awaited))
+            .map(|(&node, _)| node)
     }
 
-    /// Restores the remembered requests from a save.
+    /// Restores the remembered requests from the items that [`iter`](Self::iter) returned.
     pub fn of(requests: impl IntoIterator<Item = (RemoteCaller, Option<ProposalOutcome>)>) -> Self {
         let mut served = Self::default();
         for (caller, outcome) in requests {
-            if served.record_arrival(caller) == RequestDedupStatus::New
+            let status = served.record_arrival(caller);
+            if status == RequestDedupStatus::New
                 && let Some(outcome) = outcome
             {
                 served.record_outcome(caller, outcome);
@@ -557,6 +601,7 @@ impl SeenRequests {
         served
     }
 
+    /// Remembers a request if it is new. Returns what was known about it before.
     fn record_arrival(&mut self, caller: RemoteCaller) -> RequestDedupStatus {
         let RemoteCaller {
             node,
@@ -564,6 +609,8 @@ impl SeenRequests {
             id,
         } = caller;
         let forwarder = self.forwarders.entry(node).or_default();
+
+        // Only the requests of the forwarder's latest incarnation are remembered.
         if incarnation > forwarder.incarnation {
             *forwarder = SeenForwardedRequests {
                 incarnation,
@@ -573,12 +620,14 @@ impl SeenRequests {
         if incarnation < forwarder.incarnation {
             return RequestDedupStatus::Forgotten;
         }
+
         match forwarder.outcomes.get(&id) {
             Some(Some(outcome)) => return RequestDedupStatus::Answered(*outcome),
             Some(None) => return RequestDedupStatus::Open,
             None if forwarder.may_have_forgotten(id) => return RequestDedupStatus::Forgotten,
             None => {}
         }
+
         forwarder.outcomes.insert(id, None);
         if forwarder.outcomes.len() > MAX_REMEMBERED {
             forwarder.outcomes.pop_first();
@@ -586,11 +635,13 @@ impl SeenRequests {
         RequestDedupStatus::New
     }
 
+    /// Stores the outcome of a request, if the request is still remembered.
     fn record_outcome(&mut self, caller: RemoteCaller, outcome: ProposalOutcome) {
-        let forwarder = self.forwarders.get_mut(&caller.node);
-        let forwarder = forwarder.filter(|forwarder| forwarder.incarnation == caller.incarnation);
-        if let Some(open) = forwarder.and_then(|forwarder| forwarder.outcomes.get_mut(&caller.id)) {
-            *open = Some(outcome);
+        if let Some(forwarder) = self.forwarders.get_mut(&caller.node)
+            && forwarder.incarnation == caller.incarnation
+            && let Some(stored_outcome) = forwarder.outcomes.get_mut(&caller.id)
+        {
+            *stored_outcome = Some(outcome);
         }
     }
 }

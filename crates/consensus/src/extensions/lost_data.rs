@@ -26,7 +26,7 @@ impl Raft {
         next: LogIndex,
         observer: &mut impl Observer,
     ) {
-        let since = self.begin_round();
+        let first_round_after_loss = self.begin_round();
         let Role::Leader(leader) = &mut self.state.role else {
             return;
         };
@@ -34,8 +34,9 @@ impl Raft {
             .peers
             .get_mut(&follower)
             .expect("the leader tracks each of its peers");
+
         let acknowledged = progress.matched;
-        progress.lose(next, since);
+        progress.lose(next, first_round_after_loss);
         emit(observer, || Event::DataLost {
             follower,
             acknowledged,

@@ -62,15 +62,16 @@ impl Raft {
 
 /// Changes requested by clients.
 impl Raft {
+    /// Appends the configuration that a client asks for, or refuses the change.
     pub(crate) fn on_reconfigure(
         &mut self,
         caller: Caller,
         change: &MembershipChange,
         observer: &mut impl Observer,
     ) {
-        let outcome = match self.joined_earlier(change) {
+        let outcome = match self.id_of_repeated_join(change) {
             Some(joined) => ProposalOutcome::Joined(joined),
-            None => match self.changed(change) {
+            None => match self.plan_change(change) {
                 Ok(after) => {
                     let position =
                         self.append_configuration(after, ChangeCause::Proposal(caller.id()), observer);
@@ -88,30 +89,35 @@ impl Raft {
 
     /// Returns the ID of a server that repeats its request to join, if the entry with its ID is
     /// committed.
-    fn joined_earlier(&self, change: &MembershipChange) -> Option<NodeId> {
+    fn id_of_repeated_join(&self, change: &MembershipChange) -> Option<NodeId> {
         let MembershipChange::Join(token) = change else {
             return None;
         };
-        let committed = self
-            .state
-            .persistent
-            .log
-            .configuration_at(self.state.volatile.commit);
-        committed.joined.get(token).copied().filter(|_| self.is_leader())
+        if !self.is_leader() {
+            return None;
+        }
+
+        let log = &self.state.persistent.log;
+        let committed_configuration = log.configuration_at(self.state.volatile.commit);
+        committed_configuration.joined.get(token).copied()
     }
 
     /// Returns the configuration after a change, or the reason to refuse the change now.
-    fn changed(&self, change: &MembershipChange) -> Result<Configuration, ChangeRefusal> {
-        self.check_change_now()?;
+    fn plan_change(&self, change: &MembershipChange) -> Result<Configuration, ChangeRefusal> {
+        self.check_ready_for_change()?;
+
         let before = &**self.state.persistent.log.configuration();
-        let after = changed(before, change)?;
+        let after = apply_change(before, change)?;
         if after == *before {
             return Err(ChangeRefusal::NothingToChange);
         }
+
         if !change.is_forced() {
-            let mut new_voters = after.voters.difference(&before.voters);
-            new_voters.try_for_each(|&voter| self.check_new_voter(voter))?;
-            if !after.voters.is_superset(&before.voters) {
+            for &new_voter in after.voters.difference(&before.voters) {
+                self.check_new_voter(new_voter)?;
+            }
+            let removes_voters = !after.voters.is_superset(&before.voters);
+            if removes_voters {
                 self.check_running_majority(&after)?;
             }
         }
@@ -127,22 +133,27 @@ impl Raft {
         if server == self.id() {
             return Ok(());
         }
-        let (now, timeout) = (self.batch.now, self.settings.election_timeout);
+        let now = self.batch.now;
+        let timeout = self.settings.election_timeout;
         let last = self.state.persistent.log.last_index();
+
         // The leader does not replicate to a server that is not a member.
         let Some(progress) = leader.peers.get(&server) else {
             let entries = last.number();
             return Err(ChangeRefusal::LagsBehind { server, entries });
         };
-        let round = leader.catching_up.get(&server);
-        let has_answered = round.is_none_or(|round| round.round > 1 || progress.heard > round.since);
+
+        // `heard` starts at the time of the first catch-up round, so only a later value proves an answer.
+        let catch_up = leader.catching_up.get(&server);
+        let has_answered = catch_up.is_none_or(|round| round.round > 1 || progress.heard > round.since);
         let silence = now.since(progress.heard);
         if silence >= timeout || !has_answered {
             let silent_ms = u64::try_from(silence.as_millis()).unwrap_or(u64::MAX);
             return Err(ChangeRefusal::NotAnswering { server, silent_ms });
         }
+
         self.check_storing(server)?;
-        let has_caught_up = round.is_none_or(|round| {
+        let has_caught_up = catch_up.is_none_or(|round| {
             progress.matched >= round.goal || (round.keeps_up && now.since(round.since) < timeout)
         });
         if has_caught_up {
@@ -152,7 +163,8 @@ impl Raft {
         Err(ChangeRefusal::LagsBehind { server, entries })
     }
 
-    fn check_change_now(&self) -> Result<(), ChangeRefusal> {
+    /// Refuses any change unless this server is a leader with no transfer or earlier change in progress.
+    fn check_ready_for_change(&self) -> Result<(), ChangeRefusal> {
         match &self.state.role {
             Role::Follower(follower) => {
                 let leader = follower.leader;
@@ -167,6 +179,7 @@ impl Raft {
             }) => return Err(ChangeRefusal::Transferring { target: *target }),
             Role::Leader(_) => {}
         }
+
         let (index, _) = *self.state.persistent.log.latest_configuration();
         if index > self.state.volatile.commit {
             return Err(ChangeRefusal::UnderWay { index });
@@ -179,8 +192,8 @@ impl Raft {
 
     /// Thesis §4.1, corrected in 2015: the leader must first commit an entry of its own term.
     pub(crate) fn may_change_membership(&self) -> bool {
-        let committed = self.state.persistent.log.term_at(self.state.volatile.commit);
-        committed == Some(self.term()) || !self.rules().keeps(Rule::OwnTermCommitBeforeChange)
+        let committed_term = self.state.persistent.log.term_at(self.state.volatile.commit);
+        committed_term == Some(self.term()) || !self.rules().keeps(Rule::OwnTermCommitBeforeChange)
     }
 
     /// Appends a configuration. It is in force immediately.
@@ -199,6 +212,7 @@ impl Raft {
             after,
             cause,
         });
+
         self.apply_configuration(observer);
         self.advance_commit(observer);
         LogPosition::new(index, self.term())
@@ -211,26 +225,29 @@ impl Raft {
     /// a voter.
     fn apply_configuration(&mut self, observer: &mut impl Observer) {
         let configuration = Arc::clone(self.state.persistent.log.configuration());
-        let (now, id) = (self.batch.now, self.id());
+        let now = self.batch.now;
+        let own_id = self.id();
         let last = self.state.persistent.log.last_index();
         let Role::Leader(leader) = &mut self.state.role else {
             return;
         };
-        for peer in configuration.peers_of(id) {
-            let unknown = || Progress::new(last, now);
-            leader.peers.get_or_insert_with(peer, unknown);
+
+        for peer in configuration.peers_of(own_id) {
+            leader.peers.get_or_insert_with(peer, || Progress::new(last, now));
         }
-        leader
-            .catching_up
-            .retain(|id, _| configuration.learners.contains(id));
-        for &learner in configuration.learners.iter().filter(|&&learner| learner != id) {
+
+        // Only learners have catch-up rounds.
+        let learners = &configuration.learners;
+        leader.catching_up.retain(|id, _| learners.contains(id));
+        for &learner in learners.iter().filter(|&&learner| learner != own_id) {
             leader
                 .catching_up
                 .entry(learner)
                 .or_insert_with(|| CatchUp::first(last, now));
         }
-        let is_impossible = |transfer: &mut Transfer| !configuration.is_voter(transfer.target);
-        if let Some(Transfer { target, .. }) = leader.transfer.take_if(is_impossible) {
+
+        let has_lost_target = |transfer: &mut Transfer| !configuration.is_voter(transfer.target);
+        if let Some(Transfer { target, .. }) = leader.transfer.take_if(has_lost_target) {
             emit(observer, || Event::TransferAborted { target });
         }
     }
@@ -242,6 +259,7 @@ impl Raft {
         if !self.is_leader() || index > self.state.volatile.commit {
             return;
         }
+
         self.apply_configuration(observer);
         if latest.is_joint() {
             // If the leader appended an entry during a transfer, all voters would refuse the
@@ -252,9 +270,10 @@ impl Raft {
             }
             return;
         }
+
         self.drop_removed_peers(&latest);
         if !latest.is_voter(self.id()) && !self.is_transferring() {
-            match self.successor() {
+            match self.choose_successor() {
                 Some(target) => self.begin_transfer(target, observer),
                 None => self.step_down_removed(index, observer),
             }
@@ -263,7 +282,7 @@ impl Raft {
 
     /// Returns the index of the committed configuration that does not contain this leader as a
     /// voter, or `None`.
-    pub(crate) fn removed_at(&self) -> Option<LogIndex> {
+    pub(crate) fn own_removal_index(&self) -> Option<LogIndex> {
         let (index, latest) = self.state.persistent.log.latest_configuration();
         let is_removed = self.is_leader()
             && *index <= self.state.volatile.commit
@@ -274,18 +293,21 @@ impl Raft {
 
     /// Returns the voter with the highest match index among those that answered within an election
     /// timeout.
-    fn successor(&self) -> Option<NodeId> {
+    fn choose_successor(&self) -> Option<NodeId> {
         let Role::Leader(leader) = &self.state.role else {
             return None;
         };
         let voters = &self.configuration().voters;
-        let (now, timeout) = (self.batch.now, self.settings.election_timeout);
-        let able = leader
+        let now = self.batch.now;
+        let timeout = self.settings.election_timeout;
+        let answering_voters = leader
             .peers
             .iter()
             .filter(|(id, peer)| voters.contains(id) && now.since(peer.heard) < timeout);
-        let best = able.max_by_key(|(id, peer)| (peer.matched, Reverse(**id)));
-        best.map(|(id, _)| *id)
+
+        // The lowest ID wins a tie.
+        let (successor, _) = answering_voters.max_by_key(|(id, peer)| (peer.matched, Reverse(**id)))?;
+        Some(*successor)
     }
 
     /// Removed servers get one last heartbeat, so that they learn of their removal. Then the leader
@@ -312,59 +334,66 @@ impl Raft {
         let Role::Leader(leader) = &self.state.role else {
             return;
         };
-        let peers: Vec<NodeId> = leader.peers.keys().copied().collect();
+
         // The last heartbeats contain the commit index. So the other servers need not wait for the
         // next leader to learn it.
+        let peers: Vec<NodeId> = leader.peers.keys().copied().collect();
         for peer in peers {
             self.draft_heartbeat(peer);
         }
+
         self.become_follower(None, observer);
         self.batch.election = Some(TimerChange::Restart);
     }
 
     /// Ends a catch-up round if the learner has all its entries (thesis §4.2.1). A learner that is
-    /// fast enough becomes a voter if that option is on. `before` and `matched` are its match index
-    /// before and after the current response.
+    /// fast enough becomes a voter if `auto_promote` is on. `matched_before` and `matched` are its match
+    /// index before and after the current response.
     pub(crate) fn advance_catch_up(
         &mut self,
         learner: NodeId,
-        (before, matched): (LogIndex, LogIndex),
+        matched_before: LogIndex,
+        matched: LogIndex,
         observer: &mut impl Observer,
     ) {
-        let (now, timeout) = (self.batch.now, self.settings.election_timeout);
+        let now = self.batch.now;
+        let timeout = self.settings.election_timeout;
         let last = self.state.persistent.log.last_index();
         let Role::Leader(leader) = &mut self.state.role else {
             return;
         };
-        let Some(round) = leader
-            .catching_up
-            .get_mut(&learner)
-            .filter(|round| matched >= round.goal)
-        else {
+        let Some(round) = leader.catching_up.get_mut(&learner) else {
             return;
         };
+        if matched < round.goal {
+            return;
+        }
+
+        // Judge the finished round, and start the next one.
         let took = now.since(round.since);
         let verdict = if took < timeout {
             CatchUpVerdict::Quick
         } else {
             CatchUpVerdict::Slow
         };
-        let finished = round.round;
+        let finished_round = round.round;
         *round = CatchUp {
-            round: finished.saturating_add(1),
+            round: finished_round.saturating_add(1),
             goal: last,
             since: now,
-            keeps_up: verdict == CatchUpVerdict::Quick || before >= round.goal,
+            keeps_up: verdict == CatchUpVerdict::Quick || matched_before >= round.goal,
         };
+
         let took_nanos = u64::try_from(took.as_nanos()).unwrap_or(u64::MAX);
-        if finished == 1 || verdict == CatchUpVerdict::Slow {
+        if finished_round == 1 || verdict == CatchUpVerdict::Slow {
             emit(observer, || Event::CaughtUp {
                 learner,
-                round: finished,
+                round: finished_round,
                 took_nanos,
                 verdict,
             });
         }
+
         if verdict == CatchUpVerdict::Quick && self.settings.auto_promote {
             self.promote(learner, observer);
         }
@@ -376,16 +405,12 @@ impl Raft {
     /// Only servers that have joined by themselves are promoted. A server that was demoted no
     /// longer has a join token.
     fn promote(&mut self, learner: NodeId, observer: &mut impl Observer) {
-        let has_token = self
-            .state
-            .configuration()
-            .joined
-            .values()
-            .any(|&id| id == learner);
+        let joined = &self.state.configuration().joined;
+        let has_token = joined.values().any(|&id| id == learner);
         if !has_token {
             return;
         }
-        if let Ok(after) = self.changed(&MembershipChange::Promote(learner)) {
+        if let Ok(after) = self.plan_change(&MembershipChange::Promote(learner)) {
             self.append_configuration(after, ChangeCause::CaughtUp(learner), observer);
         }
     }
@@ -401,10 +426,10 @@ impl Raft {
     /// The other servers may not have that change and may need this candidate to elect a leader
     /// (thesis §4.2.2). Its own vote does not count in this case.
     pub(crate) fn may_campaign(&self) -> bool {
-        self.is_voter() || self.was_voter()
+        self.is_voter() || self.was_voter_before_uncommitted_change()
     }
 
-    fn was_voter(&self) -> bool {
+    fn was_voter_before_uncommitted_change(&self) -> bool {
         match self.state.persistent.log.configurations() {
             [.., (_, before), (index, _)] => {
                 *index > self.state.volatile.commit && before.is_voter(self.id())
@@ -415,18 +440,23 @@ impl Raft {
 }
 
 /// Applies a change to a configuration that is not joint.
-fn changed(before: &Configuration, change: &MembershipChange) -> Result<Configuration, ChangeRefusal> {
-    let (mut voters, mut learners) = (before.voters.clone(), before.learners.clone());
-    let remove = |from: &mut BTreeSet<NodeId>, id: NodeId| {
-        let was_there = from.remove(&id);
-        was_there.then_some(id).ok_or(ChangeRefusal::NoSuchServer(id))
+fn apply_change(before: &Configuration, change: &MembershipChange) -> Result<Configuration, ChangeRefusal> {
+    let mut voters = before.voters.clone();
+    let mut learners = before.learners.clone();
+    let remove = |servers: &mut BTreeSet<NodeId>, id: NodeId| {
+        let was_present = servers.remove(&id);
+        was_present.then_some(()).ok_or(ChangeRefusal::NoSuchServer(id))
     };
     match change {
         MembershipChange::Join(token) => return with_joiner(before, *token),
         MembershipChange::Promote(id) | MembershipChange::ForcePromote(id) => {
-            voters.insert(remove(&mut learners, *id)?);
+            remove(&mut learners, *id)?;
+            voters.insert(*id);
         }
-        MembershipChange::Demote(id) => drop(learners.insert(remove(&mut voters, *id)?)),
+        MembershipChange::Demote(id) => {
+            remove(&mut voters, *id)?;
+            learners.insert(*id);
+        }
         MembershipChange::Remove(id) => {
             remove(&mut learners, *id).or_else(|_| remove(&mut voters, *id))?;
         }
@@ -437,17 +467,25 @@ fn changed(before: &Configuration, change: &MembershipChange) -> Result<Configur
         | MembershipChange::ForceReplace {
             voters: new_voters,
             learners: new_learners,
-        } => (voters, learners) = (new_voters.clone(), new_learners.clone()),
+        } => {
+            voters.clone_from(new_voters);
+            learners.clone_from(new_learners);
+        }
     }
     check_members(before, &voters, &learners)?;
-    let is_simple = before.voters.symmetric_difference(&voters).count() <= 1;
+
+    // If at most one voter changes, any old and any new majority overlap.
+    let needs_joint = before.voters.symmetric_difference(&voters).count() > 1;
     let mut after = Configuration {
-        outgoing: (!is_simple).then(|| before.voters.clone()),
+        outgoing: needs_joint.then(|| before.voters.clone()),
         voters,
         learners,
         ..before.clone()
     };
-    drop_tokens(&mut after);
+
+    drop_tokens_of_removed(&mut after);
+
+    // A demoted server loses its join token, too, so that the leader does not promote it again.
     let is_demoted = |id: &NodeId| after.learners.contains(id) && before.voters.contains(id);
     after.joined.retain(|_, id| !is_demoted(id));
     Ok(after)
@@ -459,21 +497,23 @@ fn without_outgoing(joint: &Configuration) -> Configuration {
         outgoing: None,
         ..joint.clone()
     };
-    drop_tokens(&mut after);
+    drop_tokens_of_removed(&mut after);
     after
 }
 
 /// Removes the join tokens of servers that are no longer members.
-fn drop_tokens(configuration: &mut Configuration) {
+fn drop_tokens_of_removed(configuration: &mut Configuration) {
     let members = configuration.members();
     configuration.joined.retain(|_, id| members.contains(id));
 }
 
+/// Returns the configuration with a new learner, which gets the next unused ID.
 fn with_joiner(before: &Configuration, token: JoinToken) -> Result<Configuration, ChangeRefusal> {
     let id = before.last_id.next();
     if id == before.last_id {
         return Err(ChangeRefusal::NoMoreIds);
     }
+
     let mut after = before.clone();
     after.last_id = id;
     after.learners.insert(id);
@@ -491,9 +531,10 @@ fn check_members(
     if voters.is_empty() {
         return Err(ChangeRefusal::NoVoters);
     }
-    if let Some(twice) = voters.intersection(learners).next() {
-        return Err(ChangeRefusal::TwoPlaces(*twice));
+    if let Some(in_both) = voters.intersection(learners).next() {
+        return Err(ChangeRefusal::TwoPlaces(*in_both));
     }
+
     let is_assigned = |id: &NodeId| *id > NodeId::default() && *id <= before.last_id;
     match voters.union(learners).find(|id| !is_assigned(id)) {
         Some(unknown) => Err(ChangeRefusal::NoSuchServer(*unknown)),

@@ -18,8 +18,10 @@ use crate::types::{
 };
 
 impl Raft {
+    /// Asks all other voters whether they would vote for this server in the next term.
     pub(crate) fn become_pre_candidate(&mut self, observer: &mut impl Observer) {
-        let (id, asked) = (self.id(), self.term().next());
+        let id = self.id();
+        let asked = self.term().next();
         let last = self.state.persistent.log.last_position();
         let voters: BTreeSet<NodeId> = self.configuration().voters_beside(id).collect();
         for &voter in &voters {
@@ -30,18 +32,20 @@ impl Raft {
             );
         }
         emit(observer, || Event::PreVoteStarted { asked, last, voters });
+
         // The server's answer to itself does not bind it. So it counts immediately, without waiting
         // for the disk.
         self.become_follower(None, observer);
-        let own = PreCandidate {
+        let pre_candidate = PreCandidate {
             granted: BTreeSet::from([id]),
             refused: BTreeSet::new(),
         };
-        self.state.role = Role::PreCandidate(own);
+        self.state.role = Role::PreCandidate(pre_candidate);
         self.batch.election = Some(TimerChange::Restart);
         self.campaign_if_won(observer);
     }
 
+    /// Answers whether this server would vote for the sender. The answer changes no state.
     pub(crate) fn on_pre_vote_request(
         &mut self,
         from: NodeId,
@@ -50,7 +54,7 @@ impl Raft {
     ) {
         let RequestPreVote { asked, last: theirs } = request;
         let own = self.state.persistent.log.last_position();
-        let reply = if let Some(reason) = self.reason_to_refuse_pre_vote(request) {
+        let response = if let Some(reason) = self.reason_to_refuse_pre_vote(request) {
             emit(observer, || Event::PreVoteRefused {
                 candidate: from,
                 reason,
@@ -67,7 +71,7 @@ impl Raft {
         };
         self.draft(
             from,
-            Message::RequestPreVoteResponse(reply),
+            Message::RequestPreVoteResponse(response),
             DurabilityRequirement::Metadata,
         );
     }
@@ -75,7 +79,6 @@ impl Raft {
     /// Returns the reason to refuse a pre-vote, or `None` to grant it. Unlike a vote, a pre-vote is
     /// always refused if this server recently heard from a leader.
     fn reason_to_refuse_pre_vote(&self, request: RequestPreVote) -> Option<VoteRefusal> {
-        let own = self.state.persistent.log.last_position();
         if request.asked <= self.term() {
             return Some(VoteRefusal::StaleTerm {
                 theirs: request.asked,
@@ -88,6 +91,8 @@ impl Raft {
         if let Some(quiet) = self.leader_stickiness().or_else(|| self.reason_to_abstain()) {
             return Some(VoteRefusal::Quiet(quiet));
         }
+
+        let own = self.state.persistent.log.last_position();
         self.is_behind(request.last, own)
             .then_some(VoteRefusal::LogBehind {
                 theirs: request.last,
@@ -95,6 +100,7 @@ impl Raft {
             })
     }
 
+    /// Counts a granted pre-vote, unless it was for another term than the next one.
     pub(crate) fn on_pre_vote_granted(&mut self, from: NodeId, asked: Term, observer: &mut impl Observer) {
         if asked == self.term().next() {
             self.count_pre_vote(from, Verdict::Granted, observer);
@@ -118,6 +124,8 @@ impl Raft {
             let reason = IgnoreReason::WrongRole { role };
             return Self::ignore_message(from, MessageKind::RequestPreVoteResponse, reason, observer);
         };
+
+        // The network can repeat a response.
         if candidate.granted.contains(&from) || candidate.refused.contains(&from) {
             return Self::ignore_message(
                 from,
@@ -126,12 +134,14 @@ impl Raft {
                 observer,
             );
         }
+
         match verdict {
             Verdict::Granted => candidate.granted.insert(from),
             Verdict::Refused => candidate.refused.insert(from),
         };
-        let (granted, refused) = (candidate.granted.clone(), candidate.refused.clone());
-        let tally = self.tally_of(&granted, &refused);
+        let granted = candidate.granted.clone();
+        let refused = candidate.refused.clone();
+        let tally = self.build_tally(&granted, &refused);
         emit(observer, || Event::PreVoteCounted { from, verdict, tally });
         self.campaign_if_won(observer);
     }

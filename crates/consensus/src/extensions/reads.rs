@@ -34,17 +34,19 @@ const MILLION: u64 = 1_000_000;
 const MAX_OPEN_ROUNDS: usize = 1024;
 
 impl Raft {
+    /// Serves a read in the requested way, or refuses it.
     pub(crate) fn on_read(&mut self, caller: Caller, way: ReadWay, observer: &mut impl Observer) {
         if let Some(reason) = self.reason_to_refuse_read(way) {
             emit(observer, || Event::ReadRefused { reason });
             let outcome = ProposalOutcome::Refused(reason);
             return self.answer(caller, outcome);
         }
+
         match way {
             ReadWay::Log => self.read_through_log(caller, observer),
             ReadWay::Index => self.wait_for_round(caller, observer),
-            ReadWay::Lease => match self.lease_left() {
-                Some(left) if self.knows_commit() => self.serve_by_lease(caller, left, observer),
+            ReadWay::Lease => match self.remaining_lease() {
+                Some(remaining) if self.knows_commit() => self.serve_by_lease(caller, remaining, observer),
                 Some(_) | None => {
                     emit(observer, || Event::NoLease);
                     self.wait_for_round(caller, observer);
@@ -60,14 +62,16 @@ impl Raft {
             let leader = self.state.role.leader();
             return Some(ProposalRefusal::NotLeader { leader });
         };
+
         match way {
             ReadWay::Index | ReadWay::Lease => None,
             ReadWay::Log => {
                 if let Some(Transfer { target, .. }) = leader.transfer {
                     return Some(ProposalRefusal::Transferring { target });
                 }
-                let (weight, limit) = (leader.uncommitted, self.settings.limits.uncommitted_weight);
-                let is_full = self.is_full(weight, 0);
+                let weight = leader.uncommitted;
+                let limit = self.settings.limits.uncommitted_weight;
+                let is_full = self.exceeds_uncommitted_limit(weight, 0);
                 is_full.then_some(ProposalRefusal::TooMuchUncommitted { weight, limit })
             }
         }
@@ -81,10 +85,11 @@ impl Raft {
         self.advance_commit(observer);
     }
 
-    fn serve_by_lease(&mut self, caller: Caller, left: Duration, observer: &mut impl Observer) {
+    fn serve_by_lease(&mut self, caller: Caller, remaining: Duration, observer: &mut impl Observer) {
         let index = self.state.volatile.commit;
-        let left_nanos = u64::try_from(left.as_nanos()).unwrap_or(u64::MAX);
+        let left_nanos = u64::try_from(remaining.as_nanos()).unwrap_or(u64::MAX);
         emit(observer, || Event::ReadByLease { index, left_nanos });
+
         // No heartbeat precedes this answer, so the follower may not know the commit index yet.
         self.batch.awaiting_commit.extend(caller.remote_node());
         let outcome = ProposalOutcome::ReadAt(index);
@@ -98,9 +103,10 @@ impl Raft {
             self.append_late_noop(observer);
         }
 
-        let round = self.round_for_read();
+        let round = self.begin_round_for_read();
         let index = self.knows_commit().then_some(self.state.volatile.commit);
         emit(observer, || Event::ReadWaits { round, index });
+
         let since = self.batch.now;
         let Role::Leader(leader) = &mut self.state.role else {
             return;
@@ -111,52 +117,57 @@ impl Raft {
             index,
             since,
         });
+
+        // A leader that is the only voter needs no response.
         self.confirm_rounds(observer);
         self.serve_reads(observer);
     }
 
-    /// Thesis §6.4: only heartbeats that are sent after the read arrived prove that the leader was
-    /// not deposed before.
-    fn round_for_read(&mut self) -> Round {
-        let started = match &self.state.role {
-            Role::Leader(leader) => leader.reading.open.back().map(|(round, _)| *round),
-            Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => None,
-        };
-        let joined = started.filter(|_| !self.rules().keeps(Rule::ReadStartsRound));
-        joined.unwrap_or_else(|| self.begin_round())
+    /// Starts the round of heartbeats that a new read must wait for, and returns it.
+    ///
+    /// Only heartbeats that are sent after the read arrived prove that the leader was not deposed before
+    /// (thesis §6.4).
+    fn begin_round_for_read(&mut self) -> Round {
+        if !self.rules().keeps(Rule::ReadStartsRound)
+            && let Role::Leader(leader) = &self.state.role
+            && let Some(&(open_round, _)) = leader.reading.open.back()
+        {
+            return open_round;
+        }
+        self.begin_round()
     }
 
     /// §8: true if the leader knows the current commit index, because it has committed an entry of
     /// its own term.
     fn knows_commit(&self) -> bool {
-        let committed = self.state.persistent.log.term_at(self.state.volatile.commit);
-        committed == Some(self.term()) || !self.rules().keeps(Rule::NoopBeforeReads)
+        let committed_term = self.state.persistent.log.term_at(self.state.volatile.commit);
+        committed_term == Some(self.term()) || !self.rules().keeps(Rule::NoopBeforeReads)
     }
 
     /// Starts a round of heartbeats. All inputs until the next flush share it.
     pub(crate) fn begin_round(&mut self) -> Round {
-        let (now, is_begun) = (self.batch.now, self.batch.is_round_begun);
         let Role::Leader(leader) = &mut self.state.role else {
             return Round::default();
         };
-        if !is_begun {
-            leader.reading.round = leader.reading.round.next();
-            leader.reading.open.push_back((leader.reading.round, now));
-            thin_out(&mut leader.reading.open);
+        if !self.batch.is_round_begun {
+            let reading = &mut leader.reading;
+            reading.round = reading.round.next();
+            reading.open.push_back((reading.round, self.batch.now));
+            thin_out_open_rounds(&mut reading.open);
         }
         let round = leader.reading.round;
         self.batch.is_round_begun = true;
         round
     }
 
-    /// Finds the latest round that a majority of each voter set has answered.
+    /// Marks the open rounds that a majority of each voter set has answered as confirmed.
     pub(crate) fn confirm_rounds(&mut self, observer: &mut impl Observer) {
         let starts_at_sending = self.rules().keeps(Rule::LeaseStartsAtSending);
         let now = self.batch.now;
         let through = match &self.state.role {
             Role::Leader(leader) if !leader.reading.open.is_empty() => {
                 quorum::agreed(&self.deciding_configuration(), |peer| {
-                    self.round_answered(leader, peer)
+                    self.latest_round_answered_by(leader, peer)
                 })
             }
             Role::Leader(_) | Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => return,
@@ -164,16 +175,18 @@ impl Raft {
         let Role::Leader(Leader { reading, .. }) = &mut self.state.role else {
             return;
         };
-        let mut newest = None;
+
+        let mut newest_confirmed = None;
         while let Some(&(round, sent)) = reading.open.front()
             && round <= through
         {
             let sent = if starts_at_sending { sent } else { now };
-            newest = Some(Confirmed { round, sent });
+            newest_confirmed = Some(Confirmed { round, sent });
             reading.open.pop_front();
         }
-        let Some(confirmed) = newest else { return };
+        let Some(confirmed) = newest_confirmed else { return };
         reading.confirmed = Some(confirmed);
+
         let round = confirmed.round;
         if reading.waiting.iter().any(|read| read.round <= round) {
             emit(observer, || Event::RoundConfirmed {
@@ -185,7 +198,7 @@ impl Raft {
 
     /// Returns the latest round that a server has answered. The leader itself has always answered
     /// its current round.
-    fn round_answered(&self, leader: &Leader, peer: NodeId) -> Round {
+    fn latest_round_answered_by(&self, leader: &Leader, peer: NodeId) -> Round {
         match leader.peers.get(&peer) {
             _ if peer == self.id() => leader.reading.round,
             Some(progress) => progress.round,
@@ -193,10 +206,13 @@ impl Raft {
         }
     }
 
+    /// Returns the voters that have answered round `through` or a later one.
     fn voters_that_answered(&self, through: Round) -> BTreeSet<NodeId> {
         let mut voters = self.deciding_configuration().all_voters();
         match &self.state.role {
-            Role::Leader(leader) => voters.retain(|&peer| self.round_answered(leader, peer) >= through),
+            Role::Leader(leader) => {
+                voters.retain(|&peer| self.latest_round_answered_by(leader, peer) >= through);
+            }
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => voters.clear(),
         }
         voters
@@ -208,35 +224,45 @@ impl Raft {
             Role::Leader(leader) if !leader.reading.waiting.is_empty() => {}
             Role::Leader(_) | Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => return,
         }
+
         let needs_round = self.needs_round_for_reads();
-        let (knows, commit) = (self.knows_commit(), self.state.volatile.commit);
+        let knows_commit = self.knows_commit();
+        let commit = self.state.volatile.commit;
         let Role::Leader(leader) = &mut self.state.role else {
             return;
         };
-        let confirmed = leader.reading.confirmed.map(|confirmed| confirmed.round);
-        let is_confirmed = |read: &WaitingRead| Some(read.round) <= confirmed || !needs_round;
+        let confirmed_round = leader.reading.confirmed.map(|confirmed| confirmed.round);
+        let is_confirmed = |read: &WaitingRead| Some(read.round) <= confirmed_round || !needs_round;
 
-        // Reads wait in order, so the oldest is the first to change. If each new read looked at all others, a
-        // burst of them would take longer than an election timeout. In a lesson, a switched rule can upset
-        // the order.
+        // Reads wait in order, so no read can advance unless the oldest one can. If each new read scanned all
+        // others, a burst of them would take longer than an election timeout. Only servers with safeguards
+        // skip the scan: in a lesson, switching a rule can upset the order.
         let oldest = &leader.reading.waiting[0];
-        let has_news = if oldest.index.is_some() {
+        let can_oldest_advance = if oldest.index.is_some() {
             is_confirmed(oldest)
         } else {
-            knows
+            knows_commit
         };
-        if self.safeguards.is_some() && !has_news {
+        if self.safeguards.is_some() && !can_oldest_advance {
             return;
         }
 
-        let mut served = Vec::new();
+        // Fill in missing read indices, and take out the reads that are ready.
+        let mut ready_reads = Vec::new();
         leader.reading.waiting.retain_mut(|read| {
-            read.index = read.index.or(knows.then_some(commit));
-            let ready = read.index.filter(|_| is_confirmed(read));
-            served.extend(ready.map(|index| (read.caller, index)));
-            ready.is_none()
+            if read.index.is_none() && knows_commit {
+                read.index = Some(commit);
+            }
+            match read.index {
+                Some(index) if is_confirmed(read) => {
+                    ready_reads.push((read.caller, index));
+                    false
+                }
+                Some(_) | None => true,
+            }
         });
-        for (caller, index) in served {
+
+        for (caller, index) in ready_reads {
             emit(observer, || Event::ReadConfirmed { index });
             let outcome = ProposalOutcome::ReadAt(index);
             self.answer(caller, outcome);
@@ -250,9 +276,9 @@ impl Raft {
     }
 
     /// Returns the remaining time of the lease, or `None` if there is no valid lease.
-    fn lease_left(&self) -> Option<Duration> {
-        let left = self.lease_end()?.since(self.batch.now);
-        (!left.is_zero()).then_some(left)
+    fn remaining_lease(&self) -> Option<Duration> {
+        let remaining = self.lease_end()?.since(self.batch.now);
+        (!remaining.is_zero()).then_some(remaining)
     }
 
     /// Returns the end of the lease on the server's own clock, or `None` if there is none. The time
@@ -262,12 +288,12 @@ impl Raft {
             return None;
         };
         let confirmed = reading.confirmed?;
-        let is_since = match reading.lease {
+        let is_round_eligible = match reading.lease {
             Lease::Off | Lease::Void => false,
             Lease::From(round) => confirmed.round >= round,
         };
-        let counts = is_since && self.may_lease();
-        counts.then(|| confirmed.sent.after(self.lease_length()))
+        let has_lease = is_round_eligible && self.may_lease();
+        has_lease.then(|| confirmed.sent.after(self.lease_length()))
     }
 
     /// Thesis §6.4.1: a lease requires followers that ignore other candidates. Only CheckQuorum
@@ -284,23 +310,29 @@ impl Raft {
         if !self.rules().keeps(Rule::LeaseAllowsForDrift) {
             return self.settings.election_timeout;
         }
-        let timeout = u64::try_from(self.settings.election_timeout.as_nanos()).unwrap_or(u64::MAX);
-        let drift = u128::from(MILLION) + u128::from(self.settings.drift_ppm);
-        let nanos = u128::from(timeout) * u128::from(MILLION) / drift;
+
+        // timeout / (1 + drift), in integers.
+        let timeout_nanos = u64::try_from(self.settings.election_timeout.as_nanos()).unwrap_or(u64::MAX);
+        let fastest_rate_ppm = u128::from(MILLION) + u128::from(self.settings.drift_ppm);
+        let nanos = u128::from(timeout_nanos) * u128::from(MILLION) / fastest_rate_ppm;
         Duration::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
     }
 
-    /// Creates the first round of a new leader. If leases are on, they are valid from this round
-    /// on.
-    pub(crate) fn first_round(&self) -> Reading {
+    /// Creates the read state of a new leader, with its first round of heartbeats open. If leases are on,
+    /// they are valid from this round on.
+    pub(crate) fn initial_read_state(&self) -> Reading {
         let round = Round::default().next();
-        let is_on = self.settings.protections.lease;
+        let uses_leases = self.settings.protections.lease;
         Reading {
             round,
             open: VecDeque::from([(round, self.batch.now)]),
             confirmed: None,
             waiting: Vec::new(),
-            lease: if is_on { Lease::From(round) } else { Lease::Off },
+            lease: if uses_leases {
+                Lease::From(round)
+            } else {
+                Lease::Off
+            },
         }
     }
 
@@ -328,26 +360,31 @@ impl Raft {
         }
     }
 
-    /// Refuses all waiting reads with `NotLeader`, because this server is no longer the leader.
-    pub(crate) fn end_reads(&mut self, observer: &mut impl Observer) {
+    /// Refuses the waiting reads with `NotLeader`, because this leader steps down.
+    ///
+    /// After a leadership transfer, a server with safeguards instead forwards the reads of its own clients
+    /// to the next leader.
+    pub(crate) fn end_waiting_reads(&mut self, observer: &mut impl Observer) {
         let Role::Leader(leader) = &mut self.state.role else {
             return;
         };
         let reads = std::mem::take(&mut leader.reading.waiting);
-        let may_keep = self.safeguards.is_some() && self.settings.reroute;
-        let successor = leader
-            .transfer
-            .filter(|_| may_keep)
-            .map(|transfer| transfer.target);
+        let may_forward = self.safeguards.is_some() && self.settings.reroute;
+        let successor = match leader.transfer {
+            Some(transfer) if may_forward => Some(transfer.target),
+            Some(_) | None => None,
+        };
+
         if !reads.is_empty() {
             let count = reads.len();
             emit(observer, || Event::WaitingReadsRefused { count });
         }
+
         let outcome = ProposalOutcome::Refused(ProposalRefusal::NotLeader { leader: None });
         for read in reads {
             match (read.caller, successor) {
                 (Caller::Here(id), Some(successor)) => {
-                    self.keep_for(successor, id, ClientRequest::Read(ReadWay::Index));
+                    self.queue_for_leader(successor, id, ClientRequest::Read(ReadWay::Index));
                 }
                 _ => self.answer(read.caller, outcome),
             }
@@ -358,7 +395,7 @@ impl Raft {
 /// Limits the memory for unanswered rounds: if there are too many, drops every second one. The
 /// oldest one stays. An answer to a dropped round confirms the previous one, which started earlier,
 /// so leases stay safe.
-fn thin_out(open: &mut VecDeque<(Round, LocalTime)>) {
+fn thin_out_open_rounds(open: &mut VecDeque<(Round, LocalTime)>) {
     if open.len() > MAX_OPEN_ROUNDS {
         let mut is_kept = false;
         open.retain(|_| {
@@ -368,22 +405,19 @@ fn thin_out(open: &mut VecDeque<(Round, LocalTime)>) {
     }
 }
 
-/// True if the values are valid for a log that ends at `last`: rounds are in order and have
+/// True if a leader's read state is valid for a log that ends at `last`: rounds are in order and have
 /// started, and no read index is past the end.
 pub(crate) fn is_valid(reading: &Reading, last: LogIndex) -> bool {
-    let rounds = reading.open.iter().map(|(round, _)| *round);
-    let confirmed = reading.confirmed.iter().map(|confirmed| confirmed.round);
-    let is_in_order = confirmed
-        .chain(rounds)
+    let confirmed_round = reading.confirmed.map(|confirmed| confirmed.round);
+    let open_rounds = reading.open.iter().map(|(round, _)| *round);
+    let is_in_order = confirmed_round
+        .into_iter()
+        .chain(open_rounds)
         .is_sorted_by(|earlier, later| earlier < later);
-    let is_begun = |round: Round| round <= reading.round;
-    let newest = reading.open.back().map(|(round, _)| *round);
-    is_in_order
-        && newest
-            .or(reading.confirmed.map(|confirmed| confirmed.round))
-            .is_none_or(is_begun)
-        && reading
-            .waiting
-            .iter()
-            .all(|read| is_begun(read.round) && read.index.is_none_or(|index| index <= last))
+
+    let has_started = |round: Round| round <= reading.round;
+    let newest_round = reading.open.back().map(|(round, _)| *round).or(confirmed_round);
+    let is_valid_read =
+        |read: &WaitingRead| has_started(read.round) && read.index.is_none_or(|index| index <= last);
+    is_in_order && newest_round.is_none_or(has_started) && reading.waiting.iter().all(is_valid_read)
 }

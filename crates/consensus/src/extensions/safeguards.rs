@@ -1,6 +1,6 @@
 //! Precautions of real servers. Raft is safe without them, and lessons show what happens then.
 //!
-//! This file has their switch and their state.
+//! This file has their state, and [`Raft::enable_safeguards`], which turns them on.
 //!
 //! | module | its precaution |
 //! |---|---|
@@ -18,39 +18,41 @@ mod voters;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use self::stalls::Stall;
 use crate::extensions::setbacks::SnapshotSendBackoffs;
 use crate::extensions::throttle::FullLogThrottle;
 use crate::io::Input;
 use crate::raft::Raft;
-use crate::types::{LocalTime, LogIndex, NodeId, ProposalRefusal, Round};
+use crate::types::{NodeId, ProposalRefusal, Round};
 
 /// State of the precautions.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct OperationalSafeguards {
     /// Servers whose connections have closed since their last messages.
     disconnected: BTreeSet<NodeId>,
-    /// The servers that lack entries of this leader: the last one that each has stored, and since when.
-    stalls: BTreeMap<NodeId, (LogIndex, LocalTime)>,
+    /// The servers that lack entries of this leader.
+    stalls: BTreeMap<NodeId, Stall>,
     pub(super) throttle: FullLogThrottle,
-    pub(super) setbacks: SnapshotSendBackoffs,
+    pub(super) snapshot_backoffs: SnapshotSendBackoffs,
     /// Maximum weight of the entries that stay behind a snapshot because a follower needs them, in bytes.
     kept_weight: u64,
-    /// True if no other entries stay there.
+    /// True if disk space is short. Entries then stay behind a snapshot only if a follower needs them.
     is_disk_short: bool,
     /// The round of heartbeats in the last request of a leader.
-    round: Round,
-    /// The answer to requests for which the host has no room.
-    refusal: Option<ProposalRefusal>,
-    /// A leader whose log contradicts a committed entry, until the host knows of it.
+    last_leader_round: Round,
+    /// The answer to new forwarded requests, while the host has no room for them.
+    forward_refusal: Option<ProposalRefusal>,
+    /// A leader whose log contradicts a committed entry, until the host fetches it.
     contradicting_leader: Option<NodeId>,
 }
 
 impl OperationalSafeguards {
-    pub(crate) fn note(&mut self, input: &Input) {
+    /// Updates the state from an input, before the algorithm handles it.
+    pub(crate) fn track_input(&mut self, input: &Input) {
         if let Input::Receive(message) = input {
             // A message proves that the server has a connection again.
             self.disconnected.remove(&message.get().from);
-            self.throttle.note(message.get());
+            self.throttle.track_leader_commit(message.get());
         } else if let Input::Disconnected(from) = input {
             self.disconnected.insert(*from);
         }
@@ -58,11 +60,11 @@ impl OperationalSafeguards {
 }
 
 impl Raft {
-    /// Turns on the precautions of a real server:
+    /// Turns on the precautions of a real server. Raft is safe without them, and they are off by default.
     ///
     /// - A change of the voters is refused if no majority of them answers and stores entries, unless it
     ///   is forced.
-    /// - The entries behind a snapshot weigh at most 32 MiB, or
+    /// - The entries that stay in the log behind a snapshot weigh at most 32 MiB, or
     ///   [`Compaction::weight`](crate::Compaction::weight) if that is less.
     /// - The timeout of a session begins at most 100 ms before its last use.
     /// - A new leader continues the cluster time from its log, not from what it has applied.
@@ -74,8 +76,8 @@ impl Raft {
         self.safeguards.get_or_insert_default();
     }
 
-    /// Call this if the log of the current leader contradicts a committed entry.
-    pub(crate) fn note_contradiction(&mut self) {
+    /// Records for the host that the current leader's log contradicts a committed entry.
+    pub(crate) fn record_contradicting_leader(&mut self) {
         if let Some(safeguards) = &mut self.safeguards {
             safeguards.contradicting_leader = self.state.role.leader();
         }

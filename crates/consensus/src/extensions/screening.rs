@@ -1,4 +1,4 @@
-//! Messages that no correct member sends to this server. The paper assumes that there are none.
+//! Detects messages that no correct member sends to this server. The paper assumes that there are none.
 
 use crate::event::IgnoreReason;
 use crate::raft::Raft;
@@ -16,11 +16,7 @@ impl Raft {
     ) -> Option<IgnoreReason> {
         if to != self.id() {
             Some(IgnoreReason::NotForUs)
-        } else if from == self.id()
-            || (message.result().is_some()
-                && !self.may_have_asked(from)
-                && !self.is_expected_response(from, message))
-        {
+        } else if from == self.id() || self.is_unsolicited_response(from, message) {
             Some(IgnoreReason::NotAMember)
         } else if matches!(message, Message::Gossip(_)) {
             Some(IgnoreReason::NotOfRaft)
@@ -33,10 +29,16 @@ impl Raft {
         }
     }
 
-    /// True if this server may have sent a request to the other one.
+    /// True for a response from a server that this server can't have asked.
     ///
     /// Only responses are checked. Requests are accepted from any server, because the sender may
     /// know a newer configuration (§6).
+    fn is_unsolicited_response(&self, from: NodeId, message: &Message) -> bool {
+        let is_response = message.result().is_some();
+        is_response && !self.may_have_asked(from) && !self.is_expected_response(from, message)
+    }
+
+    /// True if this server may have sent a request to `from`.
     fn may_have_asked(&self, from: NodeId) -> bool {
         let is_peer = match &self.state.role {
             Role::Leader(leader) => leader.peers.contains_key(&from),
@@ -48,33 +50,37 @@ impl Raft {
     /// True if this is a leader's response to a forwarded request. The leader may no longer be a
     /// member.
     fn is_expected_response(&self, from: NodeId, message: &Message) -> bool {
-        matches!(message, Message::ForwardResponse(_)) && self.has_asked(from)
+        matches!(message, Message::ForwardResponse(_)) && self.awaits_forward_response(from)
     }
 
     /// True if the entries directly follow the previous one and their terms are valid: never 0,
     /// never decreasing, and at most the sender's term.
     pub(super) fn is_well_formed(&self, request: &AppendEntries) -> bool {
-        let terms = request.entries.as_slice().iter().map(|entry| entry.term);
-        let terms = std::iter::once(request.previous.term)
-            .chain(terms)
-            .chain([self.term()]);
-        let first = request.entries.as_slice().first();
-        let is_of_a_term = first.is_none_or(|entry| entry.term > Term::default());
-        terms.is_sorted() && is_of_a_term && request.is_contiguous()
+        let entries = request.entries.as_slice();
+        let are_terms_in_order = std::iter::once(request.previous.term)
+            .chain(entries.iter().map(|entry| entry.term))
+            .chain([self.term()])
+            .is_sorted();
+        let starts_above_term_0 = entries.first().is_none_or(|entry| entry.term > Term::default());
+        are_terms_in_order && starts_above_term_0 && request.is_contiguous()
     }
 
     /// True if the request contradicts a committed entry. All later leaders have the committed
     /// entries (Leader Completeness, §5.4). So such a request comes from a cluster that violated a
     /// rule, and is ignored.
     pub(super) fn contradicts_commit(&self, request: &AppendEntries) -> bool {
-        let shared = request.last_index().min(self.state.volatile.commit);
-        let theirs = if shared == request.previous.index {
+        // Compare the last entry of the request that this server has committed.
+        let index = request.last_index().min(self.state.volatile.commit);
+        let leader_term = if index == request.previous.index {
             Some(request.previous.term)
         } else {
-            request.entries.entry(shared).map(|entry| entry.term)
+            request.entries.entry(index).map(|entry| entry.term)
         };
+
         // The terms of compacted entries are unknown and can't contradict the request.
-        let own = self.state.persistent.log.term_at(shared);
-        theirs.zip(own).is_some_and(|(theirs, own)| theirs != own)
+        let own_term = self.state.persistent.log.term_at(index);
+        leader_term
+            .zip(own_term)
+            .is_some_and(|(leader_term, own_term)| leader_term != own_term)
     }
 }

@@ -16,7 +16,8 @@ use crate::types::{ClusterTime, Entry, LogIndex, Payload};
 /// Minimum time between two entries with the cluster time.
 const TIME_ENTRY_INTERVAL: Duration = Duration::from_secs(1);
 
-/// The same before a session is used, with [safeguards](Raft::enable_safeguards).
+/// Replaces [`TIME_ENTRY_INTERVAL`] when a session is opened or used, with
+/// [safeguards](Raft::enable_safeguards).
 const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
 
 impl Raft {
@@ -27,15 +28,15 @@ impl Raft {
     /// commit would fill its log. It also appends none when it would refuse proposals: during a
     /// leadership transfer, or if too much is uncommitted.
     pub(crate) fn append_cluster_time(&mut self, latest: ClusterTime, observer: &mut impl Observer) {
-        let latest = self.catch_up_with_log(latest);
-        self.append_time_after(TIME_ENTRY_INTERVAL, latest, observer);
+        let latest = self.catch_up_cluster_time(latest);
+        self.append_time_if_due(TIME_ENTRY_INTERVAL, latest, observer);
     }
 
     /// Returns the time from which a leader with [safeguards](Raft::enable_safeguards) continues.
     ///
     /// After a restart, the state machine is far behind the log. If the leader counted on from there, the
     /// cluster's time would stand still until it had caught up with the times in the log.
-    fn catch_up_with_log(&mut self, applied: ClusterTime) -> ClusterTime {
+    fn catch_up_cluster_time(&mut self, applied: ClusterTime) -> ClusterTime {
         let (Some(_), Role::Leader(leader)) = (&self.safeguards, &mut self.state.role) else {
             return applied;
         };
@@ -48,45 +49,58 @@ impl Raft {
         let log = &self.state.persistent.log;
         let unapplied = self.state.volatile.applied.next().number()..=log.last_index().number();
         let mut newest_first = unapplied.rev().map_while(|index| log.entry(LogIndex::new(index)));
-        let logged = newest_first.find_map(|entry| {
+        let latest_in_log = newest_first.find_map(|entry| {
             let Payload::ClusterTime(time) = entry.payload else {
                 return None;
             };
             Some(time)
         });
-        applied.max(logged.unwrap_or_default())
+        applied.max(latest_in_log.unwrap_or_default())
     }
 
-    /// Stops the cluster time, because no session is open. Otherwise the quiet time would count against
-    /// the next session. The host calls this in place of [`Input::SessionsOpen`](crate::Input::SessionsOpen).
+    /// Stops the cluster time. While no session is open, the host calls this in place of passing
+    /// [`Input::SessionsOpen`](crate::Input::SessionsOpen).
+    ///
+    /// Otherwise the idle time would count against the timeout of the next session.
     pub fn pause_cluster_time(&mut self) {
         if let Role::Leader(leader) = &mut self.state.role {
             leader.stamped = None;
         }
     }
 
+    /// Appends the cluster time before a session is opened or used, unless the last time entry is recent.
+    ///
     /// The timeout of a session begins at the last time in the log, so that time must be recent.
     pub(crate) fn refresh_cluster_time(&mut self, observer: &mut impl Observer) {
         if let (Some(_), Role::Leader(leader)) = (&self.safeguards, &self.state.role)
             && let Some((latest, _)) = leader.stamped
         {
-            self.append_time_after(REFRESH_INTERVAL, latest, observer);
+            self.append_time_if_due(REFRESH_INTERVAL, latest, observer);
         }
     }
 
-    fn append_time_after(&mut self, interval: Duration, latest: ClusterTime, observer: &mut impl Observer) {
+    /// Appends the cluster time, unless the previous time entry is after `latest` or younger than `interval`.
+    fn append_time_if_due(&mut self, interval: Duration, latest: ClusterTime, observer: &mut impl Observer) {
         let now = self.batch.now;
         let Role::Leader(leader) = &self.state.role else {
             return;
         };
-        if leader.transfer.is_some() || self.is_full(leader.uncommitted, 0) {
+        if leader.transfer.is_some() || self.exceeds_uncommitted_limit(leader.uncommitted, 0) {
             return;
         }
+
         let time = match leader.stamped {
             None => latest,
-            Some((time, at)) if latest < time || now.since(at) < interval => return,
-            Some((time, at)) => time.max(latest).after(now.since(at)),
+            Some((last_written, written_at)) => {
+                let elapsed = now.since(written_at);
+                let is_unapplied = latest < last_written;
+                if is_unapplied || elapsed < interval {
+                    return;
+                }
+                latest.after(elapsed)
+            }
         };
+
         let payload = Payload::ClusterTime(time);
         let index = self.append(Entry {
             term: self.term(),
@@ -99,14 +113,14 @@ impl Raft {
         self.advance_commit(observer);
     }
 
-    /// §8: true if the state machine tracks the latest serial number of each client. The host of
-    /// the state machine calls this.
+    /// True if the host must skip repeated commands by their serial numbers (§8). It is false only if
+    /// [`Rule::SessionSerialCheck`] is disabled.
     pub fn checks_serial_numbers(&self) -> bool {
         self.rules().keeps(Rule::SessionSerialCheck)
     }
 
-    /// Thesis §6.3: true if snapshots contain the client sessions. The host of the state machine
-    /// calls this.
+    /// True if the host must include the client sessions in snapshots (thesis §6.3). It is false only if
+    /// [`Rule::SessionsInSnapshot`] is disabled.
     pub fn puts_sessions_into_snapshots(&self) -> bool {
         self.rules().keeps(Rule::SessionsInSnapshot)
     }

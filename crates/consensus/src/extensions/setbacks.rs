@@ -14,58 +14,68 @@ use crate::types::{LocalTime, LogIndex, NodeId};
 /// The longest pause, in election timeouts.
 const PAUSE_MAX: u32 = 30;
 
-/// The setbacks of a leader's followers.
+/// A leader's backoff state for each follower that has failed to store snapshot chunks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) struct SnapshotSendBackoffs {
     followers: BTreeMap<NodeId, SnapshotSendBackoff>,
-    /// The followers that the host must still warn of.
-    untold: Vec<NodeId>,
+    /// Failing followers that the host has not fetched yet with [`take_failing_follower`].
+    unreported: Vec<NodeId>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 struct SnapshotSendBackoff {
-    /// The follower's match index. A higher one shows that the trouble has ended.
+    /// The follower's match index at the failure. If it changes, the backoff starts over.
     matched: LogIndex,
     /// The length of the last pause, in election timeouts.
     pause: u32,
+    /// The end of that pause.
     until: LocalTime,
 }
 
 impl Raft {
-    /// Notes that a chunk did not arrive. The follower has this number of `bytes`, and had those of `before`.
-    pub(super) fn note_lost_chunk(
+    /// Backs off after a lost chunk, if the follower has lost data or is stuck. The pause doubles each time.
+    ///
+    /// `received_bytes` is what the follower reports now. `before` is the transfer's state before that.
+    pub(super) fn back_off_after_lost_chunk(
         &mut self,
         follower: NodeId,
         matched: LogIndex,
         before: Sending,
-        bytes: u64,
+        received_bytes: u64,
     ) {
         let Some(safeguards) = &mut self.safeguards else {
             return;
         };
-        let (now, timeout) = (self.batch.now, self.settings.election_timeout);
-        let is_stuck = bytes == before.most && now.since(before.grew) >= timeout * PROGRESS_LIMIT;
-        if bytes >= before.received && !is_stuck {
+        let now = self.batch.now;
+        let timeout = self.settings.election_timeout;
+        let has_lost_data = received_bytes < before.received;
+        let is_stuck = received_bytes == before.most && now.since(before.grew) >= timeout * PROGRESS_LIMIT;
+        if !has_lost_data && !is_stuck {
             return;
         }
 
-        let SnapshotSendBackoffs { followers, untold } = &mut safeguards.setbacks;
-        let last = followers.get(&follower).filter(|last| last.matched == matched);
-        let pause = match last.map(|last| last.pause) {
-            // One setback is usual after a restart of the follower.
+        let SnapshotSendBackoffs {
+            followers,
+            unreported,
+        } = &mut safeguards.snapshot_backoffs;
+        let previous = followers
+            .get(&follower)
+            .filter(|backoff| backoff.matched == matched);
+        let pause = match previous.map(|backoff| backoff.pause) {
+            // One failure is usual after a restart of the follower.
             None => 0,
             Some(0) => {
-                untold.push(follower);
+                unreported.push(follower);
                 1
             }
             Some(pause) => (2 * pause).min(PAUSE_MAX),
         };
-        let setback = SnapshotSendBackoff {
+        let backoff = SnapshotSendBackoff {
             matched,
             pause,
             until: now.after(timeout * pause),
         };
-        followers.insert(follower, setback);
+        followers.insert(follower, backoff);
     }
 
     /// True if a follower gets only heartbeats for now. Its first response after the pause ends it.
@@ -73,14 +83,15 @@ impl Raft {
         let (Some(safeguards), Role::Leader(leader)) = (&self.safeguards, &self.state.role) else {
             return false;
         };
-        let setback = safeguards.setbacks.followers.get(&follower);
-        setback
-            .zip(leader.peers.get(&follower))
-            .is_some_and(|(setback, progress)| progress.heard < setback.until)
+        let backoff = safeguards.snapshot_backoffs.followers.get(&follower);
+        match (backoff, leader.peers.get(&follower)) {
+            (Some(backoff), Some(progress)) => progress.heard < backoff.until,
+            _ => false,
+        }
     }
 }
 
-/// Returns a follower that repeatedly fails to store a snapshot, once.
+/// Returns a follower that repeatedly fails to store a snapshot. Each series of failures is reported once.
 pub fn take_failing_follower(raft: &mut Raft) -> Option<NodeId> {
-    raft.safeguards.as_mut()?.setbacks.untold.pop()
+    raft.safeguards.as_mut()?.snapshot_backoffs.unreported.pop()
 }

@@ -30,7 +30,7 @@ use crate::rule::Rule;
 use crate::state::{Incoming, Leader, Role};
 use crate::types::{
     Configuration, Entry, InstallSnapshot, InstallSnapshotResponse, LocalTime, LogIndex, LogPosition,
-    Message, MessageKind, NodeId, Payload, Round, Snapshot, SnapshotData, Term,
+    Message, MessageKind, NodeId, Round, Snapshot, SnapshotData, Term,
 };
 
 /// Maximum index that a snapshot may cover. It leaves enough room for further entries.
@@ -39,20 +39,21 @@ pub(crate) const MAX_SNAPSHOT_INDEX: LogIndex = LogIndex::new(u64::MAX / 2);
 /// Maximum index of a log entry. It is far above [`MAX_SNAPSHOT_INDEX`], so no log reaches it.
 pub(crate) const MAX_LOG_INDEX: LogIndex = LogIndex::new(u64::MAX / 4 * 3);
 
-/// While a follower receives a snapshot, the leader does not take a newer one. This exception ends
-/// this many election timeouts after the follower last received more data.
+/// Number of election timeouts for which a snapshot transfer may make no progress. Until then, the leader
+/// takes no newer snapshot.
 pub(super) const PROGRESS_LIMIT: u32 = 4;
 
-/// The same limit while the follower has all chunks and restores its state machine.
+/// Replaces [`PROGRESS_LIMIT`] while the follower has all chunks and restores its state machine.
 const RESTORE_LIMIT: u32 = 60;
 
 /// When a server takes snapshots, and how much of the log it keeps. By default it takes none, like
 /// Raft without §7.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Compaction {
-    /// Take a snapshot after this number of applied entries.
+    /// Take a snapshot when this number of entries was applied since the last one.
     pub entries: Option<u64>,
-    /// Take a snapshot when the entries applied since the last one have this weight, in bytes.
+    /// Take a snapshot when the entries applied since the last one have this [weight](Entry::weight), in
+    /// bytes. If both limits are set, reaching one is enough.
     pub weight: Option<u64>,
     /// Number of entries before the snapshot's last one that stay in the log. Slow followers can
     /// then continue without a snapshot.
@@ -79,23 +80,31 @@ impl Raft {
     /// progress. Otherwise the log would grow without limit.
     pub fn snapshot_due(&self, now: LocalTime) -> Option<LogIndex> {
         let policy = self.settings.limits.compaction;
-        let (since, applied) = (self.snapshot_index(), self.state.volatile.applied);
         let log = &self.state.persistent.log;
-        let is_long = policy.entries.is_some_and(|most| applied.since(since) >= most);
-        // The total weight is known without a computation, and is an upper bound for the weight of
-        // a part.
-        let may_be_heavy = policy.weight.is_some_and(|most| log.weight() >= most);
-        // A snapshot must contain the configuration. A server that has just joined does not know it
-        // yet.
-        let is_early = log.configuration_at(applied).voters.is_empty();
-        if is_early || since == applied || !(is_long || may_be_heavy) || self.is_snapshot_progressing(now) {
+        let snapshot_index = self.snapshot_index();
+        let applied = self.state.volatile.applied;
+
+        // A snapshot must contain the configuration. A server that has just joined does not know it yet.
+        let lacks_configuration = log.configuration_at(applied).voters.is_empty();
+        if lacks_configuration || snapshot_index == applied {
             return None;
         }
-        let is_heavy = |most| may_be_heavy && log.weight_between(since, applied) >= most;
-        let is_due = is_long || policy.weight.is_some_and(is_heavy);
+
+        // The weight of the whole log is cheap to get, and is an upper bound for the weight of a part.
+        let has_enough_entries = policy
+            .entries
+            .is_some_and(|limit| applied.since(snapshot_index) >= limit);
+        let may_have_enough_weight = policy.weight.is_some_and(|limit| log.weight() >= limit);
+        if !(has_enough_entries || may_have_enough_weight) || self.is_snapshot_progressing(now) {
+            return None;
+        }
+
+        let reaches_weight = |limit| log.weight_between(snapshot_index, applied) >= limit;
+        let is_due = has_enough_entries || policy.weight.is_some_and(reaches_weight);
         is_due.then_some(applied)
     }
 
+    /// True if a follower that answers is still making progress with the current snapshot.
     fn is_snapshot_progressing(&self, now: LocalTime) -> bool {
         let Role::Leader(leader) = &self.state.role else {
             return false;
@@ -106,11 +115,15 @@ impl Raft {
         leader.peers.values().any(|peer| match peer.flow {
             ReplicationState::Probe(_) | ReplicationState::Replicate { .. } => false,
             ReplicationState::Snapshot(sending) => {
-                let is_whole = Some(sending.received) == total;
-                let limit = if is_whole { RESTORE_LIMIT } else { PROGRESS_LIMIT };
-                // A host that keeps its log for followers limits their restores by its weight instead.
+                let has_all_chunks = Some(sending.received) == total;
+                let limit = if has_all_chunks {
+                    RESTORE_LIMIT
+                } else {
+                    PROGRESS_LIMIT
+                };
+                // If the host keeps entries for followers, their weight limits a restore, not the time.
                 let has_time =
-                    now.since(sending.grew) < timeout * limit || (is_whole && self.kept_weight() > 0);
+                    now.since(sending.grew) < timeout * limit || (has_all_chunks && self.kept_weight() > 0);
                 now.since(peer.heard) < timeout && has_time
             }
         })
@@ -122,17 +135,16 @@ impl Raft {
         snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index)
     }
 
-    /// Makes a newer snapshot possible, because the current one can't be read. Followers tell snapshots
-    /// apart by their last entries. So a leader appends a no-op if no entry follows the snapshot.
+    /// Makes a newer snapshot possible. Call this if the current one can't be read.
+    ///
+    /// Followers tell snapshots apart by their last entries. So a leader appends a no-op if no entry follows
+    /// the snapshot.
     pub fn outdate_snapshot(&mut self) {
         if self.is_leader()
             && !self.is_transferring()
             && self.state.persistent.log.last_index() == self.snapshot_index()
         {
-            self.append(Entry {
-                term: self.term(),
-                payload: Payload::Noop,
-            });
+            self.append(Entry::noop(self.term()));
         }
     }
 
@@ -147,46 +159,52 @@ impl Raft {
             index <= self.state.volatile.applied,
             "a snapshot must contain only applied entries"
         );
+
         let log = &self.state.persistent.log;
-        let Some(last) = log
-            .position_at(index)
-            .filter(|last| last.index > self.snapshot_index())
-        else {
-            return emit(observer, || Event::SnapshotOutdated { index });
+        let last = match log.position_at(index) {
+            Some(last) if last.index > self.snapshot_index() => last,
+            Some(_) | None => return emit(observer, || Event::SnapshotOutdated { index }),
         };
+
         let configuration = Arc::clone(log.configuration_at(index));
-        let (before, bytes) = (log.base(), data.len());
+        let bytes = data.len();
+        let old_base = log.base();
         let base = log
-            .position_at(self.last_compacted(index))
+            .position_at(self.base_after_snapshot(index))
             .expect("the log contains all entries between its base and the last applied one");
+
         // The log stores the snapshot's configuration for its new base, as after a restart. The
         // configuration entries between the two are still in the log.
-        let at_base = Arc::clone(&configuration);
+        let base_configuration = Arc::clone(&configuration);
         let snapshot = Snapshot {
             last,
             configuration,
             data,
         };
         self.replace_snapshot(snapshot, SnapshotOrigin::Own);
-        self.compact_log(base, at_base);
+        self.compact_log(base, base_configuration);
         emit(observer, || Event::SnapshotTaken {
             last,
             bytes,
-            dropped: (base.index > before.index).then(|| (before.index.next(), base.index)),
+            dropped: (base.index > old_base.index).then(|| (old_base.index.next(), base.index)),
         });
     }
 }
 
 /// Sending snapshots: the leader.
 impl Raft {
-    /// Starts a snapshot transfer to each follower that needs a compacted entry.
-    pub(crate) fn begin_snapshots(&mut self, observer: &mut impl Observer) {
-        let (base, now) = (self.state.persistent.log.base().index, self.batch.now);
+    /// Starts a snapshot transfer to each follower that needs a compacted entry. Restarts the transfers of
+    /// a snapshot that was replaced.
+    pub(crate) fn begin_snapshot_transfers(&mut self, observer: &mut impl Observer) {
+        let base = self.state.persistent.log.base().index;
+        let now = self.batch.now;
         let (Some(snapshot), Role::Leader(leader)) = (&self.state.persistent.snapshot, &mut self.state.role)
         else {
             return;
         };
-        let (last, bytes) = (snapshot.last, snapshot.data.len());
+        let last = snapshot.last;
+        let bytes = snapshot.data.len();
+
         for (&follower, progress) in leader.peers.iter_mut() {
             let next = match progress.flow {
                 ReplicationState::Probe(_) | ReplicationState::Replicate { .. } if progress.next <= base => {
@@ -214,7 +232,7 @@ impl Raft {
             return None;
         }
 
-        let limit = self.settings.limits.chunk_bytes;
+        let chunk_bytes = self.settings.limits.chunk_bytes;
         let snapshot = self.state.persistent.snapshot.as_ref()?;
         let Role::Leader(leader) = &mut self.state.role else {
             return None;
@@ -222,6 +240,8 @@ impl Raft {
         let ReplicationState::Snapshot(sending) = &mut leader.peers.get_mut(&peer)?.flow else {
             return None;
         };
+
+        // Only one chunk is in flight at a time.
         let round = leader.reading.round;
         if sending.piece != Piece::Ready {
             return None;
@@ -231,16 +251,18 @@ impl Raft {
             // The follower has all chunks and installs the snapshot.
             return None;
         }
+
         let start = sending.received.min(snapshot.data.len());
-        let end = start.saturating_add(limit.max(1)).min(snapshot.data.len());
+        let end = start.saturating_add(chunk_bytes.max(1)).min(snapshot.data.len());
         let data = match &snapshot.data {
             SnapshotData::Memory(_) => snapshot.data.read(start..end).unwrap_or_default(),
             SnapshotData::Stored(_) => {
+                // The host reads the file, and fills in the data.
                 self.batch.unread.push((peer, start..end));
                 Bytes::new()
             }
         };
-        Some(chunk_of(snapshot, start, data, leader))
+        Some(build_chunk(snapshot, start, data, leader))
     }
 
     /// Returns a chunk without data. It replaces the heartbeat to a follower that receives a
@@ -254,16 +276,18 @@ impl Raft {
             return None;
         };
         let start = sending.received.min(snapshot.data.len());
-        Some(chunk_of(snapshot, start, Bytes::new(), leader))
+        Some(build_chunk(snapshot, start, Bytes::new(), leader))
     }
 
-    pub(crate) fn on_snapshot_reply(
+    /// Records how much of the snapshot a follower has. The response also answers a round of heartbeats.
+    pub(crate) fn on_install_snapshot_response(
         &mut self,
         from: NodeId,
-        reply: InstallSnapshotResponse,
+        response: InstallSnapshotResponse,
         observer: &mut impl Observer,
     ) {
-        let (role, now) = (self.state.role.name(), self.batch.now);
+        let role = self.state.role.name();
+        let now = self.batch.now;
         let mut ignore =
             |reason| Self::ignore_message(from, MessageKind::InstallSnapshotResponse, reason, observer);
         let Role::Leader(leader) = &mut self.state.role else {
@@ -272,26 +296,26 @@ impl Raft {
         let Some(progress) = leader.peers.get_mut(&from) else {
             return ignore(IgnoreReason::NotAMember);
         };
-        let InstallSnapshotResponse::Received { last, bytes, round } = reply else {
+        let InstallSnapshotResponse::Received { last, bytes, round } = response else {
             // It answers a request of an earlier term, in which this server also led.
             return ignore(IgnoreReason::OutOfDate);
         };
+
         progress.heard = now;
         if round > leader.reading.round {
             return ignore(IgnoreReason::Malformed);
         }
         progress.round = progress.round.max(round);
-        let total = self
-            .state
-            .persistent
-            .snapshot
-            .as_ref()
-            .map_or(0, |snapshot| snapshot.data.len());
+
+        let snapshot = self.state.persistent.snapshot.as_ref();
+        let total = snapshot.map_or(0, |snapshot| snapshot.data.len());
         match &mut progress.flow {
+            // The follower has all chunks, and is still installing the snapshot. No chunk was lost.
             ReplicationState::Snapshot(sending)
                 if sending.last == last && total > 0 && bytes == total && sending.received == total => {}
             ReplicationState::Snapshot(sending) if sending.last == last && bytes <= total => {
-                let (before, matched) = (*sending, progress.matched);
+                let before = *sending;
+                let matched = progress.matched;
                 match sending.note(bytes, round, now) {
                     ChunkOutcome::Nothing => {}
                     ChunkOutcome::More => emit(observer, || Event::SnapshotProgressed {
@@ -301,7 +325,7 @@ impl Raft {
                         total,
                     }),
                     ChunkOutcome::Lost => {
-                        self.note_lost_chunk(from, matched, before, bytes);
+                        self.back_off_after_lost_chunk(from, matched, before, bytes);
                         emit(observer, || Event::SnapshotResumed {
                             follower: from,
                             last,
@@ -316,12 +340,13 @@ impl Raft {
             | ReplicationState::Replicate { .. }
             | ReplicationState::Snapshot(_) => ignore(IgnoreReason::OutOfDate),
         }
+
         self.confirm_rounds(observer);
         self.serve_reads(observer);
     }
 }
 
-fn chunk_of(snapshot: &Snapshot, offset: u64, data: Bytes, leader: &Leader) -> InstallSnapshot {
+fn build_chunk(snapshot: &Snapshot, offset: u64, data: Bytes, leader: &Leader) -> InstallSnapshot {
     InstallSnapshot {
         last: snapshot.last,
         configuration: Arc::clone(&snapshot.configuration),
@@ -348,6 +373,7 @@ impl Raft {
         );
     }
 
+    /// Handles a snapshot chunk from the leader of the current term (Figure 13).
     pub(crate) fn on_install_snapshot(
         &mut self,
         from: NodeId,
@@ -362,23 +388,26 @@ impl Raft {
             let role = self.state.role.name();
             return ignore(IgnoreReason::WrongRole { role });
         }
+
         self.hear_from_leader(from, observer);
         if self.contradicts_snapshot(request.last) {
-            self.note_contradiction();
+            self.record_contradicting_leader();
             let reason = IgnoreReason::ContradictsCommit;
             return Self::ignore_message(from, MessageKind::InstallSnapshot, reason, observer);
         }
+
         let commit = self.state.volatile.commit;
         if request.last.index > commit {
             return self.receive_chunk(from, request, observer);
         }
+
         // The leader has all committed entries of this server, so they can be acknowledged.
         emit(observer, || Event::SnapshotNotNeeded {
             leader: from,
             last: request.last,
             commit,
         });
-        self.drop_incoming();
+        self.take_incoming_snapshot();
         self.acknowledge(from, commit, request.round);
     }
 
@@ -386,11 +415,12 @@ impl Raft {
     /// index has another term, or an earlier entry has a later term. Only a cluster that violated a
     /// rule can send such a snapshot.
     fn contradicts_snapshot(&self, last: LogPosition) -> bool {
-        let (commit, log) = (self.state.volatile.commit, &self.state.persistent.log);
+        let commit = self.state.volatile.commit;
+        let log = &self.state.persistent.log;
         if last.index > commit {
-            log.term_at(commit).is_some_and(|own| own > last.term)
+            log.term_at(commit).is_some_and(|term| term > last.term)
         } else {
-            log.term_at(last.index).is_some_and(|own| own != last.term)
+            log.term_at(last.index).is_some_and(|term| term != last.term)
         }
     }
 
@@ -401,14 +431,16 @@ impl Raft {
         let Role::Follower(follower) = &mut self.state.role else {
             return;
         };
+
+        // Continue the snapshot in progress, or replace it with a later one.
         let is_later = |incoming: &Incoming| incoming.last.index > request.last.index;
         if follower.incoming.as_ref().is_some_and(is_later) {
             let reason = IgnoreReason::OutOfDate;
             return Self::ignore_message(from, MessageKind::InstallSnapshot, reason, observer);
         }
-        let is_other = |incoming: &Incoming| incoming.last != request.last;
-        if follower.incoming.as_ref().is_none_or(is_other) {
-            follower.incoming = Some(Incoming::begin(request));
+        let is_other_snapshot = |incoming: &Incoming| incoming.last != request.last;
+        if follower.incoming.as_ref().is_none_or(is_other_snapshot) {
+            follower.incoming = Some(Incoming::empty_for(request));
         }
         let incoming = follower
             .incoming
@@ -418,6 +450,8 @@ impl Raft {
         if incoming.total != request.total || incoming.configuration != request.configuration {
             return ignore(IgnoreReason::Malformed);
         }
+
+        // Store the chunk only if it is the next one. An empty chunk is a heartbeat.
         if incoming.received() == request.offset {
             if !self.host_stores_chunks {
                 incoming.data.extend_from_slice(&request.data);
@@ -428,7 +462,10 @@ impl Raft {
         } else if !request.data.is_empty() {
             ignore(IgnoreReason::OutOfPlace);
         }
-        let (last, bytes, total) = (incoming.last, incoming.received(), incoming.total);
+
+        let last = incoming.last;
+        let bytes = incoming.received();
+        let total = incoming.total;
         if !request.data.is_empty() && request.end() == Some(bytes) {
             emit(observer, || Event::PieceReceived {
                 leader: from,
@@ -437,17 +474,20 @@ impl Raft {
                 total,
             });
         }
+
+        // If the host stores the chunks, the installation waits for `on_snapshot_restored`.
         if bytes == total && !self.host_stores_chunks {
             return self.install_incoming(from, request.round, observer);
         }
-        let reply = InstallSnapshotResponse::Received {
+
+        let response = InstallSnapshotResponse::Received {
             last,
             bytes,
             round: request.round,
         };
         self.draft(
             from,
-            Message::InstallSnapshotResponse(reply),
+            Message::InstallSnapshotResponse(response),
             DurabilityRequirement::Metadata,
         );
     }
@@ -460,7 +500,7 @@ impl Raft {
             configuration,
             data,
             ..
-        }) = self.drop_incoming()
+        }) = self.take_incoming_snapshot()
         else {
             return;
         };
@@ -470,7 +510,7 @@ impl Raft {
             data: Bytes::from(data).into(),
         };
         self.batch.restore = Some(snapshot.clone());
-        self.install(snapshot, leader, observer);
+        self.install_snapshot(snapshot, leader, observer);
         self.acknowledge(leader, last.index, round);
     }
 
@@ -481,17 +521,19 @@ impl Raft {
     pub(crate) fn on_snapshot_restored(&mut self, snapshot: Snapshot, observer: &mut impl Observer) {
         self.is_restoring = false;
         let last = snapshot.last;
-        let has_last = self.state.persistent.log.term_at(last.index) == Some(last.term);
-        if !has_last && !matches!(self.state.role, Role::Follower(_)) {
+        let has_last_entry = self.state.persistent.log.term_at(last.index) == Some(last.term);
+        if !has_last_entry && !matches!(self.state.role, Role::Follower(_)) {
             // Only a server with all committed entries can win an election, and this server lacks
             // some. So it must not stay a candidate.
             self.become_follower(None, observer);
             self.batch.election = Some(TimerChange::Restart);
         }
+
         let leader = self.state.role.leader();
-        self.install(snapshot, leader.unwrap_or(self.id()), observer);
+        self.install_snapshot(snapshot, leader.unwrap_or(self.id()), observer);
         // A later snapshot may have arrived meanwhile. If it were dropped, the leader would send it again.
-        self.drop_superseded_incoming();
+        self.drop_superseded_incoming_snapshot();
+
         if let Some(leader) = leader {
             // Round 0: this does not answer a heartbeat.
             self.acknowledge(leader, last.index, Round::default());
@@ -507,15 +549,20 @@ impl Raft {
     }
 
     /// Replaces the entries that a snapshot covers (Figure 13, 5 to 8).
-    fn install(&mut self, snapshot: Snapshot, leader: NodeId, observer: &mut impl Observer) {
-        let before = Arc::clone(self.configuration());
-        let (last, configuration) = (snapshot.last, Arc::clone(&snapshot.configuration));
+    fn install_snapshot(&mut self, snapshot: Snapshot, leader: NodeId, observer: &mut impl Observer) {
+        let old_configuration = Arc::clone(self.configuration());
+        let last = snapshot.last;
+        let configuration = Arc::clone(&snapshot.configuration);
+
+        // If the log has the snapshot's last entry, the later entries stay. Otherwise the uncommitted
+        // entries are discarded. These ranges are only for the event: `compact_log` does the work.
         let log = &self.state.persistent.log;
-        let (old_last, has_last) = (log.last_index(), log.term_at(last.index) == Some(last.term));
-        let is_any_past = old_last > last.index;
-        let kept = (has_last && is_any_past).then(|| (last.index.next(), old_last));
-        let first = self.state.volatile.commit.next().max(log.first_index());
-        let discarded = (!has_last && old_last >= first).then_some((first, old_last));
+        let old_last = log.last_index();
+        let has_last_entry = log.term_at(last.index) == Some(last.term);
+        let first_uncommitted = self.state.volatile.commit.next().max(log.first_index());
+        let kept = (has_last_entry && old_last > last.index).then(|| (last.index.next(), old_last));
+        let discarded =
+            (!has_last_entry && old_last >= first_uncommitted).then_some((first_uncommitted, old_last));
         emit(observer, || Event::SnapshotInstalled {
             leader,
             last,
@@ -523,32 +570,30 @@ impl Raft {
             kept,
             discarded,
         });
+
         self.replace_snapshot(snapshot, SnapshotOrigin::Leader);
         self.compact_log(last, configuration);
+
+        // A snapshot contains only committed entries, and the state machine continues after it.
         let commit = self.state.volatile.commit.max(last.index);
         self.state.volatile.commit = commit;
         self.state.volatile.applied = last.index;
         self.batch.commit = Some(commit);
-        self.report_configuration_change(&before, observer);
+        self.report_configuration_change(&old_configuration, observer);
     }
 
-    /// §7: a snapshot contains the configuration that was in force at its last entry.
-    fn installed_configuration(&self, theirs: Arc<Configuration>) -> Arc<Configuration> {
-        let is_kept = self.rules().keeps(Rule::SnapshotCarriesConfiguration);
-        if is_kept {
-            theirs
+    /// Returns the configuration to install with a snapshot: the one that the snapshot contains (§7).
+    fn installed_configuration(&self, in_snapshot: Arc<Configuration>) -> Arc<Configuration> {
+        if self.rules().keeps(Rule::SnapshotCarriesConfiguration) {
+            in_snapshot
         } else {
-            let own = self
-                .state
-                .persistent
-                .log
-                .configuration_at(self.state.volatile.commit);
-            Arc::clone(own)
+            let log = &self.state.persistent.log;
+            Arc::clone(log.configuration_at(self.state.volatile.commit))
         }
     }
 
     /// Discards a partly received snapshot if all its entries are committed here.
-    pub(crate) fn drop_superseded_incoming(&mut self) {
+    pub(crate) fn drop_superseded_incoming_snapshot(&mut self) {
         let commit = self.state.volatile.commit;
         if let Role::Follower(follower) = &mut self.state.role {
             follower
@@ -557,7 +602,7 @@ impl Raft {
         }
     }
 
-    fn drop_incoming(&mut self) -> Option<Incoming> {
+    fn take_incoming_snapshot(&mut self) -> Option<Incoming> {
         match &mut self.state.role {
             Role::Follower(follower) => follower.incoming.take(),
             Role::PreCandidate(_) | Role::Candidate(_) | Role::Leader(_) => None,
@@ -582,6 +627,9 @@ fn is_well_formed(request: &InstallSnapshot, term: Term) -> bool {
         term: last_term,
     } = request.last;
     let is_out_of_range = index == LogIndex::GENESIS || index > MAX_SNAPSHOT_INDEX;
-    let is_of_a_term = last_term > Term::default() && last_term <= term;
-    !is_out_of_range && is_of_a_term && request.end().is_some() && !request.configuration.voters.is_empty()
+    let has_possible_term = last_term > Term::default() && last_term <= term;
+    !is_out_of_range
+        && has_possible_term
+        && request.end().is_some()
+        && !request.configuration.voters.is_empty()
 }

@@ -29,41 +29,47 @@ pub(crate) const NO_CONTACT_LIMIT: u32 = 2;
 pub(crate) const NO_PROGRESS_LIMIT: u32 = 4;
 
 impl Raft {
-    /// Returns the time at which a client gets an answer without the entry that it waits for.
+    /// Returns the deadline for a client that waits for an entry. The host must then answer without it.
     /// `since` is the start of the wait, or the last time that the commit index advanced.
     pub fn entry_wait_end(&self, since: LocalTime) -> LocalTime {
         if self.is_removed() {
             since
         } else {
-            self.wait_end(since)
+            self.wait_deadline(since)
         }
     }
 
     /// Returns the next time at which the host must call [`end_waits`](Self::end_waits), or `None`
     /// if the core has no waiting requests.
     pub fn waits_due(&self, now: LocalTime) -> Option<LocalTime> {
-        let forwarded = self.state.volatile.passed_on.front();
-        // Forwarded requests have several time limits. All of them are at least this long.
-        let next_look = now.after(self.settings.election_timeout / 4);
-        let forwarded = forwarded.map(|oldest| match self.wait_end(oldest.since) {
-            end if end <= now => self.longer_wait_end(oldest.since, self.forwarding_time()),
-            end => end,
+        let oldest_forwarded = self.state.volatile.passed_on.front();
+        let forwarding_deadline = oldest_forwarded.map(|request| {
+            let mut deadline = self.wait_deadline(request.since);
+            if deadline <= now {
+                // Large requests get more time to reach the leader.
+                deadline = self.extended_wait_deadline(request.since, self.forwarding_transit_time());
+            }
+
+            // Forwarded requests have several time limits. All of them are at least this long.
+            let next_check = now.after(self.settings.election_timeout / 4);
+            deadline.min(next_check)
         });
-        let forwarded = forwarded.map(|end| end.min(next_look));
-        let read = match &self.state.role {
+
+        let oldest_read = match &self.state.role {
             Role::Leader(leader) => leader.reading.waiting.first(),
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => None,
         };
-        let read = read.map(|oldest| self.wait_end(oldest.since));
-        forwarded.into_iter().chain(read).min()
+        let read_deadline = oldest_read.map(|read| self.wait_deadline(read.since));
+
+        forwarding_deadline.into_iter().chain(read_deadline).min()
     }
 
     /// Answers all clients whose time limit has passed, and repeats forwarded requests that were
     /// probably lost.
     pub fn end_waits(&mut self, now: LocalTime, observer: &mut impl Observer) {
         self.batch.now = now;
-        self.end_late_reads();
-        self.follow_up_forwarded(observer);
+        self.refuse_late_reads();
+        self.advance_forwarded_requests(observer);
     }
 
     /// Returns the reason to refuse a read that this server can't serve.
@@ -76,8 +82,8 @@ impl Raft {
         }
     }
 
-    /// Reports that the server answered this many requests without the entries that they waited
-    /// for.
+    /// Emits [`Event::WaitsEnded`]. `requests` is the number of requests that the host has answered without
+    /// the entries that they waited for.
     pub fn note_ended_waits(&self, requests: usize, observer: &mut impl Observer) {
         emit(observer, || Event::WaitsEnded {
             requests,
@@ -87,18 +93,21 @@ impl Raft {
     }
 
     /// Returns the time at which a wait that began at `since` ends, if the server was not removed.
-    pub(crate) fn wait_end(&self, since: LocalTime) -> LocalTime {
-        self.longer_wait_end(since, Duration::ZERO)
+    pub(crate) fn wait_deadline(&self, since: LocalTime) -> LocalTime {
+        self.extended_wait_deadline(since, Duration::ZERO)
     }
 
-    /// The same with more time, which counts only while the server has contact to a majority.
-    pub(crate) fn longer_wait_end(&self, since: LocalTime, more: Duration) -> LocalTime {
-        let last = since.after(self.election_timeouts(NO_PROGRESS_LIMIT).saturating_add(more));
+    /// Like `wait_deadline`, with `extra_time` that counts only while the server has contact to a majority.
+    pub(crate) fn extended_wait_deadline(&self, since: LocalTime, extra_time: Duration) -> LocalTime {
+        let no_progress_limit = self.election_timeouts(NO_PROGRESS_LIMIT);
+        let no_progress_deadline = since.after(no_progress_limit.saturating_add(extra_time));
         if self.is_leader() {
-            return last;
+            return no_progress_deadline;
         }
-        let contact = self.state.volatile.contact.unwrap_or_default().max(since);
-        last.min(contact.after(self.election_timeouts(NO_CONTACT_LIMIT)))
+
+        let last_contact = self.state.volatile.contact.unwrap_or_default().max(since);
+        let no_contact_deadline = last_contact.after(self.election_timeouts(NO_CONTACT_LIMIT));
+        no_progress_deadline.min(no_contact_deadline)
     }
 
     pub(crate) fn election_timeouts(&self, count: u32) -> Duration {
@@ -110,7 +119,7 @@ impl Raft {
         !self.is_leader() && self.has_removed(self.id())
     }
 
-    /// True if a server was removed: the latest configuration is committed and does not contain it,
+    /// True if server `id` was removed: the latest configuration is committed and does not contain it,
     /// although its ID was already assigned. The last condition excludes servers that have just
     /// joined.
     pub fn has_removed(&self, id: NodeId) -> bool {
@@ -120,16 +129,20 @@ impl Raft {
 
     /// Refuses reads that have waited too long. A leader without a majority could never answer
     /// them.
-    fn end_late_reads(&mut self) {
-        let (now, limit) = (self.batch.now, self.election_timeouts(NO_PROGRESS_LIMIT));
+    fn refuse_late_reads(&mut self) {
+        let now = self.batch.now;
+        let limit = self.election_timeouts(NO_PROGRESS_LIMIT);
         let Role::Leader(leader) = &mut self.state.role else {
             return;
         };
+
+        // The oldest reads come first.
         let waiting = &mut leader.reading.waiting;
-        let late = waiting.partition_point(|read| now.since(read.since) >= limit);
-        let late: Vec<_> = waiting.drain(..late).collect();
+        let late_count = waiting.partition_point(|read| now.since(read.since) >= limit);
+        let late_reads: Vec<_> = waiting.drain(..late_count).collect();
+
         let outcome = ProposalOutcome::Refused(ProposalRefusal::NotLeader { leader: None });
-        for read in late {
+        for read in late_reads {
             self.answer(read.caller, outcome);
         }
     }

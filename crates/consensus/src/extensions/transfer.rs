@@ -1,4 +1,7 @@
 //! Leadership transfer (thesis §3.10): a leader makes another server its successor.
+//!
+//! The leader stops accepting proposals, and brings the target's log up to date. It then sends TimeoutNow,
+//! and the target starts an election at once. The leader gives up after an election timeout.
 
 use crate::batch::DurabilityRequirement;
 use crate::event::{Event, IgnoreReason, Observer, emit};
@@ -10,6 +13,7 @@ use crate::types::{
 };
 
 impl Raft {
+    /// Starts the leadership transfer that a client asks for, or refuses it.
     pub(crate) fn on_transfer(&mut self, caller: Caller, target: NodeId, observer: &mut impl Observer) {
         let outcome = if let Some(reason) = self.reason_to_refuse_transfer(target) {
             emit(observer, || Event::TransferRefused { reason });
@@ -54,6 +58,7 @@ impl Raft {
         let Role::Leader(leader) = &mut self.state.role else {
             return;
         };
+
         let matched = leader
             .peers
             .get(&target)
@@ -77,7 +82,7 @@ impl Raft {
     /// commits and could not answer its clients. Then it steps down.
     pub(crate) fn send_timeout_now_when_ready(&mut self, observer: &mut impl Observer) {
         let last = self.state.persistent.log.last_position();
-        let removed_at = self.removed_at();
+        let removed_at = self.own_removal_index();
         if removed_at.is_some() && self.state.volatile.commit < last.index {
             return;
         }
@@ -88,6 +93,7 @@ impl Raft {
             return;
         };
         let target = transfer.target;
+
         let matched = leader
             .peers
             .get(&target)
@@ -95,6 +101,7 @@ impl Raft {
         if transfer.stage == TransferStage::Asked || matched < last.index {
             return;
         }
+
         transfer.stage = TransferStage::Asked;
         self.void_lease();
         emit(observer, || Event::TransferAsked { target });
@@ -110,7 +117,8 @@ impl Raft {
 
     /// Aborts a transfer that takes longer than an election timeout (thesis §3.10).
     pub(crate) fn abort_late_transfer(&mut self, observer: &mut impl Observer) {
-        let (now, timeout) = (self.batch.now, self.settings.election_timeout);
+        let now = self.batch.now;
+        let timeout = self.settings.election_timeout;
         let Role::Leader(leader) = &mut self.state.role else {
             return;
         };
@@ -118,12 +126,14 @@ impl Raft {
         let Some(Transfer { target, .. }) = leader.transfer.take_if(is_late) else {
             return;
         };
-        if let Some(index) = self.removed_at() {
+
+        if let Some(index) = self.own_removal_index() {
             return self.step_down_removed(index, observer);
         }
         emit(observer, || Event::TransferAborted { target });
-        // Appends the configuration changes that were postponed during the transfer.
-        // Otherwise a joint configuration ends with the first commit of this term.
+
+        // Continue the membership change that the transfer postponed. If the leader has not committed an
+        // entry of its term yet, a joint configuration ends with that commit instead.
         if self.may_change_membership() || !self.configuration().is_joint() {
             self.after_configuration_commit(observer);
         }
@@ -139,6 +149,7 @@ impl Raft {
             Role::PreCandidate(_) | Role::Candidate(_) | Role::Leader(_) => false,
         };
         let may_campaign = self.is_voter() && self.has_next_term() && !self.is_installing();
+
         if is_from_leader && may_campaign && self.state.persistent.log.last_position() >= request.last {
             self.campaign(ElectionOrigin::Transfer, observer);
         } else {

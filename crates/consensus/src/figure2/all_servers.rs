@@ -57,7 +57,8 @@ impl Raft {
     /// Without this, an old leader would never give way, and no server would enter a candidate's term to
     /// vote in it. Story: `step-down-on-higher-term`.
     fn adopt_term(&mut self, term: Term, from: NodeId, kind: MessageKind, observer: &mut impl Observer) {
-        let (before, role) = (self.term(), self.state.role.name());
+        let before = self.term();
+        let role = self.state.role.name();
         emit(observer, || Event::AdoptedTerm {
             before,
             role,

@@ -55,7 +55,7 @@ impl Raft {
         let (id, term) = (self.id(), self.term().next());
         self.set_metadata(Metadata { term, vote: Some(id) });
         self.state.role = Role::Candidate(Candidate::default());
-        self.note_majority_contact();
+        self.record_majority_contact();
 
         // If no candidate wins, this timer starts the next election.
         self.batch.election = Some(TimerChange::Restart);
@@ -108,7 +108,7 @@ impl Raft {
         request: RequestVote,
         observer: &mut impl Observer,
     ) {
-        self.note_majority_contact();
+        self.record_majority_contact();
         let own = self.state.persistent.log.last_position();
         if let Some(reason) = self.reason_to_refuse_vote(from, request) {
             return self.refuse_vote(from, reason, observer);
@@ -260,7 +260,7 @@ impl Raft {
 
     fn tally(&self) -> Option<Tally> {
         match &self.state.role {
-            Role::Candidate(candidate) => Some(self.tally_of(&candidate.granted, &candidate.refused)),
+            Role::Candidate(candidate) => Some(self.build_tally(&candidate.granted, &candidate.refused)),
             Role::Follower(_) | Role::PreCandidate(_) | Role::Leader(_) => None,
         }
     }

@@ -146,10 +146,10 @@ impl Raft {
     fn store(&mut self, leader: NodeId, entries: Entries, observer: &mut impl Observer) {
         // Step 3. The leader has every committed entry, so an entry that conflicts is not committed.
         let log = &self.state.persistent.log;
-        let new = entries
+        let first_missing = entries
             .iter()
             .find(|(index, entry)| log.term_at(*index) != Some(entry.term));
-        let from = match new {
+        let from = match first_missing {
             Some((index, entry)) => {
                 self.remove_from(index, entry.term, leader, observer);
                 index
@@ -162,15 +162,16 @@ impl Raft {
         };
 
         // Step 4. Entries that the log has are skipped, so a repeated request changes nothing.
-        let is_all = from == entries.first_index();
-        let new = if is_all {
+        let are_all_new = from == entries.first_index();
+        let new_entries = if are_all_new {
             entries
         } else {
             entries.starting_at(from)
         };
-        let (first, last) = (new.first_index(), new.last_index());
-        self.state.persistent.log.extend(new);
-        self.mark_changed(first);
+        let first = new_entries.first_index();
+        let last = new_entries.last_index();
+        self.state.persistent.log.extend(new_entries);
+        self.mark_log_changed_from(first);
         emit(observer, || Event::Stored { leader, first, last });
     }
 

@@ -36,7 +36,7 @@ impl Raft {
             Some(reason) => Self::refuse_proposal(id, reason, observer),
             None => self.append_proposed(id, entry, observer),
         };
-        self.tell_caller(caller, outcome);
+        self.answer_caller(caller, outcome);
     }
 
     #[inline]
@@ -95,7 +95,7 @@ impl Raft {
         }
         self.state.persistent.log.push(entry);
         let index = self.state.persistent.log.last_index();
-        self.mark_changed(index);
+        self.mark_log_changed_from(index);
         index
     }
 
@@ -123,7 +123,8 @@ impl Raft {
         let Role::Leader(leader) = &self.state.role else {
             return;
         };
-        let (last, is_round_begun) = (self.state.persistent.log.last_index(), self.batch.is_round_begun);
+        let last = self.state.persistent.log.last_index();
+        let is_round_begun = self.batch.is_round_begun;
         let awaiting_commit = std::mem::take(&mut self.batch.awaiting_commit);
         let is_due = |(peer, progress): &(&NodeId, &Progress)| {
             is_round_begun || awaiting_commit.contains(peer) || progress.may_be_sent(last)
@@ -225,11 +226,9 @@ impl Raft {
         reply: AppendEntriesResponse,
         observer: &mut impl Observer,
     ) {
-        let (role, last, now) = (
-            self.state.role.name(),
-            self.state.persistent.log.last_index(),
-            self.batch.now,
-        );
+        let role = self.state.role.name();
+        let last = self.state.persistent.log.last_index();
+        let now = self.batch.now;
         let mut ignore =
             |reason| Self::ignore_message(from, MessageKind::AppendEntriesResponse, reason, observer);
         let Role::Leader(leader) = &mut self.state.role else {
@@ -240,13 +239,13 @@ impl Raft {
         };
 
         // A response that claims entries past the end of the leader's log is malformed.
-        let newest = leader.reading.round;
+        let current_round = leader.reading.round;
         progress.heard = now;
         match reply {
-            AppendEntriesResponse::Matched { through, round } if through > last || round > newest => {
+            AppendEntriesResponse::Matched { through, round } if through > last || round > current_round => {
                 ignore(IgnoreReason::Malformed);
             }
-            AppendEntriesResponse::Diverged { round, .. } if round > newest => {
+            AppendEntriesResponse::Diverged { round, .. } if round > current_round => {
                 ignore(IgnoreReason::Malformed);
             }
             AppendEntriesResponse::Matched { round, .. } | AppendEntriesResponse::Diverged { round, .. } => {
@@ -290,8 +289,8 @@ impl Raft {
             // Success: `matchIndex` becomes the end of that request. The leader's own log may have grown
             // since. A late response never lowers it.
             AppendEntriesResponse::Matched { through, .. } => {
-                let news = progress.acknowledge(through, log.base().index);
-                if news == Acknowledged::Advanced {
+                let acknowledged = progress.acknowledge(through, log.base().index);
+                if acknowledged == Acknowledged::Advanced {
                     emit(observer, || Event::MatchAdvanced {
                         follower: from,
                         matched: through,

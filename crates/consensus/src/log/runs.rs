@@ -4,7 +4,7 @@ use crate::types::{Entries, Entry, LogIndex};
 
 /// Minimum length of a long run. Long runs are never merged. This many consecutive short runs are
 /// merged into one.
-const LONG: usize = 64;
+const LONG_RUN_LEN: usize = 64;
 
 /// Consecutive runs of entries. None is empty.
 ///
@@ -15,16 +15,16 @@ const LONG: usize = 64;
 pub(super) struct SealedLogChunks {
     sealed: Vec<SealedLogChunk>,
     /// Number of short runs at the end.
-    short: usize,
+    short_run_count: usize,
     /// Total weight of all entries that were ever compacted, in bytes.
-    dropped: u64,
+    compacted_weight: u64,
 }
 
 #[derive(Clone, Debug)]
 struct SealedLogChunk {
     entries: Entries,
     /// Weight of these entries and all earlier ones, including compacted ones.
-    through: u64,
+    cumulative_weight: u64,
 }
 
 impl SealedLogChunks {
@@ -45,29 +45,29 @@ impl SealedLogChunks {
 
     /// Returns the total weight of the entries in bytes.
     pub(super) fn weight(&self) -> u64 {
-        self.end() - self.dropped
+        self.cumulative_weight() - self.compacted_weight
     }
 
     /// Returns the weight of all entries up to and including `index`.
     pub(super) fn weight_through(&self, index: LogIndex) -> u64 {
         let position = self.position_not_before(index);
-        let through = match self.sealed.get(position) {
-            Some(run) => run.through - run.entries.weight_from(index.next()),
-            None => self.end(),
+        let cumulative_weight = match self.sealed.get(position) {
+            Some(run) => run.cumulative_weight - run.entries.weight_from(index.next()),
+            None => self.cumulative_weight(),
         };
-        through - self.dropped
+        cumulative_weight - self.compacted_weight
     }
 
     /// Appends a run. It must start after the last entry.
     pub(super) fn add(&mut self, entries: Entries) {
-        let is_long = entries.len() >= LONG;
+        let is_long = entries.len() >= LONG_RUN_LEN;
         if is_long {
-            self.merge_short();
+            self.merge_short_runs();
         }
         self.push(entries);
-        self.short = if is_long { 0 } else { self.short + 1 };
-        if self.short >= LONG {
-            self.merge_short();
+        self.short_run_count = if is_long { 0 } else { self.short_run_count + 1 };
+        if self.short_run_count >= LONG_RUN_LEN {
+            self.merge_short_runs();
         }
     }
 
@@ -76,28 +76,28 @@ impl SealedLogChunks {
         let position = self
             .sealed
             .partition_point(|run| run.entries.last_index() < index);
-        let Some(cut) = self.sealed.get(position).map(|run| run.entries.clone()) else {
+        let Some(cut_run) = self.sealed.get(position).map(|run| run.entries.clone()) else {
             return;
         };
         self.sealed.truncate(position);
-        let kept = cut.ending_before(index);
+        let kept = cut_run.ending_before(index);
         if !kept.is_empty() {
             self.push(kept);
         }
-        self.count_short();
+        self.recount_short_runs();
     }
 
     /// Removes all entries up to and including `index`.
     pub(super) fn drop_through(&mut self, index: LogIndex) {
-        self.dropped += self.weight_through(index);
-        let whole = self
+        self.compacted_weight += self.weight_through(index);
+        let covered_runs = self
             .sealed
             .partition_point(|run| run.entries.last_index() <= index);
-        self.sealed.drain(..whole);
+        self.sealed.drain(..covered_runs);
         if let Some(first) = self.sealed.first_mut() {
             first.entries = first.entries.starting_at(index.next());
         }
-        self.count_short();
+        self.recount_short_runs();
     }
 
     /// Returns entries from `from` on, up to the limits. Returns at least one entry if there is
@@ -106,20 +106,23 @@ impl SealedLogChunks {
         let Some(start) = self.position_of(from) else {
             return Entries::empty(from);
         };
-        let part = self.sealed[start]
+
+        // If the first run is enough, its entries are shared.
+        let first_part = self.sealed[start]
             .entries
             .starting_at(from)
             .take(max_entries.max(1));
-        let later = &self.sealed[start + 1..];
-        let is_all = part.len() >= max_entries || later.is_empty();
-        if is_all && part.weight() <= max_weight {
-            return part;
+        let later_runs = &self.sealed[start + 1..];
+        let needs_no_later_run = first_part.len() >= max_entries || later_runs.is_empty();
+        if needs_no_later_run && first_part.weight() <= max_weight {
+            return first_part;
         }
-        let later = later.iter().flat_map(|run| run.entries.as_slice());
-        let entries = || part.as_slice().iter().chain(later.clone());
-        let count = fitting(entries(), max_entries, max_weight);
-        if count <= part.len() {
-            return part.take(count);
+
+        let later_entries = later_runs.iter().flat_map(|run| run.entries.as_slice());
+        let entries = || first_part.as_slice().iter().chain(later_entries.clone());
+        let count = count_within_limits(entries(), max_entries, max_weight);
+        if count <= first_part.len() {
+            return first_part.take(count);
         }
         Entries::new(from, entries().take(count).cloned().collect::<Vec<_>>())
     }
@@ -139,14 +142,21 @@ impl SealedLogChunks {
     }
 
     fn push(&mut self, entries: Entries) {
-        let through = self.end() + entries.weight();
-        self.sealed.push(SealedLogChunk { entries, through });
+        let cumulative_weight = self.cumulative_weight() + entries.weight();
+        self.sealed.push(SealedLogChunk {
+            entries,
+            cumulative_weight,
+        });
     }
 
-    fn end(&self) -> u64 {
-        self.sealed.last().map_or(self.dropped, |run| run.through)
+    /// Returns the weight of all runs, including the compacted entries.
+    fn cumulative_weight(&self) -> u64 {
+        self.sealed
+            .last()
+            .map_or(self.compacted_weight, |run| run.cumulative_weight)
     }
 
+    /// Returns the position of the run that contains `index`.
     fn position_of(&self, index: LogIndex) -> Option<usize> {
         let newest = self.sealed.last()?;
         if index > newest.entries.last_index() || index < self.sealed[0].entries.first_index() {
@@ -161,11 +171,12 @@ impl SealedLogChunks {
     /// The first guess is right if the last entries have a run each. This is common while entries
     /// are appended one by one.
     fn position_not_before(&self, index: LogIndex) -> usize {
-        let behind = self
+        let distance_from_end = self
             .last_index()
             .and_then(|last| last.number().checked_sub(index.number()));
-        let behind = behind.and_then(|entries| usize::try_from(entries).ok());
-        let guess = behind.and_then(|entries| self.sealed.len().checked_sub(entries.saturating_add(1)));
+        let distance_from_end = distance_from_end.and_then(|distance| usize::try_from(distance).ok());
+        let guess =
+            distance_from_end.and_then(|distance| self.sealed.len().checked_sub(distance.saturating_add(1)));
         match guess {
             Some(position) if self.sealed[position].entries.entry(index).is_some() => position,
             Some(_) | None => self
@@ -174,37 +185,41 @@ impl SealedLogChunks {
         }
     }
 
-    fn merge_short(&mut self) {
-        let short = self.sealed.len() - self.short;
-        if self.short > 1 {
-            let first = self.sealed[short].entries.first_index();
-            let short = self.sealed.drain(short..);
-            let count = short.as_slice().iter().map(|run| run.entries.len()).sum();
-            let mut joined: Vec<Entry> = Vec::with_capacity(count);
-            short.for_each(|run| joined.extend_from_slice(run.entries.as_slice()));
-            self.push(Entries::new(first, joined));
-            self.count_short();
+    /// Merges the short runs at the end into one run.
+    fn merge_short_runs(&mut self) {
+        if self.short_run_count <= 1 {
+            return;
         }
+
+        let first_short = self.sealed.len() - self.short_run_count;
+        let first_index = self.sealed[first_short].entries.first_index();
+        let short_runs = self.sealed.drain(first_short..);
+        let entry_count = short_runs.as_slice().iter().map(|run| run.entries.len()).sum();
+        let mut merged: Vec<Entry> = Vec::with_capacity(entry_count);
+        short_runs.for_each(|run| merged.extend_from_slice(run.entries.as_slice()));
+
+        self.push(Entries::new(first_index, merged));
+        self.recount_short_runs();
     }
 
-    fn count_short(&mut self) {
-        let is_short = |run: &&SealedLogChunk| run.entries.len() < LONG;
-        self.short = self.sealed.iter().rev().take_while(is_short).count();
+    fn recount_short_runs(&mut self) {
+        let is_short = |run: &&SealedLogChunk| run.entries.len() < LONG_RUN_LEN;
+        self.short_run_count = self.sealed.iter().rev().take_while(is_short).count();
     }
 }
 
 /// Returns how many entries are within the limits: at least one if there is one.
-pub(super) fn fitting<'a>(
+pub(super) fn count_within_limits<'a>(
     entries: impl Iterator<Item = &'a Entry>,
     max_entries: usize,
     max_weight: u64,
 ) -> usize {
     let mut weight = 0_u64;
-    let within = |entry: &&Entry| {
+    let fits = |entry: &&Entry| {
         weight = weight.saturating_add(entry.weight());
         weight <= max_weight
     };
     let mut entries = entries.take(max_entries.max(1)).peekable();
-    let any = entries.peek().is_some();
-    entries.take_while(within).count().max(usize::from(any))
+    let has_entries = entries.peek().is_some();
+    entries.take_while(fits).count().max(usize::from(has_entries))
 }

@@ -245,7 +245,7 @@ fn eviction_hides_nothing_but_the_entries() {
             let stored = whole.slice(at, 2, u64::MAX);
             assert_eq!(log.load(&stored), is_evicted, "{case}");
             assert_eq!(log.slice(at, 1, u64::MAX), whole.slice(at, 1, u64::MAX), "{case}");
-            log.keep_loaded(&[]);
+            log.retain_loaded_runs(&[]);
         }
     }
 }

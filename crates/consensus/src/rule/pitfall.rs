@@ -1,7 +1,7 @@
-//! Rules beside [`Rule`], which is released and can't grow.
+//! Further rules that users can disable. [`Rule`] is a released enum, so it can't get new variants.
 //!
-//! The commands of the simulator can't grow either. So each of these is a part of a released rule: a run
-//! begins without it, and restoring the released rule restores it, too.
+//! The simulator's commands can't get new variants either. So each [`Pitfall`] is a part of a released rule.
+//! It can be disabled only at the start of a run, and restoring the released rule restores it, too.
 
 use std::fmt;
 
@@ -29,7 +29,7 @@ impl Pitfall {
         Self::KeepVoteInTerm,
     ];
 
-    /// Returns its bit in a [`RuleSet`]. Those of [`Rule`] count from the other end.
+    /// Returns its bit in a [`RuleSet`]. The bits of [`Rule`] count from the other end.
     pub(super) const fn bit(self) -> u64 {
         1 << (63 - self as u64)
     }
@@ -45,12 +45,12 @@ impl Pitfall {
     }
 }
 
-/// Any rule. Users see one list.
+/// A [`Rule`] or a [`Pitfall`]. Users see both in one list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AnyRule {
     /// A released rule.
     Whole(Rule),
-    /// A part of one.
+    /// A part of a released rule.
     Part(Pitfall),
 }
 

@@ -10,7 +10,7 @@ use crate::progress::{Progress, ReplicationState};
 use crate::types::{LocalTime, LogIndex, LogPosition, NodeId, Snapshot, Term};
 
 impl State {
-    /// Checks that the parts of the state are consistent with each other.
+    /// Checks that the parts of the state are consistent with each other. `own_id` is the server's ID.
     ///
     /// It rejects states that no server can reach, even with disabled rules. A state that is only
     /// possible with a [disabled rule](crate::Rule) is accepted, for example a leader
@@ -19,27 +19,29 @@ impl State {
     /// # Errors
     ///
     /// Returns the first inconsistency.
-    pub fn validate(&self, own: NodeId) -> Result<(), StateError> {
+    pub fn validate(&self, own_id: NodeId) -> Result<(), StateError> {
         self.persistent.validate()?;
-        self.volatile.validate(own, self.persistent.log.last_index())?;
+        self.volatile.validate(own_id, self.persistent.log.last_index())?;
         let snapshot = self.persistent.snapshot.as_ref();
         ensure(
             snapshot.is_none_or(|snapshot| snapshot.last.index <= self.volatile.applied),
             "its snapshot covers entries that it has not applied",
         )?;
-        self.validate_role(own)
+        self.validate_role(own_id)
     }
 
-    fn validate_role(&self, own: NodeId) -> Result<(), StateError> {
+    fn validate_role(&self, own_id: NodeId) -> Result<(), StateError> {
         let has_voted = self.persistent.metadata.vote.is_some();
         match &self.role {
             Role::Follower(follower) => {
                 ensure(
-                    follower.leader != Some(own),
+                    follower.leader != Some(own_id),
                     "a follower's leader is another node of the cluster",
                 )?;
-                let incoming = follower.incoming.as_ref();
-                incoming.map_or(Ok(()), |incoming| self.validate_incoming(follower, incoming))
+                match &follower.incoming {
+                    Some(incoming) => self.validate_incoming(follower, incoming),
+                    None => Ok(()),
+                }
             }
             Role::PreCandidate(candidate) => validate_votes(&candidate.granted, &candidate.refused),
             Role::Candidate(candidate) => {
@@ -48,7 +50,7 @@ impl State {
             }
             Role::Leader(leader) => {
                 ensure(has_voted, "a leader has voted")?;
-                self.validate_peers(own, leader)
+                self.validate_leader(own_id, leader)
             }
         }
     }
@@ -57,10 +59,10 @@ impl State {
     /// from a known leader.
     fn validate_incoming(&self, follower: &Follower, incoming: &Incoming) -> Result<(), StateError> {
         let is_new = incoming.last.index > self.volatile.commit && incoming.last.index <= MAX_SNAPSHOT_INDEX;
-        let is_of_a_term =
+        let has_possible_term =
             incoming.last.term > Term::default() && incoming.last.term <= self.persistent.metadata.term;
         ensure(
-            is_new && is_of_a_term && follower.leader.is_some(),
+            is_new && has_possible_term && follower.leader.is_some(),
             "it receives a snapshot without a leader, or a snapshot that can't exist",
         )?;
         ensure(
@@ -70,19 +72,21 @@ impl State {
     }
 
     /// A leader must track all other members. It may also track members that are being removed.
-    fn validate_peers(&self, own: NodeId, leader: &Leader) -> Result<(), StateError> {
-        let mut others = self.configuration().peers_of(own);
+    fn validate_leader(&self, own_id: NodeId, leader: &Leader) -> Result<(), StateError> {
+        let mut other_members = self.configuration().peers_of(own_id);
         ensure(
-            others.all(|peer| leader.peers.contains_key(&peer)) && !leader.peers.contains_key(&own),
+            other_members.all(|peer| leader.peers.contains_key(&peer)) && !leader.peers.contains_key(&own_id),
             "a leader's peers are not the other nodes",
         )?;
+
         let last = self.persistent.log.last_index();
         ensure(
             leader.peers.values().all(|peer| peer.is_valid_for(last)),
             "a leader's next index or one of its sent requests is out of range",
         )?;
+
         let snapshot = self.persistent.snapshot.as_ref();
-        let is_sent = |peer: &Progress| match peer.flow {
+        let has_data_to_send = |peer: &Progress| match peer.flow {
             ReplicationState::Probe(_) | ReplicationState::Replicate { .. } => {
                 peer.next > self.persistent.log.base().index
             }
@@ -93,13 +97,16 @@ impl State {
             }),
         };
         ensure(
-            leader.peers.values().all(is_sent),
+            leader.peers.values().all(has_data_to_send),
             "a leader must send entries that it no longer has, or a snapshot that it does not have",
         )?;
-        let newest = Some(leader.reading.round);
-        let is_begun = |peer: &Progress| peer.doubted <= newest && peer.lost.map(|lost| lost.since) <= newest;
+
+        let current_round = Some(leader.reading.round);
+        let has_only_started_rounds = |peer: &Progress| {
+            peer.doubted <= current_round && peer.lost.map(|lost| lost.since) <= current_round
+        };
         ensure(
-            leader.peers.values().all(is_begun),
+            leader.peers.values().all(has_only_started_rounds),
             "a follower lost data in a round of heartbeats that has not begun",
         )?;
         ensure(
@@ -124,21 +131,21 @@ impl State {
     /// Fails if a stored time is later.
     pub fn validate_times(&self, now: LocalTime) -> Result<(), StateError> {
         let volatile = &self.volatile;
-        let passed_on = volatile.passed_on.iter();
-        let passed_on = passed_on.flat_map(|request| {
+        let forwarding_times = volatile.passed_on.iter().flat_map(|request| {
             let superseded = request.superseded.unwrap_or_default();
             [request.since, request.sent, superseded]
         });
-        let of_leader = match &self.role {
+        let leader_times = match &self.role {
             Role::Leader(leader) => leader.times(),
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => Vec::new(),
         };
+
         let mut times = volatile
             .heard
             .into_iter()
             .chain(volatile.contact)
-            .chain(passed_on)
-            .chain(of_leader);
+            .chain(forwarding_times)
+            .chain(leader_times);
         ensure(
             times.all(|time| time <= now),
             "one of its times is later than its clock",
@@ -149,21 +156,21 @@ impl State {
 impl Leader {
     /// Returns all times stored in the leader's state.
     fn times(&self) -> Vec<LocalTime> {
-        let sending = |peer: &Progress| match &peer.flow {
+        let last_snapshot_progress = |peer: &Progress| match &peer.flow {
             ReplicationState::Probe(_) | ReplicationState::Replicate { .. } => None,
             ReplicationState::Snapshot(sending) => Some(sending.grew),
         };
-        let heard = self.peers.values().map(|peer| peer.heard);
-        let rounds = self.reading.open.iter().map(|(_, sent)| *sent);
-        let times = heard
-            .chain(self.peers.values().filter_map(sending))
+        self.peers
+            .values()
+            .map(|peer| peer.heard)
+            .chain(self.peers.values().filter_map(last_snapshot_progress))
             .chain(self.transfer.map(|transfer| transfer.since))
             .chain(self.catching_up.values().map(|round| round.since))
-            .chain(rounds)
+            .chain(self.reading.open.iter().map(|(_, sent)| *sent))
             .chain(self.reading.waiting.iter().map(|read| read.since))
             .chain(self.reading.confirmed.map(|confirmed| confirmed.sent))
-            .chain(self.stamped.map(|(_, at)| at));
-        times.collect()
+            .chain(self.stamped.map(|(_, written_at)| written_at))
+            .collect()
     }
 }
 
@@ -193,11 +200,11 @@ impl Persistent {
 }
 
 impl Volatile {
-    fn validate(&self, own: NodeId, last: LogIndex) -> Result<(), StateError> {
+    fn validate(&self, own_id: NodeId, last: LogIndex) -> Result<(), StateError> {
         let ids: BTreeSet<_> = self.passed_on.iter().map(|request| request.id).collect();
         ensure(
             ids.len() == self.passed_on.len()
-                && self.passed_on.iter().all(|request| request.to != own)
+                && self.passed_on.iter().all(|request| request.to != own_id)
                 && self.passed_on.iter().is_sorted_by_key(|request| request.since),
             "it has forwarded a request twice, to itself, or out of order",
         )?;
@@ -213,16 +220,19 @@ impl Durability {
             self.flushed <= self.begun && self.begun.number() < u64::MAX,
             "its disk has more writes than it has started",
         )?;
+
         let sequences = self.under_way.iter().map(|(sequence, _)| sequence.number());
         ensure(
             sequences.eq(self.flushed.number() + 1..=self.begun.number()),
             "its unfinished writes are not the ones after the last finished one",
         )?;
-        let reached = self.under_way.iter().map(|(_, index)| *index);
-        let mut reached = std::iter::once(self.through).chain(reached);
-        ensure(reached.clone().is_sorted(), "its writes under way go back")?;
+
+        // The last index on disk now, and after each write in progress.
+        let after_each_write = self.under_way.iter().map(|(_, index)| *index);
+        let mut last_indices = std::iter::once(self.through).chain(after_each_write);
+        ensure(last_indices.clone().is_sorted(), "its writes under way go back")?;
         ensure(
-            reached.next_back() == Some(last),
+            last_indices.next_back() == Some(last),
             "its log has entries that were never written, or its disk has more entries than its log",
         )?;
         ensure(
@@ -254,6 +264,10 @@ fn validate_votes(granted: &BTreeSet<NodeId>, refused: &BTreeSet<NodeId>) -> Res
     ensure(granted.is_disjoint(refused), "a vote is both granted and refused")
 }
 
-fn ensure(holds: bool, what: &'static str) -> Result<(), StateError> {
-    if holds { Ok(()) } else { Err(StateError(what)) }
+fn ensure(condition: bool, error_message: &'static str) -> Result<(), StateError> {
+    if condition {
+        Ok(())
+    } else {
+        Err(StateError(error_message))
+    }
 }

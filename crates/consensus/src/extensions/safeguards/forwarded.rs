@@ -12,20 +12,20 @@ impl Raft {
     #[doc(hidden)]
     pub fn __private_refuse_forwarded(&mut self, refusal: Option<ProposalRefusal>) {
         if let Some(safeguards) = &mut self.safeguards {
-            safeguards.refusal = refusal;
+            safeguards.forward_refusal = refusal;
         }
     }
 
-    /// Returns why a leader must refuse a new request of this server, or `None`.
+    /// Returns why a leader must refuse a new request that `from` has forwarded, or `None`.
     pub(crate) fn reason_to_refuse_forwarded(&self, from: NodeId) -> Option<ProposalRefusal> {
         if self.has_removed(from) {
             return Some(ProposalRefusal::NotAMember);
         }
-        self.safeguards.as_ref()?.refusal
+        self.safeguards.as_ref()?.forward_refusal
     }
 
     /// Returns how long the forwarded requests may need to reach the leader.
-    pub(crate) fn forwarding_time(&self) -> Duration {
+    pub(crate) fn forwarding_transit_time(&self) -> Duration {
         if self.safeguards.is_none() {
             return Duration::ZERO;
         }

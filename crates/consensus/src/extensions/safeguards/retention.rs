@@ -14,7 +14,7 @@ use crate::types::{LogIndex, Round};
 const RETAINED_WEIGHT_MAX: u64 = 32 << 20;
 
 impl Raft {
-    /// Lets up to this weight of entries stay behind a snapshot, for followers that answer. This is no API.
+    /// Keeps up to `weight` bytes of entries behind a snapshot, for followers that answer. This is no API.
     #[doc(hidden)]
     pub fn __private_keep_for_followers(&mut self, weight: u64) {
         if let Some(safeguards) = &mut self.safeguards {
@@ -22,8 +22,10 @@ impl Raft {
         }
     }
 
-    /// While the disk is short, only a few entries stay behind a snapshot, and only for a follower that needs
-    /// them. A single one can keep a whole file of the log. This is no API.
+    /// Sets whether disk space is short. This is no API.
+    ///
+    /// If it is, only a few entries stay behind a snapshot, and only for a follower that needs them. A single
+    /// entry can keep a whole log file from being deleted.
     #[doc(hidden)]
     pub fn __private_note_short_disk(&mut self, is_short: bool) {
         if let Some(safeguards) = &mut self.safeguards {
@@ -45,49 +47,57 @@ impl Raft {
     }
 
     /// Returns the last entry that a snapshot through `last` removes from the log.
-    pub(crate) fn last_compacted(&self, last: LogIndex) -> LogIndex {
-        let (log, policy) = (&self.state.persistent.log, self.settings.limits.compaction);
+    pub(crate) fn base_after_snapshot(&self, last: LogIndex) -> LogIndex {
+        let log = &self.state.persistent.log;
+        let policy = self.settings.limits.compaction;
         let retain = if self.is_disk_short() { 0 } else { policy.retain };
         let mut base = LogIndex::new(last.number().saturating_sub(retain)).max(log.base().index);
 
         // The policy counts entries, which can be of any size. Drop the oldest eighth until the rest fits.
-        let most = policy.weight.unwrap_or(u64::MAX).min(RETAINED_WEIGHT_MAX);
-        while self.safeguards.is_some() && log.weight_between(base, last) > most {
+        let weight_limit = policy.weight.unwrap_or(u64::MAX).min(RETAINED_WEIGHT_MAX);
+        while self.safeguards.is_some() && log.weight_between(base, last) > weight_limit {
             base = LogIndex::new(base.number() + last.since(base).div_ceil(8));
         }
 
         // Entries that a follower still needs have their own limit.
-        self.oldest_needed(last).map_or(base, |needed| base.min(needed))
+        self.base_needed_by_followers(last)
+            .map_or(base, |needed| base.min(needed))
     }
 
-    /// Returns the entry after which the slowest follower continues, of those for which the leader keeps
-    /// its log. Without these entries, a follower would need the next snapshot as soon as it has this one.
-    fn oldest_needed(&self, last: LogIndex) -> Option<LogIndex> {
-        let most = if self.is_disk_short() {
+    /// Returns the highest base that still lets the followers continue from the log. Returns `None` if the
+    /// leader keeps entries for no follower.
+    ///
+    /// Without these entries, a follower would need the next snapshot as soon as it has this one.
+    fn base_needed_by_followers(&self, last: LogIndex) -> Option<LogIndex> {
+        let weight_limit = if self.is_disk_short() {
             RETAINED_WEIGHT_MAX
         } else {
             self.kept_weight()
         };
-        let (1.., Role::Leader(leader)) = (most, &self.state.role) else {
+        if weight_limit == 0 {
+            return None;
+        }
+        let Role::Leader(leader) = &self.state.role else {
             return None;
         };
-        let (log, now) = (&self.state.persistent.log, self.batch.now);
+        let log = &self.state.persistent.log;
+        let now = self.batch.now;
 
-        // `heard` is also set when the leadership begins.
+        // `heard` is also set when the leadership begins, so only a round proves an answer.
         let peers = leader.peers.values().filter(|peer| peer.round > Round::default());
         // A follower that is down must not keep the log from shrinking.
         let answering = peers.filter(|peer| now.since(peer.heard) < self.settings.election_timeout);
 
         // Entries in flight can be lost, so only the match index counts while they flow. In the other states
         // it can be unknown, and the next request begins at the next index.
-        let needed = answering.map(|peer| match peer.flow {
+        let needed_bases = answering.map(|peer| match peer.flow {
             ReplicationState::Replicate { .. } => peer.matched,
             ReplicationState::Probe(_) | ReplicationState::Snapshot(_) => peer.next.previous(),
         });
 
         // A follower whose entries are gone or too heavy needs a snapshot anyway.
-        needed
-            .filter(|&after| after >= log.base().index && log.weight_between(after, last) <= most)
+        needed_bases
+            .filter(|&base| base >= log.base().index && log.weight_between(base, last) <= weight_limit)
             .min()
     }
 }

@@ -11,34 +11,34 @@ use crate::types::{AppendEntriesResponse, LocalTime, LogIndex, Message, NodeId, 
 
 impl Raft {
     /// Answers a new round of heartbeats at once, if the acknowledgement up to `through` must wait for the
-    /// disk. Otherwise a leader would take followers with slow disks for lost, and step down.
-    pub(crate) fn acknowledge_durable(&mut self, leader: NodeId, through: LogIndex, round: Round) {
+    /// disk. Otherwise a leader would consider followers with slow disks lost, and step down.
+    pub(crate) fn acknowledge_durable_prefix(&mut self, leader: NodeId, through: LogIndex, round: Round) {
         let Some(safeguards) = &mut self.safeguards else {
             return;
         };
-        let last_round = std::mem::replace(&mut safeguards.round, round);
+        let last_round = std::mem::replace(&mut safeguards.last_leader_round, round);
 
         // The response claims only what is on the disk already, so it is safe to send now. One for each round
         // is enough.
         let durable = self.state.volatile.durability.through;
         if round != last_round && durable < through {
-            let reply = AppendEntriesResponse::Matched {
+            let response = AppendEntriesResponse::Matched {
                 through: durable,
                 round,
             };
             self.draft(
                 leader,
-                Message::AppendEntriesResponse(reply),
+                Message::AppendEntriesResponse(response),
                 DurabilityRequirement::Log(durable),
             );
         }
     }
 
-    /// Records that a long message of another server is arriving. Its heartbeats and responses wait
-    /// behind that message, but it is alive.
+    /// Reports that a long message from another server is still arriving. That server is alive, although its
+    /// heartbeats and responses wait behind the message.
     ///
-    /// A follower tells its leader so, with a refusal in the leader's own term. That proves nothing about
-    /// the log, a read or a lease.
+    /// A follower shows its leader that it is alive, too: it sends a refusal in the leader's own term. That
+    /// proves nothing about the log, a read or a lease.
     pub fn note_arriving(&mut self, now: LocalTime, from: NodeId) {
         self.batch.now = now;
         if let Role::Leader(leader) = &mut self.state.role {
@@ -49,16 +49,18 @@ impl Raft {
             // The message counts as a heartbeat.
             self.batch.election = Some(TimerChange::Restart);
             let volatile = &mut self.state.volatile;
-            (volatile.heard, volatile.contact) = (Some(now), Some(now));
+            volatile.heard = Some(now);
+            volatile.contact = Some(now);
 
             // The answers to forwarded requests wait behind it, too. So their time limits begin again.
             for request in &mut volatile.passed_on {
-                (request.since, request.sent) = (now, now);
+                request.since = now;
+                request.sent = now;
             }
 
             // The leader gets no other response until its message is complete.
-            let sign = Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm);
-            self.draft(from, sign, DurabilityRequirement::Metadata);
+            let sign_of_life = Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm);
+            self.draft(from, sign_of_life, DurabilityRequirement::Metadata);
         }
     }
 }

@@ -5,32 +5,50 @@ use std::time::Duration;
 use crate::extensions::setbacks::SnapshotSendBackoffs;
 use crate::raft::Raft;
 use crate::state::Role;
-use crate::types::{ChangeRefusal, LocalTime, NodeId};
+use crate::types::{ChangeRefusal, LocalTime, LogIndex, NodeId};
+
+/// A server that lacks entries of the leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct Stall {
+    /// The last entry that the server has stored.
+    stored: LogIndex,
+    /// When the leader first saw the server lag at that entry.
+    since: LocalTime,
+}
 
 impl Raft {
-    /// Notes which servers lack entries, including the leader's own disk. A server whose disk hangs or
+    /// Records which servers lack entries, including the leader's own disk. A server whose disk hangs or
     /// whose log is full still answers, so only its match index shows the trouble.
-    pub(crate) fn note_stalls(&mut self) {
+    pub(crate) fn update_stalls(&mut self) {
         let (Some(safeguards), Role::Leader(leader)) = (&mut self.safeguards, &self.state.role) else {
             return;
         };
         let last = self.state.persistent.log.last_index();
-        let own = (self.settings.id, self.state.volatile.durability.through);
-        let stored = leader.peers.iter().map(|(id, peer)| (*id, peer.matched));
+        let now = self.batch.now;
+        let own_progress = (self.settings.id, self.state.volatile.durability.through);
+        let peer_progress = leader.peers.iter().map(|(id, peer)| (*id, peer.matched));
 
-        // A server that has everything is idle, not stalled. Any progress begins the wait again.
-        let earlier = std::mem::take(&mut safeguards.stalls);
-        for (server, index) in stored.chain([own]).filter(|(_, index)| *index < last) {
-            let same = earlier.get(&server).filter(|(before, _)| *before == index);
-            let stall = same.copied().unwrap_or((index, self.batch.now));
-            safeguards.stalls.insert(server, stall);
+        let previous_stalls = std::mem::take(&mut safeguards.stalls);
+        for (server, stored) in peer_progress.chain([own_progress]) {
+            // A server that has everything is idle, not stalled.
+            if stored >= last {
+                continue;
+            }
+
+            // Any progress begins the wait again.
+            let since = match previous_stalls.get(&server) {
+                Some(stall) if stall.stored == stored => stall.since,
+                Some(_) | None => now,
+            };
+            safeguards.stalls.insert(server, Stall { stored, since });
         }
     }
 
+    /// Clears the stalls and snapshot backoffs of an earlier leadership.
     pub(crate) fn forget_stalls(&mut self) {
         if let Some(safeguards) = &mut self.safeguards {
             safeguards.stalls.clear();
-            safeguards.setbacks = SnapshotSendBackoffs::default();
+            safeguards.snapshot_backoffs = SnapshotSendBackoffs::default();
         }
     }
 
@@ -47,7 +65,9 @@ impl Raft {
         }
 
         match safeguards.stalls.get(&server) {
-            Some(&(stored, since)) if self.batch.now.since(since) >= self.settings.election_timeout => {
+            Some(&Stall { stored, since })
+                if self.batch.now.since(since) >= self.settings.election_timeout =>
+            {
                 let entries = self.state.persistent.log.last_index().since(stored);
                 Err(ChangeRefusal::LagsBehind { server, entries })
             }
@@ -62,7 +82,7 @@ impl Raft {
         let (Some(safeguards), Role::Leader(leader)) = (&self.safeguards, &self.state.role) else {
             return false;
         };
-        let Some(&(stored, since)) = safeguards.stalls.get(&self.settings.id) else {
+        let Some(&Stall { stored, since }) = safeguards.stalls.get(&self.settings.id) else {
             return false;
         };
 
@@ -78,13 +98,17 @@ impl Raft {
     /// timeout. This is no API.
     #[doc(hidden)]
     pub fn __private_lacks_storing_majority(&self, now: LocalTime) -> bool {
-        let (Some(safeguards), true) = (&self.safeguards, self.is_leader()) else {
+        let Some(safeguards) = &self.safeguards else {
             return false;
         };
+        if !self.is_leader() {
+            return false;
+        }
+
         let configuration = self.configuration();
-        let stalled = safeguards.stalls.iter().filter(|(server, (_, since))| {
-            now.since(*since) >= self.settings.election_timeout && configuration.voters.contains(server)
+        let stalled_voters = safeguards.stalls.iter().filter(|(server, stall)| {
+            now.since(stall.since) >= self.settings.election_timeout && configuration.voters.contains(server)
         });
-        configuration.voters.len() - stalled.count() < configuration.majority()
+        configuration.voters.len() - stalled_voters.count() < configuration.majority()
     }
 }
