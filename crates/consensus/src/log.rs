@@ -218,7 +218,8 @@ impl Log {
         self.term_at(index).map(|term| LogPosition::new(index, term))
     }
 
-    /// Returns the entry at `index`, or `None` if it is outside the log or [evicted](Self::evict_through).
+    /// Returns the entry at `index`, or `None` if it is outside the log, or [evicted](Self::evict_through)
+    /// and not loaded again.
     pub fn entry(&self, index: LogIndex) -> Option<&Entry> {
         let last_sealed_index = self.last_sealed_index();
         if index > last_sealed_index {
