@@ -7,14 +7,14 @@
 //!
 //! The log is a sequence of files: `wal-0000000001.log`, `wal-0000000002.log` and so on. Each
 //! begins with a header. The header holds a magic number, the version, cluster, node and segment
-//! number, and the state after all earlier segments. Only the commands of the entries are missing
-//! in it.
+//! number, and the state after all earlier segments. That state includes everything except the
+//! payloads of the entries.
 //!
 //! The log starts a new segment when the current one has reached [`WalOptions::segment_bytes`] or
 //! names a snapshot. First it syncs the old segment, then it writes and syncs the new header. So
 //! every segment except the last is complete. Before the old segment is closed, batches whose syncs
-//! are still running are written again: one of those syncs may have failed already without a
-//! report.
+//! are still running are written again: one of those syncs may have failed without having
+//! reported it yet.
 //!
 //! # Batches
 //!
@@ -31,9 +31,9 @@
 //! so zeros up to the end of the last segment are always unused space. A closed segment is
 //! truncated to the end of its last batch.
 //!
-//! Such a log also spares the syncs of a new segment after each small snapshot. Its segment ends when the
-//! snapshots that it names have [`WalOptions::segment_bytes`] together. And another thread removes its
-//! old files, if the disk allows that.
+//! A log with preallocated space favors speed over disk space in two more ways. It does not start and
+//! sync a new segment after each small snapshot, but only when the snapshots of the segment add up to
+//! [`WalOptions::segment_bytes`]. And it removes old files on another thread, if the disk allows that.
 //!
 //! # Snapshots
 //!
@@ -143,9 +143,9 @@ impl fmt::Display for Identity {
 /// Options of a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct WalOptions {
-    /// Size in bytes from which a segment gets no more batches. The last batch can exceed it.
+    /// Size in bytes at which the log starts a new segment. The last batch of a segment can exceed it.
     pub segment_bytes: u64,
-    /// Files are extended with zeros to a multiple of this many bytes, but not past
+    /// Step of preallocation, in bytes. Files are extended with zeros to a multiple of it, but not past
     /// `segment_bytes`. With 0, a file grows only as needed. On a nearly full disk, larger values
     /// make writes fail earlier.
     pub room_bytes: u64,
@@ -183,9 +183,9 @@ pub struct TornTail {
     pub file: String,
     /// Offset in bytes where the last complete batch ends.
     pub offset: u64,
-    /// Number of bytes that followed it.
+    /// Number of bytes after `offset`.
     pub bytes: u64,
-    /// Why they can't be read.
+    /// Why these bytes can't be read.
     pub reason: Damage,
 }
 
@@ -210,20 +210,33 @@ pub struct Wal<D> {
     disk: D,
     identity: Identity,
     options: WalOptions,
-    tail: SegmentWritePosition,
+    position: SegmentWritePosition,
     target: TargetSegment,
     state: WalBookkeeping,
     /// Number of the last snapshot that was begun on another thread.
-    begun_snapshot: Option<SnapshotNumber>,
-    /// Those of them that a write can still name, with their last entries. Their numbers can be lower than
-    /// that of the current one: a server can take its own snapshot while it receives the leader's.
-    awaited_snapshots: Vec<(SnapshotNumber, LogIndex)>,
+    last_background_snapshot: Option<SnapshotNumber>,
+    /// Snapshots begun on another thread that a later write can still name. Their files must not be removed.
+    ///
+    /// Their numbers can be lower than the current snapshot's, because a server can take its own snapshot
+    /// while it receives the leader's.
+    awaited_snapshots: Vec<AwaitedSnapshot>,
     removal: BackgroundFileRemoval,
-    failed: bool,
+    /// True after a failed write. See [`WalError::Failed`].
+    has_failed: bool,
 }
 
-/// Returns what a snapshot counts towards the end of its segment. The minimum limits the number of files.
-fn weight_of(snapshot: &SnapshotFileRef) -> u64 {
+/// A snapshot whose file was begun on another thread, and that no record names yet.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct AwaitedSnapshot {
+    number: SnapshotNumber,
+    /// Index of the last entry that the snapshot includes.
+    last_index: LogIndex,
+}
+
+/// Returns how many bytes a snapshot counts towards [`WalOptions::segment_bytes`].
+///
+/// The minimum limits the number of snapshot files per segment.
+fn snapshot_weight(snapshot: &SnapshotFileRef) -> u64 {
     snapshot.bytes.clamp(1 << 20, 1 << 40)
 }
 
@@ -235,7 +248,7 @@ struct TargetSegment {
 }
 
 impl TargetSegment {
-    fn of(identity: Identity, segment: SegmentNumber) -> Self {
+    fn new(identity: Identity, segment: SegmentNumber) -> Self {
         Self {
             file: segment.file_name(),
             seed: ChecksumSeed::new(identity, segment.number()),
@@ -255,7 +268,7 @@ struct SegmentWritePosition {
     file_bytes: u64,
     /// Offset up to which the segment is synced.
     synced: u64,
-    /// The [weight](weight_of) of the snapshots that the segment names.
+    /// The total [weight](snapshot_weight) of the snapshots that the segment names.
     snapshot_bytes: u64,
 }
 
@@ -276,69 +289,74 @@ impl SegmentWritePosition {
 impl<D: Disk> Wal<D> {
     /// Opens the log on a disk, or creates it if there is none. All recovered data is durable.
     pub fn open(disk: D, identity: Identity, options: WalOptions) -> Result<(Self, Recovered), OpenError> {
-        Self::open_for(disk, identity, options, ScanScope::Everything)
+        Self::open_with_scope(disk, identity, options, ScanScope::Everything)
     }
 
-    /// The same, but the entries stay on the disk. [`entries_from`](Self::entries_from) reads them.
+    /// Like [`open`](Self::open), but leaves the entries on the disk. [`entries_from`](Self::entries_from)
+    /// reads them.
     pub(crate) fn open_without_entries(
         disk: D,
         identity: Identity,
         options: WalOptions,
     ) -> Result<(Self, Recovered), OpenError> {
-        Self::open_for(disk, identity, options, ScanScope::NoEntries)
+        Self::open_with_scope(disk, identity, options, ScanScope::NoEntries)
     }
 
-    fn open_for(
+    fn open_with_scope(
         mut disk: D,
         identity: Identity,
         options: WalOptions,
         scope: ScanScope,
     ) -> Result<(Self, Recovered), OpenError> {
-        let mut scan = WalScan::of(&disk, identity, scope)?;
-        let tail = repair(&mut disk, &mut scan, identity, options)?;
+        let mut scan = WalScan::read(&disk, identity, scope)?;
+        let position = repair(&mut disk, &mut scan, identity, options)?;
         let (state, recovered) = scan.into_recovered();
-        Ok((Self::at(disk, identity, options, tail, state), recovered))
+        Ok((
+            Self::from_parts(disk, identity, options, position, state),
+            recovered,
+        ))
     }
 
-    fn at(
+    fn from_parts(
         disk: D,
         identity: Identity,
         options: WalOptions,
-        tail: SegmentWritePosition,
+        position: SegmentWritePosition,
         state: WalBookkeeping,
     ) -> Self {
         Self {
             disk,
             identity,
             options,
-            tail,
-            target: TargetSegment::of(identity, tail.segment),
+            position,
+            target: TargetSegment::new(identity, position.segment),
             state,
-            begun_snapshot: None,
+            last_background_snapshot: None,
             awaited_snapshots: Vec::new(),
             removal: BackgroundFileRemoval::default(),
-            failed: false,
+            has_failed: false,
         }
     }
 
     /// Returns what [`open`](Self::open) would recover. Changes nothing.
     pub fn inspect(disk: &D, identity: Identity) -> Result<Recovered, OpenError> {
-        Ok(WalScan::of(disk, identity, ScanScope::Everything)?
-            .into_recovered()
-            .1)
+        let scan = WalScan::read(disk, identity, ScanScope::Everything)?;
+        let (_, recovered) = scan.into_recovered();
+        Ok(recovered)
     }
 
     /// True if the server of this log has neither voted nor acknowledged anything.
     pub(crate) fn is_unused(disk: &D, identity: Identity) -> Result<bool, OpenError> {
-        Ok(WalScan::of(disk, identity, ScanScope::NoEntries)?.state.outline == WalStateSummary::default())
+        let scan = WalScan::read(disk, identity, ScanScope::NoEntries)?;
+        Ok(scan.state.summary == WalStateSummary::default())
     }
 
     /// True if the disk holds a segment file, readable or not.
     pub fn is_on(disk: &D) -> io::Result<bool> {
-        Ok(disk
-            .list()?
+        let names = disk.list()?;
+        Ok(names
             .iter()
-            .any(|name| SegmentNumber::of_file(name).is_some()))
+            .any(|name| SegmentNumber::from_file_name(name).is_some()))
     }
 
     /// Returns the disk.
@@ -356,16 +374,16 @@ impl<D: Disk> Wal<D> {
     /// synced, so that later damage at its end is not mistaken for a torn tail. If this fails, the
     /// log is left as after a crash.
     pub fn close(mut self) -> D {
-        if !self.failed {
-            drop(self.mark().write(&mut self.disk));
+        if !self.has_failed {
+            drop(self.sync_mark().write(&mut self.disk));
         }
         self.disk
     }
 
-    fn mark(&self) -> SyncMark {
+    fn sync_mark(&self) -> SyncMark {
         SyncMark {
-            segment: self.tail.segment,
-            synced: self.tail.synced,
+            segment: self.position.segment,
+            synced: self.position.synced,
         }
     }
 
@@ -376,89 +394,116 @@ impl<D: Disk> Wal<D> {
 
     /// Number of the current segment.
     pub fn segment(&self) -> SegmentNumber {
-        self.tail.segment
+        self.position.segment
     }
 
     /// Offset of the next batch in the current segment, in bytes.
     pub fn end(&self) -> u64 {
-        self.tail.end
+        self.position.end
     }
 
     /// Offset up to which the current segment is known to be durable, in bytes.
     pub fn synced(&self) -> u64 {
-        self.tail.synced
+        self.position.synced
     }
 
+    /// Writes one batch to the current segment, or to a new one if that is full, and begins its sync.
     fn begin_batch(&mut self, write: &Write) -> Result<WalSync<D::Sync>, WalError> {
-        if self.is_full() {
-            self.roll()?;
+        if self.is_segment_full() {
+            self.start_next_segment()?;
         }
+
         let snapshot = match &write.snapshot {
             Some(snapshot) => Some(SnapshotToRecord::new(
                 self.identity,
-                self.next_snapshot()?,
+                self.next_snapshot_number()?,
                 snapshot,
             )),
             None => None,
         };
-        let named = snapshot.as_ref().map(SnapshotToRecord::named);
-        self.apply(write, named)?;
+
+        // The state rejects a write that does not continue the log, before its batch reaches the disk.
+        let snapshot_ref = snapshot.as_ref().map(SnapshotToRecord::file_ref);
+        self.apply_to_state(write, snapshot_ref)?;
+
         let TargetSegment { file, seed } = &self.target;
-        let (tail, locations) = (self.tail, &mut self.state.locations);
-        let note_run =
-            |bytes, run: &Entries| locations.add(tail.segment, bytes, run.first_index(), run.last_index());
-        let mut batch = record::encode_batch(*seed, tail.end, tail.synced, write, named.as_ref(), note_run)?;
-        let end = self.tail.end + batch.len() as u64;
-        let room = self.padding_after(end);
-        batch.resize(batch.len() + room, 0);
+        let position = self.position;
+        let locations = &mut self.state.locations;
+        let record_location = |bytes, entries: &Entries| {
+            locations.add(
+                position.segment,
+                bytes,
+                entries.first_index(),
+                entries.last_index(),
+            );
+        };
+        let mut batch = record::encode_batch(
+            *seed,
+            position.end,
+            position.synced,
+            write,
+            snapshot_ref.as_ref(),
+            record_location,
+        )?;
+        let end = self.position.end + batch.len() as u64;
+        let padding = self.padding_after(end);
+        batch.resize(batch.len() + padding, 0);
+
+        // The snapshot file must be durable before a record names it.
         if let Some(snapshot) = snapshot {
             snapshot.write_file(&mut self.disk)?;
         }
         let sync = self
             .disk
-            .write_at(file, self.tail.end, &batch)
+            .write_at(file, self.position.end, &batch)
             .and_then(|()| self.disk.begin_sync(file));
         let sync = sync.map_err(|source| WalError::Disk {
             file: file.clone(),
             source,
         })?;
-        self.tail.file_bytes = self.tail.file_bytes.max(end + room as u64);
-        self.tail.end = end;
-        self.tail.snapshot_bytes += named.as_ref().map_or(0, weight_of);
-        Ok(WalSync::new(self.tail.segment, self.tail.end, sync))
+
+        self.position.file_bytes = self.position.file_bytes.max(end + padding as u64);
+        self.position.end = end;
+        self.position.snapshot_bytes += snapshot_ref.as_ref().map_or(0, snapshot_weight);
+        Ok(WalSync::new(self.position.segment, self.position.end, sync))
     }
 
-    /// True if speed counts more than disk space.
-    fn is_tuned(&self) -> bool {
+    /// True if the log preallocates space, and so prefers speed to a small size on the disk.
+    fn favors_speed(&self) -> bool {
         self.options.room_bytes > 0
     }
 
-    /// True if the next batch can be written at once.
+    /// True if the log can write the next batch without starting a new segment first.
     pub(crate) fn is_ready(&self) -> bool {
-        !self.failed && !self.is_full()
+        !self.has_failed && !self.is_segment_full()
     }
 
-    /// Begins a new segment after a snapshot or a compaction, if the files that it replaces must not wait for
-    /// further writes. That is so if the segment is full, or if the volume has no room to fill it.
+    /// Frees the files that a snapshot or a compaction has replaced, by starting a new segment.
+    ///
+    /// Does so only if the segment is full, or if the volume has no room to fill it. Otherwise the files stay
+    /// until later writes fill the segment.
     pub(crate) fn free_replaced_files(&mut self, space: DiskSpace) -> Result<(), WalError> {
-        if !self.is_full() && space.has_room_for(self.options.segment_bytes) {
+        if !self.is_segment_full() && space.has_room_for(self.options.segment_bytes) {
             return Ok(());
         }
-        let rolled = self.roll();
-        self.failed = rolled.is_err();
-        rolled
+
+        let result = self.start_next_segment();
+        self.has_failed = result.is_err();
+        result
     }
 
     /// True if the next batch must go into a new segment.
-    fn is_full(&self) -> bool {
+    fn is_segment_full(&self) -> bool {
         let SegmentWritePosition {
             start,
             end,
             snapshot_bytes,
             ..
-        } = self.tail;
-        let ends_at_snapshot = snapshot_bytes > 0 && !self.is_tuned();
-        end > start && (end.max(snapshot_bytes) >= self.options.segment_bytes || ends_at_snapshot)
+        } = self.position;
+        let has_batches = end > start;
+        let has_reached_limit = end.max(snapshot_bytes) >= self.options.segment_bytes;
+        let ends_at_snapshot = snapshot_bytes > 0 && !self.favors_speed();
+        has_batches && (has_reached_limit || ends_at_snapshot)
     }
 
     /// Returns how many zeros to add to a batch that ends at `end`.
@@ -467,28 +512,34 @@ impl<D: Disk> Wal<D> {
             segment_bytes,
             room_bytes,
         } = self.options;
-        if end <= self.tail.file_bytes || room_bytes == 0 {
+        if end <= self.position.file_bytes || room_bytes == 0 {
             return 0;
         }
-        let full = end.checked_next_multiple_of(room_bytes).unwrap_or(end);
-        let room = full.min(segment_bytes).saturating_sub(end);
-        usize::try_from(room).unwrap_or_default()
+
+        let rounded_end = end.checked_next_multiple_of(room_bytes).unwrap_or(end);
+        let padding = rounded_end.min(segment_bytes).saturating_sub(end);
+        usize::try_from(padding).unwrap_or_default()
     }
 
-    fn next_snapshot(&self) -> Result<SnapshotNumber, WalError> {
-        let current = self.state.outline.snapshot.as_ref();
-        SnapshotNumber::after(current, self.begun_snapshot).ok_or(WalError::TooLarge)
+    fn next_snapshot_number(&self) -> Result<SnapshotNumber, WalError> {
+        let current = self.state.summary.snapshot.as_ref();
+        SnapshotNumber::after(current, self.last_background_snapshot).ok_or(WalError::TooLarge)
     }
 
-    fn apply(&mut self, write: &Write, named: Option<SnapshotFileRef>) -> Result<(), OutOfPlace> {
+    /// Validates a write and applies it to the state in memory. `snapshot_ref` is the file of its snapshot.
+    fn apply_to_state(
+        &mut self,
+        write: &Write,
+        snapshot_ref: Option<SnapshotFileRef>,
+    ) -> Result<(), OutOfPlace> {
         let state = &mut self.state;
         if let Some(metadata) = write.metadata {
-            state.outline.metadata = metadata;
+            state.summary.metadata = metadata;
         }
-        if let Some(named) = named {
-            state.replace_snapshot(named)?;
+        if let Some(snapshot_ref) = snapshot_ref {
+            state.replace_snapshot(snapshot_ref)?;
             self.awaited_snapshots
-                .retain(|(_, last)| *last > named.last.index);
+                .retain(|awaited| awaited.last_index > snapshot_ref.last.index);
         }
         if let Some(through) = write.compact {
             state.compact(through)?;
@@ -497,49 +548,66 @@ impl<D: Disk> Wal<D> {
             state.truncate(from)?;
         }
         let append = &write.append;
-        state.outline.append(append.first_index(), append.as_slice())
+        state.summary.append(append.first_index(), append.as_slice())
     }
 
     /// Closes the segment, starts the next, and removes files that are no longer needed.
-    fn roll(&mut self) -> Result<(), WalError> {
+    fn start_next_segment(&mut self) -> Result<(), WalError> {
         let header = SegmentHeader {
             identity: self.identity,
-            number: self.tail.segment.next(),
-            previous_bytes: self.tail.end,
-            outline: self.state.outline.clone(),
+            number: self.position.segment.next(),
+            previous_bytes: self.position.end,
+            summary: self.state.summary.clone(),
         };
-        let closed = self.tail.segment.file_name();
-        self.close_segment(&closed)
-            .map_err(|source| WalError::Disk { file: closed, source })?;
+        let old_file = self.position.segment.file_name();
+        self.close_segment(&old_file).map_err(|source| WalError::Disk {
+            file: old_file,
+            source,
+        })?;
+
         let file = header.number.file_name();
-        let made = self
+        let written = self
             .disk
             .create(&file)
             .and_then(|()| write_header(&mut self.disk, &header));
-        let header_bytes = made.map_err(|source| WalError::Disk {
+        let header_bytes = written.map_err(|source| WalError::Disk {
             file: file.clone(),
             source,
         })?;
-        self.tail = SegmentWritePosition::new(header.number, header_bytes);
-        let marked = self.mark().write(&mut self.disk);
-        marked.map_err(|source| WalError::Disk { file, source })?;
-        self.target = TargetSegment::of(self.identity, header.number);
+        self.position = SegmentWritePosition::new(header.number, header_bytes);
+        self.sync_mark()
+            .write(&mut self.disk)
+            .map_err(|source| WalError::Disk { file, source })?;
+        self.target = TargetSegment::new(self.identity, header.number);
         self.state.begin_segment(header.number);
-        let failed = |(file, source)| WalError::Disk { file, source };
-        let awaited: Vec<_> = self.awaited_snapshots.iter().map(|(number, _)| *number).collect();
-        let old = self
+
+        // The new header is durable, so a power failure can't bring back a state that needs the old files.
+        self.remove_unneeded_files()
+    }
+
+    /// Removes the segments and snapshots that no recovery can need.
+    fn remove_unneeded_files(&mut self) -> Result<(), WalError> {
+        let disk_error = |(file, source)| WalError::Disk { file, source };
+        let awaited: Vec<_> = self
+            .awaited_snapshots
+            .iter()
+            .map(|awaited| awaited.number)
+            .collect();
+        let unneeded = self
             .state
-            .drop_unneeded_files(&self.disk, &awaited)
-            .map_err(failed)?;
-        match self.disk.share().filter(|_| self.is_tuned()) {
-            Some(disk) => self.removal = BackgroundFileRemoval::start(disk, old),
-            None => retention::remove(&mut self.disk, old).map_err(failed)?,
+            .release_unneeded_files(&self.disk, &awaited)
+            .map_err(disk_error)?;
+
+        if let Some(shared_disk) = self.disk.share()
+            && self.favors_speed()
+        {
+            self.removal = BackgroundFileRemoval::start(shared_disk, unneeded);
+        } else {
+            retention::remove_files(&mut self.disk, unneeded).map_err(disk_error)?;
         }
         Ok(())
     }
-}
 
-impl<D: Disk> Wal<D> {
     /// Truncates the segment to its last batch and makes it durable. Data that no finished sync
     /// covers is written again: a running sync may have failed, and another sync of the same pages
     /// would then succeed without writing them.
@@ -549,12 +617,13 @@ impl<D: Disk> Wal<D> {
             end,
             file_bytes,
             ..
-        } = self.tail;
+        } = self.position;
         if end < file_bytes {
             self.disk.set_len(file, end)?;
         }
+
         if synced < end {
-            let [from, to] = [synced, end].map(|place| usize::try_from(place).unwrap_or(usize::MAX));
+            let [from, to] = [synced, end].map(|offset| usize::try_from(offset).unwrap_or(usize::MAX));
             let mut unsynced = vec![0; to - from];
             if let Some(opened) = self.disk.open(file)? {
                 opened.read_exact_at(synced, &mut unsynced)?;
@@ -577,12 +646,12 @@ impl<D: Disk> Store for Wal<D> {
     type Error = WalError;
 
     fn begin(&mut self, write: &Write) -> Result<Self::Sync, WalError> {
-        if self.failed {
+        if self.has_failed {
             return Err(WalError::Failed);
         }
-        let begun = self.begin_batch(write);
-        self.failed = begun.is_err();
-        begun
+        let result = self.begin_batch(write);
+        self.has_failed = result.is_err();
+        result
     }
 
     fn begin_snapshot(
@@ -591,11 +660,16 @@ impl<D: Disk> Store for Wal<D> {
         configuration: &Configuration,
     ) -> io::Result<Box<dyn SnapshotWriter>> {
         let Some(disk) = self.disk.share() else {
+            // No other thread can use this disk. The data stays in memory until `begin` writes the file.
             return Ok(Box::new(Vec::new()));
         };
-        let number = self.next_snapshot().map_err(io::Error::other)?;
-        self.begun_snapshot = Some(number);
-        self.awaited_snapshots.push((number, last.index));
+
+        let number = self.next_snapshot_number().map_err(io::Error::other)?;
+        self.last_background_snapshot = Some(number);
+        self.awaited_snapshots.push(AwaitedSnapshot {
+            number,
+            last_index: last.index,
+        });
         let header = SnapshotHeader::new(self.identity, number, last, configuration);
         Ok(Box::new(BackgroundSnapshotWriter::create(disk, header)?))
     }
@@ -605,11 +679,13 @@ impl<D: Disk> Store for Wal<D> {
     }
 
     fn settle(&mut self, synced: Self::Synced) {
-        let (segment, through) = (synced.segment(), synced.through());
+        let segment = synced.segment();
+        let through = synced.through();
         self.disk.settle(synced.into_disk_sync());
+
         // Closed segments are completely durable already.
-        if segment == self.tail.segment {
-            self.tail.synced = self.tail.synced.max(through);
+        if segment == self.position.segment {
+            self.position.synced = self.position.synced.max(through);
         }
     }
 }

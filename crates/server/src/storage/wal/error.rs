@@ -60,7 +60,7 @@ pub enum OutOfPlace {
         base: LogPosition,
     },
     /// The compaction goes past the current snapshot.
-    #[error("compaction up to index {through}{}", missing_snapshot(*.snapshot))]
+    #[error("compaction up to index {through}{}", describe_missing_snapshot(*.snapshot))]
     Compact {
         /// Last entry to compact.
         through: LogPosition,
@@ -72,8 +72,8 @@ pub enum OutOfPlace {
     Overflow,
 }
 
-/// Says which snapshot the compaction lacks.
-fn missing_snapshot(snapshot: Option<LogIndex>) -> String {
+/// Returns the end of the message for a compaction that the current snapshot does not cover.
+fn describe_missing_snapshot(snapshot: Option<LogIndex>) -> String {
     match snapshot {
         Some(last) => format!(", but the current snapshot ends at {last}"),
         None => " without a snapshot".into(),

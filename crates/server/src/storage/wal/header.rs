@@ -4,7 +4,7 @@
 //!
 //! - bytes 0 to 7: magic number
 //! - bytes 8 to 11: version
-//! - from byte 16 on: integers of 8 bytes
+//! - from byte 16 on: integers of 8 bytes, in the order in which [`SegmentHeader::encode`] lists them
 //! - bytes 104 to 107: checksum of all bytes before
 //! - bytes 108 to 111: checksum of the tail
 //!
@@ -27,10 +27,11 @@ const MAGIC: [u8; 8] = *b"raftwal\n";
 /// Version of the format.
 pub(super) const VERSION: u32 = 2;
 
-const FRONT_BYTES: usize = 112;
-const NUMBERS: usize = 16;
-const CHECKSUM: usize = 104;
-const TAIL_CHECKSUM: usize = 108;
+const FIXED_BYTES: usize = 112;
+const FIELDS_OFFSET: usize = 16;
+const FIELD_COUNT: usize = 11;
+const CHECKSUM_OFFSET: usize = 104;
+const TAIL_CHECKSUM_OFFSET: usize = 108;
 
 /// Header of a segment: its identity, and the state after all earlier segments.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -39,7 +40,7 @@ pub(super) struct SegmentHeader {
     pub number: SegmentNumber,
     /// Length of the previous segment in bytes, or 0 if there is none.
     pub previous_bytes: u64,
-    pub outline: WalStateSummary,
+    pub summary: WalStateSummary,
 }
 
 /// Reason why a header can't be read.
@@ -55,15 +56,17 @@ pub(super) enum SegmentHeaderError {
 
 impl SegmentHeader {
     pub(super) fn encode(&self) -> Vec<u8> {
-        let WalStateSummary { metadata, .. } = self.outline;
+        let WalStateSummary { metadata, .. } = self.summary;
         let mut tail = Vec::new();
-        self.outline.write_tail(&mut tail);
+        self.summary.write_header_tail(&mut tail);
         tail.resize(tail.len().next_multiple_of(ALIGNMENT), 0);
-        let mut bytes = vec![0; FRONT_BYTES];
+
+        let mut bytes = vec![0; FIXED_BYTES];
         bytes[..8].copy_from_slice(&MAGIC);
         bytes[8..12].copy_from_slice(&VERSION.to_le_bytes());
-        let (base, last) = (self.outline.base(), self.outline.last());
-        let numbers = [
+        let base = self.summary.base();
+        let last = self.summary.last();
+        let fields = [
             self.identity.cluster.number(),
             self.identity.node.number(),
             self.number.number(),
@@ -76,12 +79,16 @@ impl SegmentHeader {
             last.index.number(),
             tail.len() as u64,
         ];
-        for (place, number) in bytes[NUMBERS..CHECKSUM].chunks_exact_mut(8).zip(numbers) {
-            place.copy_from_slice(&number.to_le_bytes());
+        for (slot, number) in bytes[FIELDS_OFFSET..CHECKSUM_OFFSET]
+            .chunks_exact_mut(8)
+            .zip(fields)
+        {
+            slot.copy_from_slice(&number.to_le_bytes());
         }
-        let checksums = [crc32c::crc32c(&bytes[..CHECKSUM]), crc32c::crc32c(&tail)];
-        for (place, checksum) in bytes[CHECKSUM..].chunks_exact_mut(4).zip(checksums) {
-            place.copy_from_slice(&checksum.to_le_bytes());
+
+        let checksums = [crc32c::crc32c(&bytes[..CHECKSUM_OFFSET]), crc32c::crc32c(&tail)];
+        for (slot, checksum) in bytes[CHECKSUM_OFFSET..].chunks_exact_mut(4).zip(checksums) {
+            slot.copy_from_slice(&checksum.to_le_bytes());
         }
         bytes.extend(tail);
         bytes
@@ -90,46 +97,67 @@ impl SegmentHeader {
     /// Reads the header at the beginning of a file. Also returns its length in bytes.
     pub(super) fn decode(file: &[u8]) -> Result<(Self, usize), SegmentHeaderError> {
         let damaged = SegmentHeaderError::Damaged;
-        let front = file
-            .first_chunk::<FRONT_BYTES>()
+        let fixed_part = file
+            .first_chunk::<FIXED_BYTES>()
             .ok_or(damaged(Damage::Incomplete))?;
-        if front.iter().all(|byte| *byte == 0) {
+        if fixed_part.iter().all(|byte| *byte == 0) {
             return Err(damaged(Damage::Blank));
         }
-        if u32_at(front, CHECKSUM) != crc32c::crc32c(&front[..CHECKSUM]) || front[..8] != MAGIC {
+        if u32_at(fixed_part, CHECKSUM_OFFSET) != crc32c::crc32c(&fixed_part[..CHECKSUM_OFFSET])
+            || fixed_part[..8] != MAGIC
+        {
             return Err(damaged(Damage::Checksum));
         }
-        let version = u32_at(front, 8);
+        let version = u32_at(fixed_part, 8);
         if version != VERSION {
             return Err(SegmentHeaderError::Version(version));
         }
-        let number = |place| u64_at(front, NUMBERS + 8 * place);
-        let tail_bytes = usize::try_from(number(10)).unwrap_or(usize::MAX);
-        let tail = file[FRONT_BYTES..].get(..tail_bytes);
+
+        let fields: [u64; FIELD_COUNT] =
+            std::array::from_fn(|slot| u64_at(fixed_part, FIELDS_OFFSET + 8 * slot));
+        let [.., tail_bytes] = fields;
+        let tail_bytes = usize::try_from(tail_bytes).unwrap_or(usize::MAX);
+        let tail = file[FIXED_BYTES..].get(..tail_bytes);
         let tail = tail.ok_or(damaged(Damage::Incomplete))?;
-        if u32_at(front, TAIL_CHECKSUM) != crc32c::crc32c(tail) {
+        if u32_at(fixed_part, TAIL_CHECKSUM_OFFSET) != crc32c::crc32c(tail) {
             return Err(damaged(Damage::Checksum));
         }
-        let header = Self::of_parts(number, tail).ok_or(SegmentHeaderError::Invalid)?;
-        Ok((header, FRONT_BYTES + tail.len()))
+
+        let header = Self::from_fields(fields, tail).ok_or(SegmentHeaderError::Invalid)?;
+        Ok((header, FIXED_BYTES + tail.len()))
     }
 
-    fn of_parts(number: impl Fn(usize) -> u64, mut tail: &[u8]) -> Option<Self> {
+    /// Builds a header from the integers of its fixed part and its tail. Returns `None` if it is invalid.
+    fn from_fields(fields: [u64; FIELD_COUNT], mut tail: &[u8]) -> Option<Self> {
+        let [
+            cluster,
+            node,
+            segment,
+            previous_bytes,
+            term,
+            has_vote,
+            vote,
+            base_index,
+            base_term,
+            last_index,
+            _tail_bytes,
+        ] = fields;
         let metadata = Metadata {
-            term: Term::new(number(4)),
-            vote: (number(5) != 0).then(|| NodeId::new(number(6))),
+            term: Term::new(term),
+            vote: (has_vote != 0).then(|| NodeId::new(vote)),
         };
-        let base = LogPosition::new(LogIndex::new(number(7)), Term::new(number(8)));
-        let outline = WalStateSummary::read(metadata, base, LogIndex::new(number(9)), &mut tail)?;
-        let is_padding = tail.len() < ALIGNMENT && tail.iter().all(|byte| *byte == 0);
-        is_padding.then_some(Self {
+        let base = LogPosition::new(LogIndex::new(base_index), Term::new(base_term));
+        let summary = WalStateSummary::read(metadata, base, LogIndex::new(last_index), &mut tail)?;
+
+        let is_rest_padding = tail.len() < ALIGNMENT && tail.iter().all(|byte| *byte == 0);
+        is_rest_padding.then_some(Self {
             identity: Identity {
-                cluster: ClusterId::new(number(0)),
-                node: NodeId::new(number(1)),
+                cluster: ClusterId::new(cluster),
+                node: NodeId::new(node),
             },
-            number: SegmentNumber::new(number(2)),
-            previous_bytes: number(3),
-            outline,
+            number: SegmentNumber::new(segment),
+            previous_bytes,
+            summary,
         })
     }
 
@@ -149,11 +177,11 @@ mod tests {
     use super::super::snapshot_file::{SnapshotNumber, SnapshotToRecord};
     use super::*;
 
-    fn outline(entries: &[u64]) -> WalStateSummary {
-        let mut outline = WalStateSummary::default();
+    fn summary(entries: &[u64]) -> WalStateSummary {
+        let mut summary = WalStateSummary::default();
         let entries: Vec<_> = entries.iter().map(|term| Entry::noop(Term::new(*term))).collect();
-        outline.append(LogIndex::new(1), &entries).unwrap();
-        outline
+        summary.append(LogIndex::new(1), &entries).unwrap();
+        summary
     }
 
     fn headers() -> [SegmentHeader; 3] {
@@ -161,13 +189,13 @@ mod tests {
             cluster: ClusterId::new(7),
             node: NodeId::new(3),
         };
-        let header = |number, metadata, mut outline: WalStateSummary| {
-            outline.metadata = metadata;
+        let header = |number, metadata, mut summary: WalStateSummary| {
+            summary.metadata = metadata;
             SegmentHeader {
                 identity,
                 number: SegmentNumber::new(number),
                 previous_bytes: 4096 * (number - 1),
-                outline,
+                summary,
             }
         };
         let voted = Metadata {
@@ -176,15 +204,15 @@ mod tests {
         };
         let unvoted = Metadata { vote: None, ..voted };
         let last = LogPosition::new(LogIndex::new(4), Term::new(2));
-        let named = |number| SnapshotToRecord::new(identity, number, &snapshot(last)).named();
-        let mut compacted = outline(&[1, 1, 2, 2, 2, 300, 5]);
+        let snapshot_ref = |number| SnapshotToRecord::new(identity, number, &snapshot(last)).file_ref();
+        let mut compacted = summary(&[1, 1, 2, 2, 2, 300, 5]);
         compacted
-            .replace_snapshot(named(SnapshotNumber::after(None, None).unwrap()))
+            .replace_snapshot(snapshot_ref(SnapshotNumber::after(None, None).unwrap()))
             .unwrap();
         compacted.compact(last).unwrap();
         [
             header(1, unvoted, WalStateSummary::default()),
-            header(12, voted, outline(&[1, 1, 8])),
+            header(12, voted, summary(&[1, 1, 8])),
             header(13, unvoted, compacted),
         ]
     }
@@ -236,11 +264,11 @@ mod tests {
     #[test]
     fn another_version_is_reported() {
         let mut bytes = headers()[0].encode();
-        bytes.truncate(FRONT_BYTES);
+        bytes.truncate(FIXED_BYTES);
         for version in [1, 3, u32::MAX] {
             bytes[8..12].copy_from_slice(&version.to_le_bytes());
-            let checksum = crc32c::crc32c(&bytes[..CHECKSUM]);
-            bytes[CHECKSUM..TAIL_CHECKSUM].copy_from_slice(&checksum.to_le_bytes());
+            let checksum = crc32c::crc32c(&bytes[..CHECKSUM_OFFSET]);
+            bytes[CHECKSUM_OFFSET..TAIL_CHECKSUM_OFFSET].copy_from_slice(&checksum.to_le_bytes());
             assert_eq!(
                 SegmentHeader::decode(&bytes),
                 Err(SegmentHeaderError::Version(version))

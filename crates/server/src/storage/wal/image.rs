@@ -17,8 +17,8 @@ pub struct WalImage {
 impl<D: Disk> Wal<D> {
     /// Exports the state. Returns `None` if a write has failed, because such a log can't continue.
     pub fn image(&self) -> Option<WalImage> {
-        (!self.failed).then_some(WalImage {
-            synced: self.tail.synced,
+        (!self.has_failed).then_some(WalImage {
+            synced: self.position.synced,
         })
     }
 
@@ -30,29 +30,34 @@ impl<D: Disk> Wal<D> {
         options: WalOptions,
         image: WalImage,
     ) -> Result<Self, OpenError> {
-        let scan = WalScan::of(&disk, identity, ScanScope::NoEntries)?;
+        let scan = WalScan::read(&disk, identity, ScanScope::NoEntries)?;
         let WalImage { synced } = image;
-        let refused = |number: SegmentNumber, bytes, marked| OpenError::Image {
+        let mismatch = |number: SegmentNumber, bytes, marked| OpenError::Image {
             file: number.file_name(),
             synced,
             bytes,
             marked,
         };
-        let tail = match &scan.last {
-            LastSegment::None => return Err(refused(SegmentNumber::FIRST, 0, 0)),
-            LastSegment::Incomplete { number, .. } => return Err(refused(*number, 0, 0)),
+
+        let position = match &scan.last {
+            LastSegment::None => return Err(mismatch(SegmentNumber::FIRST, 0, 0)),
+            LastSegment::Incomplete { number, .. } => return Err(mismatch(*number, 0, 0)),
             LastSegment::Valid(last) => {
-                let (end, marked) = (last.end as u64, last.marked.max(last.start) as u64);
+                // A running log has no torn tail. It has synced at least its header and everything before
+                // its highest mark.
+                let end = last.end as u64;
+                let marked = last.marked.max(last.start) as u64;
                 if last.cut.is_some() || !(marked..=end).contains(&synced) {
-                    return Err(refused(last.number, end, marked));
+                    return Err(mismatch(last.number, end, marked));
                 }
                 SegmentWritePosition {
                     synced,
-                    ..last.tail()
+                    ..last.write_position()
                 }
             }
         };
-        let state = scan.into_recovered().0;
-        Ok(Self::at(disk, identity, options, tail, state))
+
+        let (state, _) = scan.into_recovered();
+        Ok(Self::from_parts(disk, identity, options, position, state))
     }
 }

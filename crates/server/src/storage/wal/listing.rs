@@ -9,7 +9,7 @@ use raft_consensus::types::{Entry, LogIndex, LogPosition};
 
 use super::error::{Damage, OpenError};
 use super::record::{self, ChecksumSeed, WalChange};
-use super::scan::{read_batch, read_file, segments};
+use super::scan::{list_segments, read_batch, read_segment_file};
 use super::segment::SegmentNumber;
 use super::{Identity, TornTail, Wal};
 use crate::storage::wal::header::SegmentHeader;
@@ -17,7 +17,7 @@ use crate::storage::wal::header::SegmentHeader;
 /// The newest batches of a log, oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Listing {
-    /// Number of batches in these segments before the listed ones.
+    /// Number of batches that were left out of the oldest segment that was read.
     pub earlier: u64,
     /// The batches. Each comes from one write.
     pub batches: Vec<ListedBatch>,
@@ -84,30 +84,35 @@ pub enum Says {
 }
 
 impl<D: Disk> Wal<D> {
-    /// Lists up to `most` of the newest batches. Changes nothing.
-    pub fn list(disk: &D, identity: Identity, most: usize) -> Result<Listing, OpenError> {
+    /// Lists up to `max_batches` of the newest batches. Changes nothing.
+    pub fn list(disk: &D, identity: Identity, max_batches: usize) -> Result<Listing, OpenError> {
         let mut listing = Listing::default();
-        let numbers = segments(disk)?;
-        for (place, number) in numbers.iter().enumerate().rev() {
-            let room = most.saturating_sub(listing.batches.len());
-            if room == 0 {
+        let numbers = list_segments(disk)?;
+        for (position, number) in numbers.iter().enumerate().rev() {
+            let remaining = max_batches.saturating_sub(listing.batches.len());
+            if remaining == 0 {
                 break;
             }
-            let bytes = read_file(disk, *number)?;
-            let mut listed = list_segment(&bytes, *number, identity, room);
-            if place + 1 == numbers.len() {
-                listing.torn = listed.torn;
+
+            let bytes = read_segment_file(disk, *number)?;
+            let mut segment_listing = list_segment(&bytes, *number, identity, remaining);
+            let is_last_segment = position + 1 == numbers.len();
+            if is_last_segment {
+                listing.torn = segment_listing.torn;
             }
-            listed.batches.append(&mut listing.batches);
-            listing.batches = listed.batches;
-            listing.earlier = listed.earlier;
+
+            // Segments are read newest first, so this one's batches go in front.
+            segment_listing.batches.append(&mut listing.batches);
+            listing.batches = segment_listing.batches;
+            listing.earlier = segment_listing.earlier;
         }
         Ok(listing)
     }
 }
 
-fn list_segment(bytes: &[u8], number: SegmentNumber, identity: Identity, most: usize) -> Listing {
-    let torn = |offset: usize, reason: Damage| TornTail {
+/// Lists up to `max_batches` of the newest batches in one segment. `bytes` is the whole segment.
+fn list_segment(bytes: &[u8], number: SegmentNumber, identity: Identity, max_batches: usize) -> Listing {
+    let torn_tail = |offset: usize, reason: Damage| TornTail {
         file: number.file_name(),
         offset: offset as u64,
         bytes: (bytes.len() - offset) as u64,
@@ -116,17 +121,18 @@ fn list_segment(bytes: &[u8], number: SegmentNumber, identity: Identity, most: u
     let seed = ChecksumSeed::new(identity, number.number());
     let Ok((_, start)) = SegmentHeader::decode(bytes) else {
         return Listing {
-            torn: (!bytes.is_empty()).then(|| torn(0, Damage::Checksum)),
+            torn: (!bytes.is_empty()).then(|| torn_tail(0, Damage::Checksum)),
             ..Listing::default()
         };
     };
+
     let (offsets, mut end) = batch_offsets(seed, bytes, start);
-    let skipped = offsets.len().saturating_sub(most);
+    let skipped_count = offsets.len().saturating_sub(max_batches);
     let mut listing = Listing {
-        earlier: skipped as u64,
+        earlier: skipped_count as u64,
         ..Listing::default()
     };
-    for offset in &offsets[skipped..] {
+    for offset in &offsets[skipped_count..] {
         let Some(batch) = list_batch(seed, bytes, *offset, number) else {
             // Everything after a damaged batch is ignored.
             end = *offset;
@@ -134,9 +140,10 @@ fn list_segment(bytes: &[u8], number: SegmentNumber, identity: Identity, most: u
         };
         listing.batches.push(batch);
     }
+
     let is_preallocated = bytes[end..].iter().all(|byte| *byte == 0);
     let damage = record::read(seed, bytes, end).err().unwrap_or(Damage::Incomplete);
-    listing.torn = (!is_preallocated).then(|| torn(end, damage));
+    listing.torn = (!is_preallocated).then(|| torn_tail(end, damage));
     listing
 }
 
@@ -145,18 +152,19 @@ fn list_segment(bytes: &[u8], number: SegmentNumber, identity: Identity, most: u
 fn batch_offsets(seed: ChecksumSeed, bytes: &[u8], start: usize) -> (Vec<usize>, usize) {
     let mut offsets = Vec::new();
     let mut offset = start;
-    while let Some(header) = record::find_batch(seed, bytes, offset) {
-        let after = usize::try_from(header.bytes)
+    while let Some(header) = record::batch_header_at(seed, bytes, offset) {
+        let batch_end = usize::try_from(header.bytes)
             .ok()
-            .and_then(|length| offset.checked_add(record::BATCH_BYTES + length))
+            .and_then(|length| offset.checked_add(record::BATCH_HEADER_BYTES + length))
             .filter(|end| *end <= bytes.len());
-        let Some(end) = after else { break };
+        let Some(end) = batch_end else { break };
         offsets.push(offset);
         offset = end;
     }
     (offsets, offset)
 }
 
+/// Lists the batch at `offset`. Returns `None` if it can't be read.
 fn list_batch(
     seed: ChecksumSeed,
     bytes: &[u8],
@@ -164,17 +172,18 @@ fn list_batch(
     segment: SegmentNumber,
 ) -> Option<ListedBatch> {
     let batch = read_batch(seed, bytes, offset).ok()?;
-    let begins: Vec<usize> = batch.changes.iter().map(|(begin, _)| *begin).collect();
-    let ends = begins.iter().skip(1).copied().chain([batch.end]);
-    let lengths: Vec<u64> = begins
+    let starts: Vec<usize> = batch.changes.iter().map(|(start, _)| *start).collect();
+    let ends = starts.iter().skip(1).copied().chain([batch.end]);
+    let lengths: Vec<u64> = starts
         .iter()
         .zip(ends)
-        .map(|(begin, end)| (end - begin) as u64)
+        .map(|(start, end)| (end - start) as u64)
         .collect();
+
     let records = batch.changes.into_iter().zip(lengths);
     let records = records.map(|((_, change), bytes)| ListedRecord {
         bytes,
-        says: Says::of(change),
+        says: Says::from_change(change),
     });
     Some(ListedBatch {
         segment,
@@ -186,7 +195,7 @@ fn list_batch(
 }
 
 impl Says {
-    fn of(change: WalChange) -> Self {
+    fn from_change(change: WalChange) -> Self {
         match change {
             WalChange::Metadata(metadata) => Self::Ballot(metadata),
             WalChange::Snapshot(named) => Self::Snapshot {

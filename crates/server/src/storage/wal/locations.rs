@@ -1,4 +1,4 @@
-//! The places of a log's entries in its segments, so that they can be read again.
+//! An index from log entries to their bytes in the segments, so that they can be read again.
 
 use std::io::{self, ErrorKind};
 use std::ops::Range;
@@ -11,10 +11,10 @@ use super::Wal;
 use super::record::{self, ChecksumSeed};
 use super::segment::SegmentNumber;
 
-/// From this number of bytes on, a place gets no further records.
-const PLACE_BYTES: u64 = 256 << 10;
+/// Size in bytes at which a location is full, and the next record starts a new one.
+const LOCATION_BYTES: u64 = 256 << 10;
 
-/// The places of all entries, in the order of the log.
+/// The locations of all entries, in the order of the log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct EntryRangeLocations(Vec<EntryRangeLocation>);
 
@@ -27,54 +27,57 @@ struct EntryRangeLocation {
     /// The last entry that is still in the log.
     last: LogIndex,
     /// False after a truncation, because later records replace earlier ones.
-    is_open: bool,
+    is_extendable: bool,
 }
 
 impl EntryRangeLocations {
     /// Adds a record with the entries from `first` to `last`.
     pub(super) fn add(&mut self, segment: SegmentNumber, bytes: Range<u64>, first: LogIndex, last: LogIndex) {
-        let has_room = |location: &EntryRangeLocation| {
-            location.is_open
+        let can_extend = |location: &EntryRangeLocation| {
+            location.is_extendable
                 && location.segment == segment
-                && location.bytes.end - location.bytes.start < PLACE_BYTES
+                && location.bytes.end - location.bytes.start < LOCATION_BYTES
         };
         match self.0.last_mut() {
-            Some(location) if has_room(location) => (location.bytes.end, location.last) = (bytes.end, last),
+            Some(location) if can_extend(location) => {
+                location.bytes.end = bytes.end;
+                location.last = last;
+            }
             Some(_) | None => self.0.push(EntryRangeLocation {
                 segment,
                 bytes,
                 first,
                 last,
-                is_open: true,
+                is_extendable: true,
             }),
         }
     }
 
     /// Records that all entries after `last` were removed.
-    pub(super) fn cut(&mut self, last: LogIndex) {
-        self.0
-            .truncate(self.0.partition_point(|location| location.first <= last));
+    pub(super) fn truncate_after(&mut self, last: LogIndex) {
+        let kept_count = self.0.partition_point(|location| location.first <= last);
+        self.0.truncate(kept_count);
         if let Some(location) = self.0.last_mut() {
             location.last = location.last.min(last);
-            location.is_open = false;
+            location.is_extendable = false;
         }
     }
 
-    /// Drops the places that hold no entry after `base`.
+    /// Drops the locations that hold no entry after `base`.
     pub(super) fn drop_through(&mut self, base: LogIndex) {
-        self.0
-            .drain(..self.0.partition_point(|location| location.last <= base));
+        let dropped_count = self.0.partition_point(|location| location.last <= base);
+        self.0.drain(..dropped_count);
     }
 
+    /// Returns the location that holds the entry at `index`.
     fn find(&self, index: LogIndex) -> Option<&EntryRangeLocation> {
-        let location = self
-            .0
-            .get(self.0.partition_point(|location| location.last < index))?;
+        let earlier_count = self.0.partition_point(|location| location.last < index);
+        let location = self.0.get(earlier_count)?;
         (location.first <= index).then_some(location)
     }
 }
 
-/// Entries that can be read without the log, on any thread.
+/// Reads a range of entries from a segment. It does not borrow the log, so any thread can use it.
 pub(crate) struct StoredEntriesReader {
     location: EntryRangeLocation,
     first: LogIndex,
@@ -91,10 +94,10 @@ enum SegmentSource {
 impl<D: Disk> Wal<D> {
     /// Returns the index of the last entry.
     pub(crate) fn last_index(&self) -> LogIndex {
-        self.state.outline.last().index
+        self.state.summary.last().index
     }
 
-    /// Opens the file with the entry at `first` and some following ones.
+    /// Returns a reader for the entry at `first` and the entries after it in the same location.
     pub(crate) fn entries_from(&self, first: LogIndex) -> io::Result<StoredEntriesReader> {
         let missing = || io::Error::new(ErrorKind::NotFound, "the log does not have it");
         let location = self.state.locations.find(first).ok_or_else(missing)?.clone();
@@ -116,11 +119,8 @@ impl<D: Disk> Wal<D> {
 impl StoredEntriesReader {
     /// Reads the entries, and verifies their checksums.
     pub(crate) fn read(self) -> io::Result<Entries> {
-        let offset = |offset| usize::try_from(offset).map_err(io::Error::other);
-        let (start, end) = (
-            offset(self.location.bytes.start)?,
-            offset(self.location.bytes.end)?,
-        );
+        let start = usize::try_from(self.location.bytes.start).map_err(io::Error::other)?;
+        let end = usize::try_from(self.location.bytes.end).map_err(io::Error::other)?;
         let mut bytes = vec![0; end - start];
         match &self.segment {
             SegmentSource::Open(file) => file.read_exact_at(self.location.bytes.start, &mut bytes)?,
@@ -137,8 +137,10 @@ impl StoredEntriesReader {
             );
             return Err(io::Error::new(ErrorKind::InvalidData, reason));
         };
-        let all = Entries::new(self.location.first, entries);
-        Ok(all
+
+        // The records can hold entries before `first`, and entries that were truncated since.
+        let entries_of_location = Entries::new(self.location.first, entries);
+        Ok(entries_of_location
             .starting_at(self.first)
             .ending_before(self.location.last.next()))
     }

@@ -15,12 +15,12 @@ use raft_consensus::types::disk::Disk;
 use super::integers::{u32_at, u64_at};
 use super::segment::SegmentNumber;
 
-/// Name of the file.
-const FILE: &str = "newest-segment";
+const FILE_NAME: &str = "newest-segment";
 /// Distance between the two slots in bytes. A device writes a sector completely or not at all.
 const SLOT_BYTES: usize = 512;
+/// Length of a mark: segment number (8 bytes), synced length (8 bytes) and checksum (4 bytes).
 const MARK_BYTES: usize = 20;
-const CHECKSUM: usize = 16;
+const CHECKSUM_OFFSET: usize = 16;
 
 /// The newest segment, and how many bytes at its beginning are synced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -33,10 +33,11 @@ impl SyncMark {
     /// Reads the mark of the newest segment. Returns `None` if the file does not exist, as in old
     /// logs.
     pub(super) fn read(disk: &impl Disk) -> io::Result<Option<Self>> {
-        if !exists(disk)? {
+        if !mark_file_exists(disk)? {
             return Ok(None);
         }
-        let bytes = disk.read(FILE)?;
+
+        let bytes = disk.read(FILE_NAME)?;
         let marks = bytes.chunks(SLOT_BYTES).filter_map(Self::decode);
         Ok(marks.max_by_key(|mark| (mark.segment, mark.synced)))
     }
@@ -44,20 +45,21 @@ impl SyncMark {
     /// Makes the mark durable, unless the disk has a mark of the same segment.
     pub(super) fn write_if_newer(self, disk: &mut impl Disk) -> io::Result<()> {
         match Self::read(disk)? {
-            Some(before) if before.segment == self.segment => Ok(()),
+            Some(stored) if stored.segment == self.segment => Ok(()),
             Some(_) | None => self.write(disk),
         }
     }
 
     /// Makes the mark durable.
     pub(super) fn write(self, disk: &mut impl Disk) -> io::Result<()> {
-        let is_new = !exists(disk)?;
+        let is_new = !mark_file_exists(disk)?;
         if is_new {
-            disk.create(FILE)?;
+            disk.create(FILE_NAME)?;
         }
-        let place = self.segment.number() % 2 * SLOT_BYTES as u64;
-        disk.write_at(FILE, place, &self.encode())?;
-        disk.sync_now(FILE)?;
+
+        let slot_offset = self.segment.number() % 2 * SLOT_BYTES as u64;
+        disk.write_at(FILE_NAME, slot_offset, &self.encode())?;
+        disk.sync_now(FILE_NAME)?;
         if is_new { disk.sync_directory() } else { Ok(()) }
     }
 
@@ -69,17 +71,18 @@ impl SyncMark {
         bytes
     }
 
-    fn decode(place: &[u8]) -> Option<Self> {
-        let bytes = place.first_chunk::<MARK_BYTES>()?;
+    /// Decodes one slot. Returns `None` if it is unused or damaged.
+    fn decode(slot: &[u8]) -> Option<Self> {
+        let bytes = slot.first_chunk::<MARK_BYTES>()?;
         let mark = Self {
             segment: SegmentNumber::new(u64_at(bytes, 0)),
             synced: u64_at(bytes, 8),
         };
-        let is_sound = u32_at(bytes, CHECKSUM) == crc32c::crc32c(&bytes[..CHECKSUM]);
-        (is_sound && mark.segment.number() > 0).then_some(mark)
+        let has_valid_checksum = u32_at(bytes, CHECKSUM_OFFSET) == crc32c::crc32c(&bytes[..CHECKSUM_OFFSET]);
+        (has_valid_checksum && mark.segment.number() > 0).then_some(mark)
     }
 }
 
-fn exists(disk: &impl Disk) -> io::Result<bool> {
-    Ok(disk.list()?.iter().any(|name| name == FILE))
+fn mark_file_exists(disk: &impl Disk) -> io::Result<bool> {
+    Ok(disk.list()?.iter().any(|name| name == FILE_NAME))
 }

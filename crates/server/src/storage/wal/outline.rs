@@ -4,7 +4,7 @@ use raft_consensus::durable::Metadata;
 use raft_consensus::types::{Entry, LogIndex, LogPosition, Term};
 
 use super::error::OutOfPlace;
-use super::payload::{read_number, write_number};
+use super::payload::{read_varint, write_varint};
 use super::snapshot_file::SnapshotFileRef;
 
 /// Term and vote, the current snapshot, and the terms of all entries. Enough to check the next
@@ -18,13 +18,20 @@ pub(super) struct WalStateSummary {
     pub snapshot: Option<SnapshotFileRef>,
     /// Position before the first entry.
     base: LogPosition,
-    /// First index and term of each run of entries with the same term. The first run begins right
-    /// after `base`.
-    runs: Vec<(LogIndex, Term)>,
+    /// The terms of all entries. The first run begins right after `base`.
+    runs: Vec<TermRun>,
+    /// Index of the last entry, or of `base` if there is no entry.
     last: LogIndex,
 }
 
-/// Result of a compaction.
+/// Consecutive entries with the same term. A run ends where the next one begins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct TermRun {
+    first: LogIndex,
+    term: Term,
+}
+
+/// The entries that remain after a compaction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CompactionRemainder {
     /// Entries after the compacted ones remain.
@@ -41,7 +48,7 @@ impl WalStateSummary {
 
     /// Returns the position of the last entry, or the base if there is no entry.
     pub(super) fn last(&self) -> LogPosition {
-        let term = self.runs.last().map_or(self.base.term, |(_, term)| *term);
+        let term = self.runs.last().map_or(self.base.term, |run| run.term);
         LogPosition::new(self.last, term)
     }
 
@@ -50,14 +57,17 @@ impl WalStateSummary {
         if index == self.base.index {
             return Some(self.base.term);
         }
-        let since = self.runs.partition_point(|(first, _)| *first <= index);
-        let run = self.runs[..since].last().filter(|_| index <= self.last);
-        run.map(|(_, term)| *term)
+        if index > self.last {
+            return None;
+        }
+        let started_runs = self.runs.partition_point(|run| run.first <= index);
+        self.runs[..started_runs].last().map(|run| run.term)
     }
 
     /// Sets the current snapshot. It must include all compacted entries.
     pub(super) fn replace_snapshot(&mut self, snapshot: SnapshotFileRef) -> Result<(), OutOfPlace> {
-        let (last, base) = (snapshot.last, self.base);
+        let last = snapshot.last;
+        let base = self.base;
         if !snapshot.includes(base) {
             return Err(OutOfPlace::Snapshot { last, base });
         }
@@ -76,16 +86,20 @@ impl WalStateSummary {
             let snapshot = self.snapshot.map(|snapshot| snapshot.last.index);
             return Err(OutOfPlace::Compact { through, snapshot });
         }
+
         if self.term_at(through.index) != Some(through.term) {
             self.runs.clear();
-            (self.base, self.last) = (through, through.index);
+            self.base = through;
+            self.last = through.index;
             return Ok(CompactionRemainder::Nothing);
         }
-        let next = through.index.next();
-        let begun = self.runs.partition_point(|(first, _)| *first <= next);
-        self.runs.drain(..begun.saturating_sub(1));
+
+        // Drop the runs before the one that holds the first remaining entry, and let that run begin there.
+        let first_remaining = through.index.next();
+        let started_runs = self.runs.partition_point(|run| run.first <= first_remaining);
+        self.runs.drain(..started_runs.saturating_sub(1));
         match self.runs.first_mut() {
-            Some((first, _)) if self.last > through.index => *first = next,
+            Some(run) if self.last > through.index => run.first = first_remaining,
             Some(_) | None => self.runs.clear(),
         }
         self.base = through;
@@ -94,19 +108,21 @@ impl WalStateSummary {
 
     /// Removes the entries from `from` on.
     pub(super) fn truncate(&mut self, from: LogIndex) -> Result<(), OutOfPlace> {
-        let (base, last) = (self.base.index, self.last);
+        let base = self.base.index;
+        let last = self.last;
         if from <= base || from.previous() > last {
             return Err(OutOfPlace::Truncate { from, base, last });
         }
+
         self.last = from.previous();
-        let kept = self.runs.partition_point(|(first, _)| *first < from);
-        self.runs.truncate(kept);
+        let kept_runs = self.runs.partition_point(|run| run.first < from);
+        self.runs.truncate(kept_runs);
         Ok(())
     }
 
     /// Adds entries at the end.
     pub(super) fn append(&mut self, first: LogIndex, entries: &[Entry]) -> Result<(), OutOfPlace> {
-        let end = self
+        let new_last = self
             .last
             .checked_add(entries.len() as u64)
             .ok_or(OutOfPlace::Overflow)?;
@@ -120,29 +136,35 @@ impl WalStateSummary {
                 found: first,
             });
         }
+
         let mut index = first;
         for entry in entries {
-            if self.runs.last().is_none_or(|(_, term)| *term != entry.term) {
-                self.runs.push((index, entry.term));
+            if self.runs.last().is_none_or(|run| run.term != entry.term) {
+                self.runs.push(TermRun {
+                    first: index,
+                    term: entry.term,
+                });
             }
             index = index.next();
         }
-        self.last = end;
+        self.last = new_last;
         Ok(())
     }
 
     /// Appends the snapshot and the runs to `bytes`. The segment header stores the other fields.
-    pub(super) fn write_tail(&self, bytes: &mut Vec<u8>) {
-        write_number(bytes, u64::from(self.snapshot.is_some()));
+    pub(super) fn write_header_tail(&self, bytes: &mut Vec<u8>) {
+        write_varint(bytes, u64::from(self.snapshot.is_some()));
         if let Some(snapshot) = &self.snapshot {
             snapshot.write(bytes);
         }
-        write_number(bytes, self.runs.len() as u64);
-        let mut before = self.base.index;
-        for (first, term) in &self.runs {
-            write_number(bytes, first.since(before));
-            write_number(bytes, term.number());
-            before = *first;
+
+        // Each run stores its first index as the distance from the previous run's, or from the base.
+        write_varint(bytes, self.runs.len() as u64);
+        let mut previous = self.base.index;
+        for run in &self.runs {
+            write_varint(bytes, run.first.since(previous));
+            write_varint(bytes, run.term.number());
+            previous = run.first;
         }
     }
 
@@ -153,41 +175,48 @@ impl WalStateSummary {
         last: LogIndex,
         tail: &mut &[u8],
     ) -> Option<Self> {
-        let snapshot = match read_number(tail)? {
+        let snapshot = match read_varint(tail)? {
             0 => None,
             1 => Some(SnapshotFileRef::read(tail)?),
             _ => return None,
         };
-        let count = read_number(tail)?;
+
+        let count = read_varint(tail)?;
         let mut runs = Vec::new();
-        let mut before = base.index;
+        let mut first = base.index;
         for _ in 0..count {
-            before = before.checked_add(read_number(tail)?)?;
-            runs.push((before, Term::new(read_number(tail)?)));
+            first = first.checked_add(read_varint(tail)?)?;
+            let term = Term::new(read_varint(tail)?);
+            runs.push(TermRun { first, term });
         }
-        let outline = Self {
+
+        let summary = Self {
             metadata,
             snapshot,
             base,
             runs,
             last,
         };
-        outline.is_possible().then_some(outline)
+        summary.is_consistent().then_some(summary)
     }
 
-    fn is_possible(&self) -> bool {
+    /// True if a sequence of valid changes can lead to this state.
+    fn is_consistent(&self) -> bool {
         let base = self.base.index;
-        let begins_right = match self.runs.first() {
-            Some((first, _)) => base.checked_add(1) == Some(*first),
+        let runs_begin_after_base = match self.runs.first() {
+            Some(run) => base.checked_add(1) == Some(run.first),
             None => self.last == base,
         };
-        let is_covered = match &self.snapshot {
+        let snapshot_covers_base = match &self.snapshot {
             Some(snapshot) => snapshot.includes(self.base),
             None => self.base == LogPosition::GENESIS,
         };
-        let are_ordered = |pair: &[(LogIndex, Term)]| pair[0].0 < pair[1].0 && pair[0].1 != pair[1].1;
-        let ends_right = self.runs.last().is_none_or(|(first, _)| *first <= self.last);
-        begins_right && ends_right && is_covered && self.runs.windows(2).all(are_ordered)
+        let is_valid_pair = |pair: &[TermRun]| pair[0].first < pair[1].first && pair[0].term != pair[1].term;
+        let runs_end_within_log = self.runs.last().is_none_or(|run| run.first <= self.last);
+        runs_begin_after_base
+            && runs_end_within_log
+            && snapshot_covers_base
+            && self.runs.windows(2).all(is_valid_pair)
     }
 }
 
@@ -201,13 +230,13 @@ mod tests {
 
     #[test]
     fn the_last_term_is_found_again_after_a_truncation() {
-        let mut outline = WalStateSummary::default();
-        outline.append(LogIndex::new(1), &entries(&[1, 1, 2, 4])).unwrap();
-        assert_eq!(outline.last(), LogPosition::new(LogIndex::new(4), Term::new(4)));
+        let mut summary = WalStateSummary::default();
+        summary.append(LogIndex::new(1), &entries(&[1, 1, 2, 4])).unwrap();
+        assert_eq!(summary.last(), LogPosition::new(LogIndex::new(4), Term::new(4)));
         for (from, term) in [(4, 2), (3, 1), (2, 1), (1, 0)] {
-            outline.truncate(LogIndex::new(from)).unwrap();
+            summary.truncate(LogIndex::new(from)).unwrap();
             assert_eq!(
-                outline.last(),
+                summary.last(),
                 LogPosition::new(LogIndex::new(from - 1), Term::new(term))
             );
         }
@@ -215,24 +244,24 @@ mod tests {
 
     #[test]
     fn invalid_changes_are_refused_without_effect() {
-        let mut outline = WalStateSummary::default();
-        outline.append(LogIndex::new(1), &entries(&[1, 1])).unwrap();
-        let before = outline.clone();
+        let mut summary = WalStateSummary::default();
+        summary.append(LogIndex::new(1), &entries(&[1, 1])).unwrap();
+        let before = summary.clone();
         for from in [0, 4, u64::MAX] {
-            assert!(outline.truncate(LogIndex::new(from)).is_err(), "{from}");
+            assert!(summary.truncate(LogIndex::new(from)).is_err(), "{from}");
         }
         for first in [0, 2, 4, u64::MAX] {
             assert!(
-                outline.append(LogIndex::new(first), &entries(&[2])).is_err(),
+                summary.append(LogIndex::new(first), &entries(&[2])).is_err(),
                 "{first}"
             );
         }
-        assert_eq!(outline, before);
+        assert_eq!(summary, before);
         assert_eq!(
-            outline.truncate(LogIndex::new(3)),
+            summary.truncate(LogIndex::new(3)),
             Ok(()),
             "a truncation after the last entry changes nothing"
         );
-        assert_eq!(outline, before);
+        assert_eq!(summary, before);
     }
 }

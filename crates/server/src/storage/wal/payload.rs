@@ -2,7 +2,9 @@
 //!
 //! A payload begins with an integer: the kind in the low three bits, and the length of the body in
 //! bytes above them. A no-op has no body, so it is a single zero byte. Integers have a variable
-//! length: seven bits per byte, low bits first.
+//! length (varints): seven bits per byte, low bits first.
+//!
+//! The `read` functions decode from the front of a slice, and advance it past what they have read.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,7 +20,7 @@ const KIND_NOOP: u64 = 0;
 const KIND_COMMAND: u64 = 1;
 const KIND_CONFIGURATION: u64 = 2;
 const KIND_OPEN_SESSION: u64 = 3;
-const KIND_GUARDED: u64 = 4;
+const KIND_SESSION_COMMAND: u64 = 4;
 const KIND_CLUSTER_TIME: u64 = 5;
 const KIND_CLOSE_SESSION: u64 = 6;
 
@@ -34,82 +36,83 @@ pub(super) fn write(bytes: &mut Vec<u8>, payload: &Payload) {
         }
         Payload::OpenSession { timeout } => {
             let nanos = u64::try_from(timeout.as_nanos()).unwrap_or(u64::MAX);
-            write_body(bytes, KIND_OPEN_SESSION, &numbers(&[nanos]));
+            write_body(bytes, KIND_OPEN_SESSION, &encode_varints(&[nanos]));
         }
         Payload::CloseSession(session) => {
-            write_body(bytes, KIND_CLOSE_SESSION, &numbers(&[session.number()]));
+            write_body(bytes, KIND_CLOSE_SESSION, &encode_varints(&[session.number()]));
         }
-        Payload::ClusterTime(time) => write_body(bytes, KIND_CLUSTER_TIME, &numbers(&[time.nanos()])),
-        Payload::SessionCommand(guarded) => {
+        Payload::ClusterTime(time) => write_body(bytes, KIND_CLUSTER_TIME, &encode_varints(&[time.nanos()])),
+        Payload::SessionCommand(session_command) => {
             let SessionCommand {
                 session,
                 serial,
                 acknowledged,
                 command,
-            } = guarded;
-            let mut body = numbers(&[session.number(), serial.number(), acknowledged.number()]);
+            } = session_command;
+            let mut body = encode_varints(&[session.number(), serial.number(), acknowledged.number()]);
             body.extend_from_slice(command);
-            write_body(bytes, KIND_GUARDED, &body);
+            write_body(bytes, KIND_SESSION_COMMAND, &body);
         }
     }
 }
 
 fn write_body(bytes: &mut Vec<u8>, kind: u64, body: &[u8]) {
-    write_number(bytes, (body.len() as u64) << KIND_BITS | kind);
+    write_varint(bytes, (body.len() as u64) << KIND_BITS | kind);
     bytes.extend_from_slice(body);
 }
 
 /// Reads a payload from the front. Returns `None` if it is invalid.
 pub(super) fn read(bytes: &mut &[u8]) -> Option<Payload> {
-    let head = read_number(bytes)?;
-    let (body, rest) = bytes.split_at_checked(usize::try_from(head >> KIND_BITS).ok()?)?;
+    let kind_and_length = read_varint(bytes)?;
+    let (body, rest) = bytes.split_at_checked(usize::try_from(kind_and_length >> KIND_BITS).ok()?)?;
     *bytes = rest;
-    match head & ((1 << KIND_BITS) - 1) {
+
+    match kind_and_length & ((1 << KIND_BITS) - 1) {
         KIND_NOOP if body.is_empty() => Some(Payload::Noop),
         KIND_COMMAND => Some(Payload::Command(Bytes::copy_from_slice(body))),
         KIND_CONFIGURATION => {
-            let configuration = whole(body, read_configuration)?;
+            let configuration = decode_exact(body, read_configuration)?;
             Some(Payload::Configuration(Arc::new(configuration)))
         }
         KIND_OPEN_SESSION => {
-            let timeout = Duration::from_nanos(whole(body, read_number)?);
+            let timeout = Duration::from_nanos(decode_exact(body, read_varint)?);
             Some(Payload::OpenSession { timeout })
         }
         KIND_CLOSE_SESSION => {
-            let session = SessionId::new(whole(body, read_number)?);
+            let session = SessionId::new(decode_exact(body, read_varint)?);
             Some(Payload::CloseSession(session))
         }
         KIND_CLUSTER_TIME => {
-            let time = ClusterTime::from_nanos(whole(body, read_number)?);
+            let time = ClusterTime::from_nanos(decode_exact(body, read_varint)?);
             Some(Payload::ClusterTime(time))
         }
-        KIND_GUARDED => read_guarded(body).map(Payload::SessionCommand),
+        KIND_SESSION_COMMAND => read_session_command(body).map(Payload::SessionCommand),
         _ => None,
     }
 }
 
-fn numbers(numbers: &[u64]) -> Vec<u8> {
+fn encode_varints(numbers: &[u64]) -> Vec<u8> {
     let mut bytes = Vec::new();
     for number in numbers {
-        write_number(&mut bytes, *number);
+        write_varint(&mut bytes, *number);
     }
     bytes
 }
 
-/// Three integers, and then the command up to the end.
-fn read_guarded(mut body: &[u8]) -> Option<SessionCommand> {
+/// Reads three integers, and then the command up to the end of `body`.
+fn read_session_command(mut body: &[u8]) -> Option<SessionCommand> {
     Some(SessionCommand {
-        session: SessionId::new(read_number(&mut body)?),
-        serial: SerialNumber::new(read_number(&mut body)?),
-        acknowledged: SerialNumber::new(read_number(&mut body)?),
+        session: SessionId::new(read_varint(&mut body)?),
+        serial: SerialNumber::new(read_varint(&mut body)?),
+        acknowledged: SerialNumber::new(read_varint(&mut body)?),
         command: Bytes::copy_from_slice(body),
     })
 }
 
-/// Reads a value that must use all of `bytes`.
-pub(super) fn whole<T>(mut bytes: &[u8], read: impl FnOnce(&mut &[u8]) -> Option<T>) -> Option<T> {
-    let found = read(&mut bytes)?;
-    bytes.is_empty().then_some(found)
+/// Decodes a value with `read`. Returns `None` if that fails or leaves bytes unread.
+pub(super) fn decode_exact<T>(mut bytes: &[u8], read: impl FnOnce(&mut &[u8]) -> Option<T>) -> Option<T> {
+    let value = read(&mut bytes)?;
+    bytes.is_empty().then_some(value)
 }
 
 /// Appends a configuration.
@@ -121,23 +124,23 @@ pub(super) fn write_configuration(bytes: &mut Vec<u8>, configuration: &Configura
         last_id,
         joined,
     } = configuration;
-    write_number(bytes, u64::from(outgoing.is_some()));
+    write_varint(bytes, u64::from(outgoing.is_some()));
     write_ids(bytes, voters);
     if let Some(outgoing) = outgoing {
         write_ids(bytes, outgoing);
     }
     write_ids(bytes, learners);
-    write_number(bytes, last_id.number());
-    write_number(bytes, joined.len() as u64);
+    write_varint(bytes, last_id.number());
+    write_varint(bytes, joined.len() as u64);
     for (token, id) in joined {
-        write_number(bytes, token.number());
-        write_number(bytes, id.number());
+        write_varint(bytes, token.number());
+        write_varint(bytes, id.number());
     }
 }
 
 /// Reads a configuration from the front.
 pub(super) fn read_configuration(bytes: &mut &[u8]) -> Option<Configuration> {
-    let is_joint = match read_number(bytes)? {
+    let is_joint = match read_varint(bytes)? {
         0 => false,
         1 => true,
         _ => return None,
@@ -146,34 +149,34 @@ pub(super) fn read_configuration(bytes: &mut &[u8]) -> Option<Configuration> {
         voters: read_ids(bytes)?,
         outgoing: if is_joint { Some(read_ids(bytes)?) } else { None },
         learners: read_ids(bytes)?,
-        last_id: NodeId::new(read_number(bytes)?),
+        last_id: NodeId::new(read_varint(bytes)?),
         joined: read_joined(bytes)?,
     })
 }
 
 fn write_ids(bytes: &mut Vec<u8>, ids: &BTreeSet<NodeId>) {
-    write_number(bytes, ids.len() as u64);
+    write_varint(bytes, ids.len() as u64);
     for id in ids {
-        write_number(bytes, id.number());
+        write_varint(bytes, id.number());
     }
 }
 
 fn read_ids(bytes: &mut &[u8]) -> Option<BTreeSet<NodeId>> {
-    let count = read_number(bytes)?;
-    (0..count).map(|_| read_number(bytes).map(NodeId::new)).collect()
+    let count = read_varint(bytes)?;
+    (0..count).map(|_| read_varint(bytes).map(NodeId::new)).collect()
 }
 
 fn read_joined(bytes: &mut &[u8]) -> Option<BTreeMap<JoinToken, NodeId>> {
-    let count = read_number(bytes)?;
-    let pair = |_| {
-        let token = JoinToken::new(read_number(bytes)?);
-        Some((token, NodeId::new(read_number(bytes)?)))
+    let count = read_varint(bytes)?;
+    let read_pair = |_| {
+        let token = JoinToken::new(read_varint(bytes)?);
+        Some((token, NodeId::new(read_varint(bytes)?)))
     };
-    (0..count).map(pair).collect()
+    (0..count).map(read_pair).collect()
 }
 
-/// Appends an integer.
-pub(super) fn write_number(bytes: &mut Vec<u8>, mut number: u64) {
+/// Appends an integer of variable length.
+pub(super) fn write_varint(bytes: &mut Vec<u8>, mut number: u64) {
     while number >= 0x80 {
         bytes.push(number.to_le_bytes()[0] | 0x80);
         number >>= 7;
@@ -182,13 +185,14 @@ pub(super) fn write_number(bytes: &mut Vec<u8>, mut number: u64) {
 }
 
 /// Reads an integer from the front. Returns `None` if it is incomplete or exceeds 64 bits.
-pub(super) fn read_number(bytes: &mut &[u8]) -> Option<u64> {
+pub(super) fn read_varint(bytes: &mut &[u8]) -> Option<u64> {
     let mut number = 0;
     for shift in (0..64).step_by(7) {
         let (byte, rest) = bytes.split_first()?;
         *bytes = rest;
         let bits = u64::from(byte & 0x7f);
-        if bits << shift >> shift != bits {
+        let overflows = bits << shift >> shift != bits;
+        if overflows {
             return None;
         }
         number |= bits << shift;
@@ -228,9 +232,14 @@ mod tests {
         for payload in payloads {
             let mut bytes = Vec::new();
             write(&mut bytes, &payload);
-            assert_eq!(whole(&bytes, read), Some(payload));
+            assert_eq!(decode_exact(&bytes, read), Some(payload));
             for end in 0..bytes.len() {
-                assert_eq!(whole(&bytes[..end], read), None, "{end} of {} bytes", bytes.len());
+                assert_eq!(
+                    decode_exact(&bytes[..end], read),
+                    None,
+                    "{end} of {} bytes",
+                    bytes.len()
+                );
             }
         }
     }
@@ -239,15 +248,15 @@ mod tests {
     fn numbers_of_every_length_read_back_and_longer_ones_are_refused() {
         for number in (0..64).map(|shift| u64::MAX >> shift).chain([0, 127, 128]) {
             let mut bytes = Vec::new();
-            write_number(&mut bytes, number);
-            assert_eq!(read_number(&mut bytes.as_slice()), Some(number));
+            write_varint(&mut bytes, number);
+            assert_eq!(read_varint(&mut bytes.as_slice()), Some(number));
             bytes.pop();
-            assert_eq!(read_number(&mut bytes.as_slice()), None);
+            assert_eq!(read_varint(&mut bytes.as_slice()), None);
         }
         assert_eq!(
-            read_number(&mut [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x02].as_slice()),
+            read_varint(&mut [0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x02].as_slice()),
             None
         );
-        assert_eq!(read_number(&mut [0x80; 20].as_slice()), None);
+        assert_eq!(read_varint(&mut [0x80; 20].as_slice()), None);
     }
 }

@@ -28,7 +28,7 @@ use raft_consensus::types::{Entries, Entry, LogIndex, LogPosition, NodeId, Term}
 use super::Identity;
 use super::error::{Damage, Inconsistency, WalError};
 use super::integers::{u32_at, u64_at};
-use super::payload::{self, read_number, whole, write_number};
+use super::payload::{self, decode_exact, read_varint, write_varint};
 use super::snapshot_file::SnapshotFileRef;
 
 const KIND_BATCH: u8 = 1;
@@ -38,30 +38,35 @@ const KIND_ENTRIES: u8 = 4;
 const KIND_SNAPSHOT: u8 = 5;
 const KIND_COMPACT: u8 = 6;
 
-const FRAME_BYTES: usize = 12;
+/// Length of the part before the payload: checksum, length, kind and three zeros.
+const RECORD_HEADER_BYTES: usize = 12;
 pub(super) const ALIGNMENT: usize = 8;
 
 /// Length of a batch header in bytes.
-pub(super) const BATCH_BYTES: usize = 32;
+pub(super) const BATCH_HEADER_BYTES: usize = 32;
+
+/// Length of a batch header's payload: the mark and the length of the records, 8 bytes each.
+const BATCH_PAYLOAD_BYTES: u32 = 16;
 
 /// Longest command in bytes.
 pub(super) const LONGEST_COMMAND: usize = 1 << 30;
 
-/// Size in bytes from which entries continue in another record.
-const RUN_BYTES: usize = 1 << 20;
+/// Limit for the weight of the entries in one record, in bytes. Only a single entry can exceed it.
+const ENTRIES_RECORD_BYTES: usize = 1 << 20;
 
 /// Start value for the checksums of one segment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct ChecksumSeed(u32);
 
 impl ChecksumSeed {
-    pub(super) fn new(identity: Identity, generation: u64) -> Self {
-        let numbers = [identity.cluster.number(), identity.node.number(), generation];
+    pub(super) fn new(identity: Identity, segment_number: u64) -> Self {
+        let numbers = [identity.cluster.number(), identity.node.number(), segment_number];
         Self(numbers.iter().fold(0, |checksum, number| {
             crc32c::crc32c_append(checksum, &number.to_le_bytes())
         }))
     }
 
+    /// Returns the checksum of the record at `offset`. `record` excludes the checksum field.
     fn checksum(self, offset: usize, record: &[u8]) -> u32 {
         crc32c::crc32c_append(
             crc32c::crc32c_append(self.0, &(offset as u64).to_le_bytes()),
@@ -106,37 +111,41 @@ pub(super) fn read(seed: ChecksumSeed, segment: &[u8], offset: usize) -> Result<
 
 /// Reads the first record of `rest`, which begins at this offset of its segment.
 fn read_first(seed: ChecksumSeed, rest: &[u8], offset: usize) -> Result<WalRecord<'_>, Damage> {
-    if rest.iter().take(FRAME_BYTES).all(|byte| *byte == 0) {
+    if rest.iter().take(RECORD_HEADER_BYTES).all(|byte| *byte == 0) {
         return Err(Damage::Blank);
     }
-    if rest.len() < FRAME_BYTES {
+    if rest.len() < RECORD_HEADER_BYTES {
         return Err(Damage::Incomplete);
     }
+
     let length = usize::try_from(u32_at(rest, 4)).unwrap_or(usize::MAX);
-    let padded = FRAME_BYTES
+    let padded_length = RECORD_HEADER_BYTES
         .checked_add(length)
         .and_then(|bytes| bytes.checked_next_multiple_of(ALIGNMENT));
-    let record = padded
-        .and_then(|padded| rest.get(..padded))
+    let record = padded_length
+        .and_then(|padded_length| rest.get(..padded_length))
         .ok_or(Damage::Incomplete)?;
+
     if u32_at(record, 0) != seed.checksum(offset, &record[4..]) {
         return Err(Damage::Checksum);
     }
     Ok(WalRecord {
         kind: record[8],
-        payload: &record[FRAME_BYTES..FRAME_BYTES + length],
+        payload: &record[RECORD_HEADER_BYTES..RECORD_HEADER_BYTES + length],
         end: offset + record.len(),
     })
 }
 
-/// Returns the entries in whole records that begin at this offset of a segment. `None` if one is damaged.
+/// Returns the entries in `records`, or `None` if a record is damaged. `records` must hold whole records, and
+/// `start` is their offset in the segment.
 pub(super) fn read_all_entries(seed: ChecksumSeed, start: usize, records: &[u8]) -> Option<Vec<Entry>> {
     let mut entries = Vec::new();
     let mut offset = start;
     while offset < start + records.len() {
         let record = read_first(seed, &records[offset - start..], offset).ok()?;
         if record.kind == KIND_ENTRIES {
-            entries.extend(read_entries(record.payload)?.1);
+            let (_, record_entries) = read_entries(record.payload)?;
+            entries.extend(record_entries);
         }
         offset = record.end;
     }
@@ -144,10 +153,10 @@ pub(super) fn read_all_entries(seed: ChecksumSeed, start: usize, records: &[u8])
 }
 
 /// Returns the batch header at an offset, or `None` if there is no valid one.
-pub(super) fn find_batch(seed: ChecksumSeed, segment: &[u8], offset: usize) -> Option<BatchHeader> {
+pub(super) fn batch_header_at(seed: ChecksumSeed, segment: &[u8], offset: usize) -> Option<BatchHeader> {
     // Length and kind are checked first, because a checksum for every offset would be slow.
-    let frame = segment.get(offset..offset + BATCH_BYTES)?;
-    if frame[8] != KIND_BATCH || u32_at(frame, 4) != 16 {
+    let candidate = segment.get(offset..offset + BATCH_HEADER_BYTES)?;
+    if candidate[8] != KIND_BATCH || u32_at(candidate, 4) != BATCH_PAYLOAD_BYTES {
         return None;
     }
     read(seed, segment, offset).ok()?.batch_header(offset).ok()
@@ -180,7 +189,7 @@ impl WalRecord<'_> {
     pub(super) fn change(&self) -> Result<WalChange, Inconsistency> {
         let change = match self.kind {
             KIND_METADATA => read_metadata(self.payload).map(WalChange::Metadata),
-            KIND_SNAPSHOT => whole(self.payload, SnapshotFileRef::read).map(WalChange::Snapshot),
+            KIND_SNAPSHOT => decode_exact(self.payload, SnapshotFileRef::read).map(WalChange::Snapshot),
             KIND_COMPACT => read_position(self.payload).map(WalChange::Compact),
             KIND_TRUNCATE => read_index(self.payload).map(WalChange::Truncate),
             KIND_ENTRIES => {
@@ -193,32 +202,35 @@ impl WalRecord<'_> {
     }
 }
 
-/// Encodes a batch for this offset of a segment. If the write has a snapshot, `named` is its file.
-/// `note_run` gets each record of entries, with its bytes in the segment.
+/// Encodes a write as the batch at `offset` of a segment, with `synced` as its mark.
+///
+/// If the write has a snapshot, `snapshot_ref` is its file. `on_entries_record` is called for each record of
+/// entries, with the record's byte range in the segment.
 pub(super) fn encode_batch(
     seed: ChecksumSeed,
     offset: u64,
     synced: u64,
     write: &Write,
-    named: Option<&SnapshotFileRef>,
-    mut note_run: impl FnMut(Range<u64>, &Entries),
+    snapshot_ref: Option<&SnapshotFileRef>,
+    mut on_entries_record: impl FnMut(Range<u64>, &Entries),
 ) -> Result<Vec<u8>, WalError> {
     // The weight of the entries is close to their encoded length.
-    let likely = usize::try_from(write.append.weight())
+    let estimated_bytes = usize::try_from(write.append.weight())
         .unwrap_or_default()
-        .min(RUN_BYTES);
+        .min(ENTRIES_RECORD_BYTES);
     let mut batch = RecordWriter {
         seed,
-        base: usize::try_from(offset).map_err(|_| WalError::TooLarge)?,
-        bytes: Vec::with_capacity(4 * BATCH_BYTES + likely),
+        start_offset: usize::try_from(offset).map_err(|_| WalError::TooLarge)?,
+        bytes: Vec::with_capacity(4 * BATCH_HEADER_BYTES + estimated_bytes),
     };
     // The header is filled in at the end.
-    batch.bytes.extend([0; BATCH_BYTES]);
+    batch.bytes.extend([0; BATCH_HEADER_BYTES]);
+
     if let Some(metadata) = write.metadata {
         batch.push(KIND_METADATA, |payload| write_metadata(payload, metadata))?;
     }
-    if let Some(named) = named {
-        batch.push(KIND_SNAPSHOT, |payload| named.write(payload))?;
+    if let Some(snapshot_ref) = snapshot_ref {
+        batch.push(KIND_SNAPSHOT, |payload| snapshot_ref.write(payload))?;
     }
     if let Some(through) = write.compact {
         batch.push(KIND_COMPACT, |payload| write_position(payload, through))?;
@@ -228,45 +240,50 @@ pub(super) fn encode_batch(
             payload.extend(from.number().to_le_bytes());
         })?;
     }
+
     let mut rest = write.append.clone();
     while !rest.is_empty() {
-        let run = rest.take(run_length(&rest)?);
+        let entries = rest.take(count_entries_for_record(&rest)?);
         let start = offset + batch.bytes.len() as u64;
-        batch.push(KIND_ENTRIES, |payload| write_entries(payload, &run))?;
-        note_run(start..offset + batch.bytes.len() as u64, &run);
-        rest = rest.starting_at(run.last_index().next());
+        batch.push(KIND_ENTRIES, |payload| write_entries(payload, &entries))?;
+        on_entries_record(start..offset + batch.bytes.len() as u64, &entries);
+        rest = rest.starting_at(entries.last_index().next());
     }
-    let bytes = (batch.bytes.len() - BATCH_BYTES) as u64;
-    batch.bytes[FRAME_BYTES..FRAME_BYTES + 8].copy_from_slice(&synced.to_le_bytes());
-    batch.bytes[FRAME_BYTES + 8..FRAME_BYTES + 16].copy_from_slice(&bytes.to_le_bytes());
-    batch.frame(0..BATCH_BYTES, 16, KIND_BATCH);
+
+    // The length of the records is known, so fill in the batch header.
+    let records_bytes = (batch.bytes.len() - BATCH_HEADER_BYTES) as u64;
+    batch.bytes[RECORD_HEADER_BYTES..RECORD_HEADER_BYTES + 8].copy_from_slice(&synced.to_le_bytes());
+    batch.bytes[RECORD_HEADER_BYTES + 8..RECORD_HEADER_BYTES + 16]
+        .copy_from_slice(&records_bytes.to_le_bytes());
+    batch.fill_record_header(0..BATCH_HEADER_BYTES, BATCH_PAYLOAD_BYTES, KIND_BATCH);
     Ok(batch.bytes)
 }
 
 /// Encodes records one after the other.
 struct RecordWriter {
     seed: ChecksumSeed,
-    /// Offset of the bytes in the segment.
-    base: usize,
+    /// Offset in the segment at which `bytes` will be written.
+    start_offset: usize,
     bytes: Vec<u8>,
 }
 
 impl RecordWriter {
+    /// Appends a record, including its padding.
     fn push(&mut self, kind: u8, write_payload: impl FnOnce(&mut Vec<u8>)) -> Result<(), WalError> {
         let start = self.bytes.len();
-        self.bytes.extend([0; FRAME_BYTES]);
+        self.bytes.extend([0; RECORD_HEADER_BYTES]);
         write_payload(&mut self.bytes);
-        let length = self.bytes.len() - start - FRAME_BYTES;
+        let length = self.bytes.len() - start - RECORD_HEADER_BYTES;
         let length = u32::try_from(length).map_err(|_| WalError::TooLarge)?;
         self.bytes.resize(self.bytes.len().next_multiple_of(ALIGNMENT), 0);
-        self.frame(start..self.bytes.len(), length, kind);
+        self.fill_record_header(start..self.bytes.len(), length, kind);
         Ok(())
     }
 
     /// Fills in length, kind and checksum of a record whose payload is written.
-    fn frame(&mut self, place: Range<usize>, length: u32, kind: u8) {
-        let offset = self.base + place.start;
-        let record = &mut self.bytes[place];
+    fn fill_record_header(&mut self, range: Range<usize>, length: u32, kind: u8) {
+        let offset = self.start_offset + range.start;
+        let record = &mut self.bytes[range];
         record[4..8].copy_from_slice(&length.to_le_bytes());
         record[8] = kind;
         let checksum = self.seed.checksum(offset, &record[4..]);
@@ -275,7 +292,7 @@ impl RecordWriter {
 }
 
 /// Returns how many of the entries fit into the next record.
-fn run_length(entries: &Entries) -> Result<usize, WalError> {
+fn count_entries_for_record(entries: &Entries) -> Result<usize, WalError> {
     let mut weight = 0;
     let mut count = 0;
     for entry in entries.as_slice() {
@@ -283,7 +300,7 @@ fn run_length(entries: &Entries) -> Result<usize, WalError> {
         if weight > LONGEST_COMMAND && count == 0 {
             return Err(WalError::TooLarge);
         }
-        if count > 0 && weight > RUN_BYTES {
+        if count > 0 && weight > ENTRIES_RECORD_BYTES {
             break;
         }
         count += 1;
@@ -326,19 +343,20 @@ fn read_index(payload: &[u8]) -> Option<LogIndex> {
 
 /// Writes the first index and the number of entries. Then each entry follows, with term and
 /// payload.
-fn write_entries(payload: &mut Vec<u8>, run: &Entries) {
-    payload.extend_from_slice(&run.first_index().number().to_le_bytes());
-    write_number(payload, run.len() as u64);
-    for entry in run.as_slice() {
-        write_number(payload, entry.term.number());
+fn write_entries(payload: &mut Vec<u8>, entries: &Entries) {
+    payload.extend_from_slice(&entries.first_index().number().to_le_bytes());
+    write_varint(payload, entries.len() as u64);
+    for entry in entries.as_slice() {
+        write_varint(payload, entry.term.number());
         payload::write(payload, &entry.payload);
     }
 }
 
+/// Decodes what [`write_entries`] wrote. Returns the first index and the entries.
 fn read_entries(mut payload: &[u8]) -> Option<(LogIndex, Vec<Entry>)> {
     let (first, rest) = payload.split_first_chunk::<8>()?;
     payload = rest;
-    let count = read_number(&mut payload)?;
+    let count = read_varint(&mut payload)?;
     let mut entries = Vec::new();
     for _ in 0..count {
         entries.push(read_entry(&mut payload)?);
@@ -349,7 +367,7 @@ fn read_entries(mut payload: &[u8]) -> Option<(LogIndex, Vec<Entry>)> {
 }
 
 fn read_entry(bytes: &mut &[u8]) -> Option<Entry> {
-    let term = Term::new(read_number(bytes)?);
+    let term = Term::new(read_varint(bytes)?);
     let payload = payload::read(bytes)?;
     Some(Entry { term, payload })
 }
@@ -426,7 +444,7 @@ mod tests {
             let snapshot = Snapshot { last: through, configuration: Arc::default(), data: Bytes::new().into() };
             let identity = Identity { cluster: ClusterId::new(1), node: NodeId::new(2) };
             let number = SnapshotNumber::after(None, None).unwrap();
-            let named = SnapshotToRecord::new(identity, number, &snapshot).named();
+            let snapshot_ref = SnapshotToRecord::new(identity, number, &snapshot).file_ref();
             let write = Write {
                 metadata: Some(metadata),
                 snapshot: Some(snapshot),
@@ -436,10 +454,10 @@ mod tests {
                 ..nothing()
             };
             let offset = place * ALIGNMENT as u64;
-            let bytes = encode_batch(seed(), offset, offset / 2, &write, Some(&named), |_, _| {}).unwrap();
+            let bytes = encode_batch(seed(), offset, offset / 2, &write, Some(&snapshot_ref), |_, _| {}).unwrap();
             let expected = [
                 WalChange::Metadata(metadata),
-                WalChange::Snapshot(named),
+                WalChange::Snapshot(snapshot_ref),
                 WalChange::Compact(through),
                 WalChange::Truncate(from),
                 WalChange::Append(from, entries),
@@ -473,14 +491,14 @@ mod tests {
             Err(Inconsistency::Mark)
         );
         assert_eq!(
-            find_batch(seed(), &segment, 64),
+            batch_header_at(seed(), &segment, 64),
             None,
             "it must not count as a mark"
         );
     }
 
     #[test]
-    fn long_runs_are_split_and_keep_their_places() {
+    fn long_runs_are_split_and_keep_their_indices() {
         let entries: Vec<_> = (0..5)
             .map(|byte| Entry::command(Term::new(1), vec![byte; 600_000].into()))
             .collect();
@@ -501,8 +519,9 @@ mod tests {
         let entries = vec![Entry::command(Term::new(5), vec![1; 10].into()); 100];
         let append = Entries::new(LogIndex::new(1), entries);
         let write = Write { append, ..nothing() };
-        let overhead =
-            encode_batch(seed(), 0, 0, &write, None, |_, _| {}).unwrap().len() - BATCH_BYTES - 100 * 12;
-        assert!(overhead <= FRAME_BYTES + 8 + 1 + ALIGNMENT, "{overhead}");
+        let overhead = encode_batch(seed(), 0, 0, &write, None, |_, _| {}).unwrap().len()
+            - BATCH_HEADER_BYTES
+            - 100 * 12;
+        assert!(overhead <= RECORD_HEADER_BYTES + 8 + 1 + ALIGNMENT, "{overhead}");
     }
 }

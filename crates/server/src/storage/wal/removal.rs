@@ -6,12 +6,16 @@ use std::thread::{self, JoinHandle};
 
 use raft_consensus::types::disk::Disk;
 
-/// A removal that may still run. It is no part of a log's state: a clone has none, and all are equal.
+/// The thread of a removal that may still be running.
+///
+/// It is not part of a log's state: a clone has no thread, and all values are equal.
 #[derive(Debug, Default)]
 pub(super) struct BackgroundFileRemoval(Option<AssertUnwindSafe<JoinHandle<()>>>);
 
 impl BackgroundFileRemoval {
-    /// Removes files in this order. Those that stay do no harm, and the next removal names them again.
+    /// Starts to remove the files, in the given order.
+    ///
+    /// Errors are ignored. A leftover file does no harm, and the next removal includes it again.
     pub(super) fn start(mut disk: impl Disk + 'static, names: Vec<String>) -> Self {
         let remove = move || names.iter().for_each(|name| drop(disk.remove(name)));
         let thread = thread::Builder::new()

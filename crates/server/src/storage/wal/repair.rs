@@ -19,39 +19,45 @@ pub(super) fn repair<D: Disk>(
     identity: Identity,
     options: WalOptions,
 ) -> Result<SegmentWritePosition, OpenError> {
-    let failed = |file, source| OpenError::Disk { file, source };
-    let tail = match &scan.last {
+    let disk_error = |file, source| OpenError::Disk { file, source };
+
+    // Give the last segment a durable header, and make its batches durable.
+    let position = match &scan.last {
         LastSegment::None => {
             let number = SegmentNumber::FIRST;
             let created = disk.create(&number.file_name());
-            let header_bytes = created.and_then(|()| make_segment(disk, scan, number, identity));
+            let header_bytes = created.and_then(|()| write_next_header(disk, scan, number, identity));
             header_bytes.map(|bytes| SegmentWritePosition::new(number, bytes))
         }
         LastSegment::Incomplete { number, .. } => {
             let emptied = disk.set_len(&number.file_name(), 0);
-            let header_bytes = emptied.and_then(|()| make_segment(disk, scan, *number, identity));
+            let header_bytes = emptied.and_then(|()| write_next_header(disk, scan, *number, identity));
             header_bytes.map(|bytes| SegmentWritePosition::new(*number, bytes))
         }
-        LastSegment::Valid(last) => rewrite_tail(disk, last, options).map(|()| last.tail()),
+        LastSegment::Valid(last) => rewrite_tail(disk, last, options).map(|()| last.write_position()),
     };
-    let tail = tail.map_err(|source| failed(scan.last_number().file_name(), source))?;
+    let position = position.map_err(|source| disk_error(scan.last_number().file_name(), source))?;
     if !matches!(scan.last, LastSegment::Valid(_)) {
-        scan.state.begin_segment(tail.segment);
+        scan.state.begin_segment(position.segment);
     }
+
     let mark = SyncMark {
-        segment: tail.segment,
-        synced: tail.synced,
+        segment: position.segment,
+        synced: position.synced,
     };
     mark.write_if_newer(disk)
-        .map_err(|source| failed(tail.segment.file_name(), source))?;
+        .map_err(|source| disk_error(position.segment.file_name(), source))?;
+
+    // All current data is durable, so no recovery can need the old files.
     scan.state
-        .drop_unneeded_files(disk, &[])
-        .and_then(|old| retention::remove(disk, old))
-        .map_err(|(file, source)| failed(file, source))?;
-    Ok(tail)
+        .release_unneeded_files(disk, &[])
+        .and_then(|unneeded| retention::remove_files(disk, unneeded))
+        .map_err(|(file, source)| disk_error(file, source))?;
+    Ok(position)
 }
 
-fn make_segment<D: Disk>(
+/// Writes the header that continues the scanned state into an empty segment. Returns its length in bytes.
+fn write_next_header<D: Disk>(
     disk: &mut D,
     scan: &WalScan,
     number: SegmentNumber,
@@ -62,7 +68,8 @@ fn make_segment<D: Disk>(
 
 /// Writes and syncs the header of a segment whose file is empty. Returns its length in bytes.
 pub(super) fn write_header<D: Disk>(disk: &mut D, header: &SegmentHeader) -> io::Result<u64> {
-    let (file, bytes) = (header.number.file_name(), header.encode());
+    let file = header.number.file_name();
+    let bytes = header.encode();
     disk.write_at(&file, 0, &bytes)?;
     disk.sync_now(&file)?;
     disk.sync_directory()?;
@@ -76,6 +83,7 @@ fn rewrite_tail<D: Disk>(disk: &mut D, last: &ValidSegment, options: WalOptions)
     if last.cut.is_some() || options.room_bytes > 0 {
         disk.set_len(&file, last.file_bytes() as u64)?;
     }
+
     disk.write_at(
         &file,
         last.marked as u64,

@@ -6,20 +6,30 @@ use raft_consensus::types::disk::Disk;
 use super::segment::SegmentNumber;
 use super::snapshot_file::{SnapshotFileKind, SnapshotNumber};
 
-/// The existing segments. With each comes the last index of the log that is stored before it.
+/// The existing segments, oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) struct KeptSegments(Vec<(SegmentNumber, LogIndex)>);
+pub(super) struct KeptSegments(Vec<KeptSegment>);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+struct KeptSegment {
+    number: SegmentNumber,
+    /// Last index of the log that is stored before this segment.
+    index_before: LogIndex,
+}
 
 impl KeptSegments {
-    /// Adds a segment, when the log ends at `last`.
-    pub(super) fn begin(&mut self, number: SegmentNumber, last: LogIndex) {
-        self.0.push((number, last));
+    /// Adds a segment. `last` is the last index of the log when the segment begins.
+    pub(super) fn push(&mut self, number: SegmentNumber, last: LogIndex) {
+        self.0.push(KeptSegment {
+            number,
+            index_before: last,
+        });
     }
 
     /// Records that all entries after `last` were removed.
-    pub(super) fn cut(&mut self, last: LogIndex) {
-        for (_, before) in &mut self.0 {
-            *before = last.min(*before);
+    pub(super) fn truncate_after(&mut self, last: LogIndex) {
+        for segment in &mut self.0 {
+            segment.index_before = last.min(segment.index_before);
         }
     }
 
@@ -30,18 +40,21 @@ impl KeptSegments {
 
     /// Returns the first segment.
     pub(super) fn first(&self) -> Option<SegmentNumber> {
-        self.0.first().map(|(number, _)| *number)
+        self.0.first().map(|segment| segment.number)
     }
 
     /// Returns the last index that is stored before the first segment.
-    pub(super) fn before_first(&self) -> LogIndex {
-        self.0.first().map_or(LogIndex::GENESIS, |(_, before)| *before)
+    pub(super) fn index_before_first(&self) -> LogIndex {
+        self.0
+            .first()
+            .map_or(LogIndex::GENESIS, |segment| segment.index_before)
     }
 
     /// Drops segments that hold no entry after `base`. The last segment always stays.
     pub(super) fn drop_through(&mut self, base: LogIndex) {
-        let unneeded = self.0.partition_point(|(_, before)| *before <= base);
-        self.0.drain(..unneeded.saturating_sub(1));
+        // Of the segments that begin at or before the entry after `base`, only the last is needed.
+        let started = self.0.partition_point(|segment| segment.index_before <= base);
+        self.0.drain(..started.saturating_sub(1));
     }
 }
 
@@ -50,24 +63,30 @@ impl KeptSegments {
 ///
 /// The kept files must be durable. If a power failure undoes a removal, recovery ignores the file,
 /// and the next call returns it again.
-pub(super) fn old_files(
+pub(super) fn list_unneeded_files(
     disk: &impl Disk,
     first: Option<SegmentNumber>,
-    current: Option<SnapshotNumber>,
+    current_snapshot: Option<SnapshotNumber>,
     awaited: &[SnapshotNumber],
 ) -> Result<Vec<String>, (String, std::io::Error)> {
     let names = disk.list().map_err(|source| (".".into(), source))?;
-    let is_new = |number| awaited.contains(&number);
-    let is_unneeded = |name: &String| match (SegmentNumber::of_file(name), SnapshotFileKind::of_file(name)) {
+    let is_awaited = |number| awaited.contains(&number);
+    let is_unneeded = |name: &String| match (
+        SegmentNumber::from_file_name(name),
+        SnapshotFileKind::from_file_name(name),
+    ) {
         (Some(number), _) => first.is_some_and(|first| number < first),
-        (None, Some(SnapshotFileKind::Whole(number))) => Some(number) != current && !is_new(number),
-        (None, Some(SnapshotFileKind::Temporary(number))) => !is_new(number),
+        (None, Some(SnapshotFileKind::Whole(number))) => {
+            Some(number) != current_snapshot && !is_awaited(number)
+        }
+        (None, Some(SnapshotFileKind::Temporary(number))) => !is_awaited(number),
         (None, None) => false,
     };
     Ok(names.into_iter().filter(is_unneeded).collect())
 }
 
-pub(super) fn remove(disk: &mut impl Disk, names: Vec<String>) -> Result<(), (String, std::io::Error)> {
+/// Removes the files in order. Stops at the first error, and returns it with the name of the file.
+pub(super) fn remove_files(disk: &mut impl Disk, names: Vec<String>) -> Result<(), (String, std::io::Error)> {
     for name in names {
         disk.remove(&name).map_err(|source| (name, source))?;
     }

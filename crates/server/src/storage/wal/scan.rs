@@ -13,13 +13,13 @@ use super::record::{self, ChecksumSeed, WalChange};
 use super::segment::SegmentNumber;
 use super::snapshot_file::{self, SnapshotFileKind};
 use super::state::WalBookkeeping;
-use super::{Identity, Recovered, SegmentWritePosition, TornTail, weight_of};
+use super::{Identity, Recovered, SegmentWritePosition, TornTail, snapshot_weight};
 
 /// The content of a log on a disk.
 #[derive(Debug)]
 pub(super) struct WalScan {
     pub state: WalBookkeeping,
-    /// The entries of the existing segments, if they are wanted.
+    /// The entries of the existing segments. Stays empty with [`ScanScope::NoEntries`].
     entries: Vec<Entry>,
     scope: ScanScope,
     /// The current snapshot.
@@ -33,7 +33,7 @@ pub(super) struct WalScan {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ScanScope {
     Everything,
-    /// The entries may not fit into memory.
+    /// Everything except the entries, which may not fit into memory.
     NoEntries,
 }
 
@@ -80,7 +80,7 @@ impl ValidSegment {
     }
 
     /// Returns the write position, once the segment is durable.
-    pub(super) fn tail(&self) -> SegmentWritePosition {
+    pub(super) fn write_position(&self) -> SegmentWritePosition {
         SegmentWritePosition {
             segment: self.number,
             start: self.start as u64,
@@ -94,10 +94,29 @@ impl ValidSegment {
 
 /// Result of reading batches until the end or the first unreadable one.
 struct BatchScanSummary {
+    /// Total weight of the snapshots that the batches name.
     snapshot_bytes: u64,
+    /// The highest mark in the batches.
     marked: usize,
+    /// End of the last complete batch.
     end: usize,
-    damage: Option<(usize, Damage)>,
+    /// The damage that stopped the reading, if any.
+    damage: Option<DamageAt>,
+}
+
+/// Damage, and the offset of the damaged record in its segment.
+#[derive(Clone, Copy)]
+struct DamageAt {
+    offset: usize,
+    damage: Damage,
+}
+
+/// What is needed from a segment's header to read its batches.
+#[derive(Clone, Copy)]
+struct BatchesStart {
+    seed: ChecksumSeed,
+    /// Offset of the first batch.
+    offset: usize,
 }
 
 /// A complete batch.
@@ -109,14 +128,15 @@ pub(super) struct CompleteBatch {
     pub end: usize,
 }
 
-/// Reason why a batch can't be read.
+/// Reason why a batch can't be read, with the offset of the record at fault.
 pub(super) enum WalBatchReadError {
     Damage(usize, Damage),
     Inconsistency(usize, Inconsistency),
 }
 
 impl WalScan {
-    pub(super) fn of(disk: &impl Disk, identity: Identity, scope: ScanScope) -> Result<Self, OpenError> {
+    /// Reads and verifies all segments and the current snapshot.
+    pub(super) fn read(disk: &impl Disk, identity: Identity, scope: ScanScope) -> Result<Self, OpenError> {
         let mut scan = Self {
             state: WalBookkeeping::default(),
             entries: Vec::new(),
@@ -125,17 +145,19 @@ impl WalScan {
             previous_bytes: 0,
             last: LastSegment::None,
         };
-        let numbers = segments(disk)?;
-        let synced = synced_of_last(disk, numbers.last())?;
+
+        let numbers = list_segments(disk)?;
+        let synced = synced_bytes_of_last_segment(disk, numbers.last())?;
         if let Some((&last, closed)) = numbers.split_last() {
             for &number in closed {
-                scan.read_closed(number, &read_file(disk, number)?, identity)?;
+                scan.read_closed_segment(number, &read_segment_file(disk, number)?, identity)?;
             }
-            scan.last = scan.read_last((last, read_file(disk, last)?), synced, identity)?;
+            scan.last = scan.read_last_segment(last, read_segment_file(disk, last)?, synced, identity)?;
         }
-        scan.check_beginning()?;
-        if let Some(named) = &scan.state.outline.snapshot {
-            scan.snapshot = Some(snapshot_file::read(disk, named, identity)?);
+
+        scan.check_no_segment_is_missing()?;
+        if let Some(snapshot_ref) = &scan.state.summary.snapshot {
+            scan.snapshot = Some(snapshot_file::read(disk, snapshot_ref, identity)?);
         }
         Ok(scan)
     }
@@ -145,18 +167,16 @@ impl WalScan {
             LastSegment::None => None,
             LastSegment::Incomplete { cut, .. } | LastSegment::Valid(ValidSegment { cut, .. }) => cut,
         };
-        let WalStateSummary { metadata, .. } = self.state.outline;
-        let base = self.state.outline.base();
-        (
-            self.state,
-            Recovered {
-                metadata,
-                snapshot: self.snapshot,
-                base,
-                entries: Entries::new(base.index.next(), self.entries),
-                cut,
-            },
-        )
+        let WalStateSummary { metadata, .. } = self.state.summary;
+        let base = self.state.summary.base();
+        let recovered = Recovered {
+            metadata,
+            snapshot: self.snapshot,
+            base,
+            entries: Entries::new(base.index.next(), self.entries),
+            cut,
+        };
+        (self.state, recovered)
     }
 
     /// Returns the header that a segment with this number must have if it comes next.
@@ -165,7 +185,7 @@ impl WalScan {
             identity,
             number,
             previous_bytes: self.previous_bytes,
-            outline: self.state.outline.clone(),
+            summary: self.state.summary.clone(),
         }
     }
 
@@ -180,13 +200,13 @@ impl WalScan {
 
     /// True if the segment is the first existing one, but older ones were removed.
     fn follows_removed_segments(&self, number: SegmentNumber) -> bool {
-        self.state.kept.is_empty() && number > SegmentNumber::FIRST
+        self.state.segments.is_empty() && number > SegmentNumber::FIRST
     }
 
     /// Checks that all entries of the removed segments were compacted.
-    fn check_beginning(&self) -> Result<(), OpenError> {
-        match self.state.kept.first() {
-            Some(first) if self.state.kept.before_first() > self.state.outline.base().index => {
+    fn check_no_segment_is_missing(&self) -> Result<(), OpenError> {
+        match self.state.segments.first() {
+            Some(first) if self.state.segments.index_before_first() > self.state.summary.base().index => {
                 Err(OpenError::Missing {
                     file: first.previous().file_name(),
                 })
@@ -195,80 +215,97 @@ impl WalScan {
         }
     }
 
-    fn read_closed(
+    /// Reads a segment that is not the last. It was synced completely, so any damage is corruption.
+    fn read_closed_segment(
         &mut self,
         number: SegmentNumber,
         bytes: &[u8],
         identity: Identity,
     ) -> Result<(), OpenError> {
-        let damaged = |scan: &Self, offset, damage| scan.damaged(number, offset, damage, Evidence::Closed);
-        let (seed, start) = match self.read_header(number, bytes, identity)? {
-            Ok(read) => read,
-            Err(damage) => return Err(damaged(self, 0, damage)),
+        let start = match self.read_header(number, bytes, identity)? {
+            Ok(start) => start,
+            Err(damage) => return Err(self.damage_error(number, 0, damage, Evidence::Closed)),
         };
-        if let Some((offset, damage)) = self.read_batches(number, (seed, start), bytes)?.damage {
-            return Err(damaged(self, offset, damage));
+        let batches = self.read_batches(number, start, bytes)?;
+        if let Some(DamageAt { offset, damage }) = batches.damage {
+            return Err(self.damage_error(number, offset, damage, Evidence::Closed));
         }
         self.previous_bytes = bytes.len() as u64;
         Ok(())
     }
 
-    fn read_last(
+    /// Reads the last segment, and decides if damage in it is a torn tail or corruption.
+    ///
+    /// `synced` is the segment's synced length according to the file `newest-segment`.
+    fn read_last_segment(
         &mut self,
-        (number, bytes): (SegmentNumber, Vec<u8>),
+        number: SegmentNumber,
+        bytes: Vec<u8>,
         synced: usize,
         identity: Identity,
     ) -> Result<LastSegment, OpenError> {
-        let tail = |offset: usize, reason| TornTail {
+        let torn_tail = |offset: usize, reason| TornTail {
             file: number.file_name(),
             offset: offset as u64,
             bytes: (bytes.len() - offset) as u64,
             reason,
         };
+
+        // A damaged header is an interrupted write only if nothing proves that it was synced.
         let follows_removed_segments = self.follows_removed_segments(number);
-        let (seed, start) = match self.read_header(number, &bytes, identity)? {
-            Ok(read) => read,
+        let start = match self.read_header(number, &bytes, identity)? {
+            Ok(start) => start,
             Err(damage) if follows_removed_segments => {
-                return Err(self.damaged(number, 0, damage, Evidence::First));
+                return Err(self.damage_error(number, 0, damage, Evidence::First));
             }
             Err(damage) if bytes.len() > self.next_header(number, identity).encode().len() => {
-                return Err(self.damaged(number, 0, damage, Evidence::Header));
+                return Err(self.damage_error(number, 0, damage, Evidence::Header));
             }
             Err(damage) if synced > 0 => {
-                return Err(self.damaged(number, 0, damage, Evidence::Synced(synced as u64)));
+                return Err(self.damage_error(number, 0, damage, Evidence::Synced(synced as u64)));
             }
             Err(damage) => {
-                let cut = (!bytes.is_empty()).then(|| tail(0, damage));
+                let cut = (!bytes.is_empty()).then(|| torn_tail(0, damage));
                 return Ok(LastSegment::Incomplete { number, cut });
             }
         };
+
         let BatchScanSummary {
             snapshot_bytes,
             mut marked,
             end,
             damage,
-        } = self.read_batches(number, (seed, start), &bytes)?;
+        } = self.read_batches(number, start, &bytes)?;
         marked = marked.max(synced);
-        let room = &bytes[end..];
-        let lost = if room.is_empty() {
-            Damage::Incomplete
+
+        // Zeros up to the end of the file are not damage, unless the batches end before the synced length.
+        let rest = &bytes[end..];
+        let damage = if damage.is_some() && !is_preallocated(rest) {
+            damage
+        } else if end < synced {
+            let damage = if rest.is_empty() {
+                Damage::Incomplete
+            } else {
+                Damage::Blank
+            };
+            Some(DamageAt { offset: end, damage })
         } else {
-            Damage::Blank
+            None
         };
-        let damage = damage
-            .filter(|_| !is_preallocated(room))
-            .or_else(|| (end < synced).then_some((end, lost)));
-        if let Some((offset, damage)) = damage {
-            marked = marked.max(highest_mark(seed, &bytes, end));
+
+        // Damage before the highest mark is corruption. That mark can be in a batch after the damage.
+        if let Some(DamageAt { offset, damage }) = damage {
+            marked = marked.max(highest_mark(start.seed, &bytes, end));
             if end < marked {
-                return Err(self.damaged(number, offset, damage, Evidence::Synced(marked as u64)));
+                return Err(self.damage_error(number, offset, damage, Evidence::Synced(marked as u64)));
             }
         }
-        let cut = damage.map(|(_, damage)| tail(end, damage));
+
+        let cut = damage.map(|DamageAt { damage, .. }| torn_tail(end, damage));
         Ok(LastSegment::Valid(ValidSegment {
             number,
             bytes,
-            start,
+            start: start.offset,
             snapshot_bytes,
             marked,
             end,
@@ -277,13 +314,15 @@ impl WalScan {
     }
 
     /// Reads the header of a segment, which must match the earlier segments, and adds the segment
-    /// to the state. Returns the seed of its checksums and the offset of the first batch.
+    /// to the state.
+    ///
+    /// Damage is the inner error, because the caller decides if it is corruption or an interrupted write.
     fn read_header(
         &mut self,
         number: SegmentNumber,
         bytes: &[u8],
         identity: Identity,
-    ) -> Result<Result<(ChecksumSeed, usize), Damage>, OpenError> {
+    ) -> Result<Result<BatchesStart, Damage>, OpenError> {
         let (header, start) = match SegmentHeader::decode(bytes) {
             Ok(decoded) => decoded,
             Err(SegmentHeaderError::Damaged(damage)) => return Ok(Err(damage)),
@@ -295,7 +334,7 @@ impl WalScan {
                 });
             }
             Err(SegmentHeaderError::Invalid) => {
-                return Err(self.inconsistent(number, 0, Inconsistency::Payload));
+                return Err(self.inconsistency_error(number, 0, Inconsistency::Payload));
             }
         };
         if header.identity != identity {
@@ -306,80 +345,91 @@ impl WalScan {
                 expected: identity,
             });
         }
+
+        // If older segments were removed, this header is the only source of their state.
         if self.follows_removed_segments(number) && header.number == number {
-            self.state.outline = header.outline.clone();
+            self.state.summary = header.summary.clone();
         } else if header != self.next_header(number, identity) {
-            return Err(self.inconsistent(number, 0, Inconsistency::Header));
+            return Err(self.inconsistency_error(number, 0, Inconsistency::Header));
         }
         self.state.begin_segment(number);
-        Ok(Ok((header.seed(), start)))
+        Ok(Ok(BatchesStart {
+            seed: header.seed(),
+            offset: start,
+        }))
     }
 
+    /// Applies the batches of a segment, up to its end or the first damaged batch.
     fn read_batches(
         &mut self,
         number: SegmentNumber,
-        (seed, start): (ChecksumSeed, usize),
+        start: BatchesStart,
         bytes: &[u8],
     ) -> Result<BatchScanSummary, OpenError> {
         let mut batches = BatchScanSummary {
             snapshot_bytes: 0,
             marked: 0,
-            end: start,
+            end: start.offset,
             damage: None,
         };
         while batches.end < bytes.len() {
-            match read_batch(seed, bytes, batches.end) {
-                Ok(batch) => {
-                    let mut changes = batch.changes.into_iter().peekable();
-                    while let Some((offset, change)) = changes.next() {
-                        let end = changes.peek().map_or(batch.end, |(next, _)| *next);
-                        if let WalChange::Snapshot(named) = &change {
-                            batches.snapshot_bytes = batches.snapshot_bytes.saturating_add(weight_of(named));
-                        }
-                        self.apply(change, number, offset as u64..end as u64)
-                            .map_err(|reason| self.inconsistent(number, offset, reason))?;
-                    }
-                    batches.marked = batches.marked.max(batch.synced);
-                    batches.end = batch.end;
-                }
+            let batch = match read_batch(start.seed, bytes, batches.end) {
+                Ok(batch) => batch,
                 Err(WalBatchReadError::Damage(offset, damage)) => {
-                    batches.damage = Some((offset, damage));
+                    batches.damage = Some(DamageAt { offset, damage });
                     break;
                 }
                 Err(WalBatchReadError::Inconsistency(offset, reason)) => {
-                    return Err(self.inconsistent(number, offset, reason));
+                    return Err(self.inconsistency_error(number, offset, reason));
                 }
+            };
+
+            let mut changes = batch.changes.into_iter().peekable();
+            while let Some((offset, change)) = changes.next() {
+                let end = changes.peek().map_or(batch.end, |(next_offset, _)| *next_offset);
+                if let WalChange::Snapshot(snapshot_ref) = &change {
+                    batches.snapshot_bytes = batches
+                        .snapshot_bytes
+                        .saturating_add(snapshot_weight(snapshot_ref));
+                }
+                self.apply_change(change, number, offset as u64..end as u64)
+                    .map_err(|reason| self.inconsistency_error(number, offset, reason))?;
             }
+            batches.marked = batches.marked.max(batch.synced);
+            batches.end = batch.end;
         }
         Ok(batches)
     }
 
-    /// `bytes` is the place of the record in its segment.
-    fn apply(
+    /// Applies one record to the state and the entries. `bytes` is the record's range in its segment.
+    fn apply_change(
         &mut self,
         change: WalChange,
         segment: SegmentNumber,
         bytes: Range<u64>,
     ) -> Result<(), Inconsistency> {
-        let before = self.state.known_after();
+        let index_before_entries = self.state.index_before_stored_entries();
         match change {
-            WalChange::Metadata(metadata) => self.state.outline.metadata = metadata,
-            WalChange::Snapshot(named) => self.state.replace_snapshot(named)?,
+            WalChange::Metadata(metadata) => self.state.summary.metadata = metadata,
+            WalChange::Snapshot(snapshot_ref) => self.state.replace_snapshot(snapshot_ref)?,
             WalChange::Compact(through) => match self.state.compact(through)? {
                 CompactionRemainder::Rest => {
-                    let dropped = count(before, self.state.known_after()).min(self.entries.len());
+                    let dropped =
+                        count_entries(index_before_entries, self.state.index_before_stored_entries())
+                            .min(self.entries.len());
                     self.entries.drain(..dropped);
                 }
                 CompactionRemainder::Nothing => self.entries.clear(),
             },
             WalChange::Truncate(from) => {
                 self.state.truncate(from)?;
-                self.entries.truncate(count(before, from.previous()));
+                self.entries
+                    .truncate(count_entries(index_before_entries, from.previous()));
             }
             WalChange::Append(first, entries) => {
-                self.state.outline.append(first, &entries)?;
+                self.state.summary.append(first, &entries)?;
                 if !entries.is_empty() {
-                    let last = self.state.outline.last().index;
+                    let last = self.state.summary.last().index;
                     self.state.locations.add(segment, bytes, first, last);
                 }
                 if self.scope == ScanScope::Everything {
@@ -390,68 +440,77 @@ impl WalScan {
         Ok(())
     }
 
-    fn damaged(&self, number: SegmentNumber, offset: usize, damage: Damage, evidence: Evidence) -> OpenError {
-        let (file, index) = (number.file_name(), self.state.outline.last().index);
+    fn damage_error(
+        &self,
+        number: SegmentNumber,
+        offset: usize,
+        damage: Damage,
+        evidence: Evidence,
+    ) -> OpenError {
         OpenError::Damaged {
-            file,
+            file: number.file_name(),
             offset: offset as u64,
-            index,
+            index: self.state.summary.last().index,
             damage,
             evidence,
         }
     }
 
-    fn inconsistent(&self, number: SegmentNumber, offset: usize, reason: Inconsistency) -> OpenError {
-        let (file, index) = (number.file_name(), self.state.outline.last().index);
+    fn inconsistency_error(&self, number: SegmentNumber, offset: usize, reason: Inconsistency) -> OpenError {
         OpenError::Inconsistent {
-            file,
+            file: number.file_name(),
             offset: offset as u64,
-            index,
+            index: self.state.summary.last().index,
             reason,
         }
     }
 }
 
-/// Reads a complete batch.
+/// Reads the batch at offset `start` of a segment. `bytes` is the whole segment.
 pub(super) fn read_batch(
     seed: ChecksumSeed,
     bytes: &[u8],
     start: usize,
 ) -> Result<CompleteBatch, WalBatchReadError> {
-    let at = |offset| move |damage| WalBatchReadError::Damage(offset, damage);
-    let first = record::read(seed, bytes, start).map_err(at(start))?;
-    let header = first
+    let header_record =
+        record::read(seed, bytes, start).map_err(|damage| WalBatchReadError::Damage(start, damage))?;
+    let header = header_record
         .batch_header(start)
         .map_err(|reason| WalBatchReadError::Inconsistency(start, reason))?;
-    let records = usize::try_from(header.bytes)
+
+    // Cut the segment at the end of the batch, so that no record can reach past it.
+    let batch_end = usize::try_from(header.bytes)
         .ok()
-        .and_then(|records| first.end.checked_add(records));
-    let whole = records
+        .and_then(|records_bytes| header_record.end.checked_add(records_bytes));
+    let bytes = batch_end
         .and_then(|end| bytes.get(..end))
         .ok_or(WalBatchReadError::Damage(start, Damage::Incomplete))?;
-    let mut offset = first.end;
+
+    let mut offset = header_record.end;
     let mut changes = Vec::new();
-    while offset < whole.len() {
-        let record = record::read(seed, whole, offset).map_err(at(offset))?;
+    while offset < bytes.len() {
+        let record =
+            record::read(seed, bytes, offset).map_err(|damage| WalBatchReadError::Damage(offset, damage))?;
         let change = record
             .change()
             .map_err(|reason| WalBatchReadError::Inconsistency(offset, reason))?;
         changes.push((offset, change));
         offset = record.end;
     }
+
     let synced = usize::try_from(header.synced).unwrap_or(usize::MAX);
     Ok(CompleteBatch {
         synced,
         changes,
-        end: whole.len(),
+        end: bytes.len(),
     })
 }
 
-/// Returns the highest mark in any batch header after `damaged`, or 0 if none can be found.
-fn highest_mark(seed: ChecksumSeed, bytes: &[u8], damaged: usize) -> usize {
-    let places = (damaged..bytes.len()).step_by(record::ALIGNMENT);
-    let marks = places.filter_map(|offset| record::find_batch(seed, bytes, offset));
-    marks
+/// Returns the highest mark in any batch header from offset `from` on, or 0 if none can be found.
+fn highest_mark(seed: ChecksumSeed, bytes: &[u8], from: usize) -> usize {
+    let offsets = (from..bytes.len()).step_by(record::ALIGNMENT);
+    let headers = offsets.filter_map(|offset| record::batch_header_at(seed, bytes, offset));
+    headers
         .map(|header| usize::try_from(header.synced).unwrap_or(usize::MAX))
         .max()
         .unwrap_or(0)
@@ -463,28 +522,34 @@ fn is_preallocated(rest: &[u8]) -> bool {
 }
 
 /// Returns the number of entries after index `after`, up to `through`.
-fn count(after: LogIndex, through: LogIndex) -> usize {
+fn count_entries(after: LogIndex, through: LogIndex) -> usize {
     usize::try_from(through.since(after)).unwrap_or(usize::MAX)
 }
 
 /// Returns the last unbroken sequence of segments. Segments before a gap are left over from a
-/// removal that a power failure partly undid. If they are still needed, [`WalScan::check_beginning`]
-/// reports it.
-pub(super) fn segments(disk: &impl Disk) -> Result<Vec<SegmentNumber>, OpenError> {
+/// removal that a power failure partly undid. If they are still needed,
+/// [`WalScan::check_no_segment_is_missing`] reports it.
+pub(super) fn list_segments(disk: &impl Disk) -> Result<Vec<SegmentNumber>, OpenError> {
     let names = disk.list().map_err(|source| OpenError::Disk {
         file: ".".into(),
         source,
     })?;
     let mut numbers: Vec<_> = names
         .iter()
-        .filter_map(|name| SegmentNumber::of_file(name))
+        .filter_map(|name| SegmentNumber::from_file_name(name))
         .collect();
     numbers.sort_unstable();
-    let gap = numbers.windows(2).rposition(|pair| pair[0].next() != pair[1]);
-    numbers.drain(..gap.map_or(0, |place| place + 1));
-    let is_whole =
-        |name: &String| matches!(SnapshotFileKind::of_file(name), Some(SnapshotFileKind::Whole(_)));
-    if numbers.is_empty() && names.iter().any(is_whole) {
+    let last_gap = numbers.windows(2).rposition(|pair| pair[0].next() != pair[1]);
+    numbers.drain(..last_gap.map_or(0, |before_gap| before_gap + 1));
+
+    // A snapshot file without any segment means that the log is lost, not new.
+    let is_finished_snapshot = |name: &String| {
+        matches!(
+            SnapshotFileKind::from_file_name(name),
+            Some(SnapshotFileKind::Whole(_))
+        )
+    };
+    if numbers.is_empty() && names.iter().any(is_finished_snapshot) {
         return Err(OpenError::Missing {
             file: SegmentNumber::FIRST.file_name(),
         });
@@ -494,7 +559,7 @@ pub(super) fn segments(disk: &impl Disk) -> Result<Vec<SegmentNumber>, OpenError
 
 /// Returns how many bytes of the last segment are known to be synced, according to the [mark](SyncMark)
 /// file.
-fn synced_of_last(disk: &impl Disk, last: Option<&SegmentNumber>) -> Result<usize, OpenError> {
+fn synced_bytes_of_last_segment(disk: &impl Disk, last: Option<&SegmentNumber>) -> Result<usize, OpenError> {
     let mark = SyncMark::read(disk).map_err(|source| OpenError::Disk {
         file: ".".into(),
         source,
@@ -508,7 +573,7 @@ fn synced_of_last(disk: &impl Disk, last: Option<&SegmentNumber>) -> Result<usiz
     }
 }
 
-pub(super) fn read_file(disk: &impl Disk, number: SegmentNumber) -> Result<Vec<u8>, OpenError> {
+pub(super) fn read_segment_file(disk: &impl Disk, number: SegmentNumber) -> Result<Vec<u8>, OpenError> {
     let file = number.file_name();
     disk.read(&file)
         .map_err(|source| OpenError::Disk { file, source })

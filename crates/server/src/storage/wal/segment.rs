@@ -20,12 +20,12 @@ impl SegmentNumber {
         self.0
     }
 
-    /// Returns the next number. The largest stays the same.
+    /// Returns the next number. Saturates at the largest number.
     pub(super) fn next(self) -> Self {
         Self(self.0.saturating_add(1))
     }
 
-    /// Returns the previous number. The first stays the same.
+    /// Returns the previous number. Saturates at the first number.
     pub(super) fn previous(self) -> Self {
         Self(self.0.saturating_sub(1).max(1))
     }
@@ -36,7 +36,7 @@ impl SegmentNumber {
     }
 
     /// Parses a file name. Returns `None` if it is not the name of a segment.
-    pub(super) fn of_file(name: &str) -> Option<Self> {
+    pub(super) fn from_file_name(name: &str) -> Option<Self> {
         let digits = name.strip_prefix("wal-")?.strip_suffix(".log")?;
         let number = Self(digits.parse().ok()?);
         (number.0 > 0 && number.file_name() == name).then_some(number)
@@ -56,11 +56,11 @@ mod tests {
     #[test]
     fn only_exact_names_are_segments() {
         assert_eq!(
-            SegmentNumber::of_file("wal-0000000012.log"),
+            SegmentNumber::from_file_name("wal-0000000012.log"),
             Some(SegmentNumber(12))
         );
         assert_eq!(
-            SegmentNumber::of_file(&SegmentNumber(u64::MAX).file_name()),
+            SegmentNumber::from_file_name(&SegmentNumber(u64::MAX).file_name()),
             Some(SegmentNumber(u64::MAX))
         );
         for name in [
@@ -70,7 +70,7 @@ mod tests {
             "wal-0000000012.tmp",
             "snapshot",
         ] {
-            assert_eq!(SegmentNumber::of_file(name), None, "{name}");
+            assert_eq!(SegmentNumber::from_file_name(name), None, "{name}");
         }
     }
 }

@@ -32,19 +32,29 @@ use super::Identity;
 use super::checked_file::RereadVerifiedFile;
 use super::error::{OpenError, SnapshotDamage, WalError};
 use super::integers::{u32_at, u64_at};
-use super::payload::{read_configuration, whole, write_configuration};
+use super::payload::{decode_exact, read_configuration, write_configuration};
 
 const MAGIC: [u8; 8] = *b"raftsnap";
 
 /// Version of the format.
 const VERSION: u32 = 1;
 
-const CHECKSUM: usize = 12;
-const NUMBERS: usize = 16;
-const FRONT_BYTES: usize = NUMBERS + 6 * 8;
+const VERSION_OFFSET: usize = 8;
+const CHECKSUM_OFFSET: usize = 12;
+/// Offset of the first integer of 8 bytes.
+const FIELDS_OFFSET: usize = 16;
+const CLUSTER_OFFSET: usize = FIELDS_OFFSET;
+const NODE_OFFSET: usize = 24;
+const LAST_INDEX_OFFSET: usize = 32;
+const LAST_TERM_OFFSET: usize = 40;
+const CONFIGURATION_LENGTH_OFFSET: usize = 48;
+const DATA_LENGTH_OFFSET: usize = 56;
+
+/// Length of everything before the configuration.
+const FIXED_HEADER_BYTES: usize = FIELDS_OFFSET + 6 * 8;
 
 /// Length in bytes of the record payload that names a snapshot.
-const NAMING_BYTES: usize = 36;
+const FILE_REF_BYTES: usize = 36;
 
 /// Sequence number of a snapshot in its log, from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -54,9 +64,9 @@ impl SnapshotNumber {
     /// Returns the number after the current snapshot and after the last file that was begun on
     /// another thread. Returns `None` past the largest number. A leftover file with the new number
     /// is replaced.
-    pub(super) fn after(current: Option<&SnapshotFileRef>, begun: Option<Self>) -> Option<Self> {
-        let current = current.map(|named| named.number);
-        let last = current.max(begun).map_or(0, |number| number.0);
+    pub(super) fn after(current: Option<&SnapshotFileRef>, last_background: Option<Self>) -> Option<Self> {
+        let current = current.map(|snapshot_ref| snapshot_ref.number);
+        let last = current.max(last_background).map_or(0, |number| number.0);
         last.checked_add(1).map(Self)
     }
 
@@ -82,7 +92,7 @@ pub(super) enum SnapshotFileKind {
 
 impl SnapshotFileKind {
     /// Parses a file name. Returns `None` if it is not the name of a snapshot file.
-    pub(super) fn of_file(name: &str) -> Option<Self> {
+    pub(super) fn from_file_name(name: &str) -> Option<Self> {
         let (digits, extension) = name.strip_prefix("snapshot-")?.split_once('.')?;
         let number = SnapshotNumber(digits.parse().ok()?);
         match extension {
@@ -111,6 +121,7 @@ impl SnapshotFileRef {
         entry.index < self.last.index || entry == self.last
     }
 
+    /// Appends the encoded reference to `payload`.
     pub(super) fn write(&self, payload: &mut Vec<u8>) {
         let numbers = [
             self.number.0,
@@ -124,15 +135,15 @@ impl SnapshotFileRef {
         payload.extend(self.checksum.to_le_bytes());
     }
 
-    /// Reads a reference from the front.
+    /// Reads a reference from the front of `bytes`, and advances past it.
     pub(super) fn read(bytes: &mut &[u8]) -> Option<Self> {
-        let (naming, rest) = bytes.split_first_chunk::<NAMING_BYTES>()?;
+        let (encoded, rest) = bytes.split_first_chunk::<FILE_REF_BYTES>()?;
         *bytes = rest;
         Some(Self {
-            number: SnapshotNumber(u64_at(naming, 0)),
-            last: LogPosition::new(LogIndex::new(u64_at(naming, 8)), Term::new(u64_at(naming, 16))),
-            bytes: u64_at(naming, 24),
-            checksum: u32_at(naming, 32),
+            number: SnapshotNumber(u64_at(encoded, 0)),
+            last: LogPosition::new(LogIndex::new(u64_at(encoded, 8)), Term::new(u64_at(encoded, 16))),
+            bytes: u64_at(encoded, 24),
+            checksum: u32_at(encoded, 32),
         })
     }
 }
@@ -171,10 +182,10 @@ impl SnapshotHeader {
     }
 
     fn len(&self) -> usize {
-        FRONT_BYTES + self.configuration.len()
+        FIXED_HEADER_BYTES + self.configuration.len()
     }
 
-    /// Encodes the front of a file with `data_bytes` bytes of data. The checksum is zero.
+    /// Encodes the header of a file with `data_bytes` bytes of data. The checksum is zero.
     fn encode(&self, data_bytes: u64) -> Vec<u8> {
         let mut bytes = MAGIC.to_vec();
         bytes.extend(VERSION.to_le_bytes());
@@ -193,14 +204,14 @@ impl SnapshotHeader {
     }
 
     /// Returns the reference to the file, if its data has this length and checksum.
-    fn named(&self, data_bytes: u64, data_checksum: u32) -> SnapshotFileRef {
-        let front = checksum(&self.encode(data_bytes));
+    fn file_ref(&self, data_bytes: u64, data_checksum: u32) -> SnapshotFileRef {
+        let header_checksum = file_checksum(&self.encode(data_bytes));
         let length = usize::try_from(data_bytes).unwrap_or(usize::MAX);
         SnapshotFileRef {
             number: self.number,
             last: self.last,
             bytes: self.len() as u64 + data_bytes,
-            checksum: crc32c::crc32c_combine(front, data_checksum, length),
+            checksum: crc32c::crc32c_combine(header_checksum, data_checksum, length),
         }
     }
 }
@@ -213,12 +224,12 @@ impl SnapshotHeader {
 pub(super) struct SnapshotFileWriter {
     header: SnapshotHeader,
     /// The beginning of the data: up to one part.
-    first: Vec<u8>,
+    first_part: Vec<u8>,
     /// Data after the first part that is not written yet.
-    pending: Vec<u8>,
+    pending_part: Vec<u8>,
     data_bytes: u64,
     data_checksum: u32,
-    unsynced: u64,
+    unsynced_bytes: u64,
 }
 
 impl SnapshotFileWriter {
@@ -226,46 +237,49 @@ impl SnapshotFileWriter {
         disk.create(&header.number.temporary_name())?;
         Ok(Self {
             header,
-            first: Vec::new(),
-            pending: Vec::new(),
+            first_part: Vec::new(),
+            pending_part: Vec::new(),
             data_bytes: 0,
             data_checksum: 0,
-            unsynced: 0,
+            unsynced_bytes: 0,
         })
     }
 
+    /// Adds data to the snapshot. Each part except the first goes to the disk as soon as it is full.
     pub(super) fn write(&mut self, disk: &mut impl Disk, mut data: &[u8]) -> io::Result<()> {
         self.data_checksum = crc32c::crc32c_append(self.data_checksum, data);
         self.data_bytes += data.len() as u64;
         while !data.is_empty() {
-            let is_first = self.first.len() < PART_BYTES;
-            let part = if is_first {
-                &mut self.first
+            let is_in_first_part = self.first_part.len() < PART_BYTES;
+            let part = if is_in_first_part {
+                &mut self.first_part
             } else {
-                &mut self.pending
+                &mut self.pending_part
             };
             let (fitting, rest) = data.split_at(data.len().min(PART_BYTES - part.len()));
             part.extend_from_slice(fitting);
             data = rest;
-            if self.pending.len() == PART_BYTES {
+
+            if self.pending_part.len() == PART_BYTES {
                 self.write_pending(disk, self.data_bytes - data.len() as u64)?;
             }
         }
         Ok(())
     }
 
-    /// Writes the pending part. `end` is its end in the data.
+    /// Writes the pending part. `end` is the offset in the snapshot's data where that part ends.
     fn write_pending(&mut self, disk: &mut impl Disk, end: u64) -> io::Result<()> {
-        if self.pending.is_empty() {
+        if self.pending_part.is_empty() {
             return Ok(());
         }
         let file = self.header.number.temporary_name();
-        let start = self.header.len() as u64 + end - self.pending.len() as u64;
-        disk.write_at(&file, start, &self.pending)?;
-        self.unsynced += self.pending.len() as u64;
-        self.pending.clear();
-        if self.unsynced >= SYNC_BYTES {
-            self.unsynced = 0;
+        let start = self.header.len() as u64 + end - self.pending_part.len() as u64;
+        disk.write_at(&file, start, &self.pending_part)?;
+        self.unsynced_bytes += self.pending_part.len() as u64;
+        self.pending_part.clear();
+
+        if self.unsynced_bytes >= SYNC_BYTES {
+            self.unsynced_bytes = 0;
             disk.sync_now(&file)?;
         }
         Ok(())
@@ -275,16 +289,19 @@ impl SnapshotFileWriter {
     /// position of the data in the file.
     pub(super) fn finish(mut self, disk: &mut impl Disk) -> io::Result<(SnapshotFileRef, Range<u64>)> {
         self.write_pending(disk, self.data_bytes)?;
-        let named = self.header.named(self.data_bytes, self.data_checksum);
+
+        let snapshot_ref = self.header.file_ref(self.data_bytes, self.data_checksum);
         let mut bytes = self.header.encode(self.data_bytes);
-        bytes[CHECKSUM..NUMBERS].copy_from_slice(&named.checksum.to_le_bytes());
-        bytes.append(&mut self.first);
-        let (temporary, file) = (named.number.temporary_name(), named.number.file_name());
+        bytes[CHECKSUM_OFFSET..FIELDS_OFFSET].copy_from_slice(&snapshot_ref.checksum.to_le_bytes());
+        bytes.append(&mut self.first_part);
+
+        let temporary = snapshot_ref.number.temporary_name();
+        let file = snapshot_ref.number.file_name();
         disk.write_at(&temporary, 0, &bytes)?;
         disk.sync_now(&temporary)?;
         disk.rename(&temporary, &file)?;
         disk.sync_directory()?;
-        Ok((named, self.header.len() as u64..named.bytes))
+        Ok((snapshot_ref, self.header.len() as u64..snapshot_ref.bytes))
     }
 }
 
@@ -312,16 +329,17 @@ impl<D: Disk> durable::SnapshotWriter for BackgroundSnapshotWriter<D> {
 
     fn finish(mut self: Box<Self>) -> io::Result<SnapshotData> {
         let writer = self.writer.take().ok_or(ErrorKind::BrokenPipe)?;
-        let (named, range) = writer.finish(&mut self.disk)?;
-        let file = named.number.file_name();
+        let (snapshot_ref, range) = writer.finish(&mut self.disk)?;
+
+        let file = snapshot_ref.number.file_name();
         let (opened, checksum) = OpenedSnapshot::open(&self.disk, &file)?;
-        if checksum != named.checksum {
+        if checksum != snapshot_ref.checksum {
             return Err(io::Error::new(
                 ErrorKind::InvalidData,
                 format!("{file}: damaged while it was written; check the disk"),
             ));
         }
-        opened.into_data(&named, range)
+        opened.into_data(&snapshot_ref, range)
     }
 }
 
@@ -353,28 +371,29 @@ impl<'a> SnapshotToRecord<'a> {
             }),
             SnapshotData::Memory(data) => {
                 let header = SnapshotHeader::new(identity, number, snapshot.last, &snapshot.configuration);
-                let named = header.named(data.len() as u64, crc32c::crc32c(data));
-                Self::Memory(named, header, data)
+                let snapshot_ref = header.file_ref(data.len() as u64, crc32c::crc32c(data));
+                Self::Memory(snapshot_ref, header, data)
             }
         }
     }
 
-    pub(super) fn named(&self) -> SnapshotFileRef {
+    pub(super) fn file_ref(&self) -> SnapshotFileRef {
         match self {
-            Self::Stored(named) | Self::Memory(named, ..) => *named,
+            Self::Stored(snapshot_ref) | Self::Memory(snapshot_ref, ..) => *snapshot_ref,
         }
     }
 
     /// Makes the file durable, if it is not yet.
     pub(super) fn write_file(self, disk: &mut impl Disk) -> Result<(), WalError> {
-        let Self::Memory(named, header, data) = self else {
+        let Self::Memory(snapshot_ref, header, data) = self else {
             return Ok(());
         };
+
         let written = SnapshotFileWriter::create(disk, header).and_then(|mut writer| {
             writer.write(disk, data)?;
             writer.finish(disk)
         });
-        let file = named.number.file_name();
+        let file = snapshot_ref.number.file_name();
         written
             .map(drop)
             .map_err(|source| WalError::Disk { file, source })
@@ -385,35 +404,40 @@ impl<'a> SnapshotToRecord<'a> {
 /// the file.
 pub(super) fn read(
     disk: &impl Disk,
-    named: &SnapshotFileRef,
+    snapshot_ref: &SnapshotFileRef,
     identity: Identity,
 ) -> Result<Snapshot, OpenError> {
-    let file = named.number.file_name();
-    let failed = |source: io::Error| match source.kind() {
+    let file = snapshot_ref.number.file_name();
+    let io_error = |source: io::Error| match source.kind() {
         ErrorKind::NotFound => OpenError::SnapshotMissing {
             file: file.clone(),
-            last: named.last,
+            last: snapshot_ref.last,
         },
         _ => OpenError::Disk {
             file: file.clone(),
             source,
         },
     };
-    let (opened, checksum) = OpenedSnapshot::open(disk, &file).map_err(failed)?;
+
+    let (opened, checksum) = OpenedSnapshot::open(disk, &file).map_err(io_error)?;
     let damaged = |(offset, damage)| OpenError::SnapshotDamaged {
         file: file.clone(),
         offset,
-        last: named.last,
+        last: snapshot_ref.last,
         damage,
     };
-    let (found, expected) = (opened.len().map_err(failed)?, named.bytes);
-    if found != expected || found < FRONT_BYTES as u64 {
+
+    // Check that the file is undamaged before interpreting any field.
+    let found = opened.len().map_err(io_error)?;
+    let expected = snapshot_ref.bytes;
+    if found != expected || found < FIXED_HEADER_BYTES as u64 {
         let damage = SnapshotDamage::Length { found, expected };
         return Err(damaged((found.min(expected), damage)));
     }
-    let front = opened.read(0..FRONT_BYTES as u64).map_err(failed)?;
-    check_whole(&front, checksum, named).map_err(damaged)?;
-    let version = u32_at(&front, 8);
+    let fixed_header = opened.read(0..FIXED_HEADER_BYTES as u64).map_err(io_error)?;
+    verify_checksum(&fixed_header, checksum, snapshot_ref).map_err(damaged)?;
+
+    let version = u32_at(&fixed_header, VERSION_OFFSET);
     if version != VERSION {
         return Err(OpenError::Version {
             file,
@@ -421,10 +445,10 @@ pub(super) fn read(
             supported: VERSION,
         });
     }
-    let number = |place: usize| u64_at(&front, NUMBERS + 8 * place);
+
     let owner = Identity {
-        cluster: ClusterId::new(number(0)),
-        node: NodeId::new(number(1)),
+        cluster: ClusterId::new(u64_at(&fixed_header, CLUSTER_OFFSET)),
+        node: NodeId::new(u64_at(&fixed_header, NODE_OFFSET)),
     };
     if owner != identity {
         return Err(OpenError::Foreign {
@@ -433,14 +457,17 @@ pub(super) fn read(
             expected: identity,
         });
     }
-    let data = find_data(&front, named).map_err(damaged)?;
-    let configuration = opened.read(FRONT_BYTES as u64..data.start).map_err(failed)?;
-    let configuration = whole(&configuration, read_configuration);
-    let unreadable = || damaged((FRONT_BYTES as u64, SnapshotDamage::Unreadable));
+
+    let data_range = find_data_range(&fixed_header, snapshot_ref).map_err(damaged)?;
+    let configuration = opened
+        .read(FIXED_HEADER_BYTES as u64..data_range.start)
+        .map_err(io_error)?;
+    let configuration = decode_exact(&configuration, read_configuration);
+    let unreadable = || damaged((FIXED_HEADER_BYTES as u64, SnapshotDamage::Unreadable));
     Ok(Snapshot {
-        last: named.last,
+        last: snapshot_ref.last,
         configuration: Arc::new(configuration.ok_or_else(unreadable)?),
-        data: opened.into_data(named, data).map_err(failed)?,
+        data: opened.into_data(snapshot_ref, data_range).map_err(io_error)?,
     })
 }
 
@@ -451,25 +478,26 @@ enum OpenedSnapshot {
 }
 
 impl OpenedSnapshot {
-    /// Also returns the checksum of all bytes except the checksum itself.
+    /// Opens a file and reads it once. Returns it with its computed [checksum](file_checksum).
     fn open(disk: &impl Disk, name: &str) -> io::Result<(Self, u32)> {
-        let mut sum = 0;
-        let mut add = |offset, bytes: &[u8]| {
-            let is_front = offset == 0 && bytes.len() >= NUMBERS;
-            sum = if is_front {
-                checksum(bytes)
+        let mut checksum = 0;
+        let mut update_checksum = |offset, bytes: &[u8]| {
+            let contains_checksum_field = offset == 0 && bytes.len() >= FIELDS_OFFSET;
+            checksum = if contains_checksum_field {
+                file_checksum(bytes)
             } else {
-                crc32c::crc32c_append(sum, bytes)
+                crc32c::crc32c_append(checksum, bytes)
             };
         };
+
         let opened = if let Some(file) = disk.open(name)? {
-            Self::Parts(Arc::new(RereadVerifiedFile::new(name, file, add)?))
+            Self::Parts(Arc::new(RereadVerifiedFile::new(name, file, update_checksum)?))
         } else {
             let bytes = disk.read(name)?;
-            add(0, &bytes);
+            update_checksum(0, &bytes);
             Self::Whole(bytes.into())
         };
-        Ok((opened, sum))
+        Ok((opened, checksum))
     }
 
     fn len(&self) -> io::Result<u64> {
@@ -480,24 +508,24 @@ impl OpenedSnapshot {
     }
 
     fn read(&self, range: Range<u64>) -> io::Result<Bytes> {
-        let place = |offset| usize::try_from(offset).map_err(|_| ErrorKind::OutOfMemory);
+        let to_usize = |offset| usize::try_from(offset).map_err(|_| ErrorKind::OutOfMemory);
         match self {
             Self::Parts(file) => {
-                let mut bytes = vec![0; place(range.end - range.start)?];
+                let mut bytes = vec![0; to_usize(range.end - range.start)?];
                 file.read_exact_at(range.start, &mut bytes)?;
                 Ok(bytes.into())
             }
-            Self::Whole(bytes) => Ok(bytes.slice(place(range.start)?..place(range.end)?)),
+            Self::Whole(bytes) => Ok(bytes.slice(to_usize(range.start)?..to_usize(range.end)?)),
         }
     }
 
     /// Returns the data. `range` is its position in the file.
-    fn into_data(self, named: &SnapshotFileRef, range: Range<u64>) -> io::Result<SnapshotData> {
+    fn into_data(self, snapshot_ref: &SnapshotFileRef, range: Range<u64>) -> io::Result<SnapshotData> {
         Ok(match self {
             Self::Parts(file) => SnapshotData::Stored(StoredSnapshot {
-                number: named.number.0,
-                file_bytes: named.bytes,
-                checksum: named.checksum,
+                number: snapshot_ref.number.0,
+                file_bytes: snapshot_ref.bytes,
+                checksum: snapshot_ref.checksum,
                 range,
                 file,
             }),
@@ -506,41 +534,52 @@ impl OpenedSnapshot {
     }
 }
 
-/// Checks the checksum, and that the file is the one that the log names.
-fn check_whole(front: &[u8], checksum: u32, named: &SnapshotFileRef) -> Result<(), (u64, SnapshotDamage)> {
-    if front[..8] != MAGIC {
+/// Checks the magic number and the checksum, and that the file is the one that the log names.
+/// An error holds the offset of the invalid field.
+fn verify_checksum(
+    fixed_header: &[u8],
+    checksum: u32,
+    snapshot_ref: &SnapshotFileRef,
+) -> Result<(), (u64, SnapshotDamage)> {
+    if fixed_header[..8] != MAGIC {
         return Err((0, SnapshotDamage::Magic));
     }
-    let stated = u32_at(front, CHECKSUM);
+    let stated = u32_at(fixed_header, CHECKSUM_OFFSET);
     if stated != checksum {
-        return Err((CHECKSUM as u64, SnapshotDamage::Checksum));
+        return Err((CHECKSUM_OFFSET as u64, SnapshotDamage::Checksum));
     }
-    if stated != named.checksum {
-        return Err((CHECKSUM as u64, SnapshotDamage::Another));
+    if stated != snapshot_ref.checksum {
+        return Err((CHECKSUM_OFFSET as u64, SnapshotDamage::Another));
     }
     Ok(())
 }
 
-/// Returns the position of the data in the file.
-fn find_data(front: &[u8], named: &SnapshotFileRef) -> Result<Range<u64>, (u64, SnapshotDamage)> {
-    let number = |place: usize| u64_at(front, NUMBERS + 8 * place);
-    let last = LogPosition::new(LogIndex::new(number(2)), Term::new(number(3)));
-    if last != named.last {
-        return Err((NUMBERS as u64 + 16, SnapshotDamage::Another));
+/// Returns the byte range of the data in the file. An error holds the offset of the invalid field.
+fn find_data_range(
+    fixed_header: &[u8],
+    snapshot_ref: &SnapshotFileRef,
+) -> Result<Range<u64>, (u64, SnapshotDamage)> {
+    let last_index = LogIndex::new(u64_at(fixed_header, LAST_INDEX_OFFSET));
+    let last_term = Term::new(u64_at(fixed_header, LAST_TERM_OFFSET));
+    if LogPosition::new(last_index, last_term) != snapshot_ref.last {
+        return Err((LAST_INDEX_OFFSET as u64, SnapshotDamage::Another));
     }
-    let unreadable = |place: u64| (place, SnapshotDamage::Unreadable);
-    let start = (FRONT_BYTES as u64).checked_add(number(4));
-    let start = start.filter(|start| *start <= named.bytes);
-    let start = start.ok_or(unreadable(NUMBERS as u64 + 32))?;
-    if number(5) != named.bytes - start {
-        return Err(unreadable(NUMBERS as u64 + 40));
+
+    // The data begins after the configuration, and must end exactly at the end of the file.
+    let configuration_bytes = u64_at(fixed_header, CONFIGURATION_LENGTH_OFFSET);
+    let start = match (FIXED_HEADER_BYTES as u64).checked_add(configuration_bytes) {
+        Some(start) if start <= snapshot_ref.bytes => start,
+        Some(_) | None => return Err((CONFIGURATION_LENGTH_OFFSET as u64, SnapshotDamage::Unreadable)),
+    };
+    if u64_at(fixed_header, DATA_LENGTH_OFFSET) != snapshot_ref.bytes - start {
+        return Err((DATA_LENGTH_OFFSET as u64, SnapshotDamage::Unreadable));
     }
-    Ok(start..named.bytes)
+    Ok(start..snapshot_ref.bytes)
 }
 
-/// Returns the checksum of all bytes except the checksum itself.
-fn checksum(bytes: &[u8]) -> u32 {
-    crc32c::crc32c_append(crc32c::crc32c(&bytes[..CHECKSUM]), &bytes[NUMBERS..])
+/// Returns the checksum of a file, or of its beginning. It skips the field that stores the checksum.
+fn file_checksum(bytes: &[u8]) -> u32 {
+    crc32c::crc32c_append(crc32c::crc32c(&bytes[..CHECKSUM_OFFSET]), &bytes[FIELDS_OFFSET..])
 }
 
 impl fmt::Display for SnapshotNumber {

@@ -8,7 +8,7 @@ use raft_consensus::types::{LogIndex, LogPosition};
 use super::error::OutOfPlace;
 use super::locations::EntryRangeLocations;
 use super::outline::{CompactionRemainder, WalStateSummary};
-use super::retention::{KeptSegments, old_files};
+use super::retention::{KeptSegments, list_unneeded_files};
 use super::segment::SegmentNumber;
 use super::snapshot_file::{SnapshotFileRef, SnapshotNumber};
 
@@ -16,54 +16,57 @@ use super::snapshot_file::{SnapshotFileRef, SnapshotNumber};
 /// to the same value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct WalBookkeeping {
-    pub outline: WalStateSummary,
-    pub kept: KeptSegments,
+    pub summary: WalStateSummary,
+    pub segments: KeptSegments,
     pub locations: EntryRangeLocations,
 }
 
 impl WalBookkeeping {
     /// Returns the index before the first entry that the existing segments hold.
-    pub(super) fn known_after(&self) -> LogIndex {
-        self.outline.base().index.max(self.kept.before_first())
+    pub(super) fn index_before_stored_entries(&self) -> LogIndex {
+        self.summary.base().index.max(self.segments.index_before_first())
     }
 
-    /// Adds a segment.
+    /// Records that the log continues in a new segment.
     pub(super) fn begin_segment(&mut self, number: SegmentNumber) {
-        self.kept.begin(number, self.outline.last().index);
+        self.segments.push(number, self.summary.last().index);
     }
 
-    /// Returns the files that no recovery can need. All current data must be durable, because an
-    /// older state would need them. The `awaited` snapshots stay, because a later write can
-    /// name them.
-    pub(super) fn drop_unneeded_files(
+    /// Forgets the segments that no recovery can need. Returns the files that the caller may remove.
+    ///
+    /// All current data must be durable, because an older state would need those files. The `awaited`
+    /// snapshots stay, because a later write can name them.
+    pub(super) fn release_unneeded_files(
         &mut self,
         disk: &impl Disk,
         awaited: &[SnapshotNumber],
     ) -> Result<Vec<String>, (String, io::Error)> {
-        self.kept.drop_through(self.outline.base().index);
-        let current = self.outline.snapshot.map(|named| named.number);
-        old_files(disk, self.kept.first(), current, awaited)
+        self.segments.drop_through(self.summary.base().index);
+        let current_snapshot = self.summary.snapshot.map(|snapshot_ref| snapshot_ref.number);
+        list_unneeded_files(disk, self.segments.first(), current_snapshot, awaited)
     }
 
     pub(super) fn replace_snapshot(&mut self, snapshot: SnapshotFileRef) -> Result<(), OutOfPlace> {
-        self.outline.replace_snapshot(snapshot)
+        self.summary.replace_snapshot(snapshot)
     }
 
+    /// See [`WalStateSummary::compact`].
     pub(super) fn compact(&mut self, through: LogPosition) -> Result<CompactionRemainder, OutOfPlace> {
-        let compacted = self.outline.compact(through)?;
-        if compacted == CompactionRemainder::Nothing {
-            self.kept.cut(through.index);
+        let remainder = self.summary.compact(through)?;
+        if remainder == CompactionRemainder::Nothing {
+            self.segments.truncate_after(through.index);
             self.locations = EntryRangeLocations::default();
         }
         self.locations.drop_through(through.index);
-        Ok(compacted)
+        Ok(remainder)
     }
 
+    /// Removes the entries from `from` on.
     pub(super) fn truncate(&mut self, from: LogIndex) -> Result<(), OutOfPlace> {
-        self.outline.truncate(from)?;
-        self.kept.cut(from.previous());
-        self.locations.cut(from.previous());
-        self.locations.drop_through(self.outline.base().index);
+        self.summary.truncate(from)?;
+        self.segments.truncate_after(from.previous());
+        self.locations.truncate_after(from.previous());
+        self.locations.drop_through(self.summary.base().index);
         Ok(())
     }
 }

@@ -25,7 +25,7 @@ impl<S> WalSync<S> {
         }
     }
 
-    /// Returns the segment.
+    /// Returns the segment that holds the batch.
     pub const fn segment(&self) -> SegmentNumber {
         self.segment
     }
@@ -35,7 +35,7 @@ impl<S> WalSync<S> {
         self.through
     }
 
-    /// Returns the sync of the disk.
+    /// Returns the underlying sync of the disk.
     pub const fn sync(&self) -> &S {
         &self.sync
     }
