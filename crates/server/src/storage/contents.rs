@@ -1,4 +1,4 @@
-//! Copying of files between disks, and the single changes that this takes.
+//! Compares and copies the files of disks.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -84,12 +84,13 @@ pub fn difference(from: &BTreeMap<String, Vec<u8>>, to: &BTreeMap<String, Vec<u8
     let mut changes: Vec<_> = removed
         .map(|name| DiskOp::Remove { name: name.clone() })
         .collect();
+
     for (name, bytes) in to {
-        let before = from.get(name);
-        if before.is_none() {
+        let old_bytes = from.get(name);
+        if old_bytes.is_none() {
             changes.push(DiskOp::Create { name: name.clone() });
         }
-        changes.extend(content_changes(name, before.map_or(&[], Vec::as_slice), bytes));
+        changes.extend(content_changes(name, old_bytes.map_or(&[], Vec::as_slice), bytes));
     }
     changes
 }
@@ -97,11 +98,12 @@ pub fn difference(from: &BTreeMap<String, Vec<u8>>, to: &BTreeMap<String, Vec<u8
 /// Returns the changes that turn the bytes `from` of one file into `to`: a truncation if the file
 /// gets shorter, and a write from the first byte that differs.
 fn content_changes(name: &str, from: &[u8], to: &[u8]) -> Vec<DiskOp> {
-    let common = from
+    let common_prefix = from
         .iter()
         .zip(to)
         .take_while(|(left, right)| left == right)
         .count();
+
     let mut changes = Vec::new();
     if from.len() > to.len() {
         changes.push(DiskOp::SetLen {
@@ -109,11 +111,11 @@ fn content_changes(name: &str, from: &[u8], to: &[u8]) -> Vec<DiskOp> {
             len: to.len() as u64,
         });
     }
-    if to.len() > common {
-        let bytes = Bytes::copy_from_slice(&to[common..]);
+    if to.len() > common_prefix {
+        let bytes = Bytes::copy_from_slice(&to[common_prefix..]);
         changes.push(DiskOp::Write {
             name: name.into(),
-            offset: common as u64,
+            offset: common_prefix as u64,
             bytes,
         });
     }

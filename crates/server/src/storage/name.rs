@@ -22,8 +22,11 @@ pub(super) fn check(name: &str) -> io::Result<()> {
 
 /// True if `name` follows the rules of [the module](super).
 pub(super) fn is_valid(name: &str) -> bool {
-    let allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-_.".contains(&byte);
-    (1..=MAX_LEN).contains(&name.len()) && !name.starts_with('.') && name != LOCK && name.bytes().all(allowed)
+    let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"-_.".contains(&byte);
+    (1..=MAX_LEN).contains(&name.len())
+        && !name.starts_with('.')
+        && name != LOCK
+        && name.bytes().all(is_allowed)
 }
 
 #[cfg(test)]

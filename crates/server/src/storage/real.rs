@@ -25,6 +25,7 @@ use super::name::{self, LOCK};
 #[derive(Debug)]
 pub struct RealDisk {
     directory: PathBuf,
+    /// The files that are open for writing, by name.
     files: BTreeMap<String, WritableFile>,
     lock: Arc<DirectoryLock>,
     syncing: Syncing,
@@ -37,7 +38,7 @@ struct DirectoryLock {
     directory: FileIdentity,
 }
 
-/// A path, and the file that it named at first.
+/// A path, and the inode that it first referred to. Detects a file that was moved, deleted or replaced.
 #[derive(Debug)]
 struct FileIdentity {
     path: PathBuf,
@@ -45,22 +46,31 @@ struct FileIdentity {
 }
 
 impl FileIdentity {
-    /// The file must stay open, so that no other one gets its number.
-    fn of(path: &Path) -> io::Result<Self> {
+    /// Records the current inode at `path`. The file must stay open, so that its inode number is not reused.
+    fn from_path(path: &Path) -> io::Result<Self> {
         // A relative path can be empty.
         let path = std::path::absolute(Path::new(".").join(path))?;
         let inode = inode_at(&path)?;
         Ok(Self { path, inode })
     }
 
-    /// Fails if the next start would not find this file. Then no write to it is durable.
+    /// Fails if the path no longer refers to this file. The next start would not find the file, so no write
+    /// to it is durable.
     ///
-    /// On exFAT, macOS gives an empty file another number at its first write. So a file that is `open` is
-    /// asked for its current one.
-    fn check(&self, open: Option<&File>) -> io::Result<()> {
+    /// On exFAT, macOS gives an empty file another inode number at its first write. So the current number of
+    /// `open_file`, if given, replaces the recorded one.
+    fn check_unchanged(&self, open_file: Option<&File>) -> io::Result<()> {
         let reason = match inode_at(&self.path) {
-            Ok(inode) if inode == open.map_or(Ok(self.inode), inode_of)? => return Ok(()),
-            Ok(_) => "it was replaced while the server ran, so the server has lost its data",
+            Ok(inode) => {
+                let expected_inode = match open_file {
+                    Some(file) => inode_of(file)?,
+                    None => self.inode,
+                };
+                if inode == expected_inode {
+                    return Ok(());
+                }
+                "it was replaced while the server ran, so the server has lost its data"
+            }
             Err(error) if error.kind() == ErrorKind::NotFound => {
                 "it was moved or deleted while the server ran. If a folder was renamed, start the server with \
                  the new path. Otherwise it has lost its data"
@@ -85,11 +95,11 @@ struct WritableFile {
     file: Arc<File>,
     identity: FileIdentity,
     /// Number of changes made through this handle.
-    changes: u64,
+    change_count: u64,
     /// Number of those changes that are synced.
     synced: u64,
     /// See [`forbid_deletion`].
-    guard: Option<File>,
+    deletion_guard: Option<File>,
 }
 
 /// A sync of one file of a [`RealDisk`].
@@ -97,6 +107,7 @@ struct WritableFile {
 pub struct RealSync {
     name: String,
     file: Arc<File>,
+    /// The file's `change_count` when the sync began.
     through: u64,
     syncing: Syncing,
 }
@@ -129,13 +140,14 @@ impl RealDisk {
     /// Like [`open`](Self::open), for copies of a log. The log of a real server is safe only with
     /// [`Syncing::Required`].
     pub fn open_with(directory: &Path, syncing: Syncing) -> Result<Self, DirectoryError> {
-        let created = create_durably(directory, syncing).and_then(|()| FileIdentity::of(directory));
+        let created = create_durably(directory, syncing).and_then(|()| FileIdentity::from_path(directory));
         let identity = created.map_err(|source| DirectoryError::Io {
             path: directory.into(),
             source,
         })?;
+
         let path = directory.join(LOCK);
-        let lock = open_lock(&path).map_err(|source| DirectoryError::Io {
+        let lock = open_lock_file(&path).map_err(|source| DirectoryError::Io {
             path: path.clone(),
             source,
         })?;
@@ -162,28 +174,28 @@ impl RealDisk {
     }
 
     /// Returns the path of `name`, or an error if it is not an existing regular file.
-    fn existing(&self, name: &str) -> io::Result<PathBuf> {
+    fn existing_path(&self, name: &str) -> io::Result<PathBuf> {
         name::check(name)?;
         let path = self.directory.join(name);
         require_regular(&path)?;
         Ok(path)
     }
 
-    /// Allows deleting or renaming a file.
-    fn release(&mut self, name: &str) {
+    /// Drops the file's [deletion guard](forbid_deletion), so that the file can be removed or renamed.
+    fn allow_deletion(&mut self, name: &str) {
         if let Some(file) = self.files.get_mut(name) {
-            file.guard = None;
+            file.deletion_guard = None;
         }
     }
 
     /// Returns the handle of a file, and opens the file for writing if needed.
-    fn handle(&mut self, name: &str) -> io::Result<&mut WritableFile> {
+    fn writable_file(&mut self, name: &str) -> io::Result<&mut WritableFile> {
         if !self.files.contains_key(name) {
-            self.lock.directory.check(None)?;
+            self.lock.directory.check_unchanged(None)?;
             let file = OpenOptions::new()
                 .read(true)
                 .write(true)
-                .open(self.existing(name)?)?;
+                .open(self.existing_path(name)?)?;
             self.files.insert(
                 name.to_owned(),
                 WritableFile::new(file, &self.directory.join(name))?,
@@ -197,15 +209,16 @@ impl WritableFile {
     fn new(file: File, path: &Path) -> io::Result<Self> {
         Ok(Self {
             file: Arc::new(file),
-            identity: FileIdentity::of(path)?,
-            changes: 0,
+            identity: FileIdentity::from_path(path)?,
+            change_count: 0,
             synced: 0,
-            guard: forbid_deletion(path)?,
+            deletion_guard: forbid_deletion(path)?,
         })
     }
 }
 
-fn open_lock(path: &Path) -> io::Result<File> {
+/// Opens the lock file, or creates it. Refuses anything but a regular file.
+fn open_lock_file(path: &Path) -> io::Result<File> {
     match require_regular(path) {
         Err(error) if error.kind() != ErrorKind::NotFound => Err(error),
         Ok(()) | Err(_) => OpenOptions::new()
@@ -248,11 +261,11 @@ impl Disk for RealDisk {
     }
 
     fn read(&self, name: &str) -> io::Result<Vec<u8>> {
-        fs::read(self.existing(name)?)
+        fs::read(self.existing_path(name)?)
     }
 
     fn open(&self, name: &str) -> io::Result<Option<Arc<dyn ReadAt>>> {
-        let file = File::open(self.existing(name)?)?;
+        let file = File::open(self.existing_path(name)?)?;
         Ok(Some(Arc::new(ReadOnlyFile(file))))
     }
 
@@ -268,7 +281,8 @@ impl Disk for RealDisk {
     fn create(&mut self, name: &str) -> io::Result<()> {
         name::check(name)?;
         let path = self.directory.join(name);
-        self.lock.directory.check(None)?;
+        self.lock.directory.check_unchanged(None)?;
+
         let mut options = OpenOptions::new();
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
@@ -281,51 +295,53 @@ impl Disk for RealDisk {
     }
 
     fn write_at(&mut self, name: &str, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        let file = self.handle(name)?;
-        file.changes += 1;
+        let file = self.writable_file(name)?;
+        file.change_count += 1;
         write_all_at(&file.file, offset, bytes)
     }
 
     fn set_len(&mut self, name: &str, len: u64) -> io::Result<()> {
-        let file = self.handle(name)?;
-        file.changes += 1;
+        let file = self.writable_file(name)?;
+        file.change_count += 1;
         file.file.set_len(len)
     }
 
     fn rename(&mut self, from: &str, to: &str) -> io::Result<()> {
         name::check(to)?;
-        self.release(from);
-        self.release(to);
-        fs::rename(self.existing(from)?, self.directory.join(to))?;
+        self.allow_deletion(from);
+        self.allow_deletion(to);
+        fs::rename(self.existing_path(from)?, self.directory.join(to))?;
+
         self.files.remove(to);
         if let Some(mut file) = self.files.remove(from) {
-            file.identity = FileIdentity::of(&self.directory.join(to))?;
-            file.guard = forbid_deletion(&self.directory.join(to))?;
+            file.identity = FileIdentity::from_path(&self.directory.join(to))?;
+            file.deletion_guard = forbid_deletion(&self.directory.join(to))?;
             self.files.insert(to.to_owned(), file);
         }
         Ok(())
     }
 
     fn remove(&mut self, name: &str) -> io::Result<()> {
-        self.lock.directory.check(None)?;
-        self.release(name);
-        fs::remove_file(self.existing(name)?)?;
+        self.lock.directory.check_unchanged(None)?;
+        self.allow_deletion(name);
+        fs::remove_file(self.existing_path(name)?)?;
         self.files.remove(name);
         Ok(())
     }
 
     fn sync_directory(&mut self) -> io::Result<()> {
-        self.files.retain(|_, file| file.synced < file.changes);
+        // Close the files whose changes are all synced. The others must stay open: see the module's comment.
+        self.files.retain(|_, file| file.synced < file.change_count);
         self.syncing.folder(&self.directory).map(drop)
     }
 
     fn begin_sync(&mut self, name: &str) -> io::Result<RealSync> {
-        let file = self.handle(name)?;
-        file.identity.check(Some(&file.file))?;
+        let file = self.writable_file(name)?;
+        file.identity.check_unchanged(Some(&file.file))?;
         Ok(RealSync {
             name: name.to_owned(),
             file: Arc::clone(&file.file),
-            through: file.changes,
+            through: file.change_count,
             syncing: self.syncing,
         })
     }
@@ -338,8 +354,9 @@ impl Disk for RealDisk {
     fn settle(&mut self, synced: RealSync) {
         // Since the sync began, the file may have been renamed, or another file may have taken its
         // name.
-        let same = |file: &&mut WritableFile| Arc::ptr_eq(&file.file, &synced.file);
-        if let Some(file) = self.files.get_mut(&synced.name).filter(same) {
+        if let Some(file) = self.files.get_mut(&synced.name)
+            && Arc::ptr_eq(&file.file, &synced.file)
+        {
             file.synced = file.synced.max(synced.through);
         }
     }
@@ -350,11 +367,13 @@ impl Disk for RealDisk {
 fn create_durably(directory: &Path, syncing: Syncing) -> io::Result<()> {
     let is_missing = |path: &&Path| !path.as_os_str().is_empty() && !path.exists();
     let missing: Vec<&Path> = directory.ancestors().take_while(is_missing).collect();
+
     let mut builder = fs::DirBuilder::new();
     // The log contains all data, so other users of the computer must not read it.
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
     builder.recursive(true).create(directory)?;
+
     for parent in missing.into_iter().filter_map(Path::parent) {
         // The parent of a relative path can be empty.
         syncing.folder(&Path::new(".").join(parent))?;
@@ -400,19 +419,19 @@ impl ReadAt for ReadOnlyFile {
         Ok(())
     }
 
-    /// A web page has no files, so none was opened.
+    /// WebAssembly in a browser has no files, so none can have been opened.
     #[cfg(not(any(unix, windows)))]
     fn read_exact_at(&self, _: u64, _: &mut [u8]) -> io::Result<()> {
         Err(ErrorKind::Unsupported.into())
     }
 }
 
-/// Returns the number of the file at a path.
+/// Returns the inode number of the file at a path.
 #[cfg(unix)]
 fn inode_at(path: &Path) -> io::Result<u64> {
     use std::os::unix::fs::MetadataExt as _;
     #[cfg(target_os = "linux")]
-    if let Some(inode) = inode_alone(rustix::fs::CWD, path) {
+    if let Some(inode) = statx_inode(rustix::fs::CWD, path) {
         return Ok(inode);
     }
     Ok(fs::metadata(path)?.ino())
@@ -423,19 +442,21 @@ fn inode_at(path: &Path) -> io::Result<u64> {
 fn inode_of(file: &File) -> io::Result<u64> {
     use std::os::unix::fs::MetadataExt as _;
     #[cfg(target_os = "linux")]
-    if let Some(inode) = inode_alone(file, Path::new("")) {
+    if let Some(inode) = statx_inode(file, Path::new("")) {
         return Ok(inode);
     }
     Ok(file.metadata()?.ino())
 }
 
-/// If anybody has asked for the times of a file, Linux records exact ones at its next write. That
-/// makes the sync slower, so this asks for the number alone. An empty path means `base` itself.
+/// Returns the inode number of `path`, relative to `base`. An empty path means `base` itself.
+///
+/// Requests only the inode number. Once a process has read the timestamps of a file, Linux records exact ones
+/// at the next write, which makes the sync slower.
 #[cfg(target_os = "linux")]
-fn inode_alone(base: impl std::os::fd::AsFd, path: &Path) -> Option<u64> {
+fn statx_inode(base: impl std::os::fd::AsFd, path: &Path) -> Option<u64> {
     use rustix::fs::{AtFlags, StatxFlags, statx};
-    let found = statx(base, path, AtFlags::EMPTY_PATH, StatxFlags::INO).ok()?;
-    (found.stx_mask & StatxFlags::INO.bits() != 0).then_some(found.stx_ino)
+    let status = statx(base, path, AtFlags::EMPTY_PATH, StatxFlags::INO).ok()?;
+    (status.stx_mask & StatxFlags::INO.bits() != 0).then_some(status.stx_ino)
 }
 
 #[cfg(not(unix))]
@@ -466,7 +487,7 @@ fn forbid_deletion(path: &Path) -> io::Result<Option<File>> {
         .map(Some)
 }
 
-/// Only Windows can forbid deletion. Unix notices it with [`FileIdentity::check`].
+/// Only Windows can forbid deletion. Unix notices it with [`FileIdentity::check_unchanged`].
 #[cfg(not(windows))]
 #[expect(clippy::unnecessary_wraps, reason = "the same signature as on Windows")]
 fn forbid_deletion(_: &Path) -> io::Result<Option<File>> {
@@ -520,7 +541,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let mut disk = RealDisk::open(folder.path()).unwrap();
         disk.create("log").unwrap();
-        disk.handle("log").unwrap().identity.inode += 1;
+        disk.writable_file("log").unwrap().identity.inode += 1;
         disk.begin_sync("log").unwrap();
 
         fs::write(folder.path().join("other"), "").unwrap();

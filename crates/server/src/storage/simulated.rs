@@ -25,7 +25,7 @@ mod file;
 mod image;
 mod pages;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{Hash, Hasher};
 use std::io::{self, ErrorKind};
 
@@ -104,9 +104,10 @@ pub enum Unsynced<'a> {
 pub struct SimulatedDisk {
     files: BTreeMap<FileNumber, SimulatedFile>,
     durable_names: FilesByName,
-    directory: Vec<DirectoryOp>,
+    /// Changes to the directory since its last sync, in order.
+    unsynced_directory_ops: Vec<DirectoryOp>,
     /// The names that a reader sees: the durable ones after all directory changes.
-    names: FilesByName,
+    visible_names: FilesByName,
     last_file: FileNumber,
     last_op: OpNumber,
     capacity: Option<u64>,
@@ -216,14 +217,14 @@ impl SimulatedDisk {
 
     /// Returns the name and the content of every file.
     pub fn contents(&self) -> BTreeMap<String, Vec<u8>> {
-        self.named()
-            .map(|(name, file)| (name.to_owned(), file.visible()))
+        self.visible_files()
+            .map(|(name, file)| (name.to_owned(), file.visible_content()))
             .collect()
     }
 
     /// Returns the total length of all files in bytes.
     pub fn used(&self) -> u64 {
-        self.named().map(|(_, file)| file.len()).sum()
+        self.visible_files().map(|(_, file)| file.len()).sum()
     }
 
     /// Returns how many written bytes are not durable yet.
@@ -235,12 +236,15 @@ impl SimulatedDisk {
     /// ends at the first byte that an unsynced change touches. It is 0 if the name of the file is
     /// not durable.
     pub fn durable_bytes(&self, name: &str) -> u64 {
-        let number = self
-            .names
-            .get(name)
-            .filter(|number| self.durable_names.get(name) == Some(number));
-        let file = number.and_then(|number| self.files.get(number));
-        file.map_or(0, SimulatedFile::settled_bytes)
+        let Some(number) = self.visible_names.get(name) else {
+            return 0;
+        };
+        if self.durable_names.get(name) != Some(number) {
+            return 0;
+        }
+        self.files
+            .get(number)
+            .map_or(0, SimulatedFile::durable_prefix_len)
     }
 
     /// Limits the total length of all files in bytes. A write that does not fit writes the bytes
@@ -277,24 +281,26 @@ impl SimulatedDisk {
         self.journal.0.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
-    /// Simulates a power failure. For each [`Unsynced`] item, `survivors` gets the number of its
+    /// Simulates a power failure. For each [`Unsynced`] item, `choose_survivors` gets the number of its
     /// changes and returns how many of them survive, counted from the first. Larger numbers count
     /// as all.
     ///
     /// The order of the calls is fixed: the directory, the last write, and then for each file its
     /// length and its sectors in ascending order. Items without unsynced changes are skipped. What
     /// survives is durable.
-    pub fn power_cut(&mut self, survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) {
-        let before = self.journal.0.is_some().then(|| self.contents());
-        self.cut_directory(survivors);
-        self.cut_last_write(survivors);
-        for (name, number) in &self.names {
+    pub fn power_cut(&mut self, choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) {
+        let old_contents = self.journal.0.is_some().then(|| self.contents());
+
+        self.power_cut_directory(choose_survivors);
+        self.power_cut_last_write(choose_survivors);
+        for (name, number) in &self.visible_names {
             if let Some(file) = self.files.get_mut(number) {
-                file.power_cut(name, survivors);
+                file.power_cut(name, choose_survivors);
             }
         }
-        if let Some(before) = before {
-            let changes = difference(&before, &self.contents());
+
+        if let Some(old_contents) = old_contents {
+            let changes = difference(&old_contents, &self.contents());
             self.journal.record(|| changes);
         }
     }
@@ -304,25 +310,27 @@ impl SimulatedDisk {
         self.power_cut(&mut |_, _| 0);
     }
 
-    fn cut_directory(&mut self, survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) {
-        if !self.directory.is_empty() {
-            let most = self.directory.len();
-            let kept = clamp(survivors(Unsynced::Directory, most as u64), most);
-            for op in self.directory.drain(..).take(kept) {
+    /// Keeps the first N unsynced changes to the directory, where `choose_survivors` picks N.
+    fn power_cut_directory(&mut self, choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) {
+        if !self.unsynced_directory_ops.is_empty() {
+            let op_count = self.unsynced_directory_ops.len();
+            let kept = min_usize(choose_survivors(Unsynced::Directory, op_count as u64), op_count);
+            for op in self.unsynced_directory_ops.drain(..).take(kept) {
                 op.apply(&mut self.durable_names);
             }
-            self.names.clone_from(&self.durable_names);
+            self.visible_names.clone_from(&self.durable_names);
         }
         self.drop_unnamed_files();
     }
 
-    fn cut_last_write(&mut self, survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) {
-        for (name, number) in &self.names {
+    /// Shortens the last change to the disk, if it is an unsynced write.
+    fn power_cut_last_write(&mut self, choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) {
+        for (name, number) in &self.visible_names {
             let Some(file) = self.files.get_mut(number) else {
                 continue;
             };
-            if let Some(bytes) = file.write_numbered(self.last_op) {
-                let kept = survivors(Unsynced::LastWrite { file: name }, bytes);
+            if let Some(bytes) = file.last_write_len(self.last_op) {
+                let kept = choose_survivors(Unsynced::LastWrite { file: name }, bytes);
                 file.shorten_last_write(kept);
             }
         }
@@ -330,47 +338,46 @@ impl SimulatedDisk {
 
     /// Drops files that have no name now and can't get one back in a power failure.
     fn drop_unnamed_files(&mut self) {
-        let created = self.directory.iter().filter_map(|op| match op {
+        let created = self.unsynced_directory_ops.iter().filter_map(|op| match op {
             DirectoryOp::Create { file, .. } => Some(*file),
             DirectoryOp::Rename { .. } | DirectoryOp::Remove { .. } => None,
         });
-        let named: std::collections::BTreeSet<_> =
-            self.durable_names.values().copied().chain(created).collect();
-        self.files.retain(|number, _| named.contains(number));
+        let reachable: BTreeSet<_> = self.durable_names.values().copied().chain(created).collect();
+        self.files.retain(|number, _| reachable.contains(number));
     }
 
-    fn named(&self) -> impl Iterator<Item = (&str, &SimulatedFile)> {
-        self.names
+    fn visible_files(&self) -> impl Iterator<Item = (&str, &SimulatedFile)> {
+        self.visible_names
             .iter()
             .filter_map(|(name, number)| Some((name.as_str(), self.files.get(number)?)))
     }
 
-    fn number_of(&self, name: &str) -> io::Result<FileNumber> {
-        if let Some(number) = self.names.get(name) {
+    fn file_number(&self, name: &str) -> io::Result<FileNumber> {
+        if let Some(number) = self.visible_names.get(name) {
             return Ok(*number);
         }
-        // An invalid name gets the error that says so.
+        // Report an invalid name as invalid, not as missing.
         name::check(name)?;
         Err(not_found(name))
     }
 
     fn file_mut(&mut self, name: &str) -> io::Result<&mut SimulatedFile> {
-        let number = self.number_of(name)?;
+        let number = self.file_number(name)?;
         self.files.get_mut(&number).ok_or_else(|| not_found(name))
     }
 
-    fn next_op(&mut self) -> OpNumber {
+    fn next_op_number(&mut self) -> OpNumber {
         self.last_op.0 += 1;
         self.last_op
     }
 
     fn change_directory(&mut self, op: DirectoryOp) {
-        op.apply(&mut self.names);
-        self.directory.push(op);
+        op.apply(&mut self.visible_names);
+        self.unsynced_directory_ops.push(op);
     }
 
     /// Returns how many bytes the files can still grow by.
-    fn room(&self) -> u64 {
+    fn free_bytes(&self) -> u64 {
         self.capacity
             .map_or(u64::MAX, |capacity| capacity.saturating_sub(self.used()))
     }
@@ -382,25 +389,26 @@ impl Disk for SimulatedDisk {
     type Shared = Self;
 
     fn list(&self) -> io::Result<Vec<String>> {
-        Ok(self.names.keys().cloned().collect())
+        Ok(self.visible_names.keys().cloned().collect())
     }
 
     fn read(&self, name: &str) -> io::Result<Vec<u8>> {
-        let number = self.number_of(name)?;
+        let number = self.file_number(name)?;
         self.files
             .get(&number)
-            .map(SimulatedFile::visible)
+            .map(SimulatedFile::visible_content)
             .ok_or_else(|| not_found(name))
     }
 
     fn create(&mut self, name: &str) -> io::Result<()> {
         name::check(name)?;
-        if self.names.contains_key(name) {
+        if self.visible_names.contains_key(name) {
             return Err(io::Error::new(
                 ErrorKind::AlreadyExists,
                 format!("{name}: exists already"),
             ));
         }
+
         self.last_file.0 += 1;
         let file = self.last_file;
         self.files.insert(file, SimulatedFile::default());
@@ -417,28 +425,31 @@ impl Disk for SimulatedDisk {
     }
 
     fn write_at(&mut self, name: &str, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        let room = self.room();
-        let number = self.number_of(name)?;
+        let free_bytes = self.free_bytes();
+        let number = self.file_number(name)?;
         let file = self.files.get_mut(&number).ok_or_else(|| not_found(name))?;
-        offset
-            .checked_add(bytes.len() as u64)
-            .filter(|end| *end <= LONGEST_FILE)
-            .ok_or(ErrorKind::FileTooLarge)?;
-        let fitting = file.len().saturating_add(room).saturating_sub(offset);
-        let kept = &bytes[..clamp(fitting, bytes.len())];
+        let end = offset.checked_add(bytes.len() as u64);
+        if end.is_none_or(|end| end > LONGEST_FILE) {
+            return Err(ErrorKind::FileTooLarge.into());
+        }
+
+        // A full disk writes the bytes that fit, and then fails.
+        let fitting_bytes = file.len().saturating_add(free_bytes).saturating_sub(offset);
+        let kept = &bytes[..min_usize(fitting_bytes, bytes.len())];
         if !kept.is_empty() {
             let bytes = Bytes::copy_from_slice(kept);
-            let recorded = self.journal.0.is_some().then(|| bytes.clone());
+            let journal_bytes = self.journal.0.is_some().then(|| bytes.clone());
             self.last_op.0 += 1;
             file.push(self.last_op, FileOp::Write { offset, bytes });
             self.journal.record(|| {
-                recorded.map(|bytes| DiskOp::Write {
+                journal_bytes.map(|bytes| DiskOp::Write {
                     name: name.to_owned(),
                     offset,
                     bytes,
                 })
             });
         }
+
         if kept.len() < bytes.len() {
             Err(ErrorKind::StorageFull.into())
         } else {
@@ -447,15 +458,16 @@ impl Disk for SimulatedDisk {
     }
 
     fn set_len(&mut self, name: &str, len: u64) -> io::Result<()> {
-        let room = self.room();
-        let before = self.file_mut(name)?.len();
+        let free_bytes = self.free_bytes();
+        let old_len = self.file_mut(name)?.len();
         if len > LONGEST_FILE {
             return Err(ErrorKind::FileTooLarge.into());
         }
-        if len.saturating_sub(before) > room {
+        if len.saturating_sub(old_len) > free_bytes {
             return Err(ErrorKind::StorageFull.into());
         }
-        let number = self.next_op();
+
+        let number = self.next_op_number();
         self.file_mut(name)?.push(number, FileOp::SetLen(len));
         self.journal.record(|| {
             [DiskOp::SetLen {
@@ -467,7 +479,7 @@ impl Disk for SimulatedDisk {
     }
 
     fn rename(&mut self, from: &str, to: &str) -> io::Result<()> {
-        self.number_of(from)?;
+        self.file_number(from)?;
         name::check(to)?;
         self.change_directory(DirectoryOp::Rename {
             from: from.to_owned(),
@@ -483,7 +495,7 @@ impl Disk for SimulatedDisk {
     }
 
     fn remove(&mut self, name: &str) -> io::Result<()> {
-        self.number_of(name)?;
+        self.file_number(name)?;
         self.change_directory(DirectoryOp::Remove {
             name: name.to_owned(),
         });
@@ -499,8 +511,8 @@ impl Disk for SimulatedDisk {
         if self.syncs_fail {
             return Err(sync_failure());
         }
-        self.durable_names.clone_from(&self.names);
-        self.directory.clear();
+        self.durable_names.clone_from(&self.visible_names);
+        self.unsynced_directory_ops.clear();
         self.drop_unnamed_files();
         Ok(())
     }
@@ -512,7 +524,7 @@ impl Disk for SimulatedDisk {
             SyncOutcome::Succeeds
         };
         Ok(SimulatedSync {
-            file: self.number_of(name)?,
+            file: self.file_number(name)?,
             through: self.last_op,
             outcome,
         })
@@ -557,6 +569,7 @@ impl DirectoryOp {
 struct RecordedDiskOps(Option<Vec<DiskOp>>);
 
 impl RecordedDiskOps {
+    /// Records changes. Calls `changes` only if the journal is enabled.
     fn record<I: IntoIterator<Item = DiskOp>>(&mut self, changes: impl FnOnce() -> I) {
         if let Some(journal) = &mut self.0 {
             journal.extend(changes());
@@ -584,7 +597,7 @@ fn sync_failure() -> io::Error {
     io::Error::other("the device failed to sync")
 }
 
-/// Returns `number`, limited to `most`.
-fn clamp(number: u64, most: usize) -> usize {
-    usize::try_from(number).unwrap_or(usize::MAX).min(most)
+/// Returns the smaller of `number` and `max`, as a `usize`.
+fn min_usize(number: u64, max: usize) -> usize {
+    usize::try_from(number).unwrap_or(usize::MAX).min(max)
 }

@@ -1,8 +1,8 @@
 //! The free space of a volume, and the reserve that a server keeps of it.
 //!
 //! A write that does not fit stops the server, and then nothing can be deleted any more. So the server
-//! gives up in steps: first it warns, then it writes no large snapshots, and then it takes no commands.
-//! The rest is for votes, no-ops and changes of the members.
+//! degrades in steps as the reserve shrinks: first it warns, then it writes no large snapshots, and then it
+//! refuses commands. The rest of the reserve is for votes, no-ops and membership changes.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -27,26 +27,29 @@ impl DiskSpace {
         free: u64::MAX,
     };
 
+    /// Returns the size of the reserve in bytes.
     pub(crate) fn reserve(self) -> u64 {
         (self.size / 8).min(RESERVE_MAX)
     }
 
-    /// True if this number of bytes fits without the reserve.
+    /// True if `bytes` fit without using the reserve.
     pub(crate) fn has_room_for(self, bytes: u64) -> bool {
         self.free >= self.reserve().saturating_add(bytes)
     }
 
-    /// True if a snapshot of this length may grow further. A small one may, because it frees the log.
+    /// True if a snapshot of `length` bytes may grow further.
+    ///
+    /// With less than half of the reserve left, only a small snapshot may grow, because it frees the log.
     pub(crate) fn has_room_in_snapshot(self, length: u64) -> bool {
         self.free >= self.reserve() / 2 || self.free / 4 >= length.max(SNAPSHOT_MIN)
     }
 
-    /// Returns the number of bytes that commands may still take.
+    /// Returns how many bytes new commands may still take. They leave a quarter of the reserve.
     pub(crate) fn room_for_commands(self) -> u64 {
         self.free.saturating_sub(self.reserve() / 4)
     }
 
-    /// Returns the number of bytes that the entries of a leader may still take.
+    /// Returns how many bytes the entries from a leader may still take. They leave 1/32 of the reserve.
     pub(crate) fn room_for_entries(self) -> u64 {
         self.free.saturating_sub(self.reserve() / 32)
     }
@@ -61,17 +64,19 @@ impl DiskSpaceProbe {
         Self(Arc::new(measure))
     }
 
+    /// Creates a probe that always returns [`DiskSpace::UNKNOWN`].
     pub(crate) fn unknown() -> Self {
         Self::new(|| DiskSpace::UNKNOWN)
     }
 
+    /// Creates a probe for the volume that holds `directory`.
     #[cfg(unix)]
     pub(crate) fn of(directory: PathBuf) -> Self {
         Self::new(move || match rustix::fs::statvfs(&directory) {
-            // Some file systems of user programs report only zeros.
-            Ok(found) if found.f_blocks > 0 => DiskSpace {
-                size: found.f_blocks.saturating_mul(found.f_frsize),
-                free: found.f_bavail.saturating_mul(found.f_frsize),
+            // Some user-space file systems report only zeros.
+            Ok(stats) if stats.f_blocks > 0 => DiskSpace {
+                size: stats.f_blocks.saturating_mul(stats.f_frsize),
+                free: stats.f_bavail.saturating_mul(stats.f_frsize),
             },
             Ok(_) | Err(_) => DiskSpace::UNKNOWN,
         })
@@ -82,6 +87,7 @@ impl DiskSpaceProbe {
         Self::unknown()
     }
 
+    /// Measures the volume now.
     pub(crate) fn space(&self) -> DiskSpace {
         self.0()
     }

@@ -4,13 +4,13 @@ use std::fs::File;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-/// How much a file depends on being synced.
+/// Policy for syncing files and folders.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Syncing {
     /// A file system that can't sync is an error. The log of a real server needs this.
     Required,
-    /// The sync is left out if the file system has none, like some network shares, or if the user
+    /// The sync is skipped if the file system has none, like some network shares, or if the user
     /// may write to a folder but not open it. A sync that fails is still an error.
     IfPossible,
     /// Nothing is synced. For files that are useless after a power failure.
@@ -18,12 +18,12 @@ pub enum Syncing {
 }
 
 impl Syncing {
-    /// Makes the contents of a file durable. Returns false if the sync was left out.
+    /// Makes the contents of a file durable. Returns false if the sync was skipped.
     pub fn file(self, file: &File) -> io::Result<bool> {
         self.attempt(|| file.sync_data())
     }
 
-    /// Makes the names in a folder durable. Returns false if the sync was left out.
+    /// Makes the names in a folder durable. Returns false if the sync was skipped.
     pub fn folder(self, folder: &Path) -> io::Result<bool> {
         // Windows can't open a folder as a file, and need not: NTFS journals file names.
         self.attempt(|| {
@@ -35,12 +35,13 @@ impl Syncing {
         })
     }
 
+    /// Runs `sync` according to the policy. Returns false if the sync was skipped.
     fn attempt(self, sync: impl FnOnce() -> io::Result<()>) -> io::Result<bool> {
         if self == Self::Never {
             return Ok(false);
         }
         match sync() {
-            Err(error) if self == Self::IfPossible && is_impossible(&error) => Ok(false),
+            Err(error) if self == Self::IfPossible && means_sync_is_unavailable(&error) => Ok(false),
             result => result.map(|()| true),
         }
     }
@@ -53,13 +54,16 @@ const UNSUPPORTED: [i32; 2] = [libc::ENOTSUP, libc::ENOTTY];
 #[cfg(not(unix))]
 const UNSUPPORTED: [i32; 2] = [1, 50];
 
-fn is_impossible(error: &io::Error) -> bool {
-    matches!(
+/// True if the error says that the sync is unsupported or not permitted, rather than that it failed.
+fn means_sync_is_unavailable(error: &io::Error) -> bool {
+    let has_matching_kind = matches!(
         error.kind(),
         ErrorKind::Unsupported | ErrorKind::InvalidInput | ErrorKind::PermissionDenied
-    ) || error
-        .raw_os_error()
-        .is_some_and(|number| UNSUPPORTED.contains(&number))
+    );
+    has_matching_kind
+        || error
+            .raw_os_error()
+            .is_some_and(|number| UNSUPPORTED.contains(&number))
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! Bytes in Base64, for `#[serde(with)]`. In a text, this is shorter than escaped bytes.
+//! Bytes in Base64, for `#[serde(with)]`. In a text format, this is shorter than escaped bytes.
 
 use ::base64::Engine as _;
 use ::base64::engine::general_purpose::STANDARD;

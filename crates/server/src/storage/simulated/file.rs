@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use bytes::Bytes;
 
 use super::pages::Pages;
-use super::{OpNumber, SECTOR_BYTES, Unsynced, clamp};
+use super::{OpNumber, SECTOR_BYTES, Unsynced, min_usize};
 
 /// A change to one file.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -33,12 +33,21 @@ pub struct UnsyncedOp {
     pub op: FileOp,
 }
 
+/// A file: its durable bytes, and the unsynced changes on top of them, oldest first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct SimulatedFile {
     durable: Pages,
     unsynced: Vec<UnsyncedOp>,
     /// Length that a reader sees, in bytes.
     len: u64,
+}
+
+/// A length that a file had since it was last durable.
+#[derive(Clone, Copy)]
+struct LengthVersion {
+    len: u64,
+    /// Number of unsynced changes up to and including the one that set this length.
+    op_count: usize,
 }
 
 impl FileOp {
@@ -55,13 +64,14 @@ impl FileOp {
     fn apply_to_part(&self, start: u64, part: &mut [u8]) {
         match self {
             Self::Write { offset, bytes } => {
-                let skipped = clamp(start.saturating_sub(*offset), bytes.len());
-                let place = clamp(offset.saturating_sub(start), part.len());
-                let count = (bytes.len() - skipped).min(part.len() - place);
-                part[place..place + count].copy_from_slice(&bytes[skipped..skipped + count]);
+                let source_start = min_usize(start.saturating_sub(*offset), bytes.len());
+                let target_start = min_usize(offset.saturating_sub(start), part.len());
+                let count = (bytes.len() - source_start).min(part.len() - target_start);
+                part[target_start..target_start + count]
+                    .copy_from_slice(&bytes[source_start..source_start + count]);
             }
             Self::SetLen(len) => {
-                let kept = clamp(len.saturating_sub(start), part.len());
+                let kept = min_usize(len.saturating_sub(start), part.len());
                 part[kept..].fill(0);
             }
         }
@@ -70,19 +80,19 @@ impl FileOp {
     /// Applies the change to a whole file.
     fn apply(&self, file: &mut Pages) {
         let len = self.len_after(file.len() as u64);
-        file.resize(clamp(len, usize::MAX));
+        file.resize(min_usize(len, usize::MAX));
         if let Self::Write { offset, bytes } = self {
-            file.write(clamp(*offset, usize::MAX), bytes);
+            file.write(min_usize(*offset, usize::MAX), bytes);
         }
     }
 
-    /// Returns the sectors whose bytes the change can alter, in a file of up to `longest` bytes.
-    fn sectors(&self, longest: u64) -> std::ops::Range<u64> {
+    /// Returns the sectors whose bytes the change can alter, in a file of up to `max_len` bytes.
+    fn sectors(&self, max_len: u64) -> std::ops::Range<u64> {
         match self {
             Self::Write { offset, bytes } => {
                 offset / SECTOR_BYTES..(offset + bytes.len() as u64).div_ceil(SECTOR_BYTES)
             }
-            Self::SetLen(len) => len / SECTOR_BYTES..longest.div_ceil(SECTOR_BYTES),
+            Self::SetLen(len) => len / SECTOR_BYTES..max_len.div_ceil(SECTOR_BYTES),
         }
     }
 }
@@ -112,7 +122,7 @@ impl SimulatedFile {
     }
 
     /// Returns the content that a reader sees.
-    pub(super) fn visible(&self) -> Vec<u8> {
+    pub(super) fn visible_content(&self) -> Vec<u8> {
         let mut file = self.durable.clone();
         for unsynced in &self.unsynced {
             unsynced.op.apply(&mut file);
@@ -129,13 +139,15 @@ impl SimulatedFile {
     }
 
     /// Returns how many bytes come before the first byte that an unsynced change touches.
-    pub(super) fn settled_bytes(&self) -> u64 {
-        let touched = self.unsynced.iter().map(|unsynced| match &unsynced.op {
+    pub(super) fn durable_prefix_len(&self) -> u64 {
+        let first_touched_offsets = self.unsynced.iter().map(|unsynced| match &unsynced.op {
             FileOp::Write { offset, .. } => *offset,
             FileOp::SetLen(len) => *len,
         });
         let durable = self.durable.len() as u64;
-        touched.min().map_or(durable, |first| first.min(durable))
+        first_touched_offsets
+            .min()
+            .map_or(durable, |first| first.min(durable))
     }
 
     pub(super) fn push(&mut self, number: OpNumber, op: FileOp) {
@@ -154,12 +166,12 @@ impl SimulatedFile {
     }
 
     /// Returns how many bytes the last change wrote, if it is a write with this number.
-    pub(super) fn write_numbered(&self, number: OpNumber) -> Option<u64> {
+    pub(super) fn last_write_len(&self, number: OpNumber) -> Option<u64> {
         match self.unsynced.last() {
             Some(UnsyncedOp {
-                number: found,
+                number: last_number,
                 op: FileOp::Write { bytes, .. },
-            }) if *found == number => Some(bytes.len() as u64),
+            }) if *last_number == number => Some(bytes.len() as u64),
             _ => None,
         }
     }
@@ -170,105 +182,127 @@ impl SimulatedFile {
             return;
         };
         let FileOp::Write { bytes, .. } = &mut last.op else {
-            return self.unsynced.push(last);
+            self.unsynced.push(last);
+            return;
         };
-        bytes.truncate(clamp(kept, bytes.len()));
+        bytes.truncate(min_usize(kept, bytes.len()));
         if !bytes.is_empty() {
             self.unsynced.push(last);
         }
     }
 
     /// Applies a power failure. Afterwards the whole file is durable.
-    pub(super) fn power_cut(&mut self, name: &str, survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) {
+    pub(super) fn power_cut(
+        &mut self,
+        name: &str,
+        choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64,
+    ) {
         if !self.unsynced.is_empty() {
-            let (len, changed) = self.surviving_len(name, survivors);
-            let sectors = self.surviving_sectors(name, changed, survivors);
-            self.durable.resize(clamp(len, usize::MAX));
+            let LengthVersion { len, op_count } = self.surviving_len(name, choose_survivors);
+            let sectors = self.surviving_sectors(name, op_count, choose_survivors);
+            self.durable.resize(min_usize(len, usize::MAX));
             for (sector, bytes) in sectors {
                 self.durable
-                    .write(clamp(sector * SECTOR_BYTES, usize::MAX), &bytes);
+                    .write(min_usize(sector * SECTOR_BYTES, usize::MAX), &bytes);
             }
             self.unsynced.clear();
         }
         self.len = self.durable.len() as u64;
     }
 
-    /// Returns the length that survives, and how many of the unsynced changes it includes.
-    fn surviving_len(&self, name: &str, survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64) -> (u64, usize) {
-        let mut versions = vec![(self.durable.len() as u64, 0)];
-        for (place, unsynced) in self.unsynced.iter().enumerate() {
-            let before = versions[versions.len() - 1].0;
+    /// Returns the length that survives a power failure.
+    fn surviving_len(
+        &self,
+        name: &str,
+        choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64,
+    ) -> LengthVersion {
+        let mut versions = vec![LengthVersion {
+            len: self.durable.len() as u64,
+            op_count: 0,
+        }];
+        for (op_index, unsynced) in self.unsynced.iter().enumerate() {
+            let before = versions[versions.len() - 1].len;
             let after = unsynced.op.len_after(before);
             if after != before {
-                versions.push((after, place + 1));
+                versions.push(LengthVersion {
+                    len: after,
+                    op_count: op_index + 1,
+                });
             }
         }
-        let most = versions.len() - 1;
-        if most == 0 {
+
+        let length_changes = versions.len() - 1;
+        if length_changes == 0 {
             return versions[0];
         }
-        versions[clamp(survivors(Unsynced::Length { file: name }, most as u64), most)]
+        let kept = choose_survivors(Unsynced::Length { file: name }, length_changes as u64);
+        versions[min_usize(kept, length_changes)]
     }
 
-    /// Returns the surviving content of each sector with unsynced changes. `changed` is the number
-    /// of changes that the surviving length includes. Truncations among them clear their bytes even
-    /// in sectors that lost all other changes.
+    /// Returns the surviving content of each sector with unsynced changes.
+    ///
+    /// `ops_in_len` is the number of changes that the surviving length includes. Truncations among them clear
+    /// their bytes even in sectors that lost all other changes.
     fn surviving_sectors(
         &self,
         name: &str,
-        changed: usize,
-        survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64,
+        ops_in_len: usize,
+        choose_survivors: &mut dyn FnMut(Unsynced<'_>, u64) -> u64,
     ) -> BTreeMap<u64, Bytes> {
-        let choose = |sector| {
-            let touching = self.touching(sector);
-            let kept = clamp(
-                survivors(Unsynced::Sector { file: name, sector }, touching.len() as u64),
-                touching.len(),
-            );
+        let surviving_sector = |sector| {
+            let op_indices = self.ops_touching(sector);
+            let kept = choose_survivors(Unsynced::Sector { file: name, sector }, op_indices.len() as u64);
+            let kept = min_usize(kept, op_indices.len());
+
             let mut bytes = self.durable_sector(sector);
-            for (nth, place) in touching.into_iter().enumerate() {
-                let op = &self.unsynced[place].op;
-                if nth < kept || (matches!(op, FileOp::SetLen(_)) && place < changed) {
+            for (nth, op_index) in op_indices.into_iter().enumerate() {
+                let op = &self.unsynced[op_index].op;
+                let is_surviving_truncation = matches!(op, FileOp::SetLen(_)) && op_index < ops_in_len;
+                if nth < kept || is_surviving_truncation {
                     op.apply_to_part(sector * SECTOR_BYTES, &mut bytes);
                 }
             }
             (sector, Bytes::from(bytes))
         };
-        let longest = self.longest();
+
+        let max_len = self.max_len();
         let touched: BTreeSet<_> = self
             .unsynced
             .iter()
-            .flat_map(|unsynced| unsynced.op.sectors(longest))
+            .flat_map(|unsynced| unsynced.op.sectors(max_len))
             .collect();
-        touched.into_iter().map(choose).collect()
+        touched.into_iter().map(surviving_sector).collect()
     }
 
     /// Returns the positions, among the unsynced changes, of those that touch a sector.
-    fn touching(&self, sector: u64) -> Vec<usize> {
-        let longest = self.longest();
-        let touches = |unsynced: &UnsyncedOp| unsynced.op.sectors(longest).contains(&sector);
+    fn ops_touching(&self, sector: u64) -> Vec<usize> {
+        let max_len = self.max_len();
+        let touches = |unsynced: &UnsyncedOp| unsynced.op.sectors(max_len).contains(&sector);
         self.unsynced
             .iter()
             .enumerate()
             .filter(|(_, op)| touches(op))
-            .map(|(place, _)| place)
+            .map(|(op_index, _)| op_index)
             .collect()
     }
 
     /// Returns the greatest length that the file had since it was last durable.
-    fn longest(&self) -> u64 {
+    fn max_len(&self) -> u64 {
         let durable = self.durable.len() as u64;
         let lens = self.unsynced.iter().scan(durable, |len, unsynced| {
             *len = unsynced.op.len_after(*len);
             Some(*len)
         });
-        lens.max().map_or(durable, |longest| longest.max(durable))
+        lens.max().map_or(durable, |max_len| max_len.max(durable))
     }
 
+    /// Returns the durable bytes of a sector, padded with zeros to its full size.
     fn durable_sector(&self, sector: u64) -> Vec<u8> {
-        let start = clamp(sector * SECTOR_BYTES, self.durable.len());
-        let mut bytes = self.durable.part(start..start + clamp(SECTOR_BYTES, usize::MAX));
-        bytes.resize(clamp(SECTOR_BYTES, usize::MAX), 0);
+        let start = min_usize(sector * SECTOR_BYTES, self.durable.len());
+        let mut bytes = self
+            .durable
+            .part(start..start + min_usize(SECTOR_BYTES, usize::MAX));
+        bytes.resize(min_usize(SECTOR_BYTES, usize::MAX), 0);
         bytes
     }
 }

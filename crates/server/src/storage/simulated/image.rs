@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::file::SimulatedFile;
 use super::pages::Pages;
-use super::{DirectoryOp, FileNumber, FilesByName, LONGEST_FILE, OpNumber, SimulatedDisk, UnsyncedOp, name};
+use super::{DirectoryOp, FileNumber, LONGEST_FILE, OpNumber, SimulatedDisk, UnsyncedOp, name};
 use crate::storage::simulated::FileOp;
 
 /// The complete state of a [`SimulatedDisk`].
@@ -100,15 +100,15 @@ impl SimulatedDisk {
             .iter()
             .map(|(name, number)| (*number, name))
             .collect();
-        let image = |(number, file): (&FileNumber, &SimulatedFile)| FileImage {
+        let file_image = |(number, file): (&FileNumber, &SimulatedFile)| FileImage {
             number: *number,
             durable_name: names.get(number).map(|name| (*name).clone()),
             durable: file.durable().clone(),
             unsynced: file.unsynced().to_vec(),
         };
         DiskImage {
-            files: self.files.iter().map(image).collect(),
-            directory: self.directory.clone(),
+            files: self.files.iter().map(file_image).collect(),
+            directory: self.unsynced_directory_ops.clone(),
             last_file: self.last_file,
             last_op: self.last_op,
             capacity: self.capacity,
@@ -151,36 +151,48 @@ impl SimulatedDisk {
     }
 
     fn restore_directory(&mut self, directory: Vec<DirectoryOp>) -> Result<(), ImageError> {
-        self.names.clone_from(&self.durable_names);
-        let mut named: BTreeSet<_> = self.durable_names.values().copied().collect();
+        self.visible_names.clone_from(&self.durable_names);
+        let mut ever_named: BTreeSet<_> = self.durable_names.values().copied().collect();
         for op in &directory {
-            if !self.could_apply(op, &mut named)? {
-                return Err(ImageError::Directory { op: op.clone() });
+            self.check_directory_op(op, &ever_named)?;
+            if let DirectoryOp::Create { file, .. } = op {
+                ever_named.insert(*file);
             }
-            op.apply(&mut self.names);
+            op.apply(&mut self.visible_names);
         }
-        self.directory = directory;
-        match self.files.keys().find(|number| !named.contains(number)) {
+        self.unsynced_directory_ops = directory;
+
+        // The disk keeps only files that have a name, or can have one after a power failure.
+        match self.files.keys().find(|number| !ever_named.contains(number)) {
             Some(&number) => Err(ImageError::FileNumber { number }),
             None => Ok(()),
         }
     }
 
-    /// True if the change to the directory is possible now. `named` holds the files that have had a
+    /// Checks that a change to the directory is possible now. `ever_named` holds the files that have had a
     /// name so far.
-    fn could_apply(&self, op: &DirectoryOp, named: &mut BTreeSet<FileNumber>) -> Result<bool, ImageError> {
-        let exists = |names: &FilesByName, name: &String| names.contains_key(name);
-        match op {
+    fn check_directory_op(
+        &self,
+        op: &DirectoryOp,
+        ever_named: &BTreeSet<FileNumber>,
+    ) -> Result<(), ImageError> {
+        let is_possible = match op {
             DirectoryOp::Create { name, file } => {
                 check_name(name)?;
-                Ok(!exists(&self.names, name) && self.files.contains_key(file) && named.insert(*file))
+                !self.visible_names.contains_key(name)
+                    && self.files.contains_key(file)
+                    && !ever_named.contains(file)
             }
             DirectoryOp::Rename { from, to } => {
                 check_name(to)?;
-                Ok(exists(&self.names, from))
+                self.visible_names.contains_key(from)
             }
-            DirectoryOp::Remove { name } => Ok(exists(&self.names, name)),
+            DirectoryOp::Remove { name } => self.visible_names.contains_key(name),
+        };
+        if !is_possible {
+            return Err(ImageError::Directory { op: op.clone() });
         }
+        Ok(())
     }
 }
 
@@ -197,16 +209,17 @@ fn check_name(name: &str) -> Result<(), ImageError> {
 /// Checks the order of a file's changes, and the length that they lead to.
 fn check_changes(image: &FileImage, last_op: OpNumber) -> Result<(), ImageError> {
     let file = image.number;
-    let mut before = OpNumber::default();
+    let mut previous = OpNumber::default();
     for unsynced in &image.unsynced {
-        if unsynced.number <= before || unsynced.number > last_op {
+        if unsynced.number <= previous || unsynced.number > last_op {
             return Err(ImageError::Order {
                 file,
                 op: unsynced.number,
             });
         }
-        before = unsynced.number;
+        previous = unsynced.number;
     }
+
     let end = |op: &FileOp| match op {
         FileOp::Write { offset, bytes } => offset.saturating_add(bytes.len() as u64),
         FileOp::SetLen(len) => *len,

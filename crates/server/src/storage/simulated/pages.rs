@@ -4,7 +4,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 /// Size of a page in bytes.
-const PAGE: usize = 4096;
+const PAGE_BYTES: usize = 4096;
 
 /// Content of a file. Clones share each page until one of them changes it, and new zeros share one
 /// page. So many saved states of a disk need little memory.
@@ -18,7 +18,7 @@ impl Pages {
     /// Returns the length in bytes.
     pub fn len(&self) -> usize {
         match self.pages.split_last() {
-            Some((last, full)) => full.len() * PAGE + last.len(),
+            Some((last, full)) => full.len() * PAGE_BYTES + last.len(),
             None => 0,
         }
     }
@@ -41,7 +41,7 @@ impl Pages {
     pub fn part(&self, range: Range<usize>) -> Vec<u8> {
         let range = range.start..range.end.min(self.len());
         let mut bytes = Vec::with_capacity(range.len());
-        for (page, within) in touched(range) {
+        for (page, within) in touched_pages(range) {
             bytes.extend_from_slice(&self.pages[page][within]);
         }
         bytes
@@ -49,35 +49,41 @@ impl Pages {
 
     /// Truncates the content, or extends it with zeros, to `len` bytes.
     pub fn resize(&mut self, len: usize) {
-        self.pages.truncate(len.div_ceil(PAGE));
-        let rest = match len % PAGE {
-            0 => PAGE,
-            rest => rest,
+        let page_count = len.div_ceil(PAGE_BYTES);
+        let last_page_len = match len % PAGE_BYTES {
+            0 => PAGE_BYTES,
+            remainder => remainder,
         };
-        if self.pages.len() == len.div_ceil(PAGE) {
-            return self.resize_last(rest);
+
+        self.pages.truncate(page_count);
+        if self.pages.len() == page_count {
+            self.resize_last_page(last_page_len);
+            return;
         }
-        self.resize_last(PAGE);
-        let full = len.div_ceil(PAGE) - 1 - self.pages.len();
-        if full > 0 {
-            let zeros = Arc::new(vec![0; PAGE]);
-            self.pages.extend(std::iter::repeat_n(zeros, full));
+
+        // More pages are needed: fill up the last one, add full pages of zeros, and then a new last page.
+        self.resize_last_page(PAGE_BYTES);
+        let new_full_pages = page_count - 1 - self.pages.len();
+        if new_full_pages > 0 {
+            let zeros = Arc::new(vec![0; PAGE_BYTES]);
+            self.pages.extend(std::iter::repeat_n(zeros, new_full_pages));
         }
-        self.pages.push(Arc::new(vec![0; rest]));
+        self.pages.push(Arc::new(vec![0; last_page_len]));
     }
 
     /// Overwrites bytes from `offset` on. Bytes past the end are ignored.
     pub fn write(&mut self, offset: usize, bytes: &[u8]) {
         let end = offset.saturating_add(bytes.len()).min(self.len());
         let mut bytes = bytes;
-        for (page, within) in touched(offset..end) {
-            let (now, later) = bytes.split_at(within.len());
-            Arc::make_mut(&mut self.pages[page])[within].copy_from_slice(now);
-            bytes = later;
+        for (page, within) in touched_pages(offset..end) {
+            let (head, rest) = bytes.split_at(within.len());
+            Arc::make_mut(&mut self.pages[page])[within].copy_from_slice(head);
+            bytes = rest;
         }
     }
 
-    fn resize_last(&mut self, len: usize) {
+    /// Resizes the last page, if any. A page that already has this length stays shared.
+    fn resize_last_page(&mut self, len: usize) {
         if let Some(last) = self.pages.last_mut()
             && last.len() != len
         {
@@ -94,7 +100,7 @@ impl From<Pages> for Vec<u8> {
 
 impl From<Vec<u8>> for Pages {
     fn from(bytes: Vec<u8>) -> Self {
-        let pages = bytes.chunks(PAGE).map(|page| Arc::new(page.to_vec()));
+        let pages = bytes.chunks(PAGE_BYTES).map(|page| Arc::new(page.to_vec()));
         Self {
             pages: pages.collect(),
         }
@@ -102,16 +108,17 @@ impl From<Vec<u8>> for Pages {
 }
 
 /// Returns the pages that a range of bytes touches, and the touched bytes of each page.
-fn touched(range: Range<usize>) -> impl Iterator<Item = (usize, Range<usize>)> {
+fn touched_pages(range: Range<usize>) -> impl Iterator<Item = (usize, Range<usize>)> {
     let pages = if range.is_empty() {
         0..0
     } else {
-        range.start / PAGE..range.end.div_ceil(PAGE)
+        range.start / PAGE_BYTES..range.end.div_ceil(PAGE_BYTES)
     };
     pages.map(move |page| {
-        let begin = page * PAGE;
-        let start = range.start.max(begin) - begin;
-        (page, start..range.end.min(begin + PAGE) - begin)
+        let page_start = page * PAGE_BYTES;
+        let start = range.start.max(page_start) - page_start;
+        let end = range.end.min(page_start + PAGE_BYTES) - page_start;
+        (page, start..end)
     })
 }
 
@@ -121,11 +128,12 @@ mod tests {
 
     use super::*;
 
-    const MOST: usize = 4 * PAGE;
+    const MOST: usize = 4 * PAGE_BYTES;
 
     /// Mostly generates positions near page boundaries.
     fn place() -> impl Strategy<Value = usize> {
-        let border = (0..4_usize, 0..5_usize).prop_map(|(page, off)| (page * PAGE + off).saturating_sub(2));
+        let border =
+            (0..4_usize, 0..5_usize).prop_map(|(page, off)| (page * PAGE_BYTES + off).saturating_sub(2));
         prop_oneof![3 => border, 1 => 0..MOST]
     }
 
