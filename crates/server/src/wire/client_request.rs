@@ -7,7 +7,7 @@ use raft_consensus::types::{
 
 use super::code::codes;
 use super::configuration::{read_ids, write_ids};
-use super::entries::{read_guarded, write_guarded};
+use super::entries::{read_session_command, write_session_command};
 use super::error::{EncodeError, WireError};
 use super::reader::FrameReader;
 use super::writer::FrameWriter;
@@ -64,6 +64,7 @@ codes! {
     }
 }
 
+/// Writes the [`RequestCode`] of a request, and then its fields.
 pub(super) fn write(writer: &mut FrameWriter, request: &ClientRequest) -> Result<(), EncodeError> {
     match request {
         ClientRequest::Propose(command) => {
@@ -78,14 +79,14 @@ pub(super) fn write(writer: &mut FrameWriter, request: &ClientRequest) -> Result
             writer.byte(RequestCode::CloseSession.byte());
             writer.number(session.number());
         }
-        ClientRequest::ProposeIn(guarded) => {
+        ClientRequest::ProposeIn(session_command) => {
             writer.byte(RequestCode::ProposeIn.byte());
-            write_guarded(writer, guarded);
+            write_session_command(writer, session_command);
         }
         ClientRequest::Read(ReadWay::Log) => writer.byte(RequestCode::ReadByLog.byte()),
         ClientRequest::Read(ReadWay::Index) => writer.byte(RequestCode::ReadByIndex.byte()),
         ClientRequest::Read(ReadWay::Lease) => writer.byte(RequestCode::ReadByLease.byte()),
-        ClientRequest::Reconfigure(change) => write_change(writer, change)?,
+        ClientRequest::Reconfigure(change) => write_membership_change(writer, change)?,
         ClientRequest::Transfer(target) => {
             writer.byte(RequestCode::Transfer.byte());
             writer.node(*target);
@@ -94,25 +95,28 @@ pub(super) fn write(writer: &mut FrameWriter, request: &ClientRequest) -> Result
     Ok(())
 }
 
-fn write_change(writer: &mut FrameWriter, change: &MembershipChange) -> Result<(), EncodeError> {
-    let mut of_node = |code: RequestCode, number| {
+fn write_membership_change(writer: &mut FrameWriter, change: &MembershipChange) -> Result<(), EncodeError> {
+    let mut write_code_and_number = |code: RequestCode, number| {
         writer.byte(code.byte());
         writer.number(number);
     };
-    let code = if change.is_forced() {
+    let replace_code = if change.is_forced() {
         RequestCode::ForceReplace
     } else {
         RequestCode::Replace
     };
+
     match change {
-        MembershipChange::Join(token) => of_node(RequestCode::Join, token.number()),
-        MembershipChange::Promote(node) => of_node(RequestCode::Promote, node.number()),
-        MembershipChange::ForcePromote(node) => of_node(RequestCode::ForcePromote, node.number()),
-        MembershipChange::Demote(node) => of_node(RequestCode::Demote, node.number()),
-        MembershipChange::Remove(node) => of_node(RequestCode::Remove, node.number()),
+        MembershipChange::Join(token) => write_code_and_number(RequestCode::Join, token.number()),
+        MembershipChange::Promote(node) => write_code_and_number(RequestCode::Promote, node.number()),
+        MembershipChange::ForcePromote(node) => {
+            write_code_and_number(RequestCode::ForcePromote, node.number());
+        }
+        MembershipChange::Demote(node) => write_code_and_number(RequestCode::Demote, node.number()),
+        MembershipChange::Remove(node) => write_code_and_number(RequestCode::Remove, node.number()),
         MembershipChange::Replace { voters, learners }
         | MembershipChange::ForceReplace { voters, learners } => {
-            writer.byte(code.byte());
+            writer.byte(replace_code.byte());
             write_ids(writer, voters)?;
             write_ids(writer, learners)?;
         }
@@ -128,7 +132,7 @@ pub(super) fn read(reader: &mut FrameReader<'_>) -> Result<ClientRequest, WireEr
             timeout: reader.duration()?,
         },
         RequestCode::CloseSession => ClientRequest::CloseSession(SessionId::new(reader.number()?)),
-        RequestCode::ProposeIn => ClientRequest::ProposeIn(read_guarded(reader)?),
+        RequestCode::ProposeIn => ClientRequest::ProposeIn(read_session_command(reader)?),
         RequestCode::ReadByLog => ClientRequest::Read(ReadWay::Log),
         RequestCode::ReadByIndex => ClientRequest::Read(ReadWay::Index),
         RequestCode::ReadByLease => ClientRequest::Read(ReadWay::Lease),
@@ -149,19 +153,20 @@ pub(super) fn read(reader: &mut FrameReader<'_>) -> Result<ClientRequest, WireEr
     })
 }
 
-pub(super) fn write_outcome(writer: &mut FrameWriter, outcome: &ProposalOutcome, senders: Term) {
+/// Writes the [`OutcomeCode`] of an outcome, and then its fields. Terms are relative to `sender_term`.
+pub(super) fn write_outcome(writer: &mut FrameWriter, outcome: &ProposalOutcome, sender_term: Term) {
     match outcome {
         ProposalOutcome::Appended(position) => {
             writer.byte(OutcomeCode::Appended.byte());
-            writer.position(*position, senders);
+            writer.position(*position, sender_term);
         }
-        ProposalOutcome::Refused(refusal) => write_refusal(writer, refusal),
+        ProposalOutcome::Refused(refusal) => write_proposal_refusal(writer, refusal),
         ProposalOutcome::Unknown => writer.byte(OutcomeCode::Unknown.byte()),
         ProposalOutcome::ReadAt(index) => {
             writer.byte(OutcomeCode::ReadAt.byte());
             writer.number(index.number());
         }
-        ProposalOutcome::ChangeRefused(refusal) => write_change_refusal(writer, refusal, senders),
+        ProposalOutcome::ChangeRefused(refusal) => write_change_refusal(writer, refusal, sender_term),
         ProposalOutcome::Joined(node) => {
             writer.byte(OutcomeCode::Joined.byte());
             writer.node(*node);
@@ -171,7 +176,7 @@ pub(super) fn write_outcome(writer: &mut FrameWriter, outcome: &ProposalOutcome,
     }
 }
 
-fn write_refusal(writer: &mut FrameWriter, refusal: &ProposalRefusal) {
+fn write_proposal_refusal(writer: &mut FrameWriter, refusal: &ProposalRefusal) {
     match refusal {
         ProposalRefusal::NotLeader { leader } => {
             writer.byte(OutcomeCode::NotLeader.byte());
@@ -195,7 +200,7 @@ fn write_refusal(writer: &mut FrameWriter, refusal: &ProposalRefusal) {
     }
 }
 
-fn write_change_refusal(writer: &mut FrameWriter, refusal: &ChangeRefusal, senders: Term) {
+fn write_change_refusal(writer: &mut FrameWriter, refusal: &ChangeRefusal, sender_term: Term) {
     match refusal {
         ChangeRefusal::NotLeader { leader } => {
             writer.byte(OutcomeCode::ChangeNotLeader.byte());
@@ -211,7 +216,7 @@ fn write_change_refusal(writer: &mut FrameWriter, refusal: &ChangeRefusal, sende
         }
         ChangeRefusal::NothingCommitted { term } => {
             writer.byte(OutcomeCode::ChangeNothingCommitted.byte());
-            writer.term(*term, senders);
+            writer.term(*term, sender_term);
         }
         ChangeRefusal::NoSuchServer(node) => {
             writer.byte(OutcomeCode::ChangeNoSuchServer.byte());
@@ -257,11 +262,11 @@ fn write_transfer_refusal(writer: &mut FrameWriter, refusal: &TransferRefusal) {
 
 pub(super) fn read_outcome(
     reader: &mut FrameReader<'_>,
-    senders: Term,
+    sender_term: Term,
 ) -> Result<ProposalOutcome, WireError> {
     use ProposalOutcome::{ChangeRefused, Refused, TransferRefused};
     Ok(match reader.code()? {
-        OutcomeCode::Appended => ProposalOutcome::Appended(reader.position(senders)?),
+        OutcomeCode::Appended => ProposalOutcome::Appended(reader.position(sender_term)?),
         OutcomeCode::Unknown => ProposalOutcome::Unknown,
         OutcomeCode::ReadAt => ProposalOutcome::ReadAt(reader.index()?),
         OutcomeCode::Joined => ProposalOutcome::Joined(reader.node()?),
@@ -291,7 +296,7 @@ pub(super) fn read_outcome(
             index: reader.index()?,
         }),
         OutcomeCode::ChangeNothingCommitted => ChangeRefused(ChangeRefusal::NothingCommitted {
-            term: reader.term(senders)?,
+            term: reader.term(sender_term)?,
         }),
         OutcomeCode::ChangeNoSuchServer => ChangeRefused(ChangeRefusal::NoSuchServer(reader.node()?)),
         OutcomeCode::ChangeNothingToChange => ChangeRefused(ChangeRefusal::NothingToChange),

@@ -2,11 +2,11 @@
 
 /// An enum whose variants are one byte on the wire.
 pub(super) trait OneByteWireEnum: Sized {
-    /// Name of the enum in error messages.
-    const WHAT: &'static str;
+    /// Describes the expected value in error messages, for example "a kind of frame".
+    const DESCRIPTION: &'static str;
 
     /// Decodes a byte. Returns `None` if it is unknown.
-    fn of_byte(byte: u8) -> Option<Self>;
+    fn from_byte(byte: u8) -> Option<Self>;
 }
 
 /// Declares an enum whose variants are one byte on the wire.
@@ -25,13 +25,12 @@ macro_rules! codes {
             pub(super) const fn byte(self) -> u8 {
                 match self { $(Self::$variant => $byte,)+ }
             }
-
         }
 
         impl $crate::wire::code::OneByteWireEnum for $name {
-            const WHAT: &'static str = $what;
+            const DESCRIPTION: &'static str = $what;
 
-            fn of_byte(byte: u8) -> Option<Self> {
+            fn from_byte(byte: u8) -> Option<Self> {
                 match byte {
                     $($byte => Some(Self::$variant),)+
                     _ => None,
@@ -49,7 +48,7 @@ pub(super) const HELLO: u8 = 0x00;
 pub(super) const CLUSTER: u8 = 0x30;
 
 codes! {
-    /// States if an optional value follows.
+    /// Says whether an optional value follows.
     Presence, "0 or 1" {
         Absent = 0,
         Present = 1,

@@ -57,28 +57,30 @@ pub(super) fn write_ids(writer: &mut FrameWriter, ids: &BTreeSet<NodeId>) -> Res
     Ok(())
 }
 
+/// Reads what [`write_ids`] wrote. The IDs must be strictly ascending.
 pub(super) fn read_ids(reader: &mut FrameReader<'_>) -> Result<BTreeSet<NodeId>, WireError> {
     let count = reader.count()?;
     let mut ids = BTreeSet::new();
     for _ in 0..count {
-        let place = reader.place();
+        let start = reader.position_in_frame();
         let id = reader.node()?;
         if ids.last().is_some_and(|last| *last >= id) {
-            return Err(reader.fault_at(place, Fault::Order));
+            return Err(reader.fault_at(start, Fault::Order));
         }
         ids.insert(id);
     }
     Ok(ids)
 }
 
+/// Reads pairs of a join token and a node ID. The tokens must be strictly ascending.
 fn read_joined(reader: &mut FrameReader<'_>) -> Result<BTreeMap<JoinToken, NodeId>, WireError> {
     let count = reader.count()?;
     let mut joined = BTreeMap::new();
     for _ in 0..count {
-        let place = reader.place();
+        let start = reader.position_in_frame();
         let token = JoinToken::new(reader.number()?);
         if joined.last_key_value().is_some_and(|(last, _)| *last >= token) {
-            return Err(reader.fault_at(place, Fault::Order));
+            return Err(reader.fault_at(start, Fault::Order));
         }
         joined.insert(token, reader.node()?);
     }

@@ -21,22 +21,30 @@ use super::message::{self, Kind};
 #[derive(Debug)]
 pub struct Decoder {
     cluster: ClusterId,
-    own: NodeId,
+    own_id: NodeId,
     versions: Versions,
     limits: Limits,
-    /// True if the caller checks the cluster of each message.
-    follows_cluster: bool,
-    link: LinkDecoderState,
-    /// The cluster that a frame has named for the message at this offset.
-    announced: Option<(ClusterId, u64)>,
-    /// Offset of the last frame that was looked at.
-    last_start: u64,
-    /// Received chunks that are not decoded yet. None is empty.
+    /// True if the sender may announce another cluster ID. The caller then checks each message's cluster.
+    allows_cluster_change: bool,
+    state: LinkDecoderState,
+    /// The latest cluster frame, if any.
+    announced: Option<AnnouncedCluster>,
+    /// Offset of the frame that was decoded last, or that is still incomplete.
+    current_frame_offset: u64,
+    /// Received chunks that are not decoded yet. No chunk is empty.
     chunks: VecDeque<Bytes>,
     /// Beginning of a frame. The rest is in `chunks`, or has not arrived yet.
     partial: Vec<u8>,
     /// Offset of the next frame in the link, in bytes.
     offset: u64,
+}
+
+/// The content of a cluster frame. It applies only to the message right after it.
+#[derive(Clone, Copy, Debug)]
+struct AnnouncedCluster {
+    cluster: ClusterId,
+    /// Offset of that message in the link.
+    message_offset: u64,
 }
 
 /// State of a link.
@@ -51,17 +59,17 @@ enum LinkDecoderState {
 }
 
 impl Decoder {
-    /// Creates the decoder of a new link to the server `own`.
-    pub fn new(cluster: ClusterId, own: NodeId, limits: Limits) -> Self {
+    /// Creates the decoder of a new link to the server `own_id`.
+    pub fn new(cluster: ClusterId, own_id: NodeId, limits: Limits) -> Self {
         Self {
             cluster,
-            own,
+            own_id,
             versions: Versions::SUPPORTED,
             limits,
-            follows_cluster: false,
-            link: LinkDecoderState::Opening,
+            allows_cluster_change: false,
+            state: LinkDecoderState::Opening,
             announced: None,
-            last_start: 0,
+            current_frame_offset: 0,
             chunks: VecDeque::new(),
             partial: Vec::new(),
             offset: 0,
@@ -75,10 +83,10 @@ impl Decoder {
         self
     }
 
-    /// Also accepts senders that may still have to agree on the number of their cluster. They announce
-    /// each new number with another hello.
+    /// Also accepts senders that may not have agreed on their cluster's ID yet. They announce each new ID
+    /// with another hello.
     pub(crate) fn following_cluster(mut self) -> Self {
-        self.follows_cluster = true;
+        self.allows_cluster_change = true;
         self
     }
 
@@ -87,8 +95,8 @@ impl Decoder {
     /// Decoded messages share this memory. Frames that span several chunks are copied once, so
     /// large chunks are faster.
     pub fn feed(&mut self, chunk: Bytes) {
-        let is_over = matches!(self.link, LinkDecoderState::Closed(..));
-        if !is_over && !chunk.is_empty() {
+        let is_closed = matches!(self.state, LinkDecoderState::Closed(..));
+        if !is_closed && !chunk.is_empty() {
             self.chunks.push_back(chunk);
         }
     }
@@ -100,18 +108,18 @@ impl Decoder {
     /// Returns an error if the bytes are invalid for a server of this cluster. Close the link then:
     /// every later call returns the same error.
     pub fn next_message(&mut self) -> Result<Option<Inbound<Envelope>>, WireError> {
-        let message = self.advance();
-        if let Err(error) = &message {
-            self.link = LinkDecoderState::Closed(error.clone(), self.hello().copied());
+        let result = self.decode_next_message();
+        if let Err(error) = &result {
+            self.state = LinkDecoderState::Closed(error.clone(), self.hello().copied());
             self.chunks.clear();
             self.partial = Vec::new();
         }
-        message
+        result
     }
 
     /// Returns the accepted hello, even after an error.
     pub fn hello(&self) -> Option<&Hello> {
-        match &self.link {
+        match &self.state {
             LinkDecoderState::Open(hello) => Some(hello),
             LinkDecoderState::Closed(_, hello) => hello.as_ref(),
             LinkDecoderState::Opening => None,
@@ -120,10 +128,12 @@ impl Decoder {
 
     /// Returns the sender's cluster for the message that has just been decoded, or is incomplete.
     pub(crate) fn senders_cluster(&self) -> Option<ClusterId> {
-        let announced = self.announced.filter(|(_, start)| *start == self.last_start);
-        announced
-            .map(|(cluster, _)| cluster)
-            .or(self.hello().map(|hello| hello.cluster))
+        match self.announced {
+            Some(announced) if announced.message_offset == self.current_frame_offset => {
+                Some(announced.cluster)
+            }
+            Some(_) | None => self.hello().map(|hello| hello.cluster),
+        }
     }
 
     /// Returns how many bytes of an incomplete frame have arrived.
@@ -135,7 +145,7 @@ impl Decoder {
     /// length has not arrived yet. Returns `None` if the last bytes ended a frame. Call it after
     /// all complete messages were taken.
     pub fn incomplete(&self) -> Option<(u64, u64)> {
-        let extent = self.extent(&self.partial).ok().flatten();
+        let extent = self.read_extent(&self.partial).ok().flatten();
         let length = extent.map_or(0, |extent| extent.total as u64);
         (!self.partial.is_empty()).then_some((self.offset, length))
     }
@@ -147,78 +157,99 @@ impl Decoder {
     ///
     /// Returns an error if the last frame is incomplete, or the earlier error of the link.
     pub fn end(&self) -> Result<(), WireError> {
-        let left = self.partial.len() + self.chunks.iter().map(Bytes::len).sum::<usize>();
-        match &self.link {
+        let undecoded_bytes = self.partial.len() + self.chunks.iter().map(Bytes::len).sum::<usize>();
+        match &self.state {
             LinkDecoderState::Closed(error, _) => Err(error.clone()),
-            LinkDecoderState::Opening | LinkDecoderState::Open(_) if left == 0 => Ok(()),
+            LinkDecoderState::Opening | LinkDecoderState::Open(_) if undecoded_bytes == 0 => Ok(()),
             LinkDecoderState::Opening | LinkDecoderState::Open(_) => Err(WireError {
-                offset: self.offset + left as u64,
+                offset: self.offset + undecoded_bytes as u64,
                 fault: Fault::EndsEarly,
             }),
         }
     }
 
-    fn advance(&mut self) -> Result<Option<Inbound<Envelope>>, WireError> {
+    /// Consumes frames until one holds a message. Hellos and cluster frames only update the decoder.
+    fn decode_next_message(&mut self) -> Result<Option<Inbound<Envelope>>, WireError> {
         loop {
-            match &self.link {
+            match &self.state {
                 LinkDecoderState::Closed(error, _) => return Err(error.clone()),
                 LinkDecoderState::Opening => {
                     let Some(frame) = self.next_frame()? else {
                         return Ok(None);
                     };
-                    self.link = LinkDecoderState::Open(self.accept(&frame)?);
+                    self.state = LinkDecoderState::Open(self.accept_hello(&frame)?);
                 }
                 LinkDecoderState::Open(hello) => {
-                    let before = *hello;
-                    self.last_start = self.offset;
+                    let current_hello = *hello;
+                    self.current_frame_offset = self.offset;
                     let Some(frame) = self.next_frame()? else {
                         return Ok(None);
                     };
-                    if frame.kind() == CLUSTER {
-                        self.announced = Some((self.read_cluster(&frame)?, self.offset));
-                        continue;
+
+                    match frame.kind() {
+                        CLUSTER => {
+                            self.announced = Some(AnnouncedCluster {
+                                cluster: self.read_cluster(&frame)?,
+                                message_offset: self.offset,
+                            });
+                        }
+                        HELLO if self.allows_cluster_change => {
+                            let new_hello = self.accept_repeated_hello(&frame, current_hello)?;
+                            self.state = LinkDecoderState::Open(new_hello);
+                        }
+                        _ => return self.decode_message(current_hello.from, &frame).map(Some),
                     }
-                    if !self.follows_cluster || frame.kind() != HELLO {
-                        return self.message(before.from, &frame).map(Some);
-                    }
-                    let hello = self.accept(&frame)?;
-                    let cluster = hello.cluster;
-                    if hello == before || hello != (Hello { cluster, ..before }) {
-                        return Err(frame.fault(0, Fault::SecondHello));
-                    }
-                    self.link = LinkDecoderState::Open(hello);
                 }
             }
         }
     }
 
-    fn accept(&self, frame: &WireFrame) -> Result<Hello, WireError> {
+    /// Decodes a hello, and checks that it is meant for this server.
+    fn accept_hello(&self, frame: &WireFrame) -> Result<Hello, WireError> {
         let hello = Hello::decode(frame, self.versions)?;
-        let is_open = self.follows_cluster && hello::may_be_one_cluster(hello.cluster, self.cluster);
-        let checked = hello.check(if is_open { hello.cluster } else { self.cluster }, self.own);
-        checked
-            .map(|()| hello)
-            .map_err(|fault| frame.fault(0, fault.into()))
+
+        // Servers of a new cluster can have different cluster IDs until they agree on one.
+        let may_differ = self.allows_cluster_change && hello::may_be_one_cluster(hello.cluster, self.cluster);
+        let expected_cluster = if may_differ { hello.cluster } else { self.cluster };
+        hello
+            .check_addressing(expected_cluster, self.own_id)
+            .map_err(|fault| frame.fault_at(0, fault.into()))?;
+        Ok(hello)
+    }
+
+    /// Decodes a hello on an open link. It must change the cluster ID of `current`, and nothing else.
+    fn accept_repeated_hello(&self, frame: &WireFrame, current: Hello) -> Result<Hello, WireError> {
+        let hello = self.accept_hello(frame)?;
+        let expected = Hello {
+            cluster: hello.cluster,
+            ..current
+        };
+        if hello == current || hello != expected {
+            return Err(frame.fault_at(0, Fault::SecondHello));
+        }
+        Ok(hello)
     }
 
     fn read_cluster(&self, frame: &WireFrame) -> Result<ClusterId, WireError> {
-        frame.check()?;
+        frame.verify_checksum()?;
         let mut body = frame.body(self.limits);
         let cluster = ClusterId::new(body.number()?);
         body.finish()?;
         Ok(cluster)
     }
 
-    fn message(&self, from: NodeId, frame: &WireFrame) -> Result<Inbound<Envelope>, WireError> {
-        frame.check()?;
+    fn decode_message(&self, from: NodeId, frame: &WireFrame) -> Result<Inbound<Envelope>, WireError> {
+        frame.verify_checksum()?;
         let kind = match frame.kind() {
-            HELLO => return Err(frame.fault(0, Fault::SecondHello)),
-            byte => Kind::of_byte(byte).ok_or_else(|| frame.fault(frame.kind_at, Fault::Kind(byte)))?,
+            HELLO => return Err(frame.fault_at(0, Fault::SecondHello)),
+            byte => {
+                Kind::from_byte(byte).ok_or_else(|| frame.fault_at(frame.kind_offset, Fault::Kind(byte)))?
+            }
         };
         let (term, message) = message::read(kind, &mut frame.body(self.limits))?;
         Ok(Inbound::received(Envelope {
             from,
-            to: self.own,
+            to: self.own_id,
             term,
             message,
         }))
@@ -230,35 +261,40 @@ impl Decoder {
         while let Some(chunk) = self.chunks.front() {
             let is_partial = !self.partial.is_empty();
             let start = if is_partial { &self.partial } else { &chunk[..] };
-            let Some(extent) = self.extent(start)? else {
+            let Some(extent) = self.read_extent(start)? else {
                 // The length itself is incomplete, so one more byte is needed.
                 self.collect_partial(self.partial.len() + 1);
                 continue;
             };
-            let whole = if !is_partial && extent.total <= chunk.len() {
-                self.take(extent.total)
-            } else if self.collect_partial(extent.total) {
-                Bytes::from(std::mem::take(&mut self.partial))
+
+            let bytes = if !is_partial && extent.total <= chunk.len() {
+                self.take_from_first_chunk(extent.total)
             } else {
-                continue;
+                let is_complete = self.collect_partial(extent.total);
+                if !is_complete {
+                    continue;
+                }
+                Bytes::from(std::mem::take(&mut self.partial))
             };
+
             let offset = self.offset;
             self.offset += extent.total as u64;
             return Ok(Some(WireFrame {
-                bytes: whole,
-                kind_at: extent.kind_at,
+                bytes,
+                kind_offset: extent.kind_offset,
                 offset,
             }));
         }
         Ok(None)
     }
 
-    fn extent(&self, start: &[u8]) -> Result<Option<FrameExtent>, WireError> {
-        let extent = match self.link {
-            LinkDecoderState::Opening if !Hello::may_begin(start) => Err(HelloFault::Missing.into()),
-            LinkDecoderState::Opening => frame::extent(start, hello::LONGEST),
+    /// Reads the length field of the frame that begins with `start`. Returns `None` if it is incomplete.
+    fn read_extent(&self, start: &[u8]) -> Result<Option<FrameExtent>, WireError> {
+        let extent = match self.state {
+            LinkDecoderState::Opening if !Hello::is_possible_prefix(start) => Err(HelloFault::Missing.into()),
+            LinkDecoderState::Opening => frame::read_extent(start, hello::MAX_HELLO_BYTES),
             LinkDecoderState::Open(_) | LinkDecoderState::Closed(..) => {
-                frame::extent(start, self.limits.frame_bytes)
+                frame::read_extent(start, self.limits.frame_bytes)
             }
         };
         let offset = self.offset;
@@ -266,7 +302,7 @@ impl Decoder {
     }
 
     /// Takes `count` bytes from the first chunk, or the whole chunk if it is shorter.
-    fn take(&mut self, count: usize) -> Bytes {
+    fn take_from_first_chunk(&mut self, count: usize) -> Bytes {
         match self.chunks.front_mut() {
             Some(chunk) if count < chunk.len() => chunk.split_to(count),
             Some(_) | None => self.chunks.pop_front().unwrap_or_default(),
@@ -276,14 +312,14 @@ impl Decoder {
     /// Moves bytes of the first chunk to the incomplete frame, up to `total` bytes. Returns true if
     /// it then has `total` bytes.
     fn collect_partial(&mut self, total: usize) -> bool {
-        let chunk = self.chunks.front().map_or(0, Bytes::len);
-        let part = self.take(chunk.min(total - self.partial.len()));
+        let chunk_len = self.chunks.front().map_or(0, Bytes::len);
+        let part = self.take_from_first_chunk(chunk_len.min(total - self.partial.len()));
         let length = self.partial.len() + part.len();
         if length > self.partial.capacity() {
             // The claimed length can be wrong. So allocate at most twice the received bytes, and
             // never more than the claimed length.
-            let room = (2 * length).min(total);
-            self.partial.reserve_exact(room - self.partial.len());
+            let capacity = (2 * length).min(total);
+            self.partial.reserve_exact(capacity - self.partial.len());
         }
         self.partial.extend_from_slice(&part);
         length == total
@@ -291,7 +327,7 @@ impl Decoder {
 
     /// Returns the memory that an incomplete frame takes, in bytes.
     #[cfg(test)]
-    pub(super) fn room(&self) -> usize {
+    pub(super) fn partial_capacity(&self) -> usize {
         self.partial.capacity()
     }
 }

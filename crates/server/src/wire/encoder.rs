@@ -18,20 +18,20 @@ use super::writer::FrameWriter;
 /// the receiver of the envelope. Frames can be sent back to back in one write.
 #[derive(Debug)]
 pub struct Encoder {
-    own: NodeId,
+    own_id: NodeId,
     limits: Limits,
     writer: FrameWriter,
-    recent: AppendFrameCache,
+    cache: AppendFrameCache,
 }
 
 impl Encoder {
-    /// Creates the encoder of the server `own`.
-    pub fn new(own: NodeId, limits: Limits) -> Self {
+    /// Creates the encoder of the server `own_id`.
+    pub fn new(own_id: NodeId, limits: Limits) -> Self {
         Self {
-            own,
+            own_id,
             limits,
             writer: FrameWriter::new(limits),
-            recent: AppendFrameCache::default(),
+            cache: AppendFrameCache::default(),
         }
     }
 
@@ -45,36 +45,40 @@ impl Encoder {
     ///
     /// # Panics
     ///
-    /// Panics if the message is from another server than `own`.
+    /// Panics if the message is from another server than `own_id`.
     pub fn encode(&mut self, outbound: &Outbound<Envelope>) -> Result<Bytes, EncodeError> {
-        let message = self.frame_of(outbound)?;
+        let message_frame = self.cached_or_new_frame(outbound)?;
         let Some(Stamp::InFrame(cluster)) = outbound.stamp() else {
-            return Ok(message);
+            return Ok(message_frame);
         };
-        let front = frame::write(&mut self.writer, CLUSTER, self.limits.frame_bytes, |writer| {
+
+        // The link's hello may name an earlier cluster ID, so a cluster frame precedes the message.
+        let cluster_frame = frame::write(&mut self.writer, CLUSTER, self.limits.frame_bytes, |writer| {
             writer.number(cluster.number());
             Ok(())
         })?;
-        Ok([front, message].concat().into())
+        Ok([cluster_frame, message_frame].concat().into())
     }
 
-    fn frame_of(&mut self, outbound: &Outbound<Envelope>) -> Result<Bytes, EncodeError> {
+    fn cached_or_new_frame(&mut self, outbound: &Outbound<Envelope>) -> Result<Bytes, EncodeError> {
         let Envelope {
             from,
             to: _,
             term,
             message,
         } = outbound.get();
-        assert!(*from == self.own, "the message is from another server");
+        assert!(*from == self.own_id, "the message is from another server");
+
+        // Only requests with entries are cached.
         let request = match message {
             Message::AppendEntries(request) if !request.entries.is_empty() => request,
-            _ => return self.write(outbound.get()),
+            _ => return self.write_frame(outbound.get()),
         };
-        if let Some(frame) = self.recent.find(*term, request) {
+        if let Some(frame) = self.cache.find(*term, request) {
             return Ok(frame);
         }
-        let frame = self.write(outbound.get())?;
-        self.recent.keep(*term, request, &frame);
+        let frame = self.write_frame(outbound.get())?;
+        self.cache.insert(*term, request, &frame);
         Ok(frame)
     }
 
@@ -95,11 +99,11 @@ impl Encoder {
 
     /// Drops the recent frames and their entries. Call it when the server is idle, to free memory.
     pub fn forget(&mut self) {
-        self.recent.forget();
+        self.cache.clear();
     }
 
-    fn write(&mut self, envelope: &Envelope) -> Result<Bytes, EncodeError> {
-        let kind = Kind::of(&envelope.message).byte();
+    fn write_frame(&mut self, envelope: &Envelope) -> Result<Bytes, EncodeError> {
+        let kind = Kind::for_message(&envelope.message).byte();
         let limit = self.limits.frame_bytes;
         frame::write(&mut self.writer, kind, limit, |writer| {
             message::write(writer, envelope.term, &envelope.message)

@@ -16,6 +16,7 @@ use super::error::{EncodeError, Fault, WireError};
 use super::reader::FrameReader;
 use super::writer::FrameWriter;
 
+/// Number of low bits in a run's header that hold its [`Form`].
 const FORM_BITS: u32 = 3;
 
 /// Estimated length of the encoding without the commands, in bytes: for a run, and for each of its
@@ -34,6 +35,7 @@ codes! {
         SameLength = 2,
         Configurations = 3,
         OpenSessions = 4,
+        // Commands within sessions.
         Guarded = 5,
         ClusterTimes = 6,
         CloseSessions = 7,
@@ -42,7 +44,7 @@ codes! {
 
 impl Form {
     /// Returns the form of a run that begins with `first`.
-    pub(super) fn of(first: &Payload, lengths: CommandLengths) -> Self {
+    pub(super) fn for_run(first: &Payload, lengths: CommandLengths) -> Self {
         match first {
             Payload::Noop => Self::Noop,
             Payload::Command(command) if lengths.are_equal && !command.is_empty() => Self::SameLength,
@@ -66,7 +68,7 @@ pub(super) struct CommandLengths {
 }
 
 impl CommandLengths {
-    pub(super) fn of(run: &[Entry]) -> Self {
+    pub(super) fn measure(run: &[Entry]) -> Self {
         let mut lengths = run
             .iter()
             .filter_map(|entry| entry.payload.command())
@@ -76,38 +78,44 @@ impl CommandLengths {
             are_equal: true,
             total: first,
         };
-        lengths.fold(start, |known, length| Self {
-            are_equal: known.are_equal && length == first,
-            total: known.total + length,
+        lengths.fold(start, |so_far, length| Self {
+            are_equal: so_far.are_equal && length == first,
+            total: so_far.total + length,
         })
     }
 }
 
 /// True if two consecutive entries belong to the same run.
-pub(super) fn belong_together(one: &Entry, next: &Entry) -> bool {
-    let is_noop = matches!(one.payload, Payload::Noop);
-    let is_same_kind = std::mem::discriminant(&one.payload) == std::mem::discriminant(&next.payload);
-    one.term == next.term && is_same_kind && !is_noop
+pub(super) fn belong_to_same_run(entry: &Entry, next: &Entry) -> bool {
+    let is_noop = matches!(entry.payload, Payload::Noop);
+    let is_same_kind = std::mem::discriminant(&entry.payload) == std::mem::discriminant(&next.payload);
+    entry.term == next.term && is_same_kind && !is_noop
 }
 
 /// Writes the entries. The receiver knows the index of the first one from the previous position.
-pub(super) fn write(writer: &mut FrameWriter, entries: &Entries, senders: Term) -> Result<(), EncodeError> {
+pub(super) fn write(
+    writer: &mut FrameWriter,
+    entries: &Entries,
+    sender_term: Term,
+) -> Result<(), EncodeError> {
     writer.check_count(entries.len())?;
-    for run in entries.as_slice().chunk_by(belong_together) {
-        write_run(writer, run, senders)?;
+    for run in entries.as_slice().chunk_by(belong_to_same_run) {
+        write_run(writer, run, sender_term)?;
     }
     Ok(())
 }
 
-fn write_run(writer: &mut FrameWriter, run: &[Entry], senders: Term) -> Result<(), EncodeError> {
+fn write_run(writer: &mut FrameWriter, run: &[Entry], sender_term: Term) -> Result<(), EncodeError> {
     let Some(first) = run.first() else {
         return Ok(());
     };
-    let lengths = CommandLengths::of(run);
-    let form = Form::of(&first.payload, lengths);
+    let lengths = CommandLengths::measure(run);
+    let form = Form::for_run(&first.payload, lengths);
+
     writer.reserve(lengths.total + OVERHEAD_BYTES * (run.len() + 1));
     writer.number((run.len() as u64) << FORM_BITS | u64::from(form.byte()));
-    writer.term(first.term, senders);
+    writer.term(first.term, sender_term);
+
     if form == Form::SameLength {
         writer.number(first.payload_bytes());
         for command in run.iter().filter_map(|entry| entry.payload.command()) {
@@ -126,7 +134,7 @@ fn write_payload(writer: &mut FrameWriter, payload: &Payload) -> Result<(), Enco
         Payload::Configuration(configuration) => configuration::write(writer, configuration)?,
         Payload::OpenSession { timeout } => writer.duration(*timeout),
         Payload::CloseSession(session) => writer.number(session.number()),
-        Payload::SessionCommand(guarded) => write_guarded(writer, guarded),
+        Payload::SessionCommand(session_command) => write_session_command(writer, session_command),
         Payload::ClusterTime(time) => writer.number(time.nanos()),
     }
     Ok(())
@@ -136,11 +144,11 @@ fn write_payload(writer: &mut FrameWriter, payload: &Payload) -> Result<(), Enco
 pub(super) fn read(
     reader: &mut FrameReader<'_>,
     previous: LogPosition,
-    senders: Term,
+    sender_term: Term,
 ) -> Result<Entries, WireError> {
     let mut entries = Vec::new();
-    while reader.left() > 0 {
-        read_run(reader, senders, &mut entries)?;
+    while reader.remaining_bytes() > 0 {
+        read_run(reader, sender_term, &mut entries)?;
     }
     if entries.is_empty() {
         return Err(reader.fault(Fault::NoEntries));
@@ -148,27 +156,33 @@ pub(super) fn read(
     Ok(Entries::new(previous.index.next(), entries))
 }
 
-fn read_run(reader: &mut FrameReader<'_>, senders: Term, entries: &mut Vec<Entry>) -> Result<(), WireError> {
-    let place = reader.place();
-    let (form, found) = read_head(reader)?;
-    let term = reader.term(senders)?;
+/// Reads one run, and appends its entries to `entries`.
+fn read_run(
+    reader: &mut FrameReader<'_>,
+    sender_term: Term,
+    entries: &mut Vec<Entry>,
+) -> Result<(), WireError> {
+    let start = reader.position_in_frame();
+    let (form, count) = read_run_header(reader)?;
+    let term = reader.term(sender_term)?;
     match form {
         Form::Noop => {
-            let most = reader.most_items(entries.len()).min(1);
-            if found > most {
-                return Err(reader.fault_at(place, Fault::Count { found, most }));
+            // A run holds only one no-op. See `Form::Noop`.
+            let most = reader.remaining_items(entries.len()).min(1);
+            if count > most {
+                return Err(reader.fault_at(start, Fault::Count { found: count, most }));
             }
             entries.push(Entry::noop(term));
             Ok(())
         }
-        Form::SameLength => read_same_length(reader, term, found, entries),
+        Form::SameLength => read_same_length_commands(reader, term, count, entries),
         Form::Commands
         | Form::Configurations
         | Form::OpenSessions
         | Form::CloseSessions
         | Form::Guarded
         | Form::ClusterTimes => {
-            let count = reader.check_count(found, entries.len())?;
+            let count = reader.check_count(count, entries.len())?;
             entries.reserve(count);
             for _ in 0..count {
                 let payload = read_payload(reader, form)?;
@@ -180,42 +194,51 @@ fn read_run(reader: &mut FrameReader<'_>, senders: Term, entries: &mut Vec<Entry
 }
 
 /// Reads the form of a run and its number of entries.
-fn read_head(reader: &mut FrameReader<'_>) -> Result<(Form, u64), WireError> {
-    let place = reader.place();
-    let head = reader.number()?;
-    let found = head & ((1 << FORM_BITS) - 1);
-    let form = u8::try_from(found).ok().and_then(Form::of_byte);
-    let what = Form::WHAT;
-    let form = form.ok_or_else(|| reader.fault_at(place, Fault::Code { what, found }))?;
-    match head >> FORM_BITS {
-        0 => Err(reader.fault_at(place, Fault::NoEntries)),
+fn read_run_header(reader: &mut FrameReader<'_>) -> Result<(Form, u64), WireError> {
+    let start = reader.position_in_frame();
+    let header = reader.number()?;
+    let form_bits = header & ((1 << FORM_BITS) - 1);
+    let form = u8::try_from(form_bits).ok().and_then(Form::from_byte);
+    let form = form.ok_or_else(|| {
+        reader.fault_at(
+            start,
+            Fault::Code {
+                what: Form::DESCRIPTION,
+                found: form_bits,
+            },
+        )
+    })?;
+
+    match header >> FORM_BITS {
+        0 => Err(reader.fault_at(start, Fault::NoEntries)),
         count => Ok((form, count)),
     }
 }
 
 /// Reads commands of the same length. They share the memory of the frame.
-fn read_same_length(
+fn read_same_length_commands(
     reader: &mut FrameReader<'_>,
     term: Term,
     count: u64,
     entries: &mut Vec<Entry>,
 ) -> Result<(), WireError> {
-    let place = reader.place();
+    let start = reader.position_in_frame();
     let length = reader.number()?;
     if length == 0 {
         return Err(reader.fault_at(
-            place,
+            start,
             Fault::Code {
                 what: "a length above 0",
                 found: 0,
             },
         ));
     }
+
     let count = reader.check_count(count, entries.len())?;
     let commands = reader.bytes(length.saturating_mul(count as u64))?;
     let length = commands.len() / count;
-    let command = |place: usize| commands.slice(place * length..(place + 1) * length);
-    entries.extend((0..count).map(|place| Entry::command(term, command(place))));
+    let command = |nth: usize| commands.slice(nth * length..(nth + 1) * length);
+    entries.extend((0..count).map(|nth| Entry::command(term, command(nth))));
     Ok(())
 }
 
@@ -228,25 +251,25 @@ fn read_payload(reader: &mut FrameReader<'_>, form: Form) -> Result<Payload, Wir
             timeout: reader.duration()?,
         },
         Form::CloseSessions => Payload::CloseSession(SessionId::new(reader.number()?)),
-        Form::Guarded => Payload::SessionCommand(read_guarded(reader)?),
+        Form::Guarded => Payload::SessionCommand(read_session_command(reader)?),
         Form::ClusterTimes => Payload::ClusterTime(ClusterTime::from_nanos(reader.number()?)),
     })
 }
 
-pub(super) fn write_guarded(writer: &mut FrameWriter, guarded: &SessionCommand) {
+pub(super) fn write_session_command(writer: &mut FrameWriter, session_command: &SessionCommand) {
     let SessionCommand {
         session,
         serial,
         acknowledged,
         command,
-    } = guarded;
+    } = session_command;
     writer.number(session.number());
     writer.number(serial.number());
     writer.number(acknowledged.number());
     writer.blob(command);
 }
 
-pub(super) fn read_guarded(reader: &mut FrameReader<'_>) -> Result<SessionCommand, WireError> {
+pub(super) fn read_session_command(reader: &mut FrameReader<'_>) -> Result<SessionCommand, WireError> {
     Ok(SessionCommand {
         session: SessionId::new(reader.number()?),
         serial: SerialNumber::new(reader.number()?),

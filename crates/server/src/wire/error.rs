@@ -10,7 +10,7 @@ use super::hello::Versions;
 ///
 /// Close the link, because the next frame can't be found. The sender can open a new one.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}{fault}", place(.fault, *.offset))]
+#[error("{}{fault}", offset_prefix(.fault, *.offset))]
 pub struct WireError {
     /// Offset of the fault in the link, in bytes.
     pub offset: u64,
@@ -18,8 +18,8 @@ pub struct WireError {
     pub fault: Fault,
 }
 
-/// Returns where a fault is, or an empty text if the link was refused as a whole.
-fn place(fault: &Fault, offset: u64) -> String {
+/// Returns the start of the error message: the offset, or nothing if the link was refused as a whole.
+fn offset_prefix(fault: &Fault, offset: u64) -> String {
     if matches!(fault, Fault::Hello(_) | Fault::Insecure(_)) {
         String::new()
     } else {

@@ -21,10 +21,10 @@ pub(super) fn write(writer: &mut FrameWriter, news: &[RouteNews]) -> Result<(), 
 
 pub(super) fn read(reader: &mut FrameReader<'_>) -> Result<Vec<RouteNews>, WireError> {
     let count = reader.count()?;
-    (0..count).map(|_| read_news(reader)).collect()
+    (0..count).map(|_| read_route_news(reader)).collect()
 }
 
-fn read_news(reader: &mut FrameReader<'_>) -> Result<RouteNews, WireError> {
+fn read_route_news(reader: &mut FrameReader<'_>) -> Result<RouteNews, WireError> {
     Ok(RouteNews {
         node: reader.node()?,
         route: Route {
@@ -40,12 +40,12 @@ fn read_news(reader: &mut FrameReader<'_>) -> Result<RouteNews, WireError> {
 
 /// Reads an address. An empty text is the empty address.
 fn read_address(reader: &mut FrameReader<'_>) -> Result<Address, WireError> {
-    let place = reader.place();
+    let start = reader.position_in_frame();
     let bytes = reader.blob()?;
     if bytes.is_empty() {
         return Ok(Address::default());
     }
     let text = std::str::from_utf8(&bytes).ok();
     let address = text.and_then(Address::new);
-    address.ok_or_else(|| reader.fault_at(place, Fault::Address))
+    address.ok_or_else(|| reader.fault_at(start, Fault::Address))
 }

@@ -38,9 +38,9 @@ impl Versions {
     /// Returns the version to use for messages to a server. `theirs` is what it supports, or `None`
     /// if that is unknown.
     pub fn choose(self, theirs: Option<Self>) -> u16 {
-        let common = theirs.map(|theirs| self.newest.min(theirs.newest));
+        let newest_common = theirs.map(|theirs| self.newest.min(theirs.newest));
         // If no version is common, the other server refuses the link and says why.
-        common.unwrap_or(self.oldest).max(self.oldest)
+        newest_common.unwrap_or(self.oldest).max(self.oldest)
     }
 
     fn contains(self, version: u16) -> bool {
@@ -59,12 +59,12 @@ impl fmt::Display for Versions {
     }
 }
 
-/// The numbers that leaders draw for new clusters. JavaScript reads them exactly.
+/// The range from which leaders draw random IDs for new clusters. JavaScript numbers hold these exactly.
 pub(crate) const DRAWN_CLUSTERS: std::ops::Range<u64> = 1 << 52..1 << 53;
 
-/// True if servers of one cluster can have both numbers, before they have agreed on one.
-pub(crate) fn may_be_one_cluster(one: ClusterId, other: ClusterId) -> bool {
-    [one.number(), other.number()]
+/// True if both IDs can belong to servers of one new cluster that have not agreed on its ID yet.
+pub(crate) fn may_be_one_cluster(first: ClusterId, second: ClusterId) -> bool {
+    [first.number(), second.number()]
         .iter()
         .all(|number| *number == 0 || DRAWN_CLUSTERS.contains(number))
 }
@@ -73,7 +73,7 @@ pub(crate) fn may_be_one_cluster(one: ClusterId, other: ClusterId) -> bool {
 const MAGIC: &[u8; 8] = b"raftplay";
 
 /// Maximum length of the frame in bytes, without its length field. The same in every version.
-pub(super) const LONGEST: u32 = 255;
+pub(super) const MAX_HELLO_BYTES: u32 = 255;
 
 /// The first frame on a link. It names the sender and the receiver, so that later frames need not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -96,7 +96,7 @@ impl Hello {
     /// Returns the frame. It must be the first on the link.
     pub fn encode(&self) -> Bytes {
         let mut writer = FrameWriter::new(Limits::default());
-        let frame = frame::write(&mut writer, HELLO, LONGEST, |writer| {
+        let frame = frame::write(&mut writer, HELLO, MAX_HELLO_BYTES, |writer| {
             writer.bytes(MAGIC);
             for version in [self.version, self.supported.oldest, self.supported.newest] {
                 writer.bytes(&version.to_le_bytes());
@@ -113,23 +113,28 @@ impl Hello {
     /// Reads the first frame of a link. The version is checked first, even
     /// before the checksum, because other versions can have another format.
     pub(super) fn decode(frame: &WireFrame, versions: Versions) -> Result<Self, WireError> {
-        let refuse = |fault: HelloFault| frame.fault(0, fault.into());
+        let refuse = |fault: HelloFault| frame.fault_at(0, fault.into());
         let mut body = frame.body(Limits::default());
         let has_magic = body.bytes(MAGIC.len() as u64)? == MAGIC.as_slice();
         if frame.kind() != HELLO || !has_magic {
             return Err(refuse(HelloFault::Missing));
         }
+
         let mut read_version = || {
             let bytes = body.bytes(2)?;
             Ok::<u16, WireError>(u16::from_le_bytes([bytes[0], bytes[1]]))
         };
         let version = read_version()?;
         if !versions.contains(version) {
-            let (found, supported) = (version, versions);
-            return Err(refuse(HelloFault::Version { found, supported }));
+            return Err(refuse(HelloFault::Version {
+                found: version,
+                supported: versions,
+            }));
         }
-        frame.check()?;
-        let (oldest, newest) = (read_version()?, read_version()?);
+
+        frame.verify_checksum()?;
+        let oldest = read_version()?;
+        let newest = read_version()?;
         let hello = Self {
             version,
             supported: Versions { oldest, newest },
@@ -142,28 +147,33 @@ impl Hello {
         Ok(hello)
     }
 
-    pub(super) fn check(&self, cluster: ClusterId, own: NodeId) -> Result<(), HelloFault> {
+    /// Checks that the hello comes from another server of `cluster`, and is meant for the server `own_id`.
+    pub(super) fn check_addressing(&self, cluster: ClusterId, own_id: NodeId) -> Result<(), HelloFault> {
         if self.cluster != cluster {
-            let (found, expected) = (self.cluster, cluster);
-            return Err(HelloFault::Cluster { found, expected });
+            return Err(HelloFault::Cluster {
+                found: self.cluster,
+                expected: cluster,
+            });
         }
-        if self.to != own {
-            let (found, expected) = (self.to, own);
-            return Err(HelloFault::Receiver { found, expected });
+        if self.to != own_id {
+            return Err(HelloFault::Receiver {
+                found: self.to,
+                expected: own_id,
+            });
         }
-        if self.from == own {
-            return Err(HelloFault::Ourselves(own));
+        if self.from == own_id {
+            return Err(HelloFault::Ourselves(own_id));
         }
         Ok(())
     }
 
     /// True if `bytes` can be the beginning of a hello. Detects other protocols after a few bytes.
-    pub(super) fn may_begin(bytes: &[u8]) -> bool {
-        match frame::extent(bytes, LONGEST) {
+    pub(super) fn is_possible_prefix(bytes: &[u8]) -> bool {
+        match frame::read_extent(bytes, MAX_HELLO_BYTES) {
             Err(_) => false,
             Ok(None) => true,
             Ok(Some(extent)) => {
-                let received = bytes[extent.kind_at..].iter();
+                let received = bytes[extent.kind_offset..].iter();
                 let expected = std::iter::once(&HELLO).chain(MAGIC);
                 received.zip(expected).all(|(found, expected)| found == expected)
             }

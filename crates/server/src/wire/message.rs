@@ -44,7 +44,7 @@ codes! {
 impl Kind {
     /// Returns the kind for a message. The kind includes the result of a response, so that most
     /// responses have an empty body.
-    pub(super) fn of(message: &Message) -> Self {
+    pub(super) fn for_message(message: &Message) -> Self {
         match message {
             Message::AppendEntries(request) if request.entries.is_empty() => Self::Heartbeat,
             Message::AppendEntries(_) => Self::Append,
@@ -72,7 +72,7 @@ impl Kind {
     }
 }
 
-/// Writes the body of a frame. The kind of the frame is that of the message.
+/// Writes the body of a frame. The frame's kind must be [`Kind::for_message`].
 pub(super) fn write(writer: &mut FrameWriter, term: Term, message: &Message) -> Result<(), EncodeError> {
     writer.number(term.number());
     match message {
@@ -89,16 +89,16 @@ pub(super) fn write(writer: &mut FrameWriter, term: Term, message: &Message) -> 
             writer.position(*last, term);
         }
         Message::AppendEntries(request) => write_append(writer, term, request)?,
-        Message::AppendEntriesResponse(reply) => write_append_reply(writer, term, reply),
-        Message::InstallSnapshot(piece) => write_piece(writer, term, piece)?,
-        Message::InstallSnapshotResponse(reply) => write_snapshot_reply(writer, term, reply),
+        Message::AppendEntriesResponse(response) => write_append_response(writer, term, response),
+        Message::InstallSnapshot(request) => write_install_snapshot(writer, term, request)?,
+        Message::InstallSnapshotResponse(response) => write_snapshot_response(writer, term, response),
         Message::Forward(forward) => {
-            write_caller(writer, forward.incarnation, forward.id);
+            write_request_id(writer, forward.incarnation, forward.id);
             client_request::write(writer, &forward.request)?;
         }
-        Message::ForwardResponse(reply) => {
-            write_caller(writer, reply.incarnation, reply.id);
-            client_request::write_outcome(writer, &reply.outcome, term);
+        Message::ForwardResponse(response) => {
+            write_request_id(writer, response.incarnation, response.id);
+            client_request::write_outcome(writer, &response.outcome, term);
         }
         Message::Gossip(Gossip::Push(news) | Gossip::Reply(news)) => gossip::write(writer, news)?,
     }
@@ -116,13 +116,13 @@ fn write_append(writer: &mut FrameWriter, term: Term, request: &AppendEntries) -
         round,
     } = request;
     writer.position(*previous, term);
-    writer.near(commit.number(), previous.index.number());
+    writer.relative_number(commit.number(), previous.index.number());
     writer.number(round.number());
     entries::write(writer, entries, term)
 }
 
-fn write_append_reply(writer: &mut FrameWriter, term: Term, reply: &AppendEntriesResponse) {
-    match *reply {
+fn write_append_response(writer: &mut FrameWriter, term: Term, response: &AppendEntriesResponse) {
+    match *response {
         AppendEntriesResponse::Matched { through, round } => {
             writer.number(through.number());
             writer.number(round.number());
@@ -140,7 +140,11 @@ fn write_append_reply(writer: &mut FrameWriter, term: Term, reply: &AppendEntrie
     }
 }
 
-fn write_piece(writer: &mut FrameWriter, term: Term, piece: &InstallSnapshot) -> Result<(), EncodeError> {
+fn write_install_snapshot(
+    writer: &mut FrameWriter,
+    term: Term,
+    request: &InstallSnapshot,
+) -> Result<(), EncodeError> {
     let InstallSnapshot {
         last,
         configuration,
@@ -148,7 +152,7 @@ fn write_piece(writer: &mut FrameWriter, term: Term, piece: &InstallSnapshot) ->
         total,
         data,
         round,
-    } = piece;
+    } = request;
     writer.reserve(128 + data.len());
     writer.position(*last, term);
     configuration::write(writer, configuration)?;
@@ -159,8 +163,8 @@ fn write_piece(writer: &mut FrameWriter, term: Term, piece: &InstallSnapshot) ->
     Ok(())
 }
 
-fn write_snapshot_reply(writer: &mut FrameWriter, term: Term, reply: &InstallSnapshotResponse) {
-    match *reply {
+fn write_snapshot_response(writer: &mut FrameWriter, term: Term, response: &InstallSnapshotResponse) {
+    match *response {
         InstallSnapshotResponse::Received { last, bytes, round } => {
             writer.position(last, term);
             writer.number(bytes);
@@ -170,7 +174,8 @@ fn write_snapshot_reply(writer: &mut FrameWriter, term: Term, reply: &InstallSna
     }
 }
 
-fn write_caller(writer: &mut FrameWriter, incarnation: Incarnation, id: ProposalId) {
+/// Writes the two numbers that match a response to its forwarded request.
+fn write_request_id(writer: &mut FrameWriter, incarnation: Incarnation, id: ProposalId) {
     writer.number(incarnation.number());
     writer.number(id.number());
 }
@@ -181,9 +186,9 @@ pub(super) fn read(kind: Kind, reader: &mut FrameReader<'_>) -> Result<(Term, Me
     let message = match kind {
         Kind::Append => Message::AppendEntries(read_append(reader, term, entries::read)?),
         Kind::Heartbeat => {
-            let none =
+            let no_entries =
                 |_: &mut FrameReader<'_>, previous: LogPosition, _| Ok(Entries::empty(previous.index.next()));
-            Message::AppendEntries(read_append(reader, term, none)?)
+            Message::AppendEntries(read_append(reader, term, no_entries)?)
         }
         Kind::Matched => Message::AppendEntriesResponse(AppendEntriesResponse::Matched {
             through: reader.index()?,
@@ -195,7 +200,7 @@ pub(super) fn read(kind: Kind, reader: &mut FrameReader<'_>) -> Result<(Term, Me
             round: read_round(reader)?,
         }),
         Kind::StaleAppend => Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm),
-        Kind::Piece => Message::InstallSnapshot(read_piece(reader, term)?),
+        Kind::Piece => Message::InstallSnapshot(read_install_snapshot(reader, term)?),
         Kind::Received => Message::InstallSnapshotResponse(InstallSnapshotResponse::Received {
             last: reader.position(term)?,
             bytes: reader.number()?,
@@ -240,22 +245,22 @@ fn read_append(
     term: Term,
     read_entries: impl FnOnce(&mut FrameReader<'_>, LogPosition, Term) -> Result<Entries, WireError>,
 ) -> Result<AppendEntries, WireError> {
-    let place = reader.place();
+    let start = reader.position_in_frame();
     let previous = reader.position(term)?;
     let request = AppendEntries {
         previous,
-        commit: LogIndex::new(reader.near(previous.index.number())?),
+        commit: LogIndex::new(reader.relative_number(previous.index.number())?),
         round: read_round(reader)?,
         entries: read_entries(reader, previous, term)?,
     };
     if request.is_contiguous() {
         Ok(request)
     } else {
-        Err(reader.fault_at(place, Fault::PastTheEnd))
+        Err(reader.fault_at(start, Fault::PastTheEnd))
     }
 }
 
-fn read_piece(reader: &mut FrameReader<'_>, term: Term) -> Result<InstallSnapshot, WireError> {
+fn read_install_snapshot(reader: &mut FrameReader<'_>, term: Term) -> Result<InstallSnapshot, WireError> {
     Ok(InstallSnapshot {
         last: reader.position(term)?,
         configuration: configuration::read(reader)?.into(),

@@ -1,4 +1,4 @@
-//! Decoding of single values.
+//! Decoding of single values. Each method of [`FrameReader`] that is named after a value reads that value.
 
 use std::time::Duration;
 
@@ -8,7 +8,7 @@ use raft_consensus::types::{LogIndex, LogPosition, NodeId, Term};
 use super::code::{OneByteWireEnum, Presence};
 use super::error::{Fault, WireError};
 use super::limits::Limits;
-use super::writer::NUMBER_BYTES;
+use super::writer::MAX_VARINT_BYTES;
 
 /// The unread part of a frame.
 #[derive(Debug)]
@@ -17,58 +17,59 @@ pub(super) struct FrameReader<'a> {
     /// The unread bytes, up to the end of the body.
     rest: &'a [u8],
     /// Offset of the end of the body in the frame.
-    end: usize,
+    body_end: usize,
     /// Offset of the frame in the link.
-    offset: u64,
+    frame_offset: u64,
     limits: Limits,
 }
 
 impl<'a> FrameReader<'a> {
-    /// Creates a reader for the bytes `from..to` of a frame. `offset` is the offset of the frame in
+    /// Creates a reader for the bytes `from..to` of a frame. `frame_offset` is the offset of the frame in
     /// the link.
-    pub(super) fn new(frame: &'a Bytes, from: usize, to: usize, offset: u64, limits: Limits) -> Self {
+    pub(super) fn new(frame: &'a Bytes, from: usize, to: usize, frame_offset: u64, limits: Limits) -> Self {
         Self {
             frame,
             rest: &frame[from..to],
-            end: to,
-            offset,
+            body_end: to,
+            frame_offset,
             limits,
         }
     }
 
     /// Returns the number of unread bytes.
-    pub(super) fn left(&self) -> usize {
+    pub(super) fn remaining_bytes(&self) -> usize {
         self.rest.len()
     }
 
     /// Returns the offset of the next value in the frame.
-    pub(super) fn place(&self) -> usize {
-        self.end - self.rest.len()
+    pub(super) fn position_in_frame(&self) -> usize {
+        self.body_end - self.rest.len()
     }
 
     /// Returns an error for the next value.
     #[cold]
     pub(super) fn fault(&self, fault: Fault) -> WireError {
-        self.fault_at(self.place(), fault)
+        self.fault_at(self.position_in_frame(), fault)
     }
 
     /// Returns an error for an offset in the frame.
     #[cold]
-    pub(super) fn fault_at(&self, place: usize, fault: Fault) -> WireError {
+    pub(super) fn fault_at(&self, position: usize, fault: Fault) -> WireError {
         WireError {
-            offset: self.offset + place as u64,
+            offset: self.frame_offset + position as u64,
             fault,
         }
     }
 
     /// Checks that everything was read.
     pub(super) fn finish(&self) -> Result<(), WireError> {
-        match self.left() {
+        match self.remaining_bytes() {
             0 => Ok(()),
-            left => Err(self.fault(Fault::TooManyBytes(left))),
+            remaining => Err(self.fault(Fault::TooManyBytes(remaining))),
         }
     }
 
+    /// Reads a number of variable length. A number below 128 is a single byte.
     #[inline]
     pub(super) fn number(&mut self) -> Result<u64, WireError> {
         match self.rest {
@@ -76,13 +77,13 @@ impl<'a> FrameReader<'a> {
                 self.rest = rest;
                 Ok(u64::from(*byte))
             }
-            _ => self.long_number(),
+            _ => self.multi_byte_number(),
         }
     }
 
-    fn long_number(&mut self) -> Result<u64, WireError> {
-        let (number, length) = match number(self.rest) {
-            Ok(Some(found)) => found,
+    fn multi_byte_number(&mut self) -> Result<u64, WireError> {
+        let (number, length) = match decode_varint(self.rest) {
+            Ok(Some(decoded)) => decoded,
             Ok(None) => return Err(self.fault(Fault::EndsEarly)),
             Err(fault) => return Err(self.fault(fault)),
         };
@@ -94,11 +95,11 @@ impl<'a> FrameReader<'a> {
     pub(super) fn bytes(&mut self, count: u64) -> Result<Bytes, WireError> {
         let count = usize::try_from(count)
             .ok()
-            .filter(|count| *count <= self.left())
+            .filter(|count| *count <= self.remaining_bytes())
             .ok_or_else(|| self.fault(Fault::EndsEarly))?;
-        let place = self.place();
+        let start = self.position_in_frame();
         self.rest = &self.rest[count..];
-        Ok(self.frame.slice(place..place + count))
+        Ok(self.frame.slice(start..start + count))
     }
 
     /// Reads a length and that many bytes. They share the memory of the frame.
@@ -109,23 +110,25 @@ impl<'a> FrameReader<'a> {
 
     /// Reads the number of elements in a list. Each element must take at least one byte.
     pub(super) fn count(&mut self) -> Result<usize, WireError> {
-        let found = self.number()?;
-        self.check_count(found, 0)
+        let count = self.number()?;
+        self.check_count(count, 0)
     }
 
-    /// Checks that `found` more elements are allowed after `before` others. Each element must take
+    /// Checks that `count` more elements are allowed after `previous_count` others. Each element must take
     /// at least one byte.
-    pub(super) fn check_count(&self, found: u64, before: usize) -> Result<usize, WireError> {
-        let most = self.most_items(before).min(self.left() as u64);
-        usize::try_from(found)
-            .ok()
-            .filter(|_| found <= most)
-            .ok_or_else(|| self.fault(Fault::Count { found, most }))
+    pub(super) fn check_count(&self, count: u64, previous_count: usize) -> Result<usize, WireError> {
+        let most = self
+            .remaining_items(previous_count)
+            .min(self.remaining_bytes() as u64);
+        match usize::try_from(count) {
+            Ok(allowed) if count <= most => Ok(allowed),
+            Ok(_) | Err(_) => Err(self.fault(Fault::Count { found: count, most })),
+        }
     }
 
-    /// Returns how many more elements are allowed after `before` others.
-    pub(super) fn most_items(&self, before: usize) -> u64 {
-        u64::from(self.limits.items).saturating_sub(before as u64)
+    /// Returns how many more elements are allowed after `previous_count` others.
+    pub(super) fn remaining_items(&self, previous_count: usize) -> u64 {
+        u64::from(self.limits.items).saturating_sub(previous_count as u64)
     }
 
     /// Reads a one-byte code.
@@ -134,9 +137,9 @@ impl<'a> FrameReader<'a> {
             .rest
             .split_first()
             .ok_or_else(|| self.fault(Fault::EndsEarly))?;
-        let code = T::of_byte(*byte).ok_or_else(|| {
+        let code = T::from_byte(*byte).ok_or_else(|| {
             self.fault(Fault::Code {
-                what: T::WHAT,
+                what: T::DESCRIPTION,
                 found: u64::from(*byte),
             })
         })?;
@@ -144,31 +147,32 @@ impl<'a> FrameReader<'a> {
         Ok(code)
     }
 
-    /// Reads a number that is encoded as its distance from `other`.
-    pub(super) fn near(&mut self, other: u64) -> Result<u64, WireError> {
+    /// Reads a number that is encoded as its distance from `reference`.
+    pub(super) fn relative_number(&mut self, reference: u64) -> Result<u64, WireError> {
         let number = self.number()?;
+        // Undo the zigzag encoding: the low bit is the sign.
         let distance = number >> 1 ^ (number & 1).wrapping_neg();
-        Ok(other.wrapping_add(distance))
+        Ok(reference.wrapping_add(distance))
     }
 
     /// Reads a term that is encoded as its distance below the term of the sender.
-    pub(super) fn term(&mut self, senders: Term) -> Result<Term, WireError> {
-        let before = self.number()?;
-        Ok(Term::new(senders.number().wrapping_sub(before)))
+    pub(super) fn term(&mut self, sender_term: Term) -> Result<Term, WireError> {
+        let distance = self.number()?;
+        Ok(Term::new(sender_term.number().wrapping_sub(distance)))
     }
 
     /// Reads a term that is encoded as its distance above the term of the sender.
-    pub(super) fn later_term(&mut self, senders: Term) -> Result<Term, WireError> {
-        let after = self.number()?;
-        Ok(Term::new(senders.number().wrapping_add(after)))
+    pub(super) fn later_term(&mut self, sender_term: Term) -> Result<Term, WireError> {
+        let distance = self.number()?;
+        Ok(Term::new(sender_term.number().wrapping_add(distance)))
     }
 
     pub(super) fn index(&mut self) -> Result<LogIndex, WireError> {
         self.number().map(LogIndex::new)
     }
 
-    pub(super) fn position(&mut self, senders: Term) -> Result<LogPosition, WireError> {
-        Ok(LogPosition::new(self.index()?, self.term(senders)?))
+    pub(super) fn position(&mut self, sender_term: Term) -> Result<LogPosition, WireError> {
+        Ok(LogPosition::new(self.index()?, self.term(sender_term)?))
     }
 
     pub(super) fn node(&mut self) -> Result<NodeId, WireError> {
@@ -182,38 +186,41 @@ impl<'a> FrameReader<'a> {
         }
     }
 
+    /// Reads seconds and nanoseconds.
     pub(super) fn duration(&mut self) -> Result<Duration, WireError> {
         let seconds = self.number()?;
-        let place = self.place();
-        let found = self.number()?;
-        match u32::try_from(found) {
+        let start = self.position_in_frame();
+        let nanos = self.number()?;
+        match u32::try_from(nanos) {
             Ok(nanos @ ..1_000_000_000) => Ok(Duration::new(seconds, nanos)),
-            Ok(_) | Err(_) => Err(self.fault_at(place, Fault::Nanos(found))),
+            Ok(_) | Err(_) => Err(self.fault_at(start, Fault::Nanos(nanos))),
         }
     }
 }
 
 /// Decodes the number at the front of `bytes`. Returns it with its length, or `None` if it is
 /// incomplete.
-pub(super) fn number(bytes: &[u8]) -> Result<Option<(u64, usize)>, Fault> {
+pub(super) fn decode_varint(bytes: &[u8]) -> Result<Option<(u64, usize)>, Fault> {
     let mut number = 0;
-    for (place, byte) in bytes.iter().enumerate().take(NUMBER_BYTES) {
+    for (byte_index, byte) in bytes.iter().enumerate().take(MAX_VARINT_BYTES) {
         let bits = u64::from(byte & 0x7f);
-        let shift = 7 * place;
-        if bits << shift >> shift != bits {
+        let shift = 7 * byte_index;
+        let overflows = bits << shift >> shift != bits;
+        if overflows {
             return Err(Fault::Number);
         }
         number |= bits << shift;
         if byte & 0x80 == 0 {
-            let is_padded = bits == 0 && place > 0;
+            // The shortest encoding is mandatory, so only the number 0 may end in a zero byte.
+            let is_padded = bits == 0 && byte_index > 0;
             return if is_padded {
                 Err(Fault::Number)
             } else {
-                Ok(Some((number, place + 1)))
+                Ok(Some((number, byte_index + 1)))
             };
         }
     }
-    if bytes.len() < NUMBER_BYTES {
+    if bytes.len() < MAX_VARINT_BYTES {
         Ok(None)
     } else {
         Err(Fault::Number)

@@ -7,7 +7,7 @@ use raft_consensus::types::{AppendEntries, Term};
 
 /// Number of cached frames. A leader encodes all pending requests of one follower before those of
 /// the next, and usually no more than this many are pending.
-const MOST: usize = 16;
+const CAPACITY: usize = 16;
 
 /// The latest frames with entries, newest last.
 #[derive(Debug, Default)]
@@ -32,25 +32,25 @@ impl CachedAppendFrame {
             commit,
             round,
         } = request;
-        let own = &self.request;
-        own.previous == *previous
+        let cached = &self.request;
+        cached.previous == *previous
             && self.term == term
-            && (own.commit, own.round) == (*commit, *round)
-            && own.entries.len() == entries.len()
-            && own.entries == *entries
+            && (cached.commit, cached.round) == (*commit, *round)
+            && cached.entries.len() == entries.len()
+            && cached.entries == *entries
     }
 }
 
 impl AppendFrameCache {
     /// Returns the frame with this content, if it is cached.
     pub(super) fn find(&self, term: Term, request: &AppendEntries) -> Option<Bytes> {
-        let recent = self.frames.iter().find(|recent| recent.matches(term, request))?;
-        Some(recent.frame.clone())
+        let cached = self.frames.iter().find(|cached| cached.matches(term, request))?;
+        Some(cached.frame.clone())
     }
 
     /// Caches a frame. If the cache is full, the oldest is dropped.
-    pub(super) fn keep(&mut self, term: Term, request: &AppendEntries, frame: &Bytes) {
-        if self.frames.len() == MOST {
+    pub(super) fn insert(&mut self, term: Term, request: &AppendEntries, frame: &Bytes) {
+        if self.frames.len() == CAPACITY {
             self.frames.pop_front();
         }
         self.frames.push_back(CachedAppendFrame {
@@ -60,7 +60,7 @@ impl AppendFrameCache {
         });
     }
 
-    pub(super) fn forget(&mut self) {
+    pub(super) fn clear(&mut self) {
         self.frames.clear();
     }
 }

@@ -1,6 +1,6 @@
 //! Encoding of single values.
 //!
-//! Numbers have a variable length: seven bits per byte, low bits first. The top bit of a byte is
+//! Numbers are varints: seven bits per byte, low bits first. The top bit of a byte is
 //! set if another byte follows. The shortest encoding is mandatory.
 
 use std::time::Duration;
@@ -13,7 +13,7 @@ use super::error::EncodeError;
 use super::limits::Limits;
 
 /// Maximum length of a number in bytes.
-pub(super) const NUMBER_BYTES: usize = 10;
+pub(super) const MAX_VARINT_BYTES: usize = 10;
 
 /// Frames share buffers of this many bytes. Longer frames get a buffer of their own.
 const CHUNK_BYTES: usize = 64 << 10;
@@ -71,12 +71,13 @@ impl FrameWriter {
         self.bytes(bytes);
     }
 
+    /// Writes a number of variable length.
     pub(super) fn number(&mut self, number: u64) {
         if number < 0x80 {
             self.byte(number.to_le_bytes()[0]);
         } else {
-            let (digits, length) = digits(number);
-            self.bytes(&digits[..length]);
+            let (encoded, length) = encode_varint(number);
+            self.bytes(&encoded[..length]);
         }
     }
 
@@ -89,32 +90,34 @@ impl FrameWriter {
 
     /// Checks that a list of `count` elements is allowed.
     pub(super) fn check_count(&self, count: usize) -> Result<(), EncodeError> {
-        let (found, limit) = (count as u64, self.limits.items);
+        let found = count as u64;
+        let limit = self.limits.items;
         if found > u64::from(limit) {
             return Err(EncodeError::TooMany { found, limit });
         }
         Ok(())
     }
 
-    /// Writes a number as its signed distance from `other`.
-    pub(super) fn near(&mut self, number: u64, other: u64) {
-        let distance = number.wrapping_sub(other).cast_signed();
+    /// Writes a number as its signed distance from `reference`.
+    pub(super) fn relative_number(&mut self, number: u64, reference: u64) {
+        let distance = number.wrapping_sub(reference).cast_signed();
+        // Zigzag encoding keeps small negative distances short: 0, -1, 1, -2 become 0, 1, 2, 3.
         self.number((distance << 1 ^ distance >> 63).cast_unsigned());
     }
 
     /// Writes a term as its distance below the term of the sender.
-    pub(super) fn term(&mut self, term: Term, senders: Term) {
-        self.number(senders.number().wrapping_sub(term.number()));
+    pub(super) fn term(&mut self, term: Term, sender_term: Term) {
+        self.number(sender_term.number().wrapping_sub(term.number()));
     }
 
     /// Writes a term as its distance above the term of the sender.
-    pub(super) fn later_term(&mut self, term: Term, senders: Term) {
-        self.number(term.number().wrapping_sub(senders.number()));
+    pub(super) fn later_term(&mut self, term: Term, sender_term: Term) {
+        self.number(term.number().wrapping_sub(sender_term.number()));
     }
 
-    pub(super) fn position(&mut self, position: LogPosition, senders: Term) {
+    pub(super) fn position(&mut self, position: LogPosition, sender_term: Term) {
         self.number(position.index.number());
-        self.term(position.term, senders);
+        self.term(position.term, sender_term);
     }
 
     pub(super) fn node(&mut self, node: NodeId) {
@@ -131,6 +134,7 @@ impl FrameWriter {
         }
     }
 
+    /// Writes seconds and nanoseconds.
     pub(super) fn duration(&mut self, duration: Duration) {
         self.number(duration.as_secs());
         self.number(u64::from(duration.subsec_nanos()));
@@ -138,14 +142,14 @@ impl FrameWriter {
 }
 
 /// Encodes a number. Returns the bytes, and how many of them are used.
-pub(super) fn digits(mut number: u64) -> ([u8; NUMBER_BYTES], usize) {
-    let mut digits = [0; NUMBER_BYTES];
+pub(super) fn encode_varint(mut number: u64) -> ([u8; MAX_VARINT_BYTES], usize) {
+    let mut encoded = [0; MAX_VARINT_BYTES];
     let mut length = 0;
     while number >= 0x80 {
-        digits[length] = number.to_le_bytes()[0] | 0x80;
+        encoded[length] = number.to_le_bytes()[0] | 0x80;
         number >>= 7;
         length += 1;
     }
-    digits[length] = number.to_le_bytes()[0];
-    (digits, length + 1)
+    encoded[length] = number.to_le_bytes()[0];
+    (encoded, length + 1)
 }

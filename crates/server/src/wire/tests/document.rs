@@ -18,7 +18,7 @@ use raft_consensus::types::{
 use super::{HELLO, decode, encode, envelope};
 use crate::wire::client_request::{OutcomeCode, RequestCode};
 use crate::wire::code::{CLUSTER, HELLO as HELLO_KIND, Presence};
-use crate::wire::entries::{CommandLengths, Form, belong_together};
+use crate::wire::entries::{CommandLengths, Form, belong_to_same_run};
 use crate::wire::message::Kind;
 
 const DOCUMENT: &str = include_str!("../../../../../docs/WIRE.md");
@@ -255,15 +255,15 @@ fn every_kind_and_form_has_an_example() {
     let messages = examples().into_values().collect::<Vec<_>>();
     for kind in Kind::ALL {
         assert!(
-            messages.iter().any(|message| Kind::of(message) == *kind),
+            messages.iter().any(|message| Kind::for_message(message) == *kind),
             "{kind:?}"
         );
     }
     let mut forms = BTreeSet::new();
     for message in &messages {
         if let Message::AppendEntries(request) = message {
-            let runs = request.entries.as_slice().chunk_by(belong_together);
-            forms.extend(runs.map(|run| Form::of(&run[0].payload, CommandLengths::of(run))));
+            let runs = request.entries.as_slice().chunk_by(belong_to_same_run);
+            forms.extend(runs.map(|run| Form::for_run(&run[0].payload, CommandLengths::measure(run))));
         }
     }
     assert_eq!(forms, Form::ALL.iter().copied().collect());

@@ -79,7 +79,7 @@ fn invalid_frame_lengths_are_refused() {
 #[test]
 fn large_counts_are_refused_before_allocation() {
     let many = |count: u64, form: u64| {
-        let (digits, length) = crate::wire::writer::digits(count << 3 | form);
+        let (digits, length) = crate::wire::writer::encode_varint(count << 3 | form);
         digits[..length].to_vec()
     };
     let count = |found, most| Fault::Count { found, most };
@@ -303,7 +303,7 @@ fn truncated_frames_are_no_messages() {
 fn truncated_bodies_are_refused() {
     for envelope in example_envelopes() {
         let frame = encode(&envelope);
-        let kind = Kind::of(&envelope.message).byte();
+        let kind = Kind::for_message(&envelope.message).byte();
         let body = &frame[2..frame.len() - 4];
         for end in 0..body.len() {
             match decode(frame_with(kind, &body[..end])) {
@@ -353,7 +353,11 @@ fn an_incomplete_frame_takes_at_most_twice_its_received_bytes() {
         decoder.feed(Bytes::from(vec![1; length]));
         assert_eq!(decoder.next_message(), Ok(None));
         come += length;
-        assert!(decoder.room() <= 2 * come, "{} for {come} bytes", decoder.room());
+        assert!(
+            decoder.partial_capacity() <= 2 * come,
+            "{} for {come} bytes",
+            decoder.partial_capacity()
+        );
     }
 }
 

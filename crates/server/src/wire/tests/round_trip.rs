@@ -126,7 +126,7 @@ fn every_kind_carries_its_messages() {
     let mut runner = TestRunner::deterministic();
     for kind in Kind::ALL {
         let drawn = message(*kind).new_tree(&mut runner).unwrap().current();
-        assert_eq!(Kind::of(&drawn), *kind);
+        assert_eq!(Kind::for_message(&drawn), *kind);
     }
 }
 
