@@ -1,4 +1,4 @@
-//! Writes lasting trouble to standard error, if the application has no subscriber of `tracing`.
+//! Reports persistent problems on standard error, if the application has no `tracing` subscriber.
 //!
 //! Without this, an application that never asks for its server's health would learn of failing snapshots
 //! only from a full disk.
@@ -9,7 +9,8 @@ use std::io::{self, Write};
 use std::panic::catch_unwind;
 use std::sync::PoisonError;
 
-/// The types that have had their warning. Clients have no server that could own this set.
+/// Names of the types that were already warned about. The set is global, because a client has no server that
+/// could own it.
 #[expect(clippy::disallowed_types, reason = "all threads of the process share it")]
 static WARNED_TYPES: std::sync::Mutex<BTreeSet<&'static str>> = std::sync::Mutex::new(BTreeSet::new());
 

@@ -15,23 +15,26 @@ use raft_consensus::types::{
 use raft_consensus::{Log, Persistent};
 
 /// Number of stores that are created.
-const SEEDS: u64 = 16;
-/// How often each is opened again.
-const STARTS: usize = 16;
-/// The most characters of a write or a value in an error.
-const SHOWN: usize = 600;
+const STORE_COUNT: u64 = 16;
+/// How often each store is opened.
+const OPENINGS_PER_STORE: usize = 16;
+/// Maximum number of characters that an error shows of a write or a value.
+const SHOWN_CHARS: usize = 600;
 
 /// Checks a log store for [`Server::start_with_store`](crate::Server::start_with_store).
 ///
-/// `open` gets a folder inside `folder`, and the founders of the cluster. It returns the store there, and
-/// its content. The folder is empty at the first call. The test is the same at each run: it writes votes,
-/// entries and configurations of all kinds, truncations and snapshots, with small and large numbers and
-/// data. It syncs them alone and in groups, and opens the store again.
+/// `open` gets a subfolder of `folder` and the cluster's founding configuration. It must open the store in
+/// that subfolder, and return the store and its content. Each subfolder is empty when it is first opened.
 ///
-/// Synced writes must then be there. Later ones may be missing, but only whole and from the end. If the store
-/// has a [`log_reader`](raft_consensus::durable::Store::log_reader), that must return all synced entries.
+/// The test is deterministic. It writes votes, entries and configurations of all kinds, truncations and
+/// snapshots, with small and large numbers and data. It syncs them alone and in groups, and opens the store
+/// again.
 ///
-/// It can't cut the power, so it does not notice a store that forgets to sync.
+/// The reopened store must contain all synced writes. Later writes may be missing, but only completely, and
+/// only the last ones. If the store has a [`log_reader`](raft_consensus::durable::Store::log_reader), the
+/// reader must return all synced entries.
+///
+/// The test can't cut the power, so it does not notice a store that forgets to sync.
 ///
 /// # Errors
 ///
@@ -41,32 +44,36 @@ pub fn check_store<S: GroupSync, E: Display>(
     mut open: impl FnMut(&Path, &Configuration) -> Result<(S, Persistent), E>,
 ) -> Result<(), String> {
     let founders = Configuration::of_voters([1, 2, 3].map(NodeId::new));
-    for seed in 0..SEEDS {
-        let (folder, random) = (folder.join(format!("store-{seed}")), &mut Rng::with_seed(seed));
-        let failed = |what: String| format!("{}: {what}", folder.display());
-        std::fs::create_dir(&folder).map_err(|error| failed(error.to_string()))?;
-        let new = Persistent {
+    for seed in 0..STORE_COUNT {
+        let folder = folder.join(format!("store-{seed}"));
+        let random = &mut Rng::with_seed(seed);
+        let in_folder = |problem: String| format!("{}: {problem}", folder.display());
+        std::fs::create_dir(&folder).map_err(|error| in_folder(error.to_string()))?;
+
+        let initial_state = Persistent {
             log: Log::after(LogPosition::GENESIS, founders.clone().into()),
             ..Persistent::default()
         };
-        let (mut allowed, mut writes) = (vec![new], Vec::new());
-        for _ in 0..STARTS {
+        let mut allowed_states = vec![initial_state];
+        let mut writes = Vec::new();
+        for _ in 0..OPENINGS_PER_STORE {
             let (store, content) =
-                open(&folder, &founders).map_err(|error| failed(format!("can't open: {error}")))?;
-            let state = with_evicted(content, &store)
-                .and_then(|content| pick(allowed, &content))
-                .map_err(|what| failed(format!("{what}, after {}", listed(&writes))))?;
+                open(&folder, &founders).map_err(|error| in_folder(format!("can't open: {error}")))?;
+            let state = load_evicted_entries(content, &store)
+                .and_then(|content| find_matching_state(allowed_states, &content))
+                .map_err(|problem| in_folder(format!("{problem}, after {}", describe_writes(&writes))))?;
             writes.clear();
-            allowed = exercise(store, state, &mut writes, random)
-                .map_err(|what| failed(format!("{what}, in {}", listed(&writes))))?;
+            allowed_states = run_random_writes(store, state, &mut writes, random)
+                .map_err(|problem| in_folder(format!("{problem}, in {}", describe_writes(&writes))))?;
         }
     }
     Ok(())
 }
 
-/// Returns the content of a store with the entries that it has left on the disk.
-fn with_evicted(mut content: Persistent, store: &impl GroupSync) -> Result<Persistent, String> {
-    let (base, evicted) = (content.log.base(), content.log.__private_last_evicted());
+/// Completes the content of a store with the entries that the store has left on the disk.
+fn load_evicted_entries(mut content: Persistent, store: &impl GroupSync) -> Result<Persistent, String> {
+    let base = content.log.base();
+    let evicted = content.log.__private_last_evicted();
     if evicted == base.index {
         return Ok(content);
     }
@@ -76,14 +83,18 @@ fn with_evicted(mut content: Persistent, store: &impl GroupSync) -> Result<Persi
 
     let mut log = Log::after(base, Arc::clone(content.log.configuration_at(base.index)));
     while log.last_index() < evicted {
-        log.extend(read(&mut *reader, log.last_index().next())?.ending_before(evicted.next()));
+        let entries = read_entries(&mut *reader, log.last_index().next())?;
+        log.extend(entries.ending_before(evicted.next()));
     }
-    content.log.iter().for_each(|(_, entry)| log.push(entry.clone()));
+    for (_, entry) in content.log.iter() {
+        log.push(entry.clone());
+    }
     content.log = log;
     Ok(content)
 }
 
-fn read(reader: &mut dyn LogReader, first: LogIndex) -> Result<Entries, String> {
+/// Reads entries from `first` on, and checks that the result begins there.
+fn read_entries(reader: &mut dyn LogReader, first: LogIndex) -> Result<Entries, String> {
     let entries = reader
         .read(first)
         .map_err(|error| format!("`read` failed at entry {first}: {error}"))?;
@@ -93,15 +104,14 @@ fn read(reader: &mut dyn LogReader, first: LogIndex) -> Result<Entries, String> 
     Ok(entries)
 }
 
-/// Reads all entries, and once more those from a random one on.
+/// Checks the reader against `log`: once from the first entry, and once from a random one.
 fn check_reader(reader: &mut dyn LogReader, log: &Log, random: &mut Rng) -> Result<(), String> {
-    let (first, last) = (log.first_index(), log.last_index());
-    for mut next in [
-        first,
-        LogIndex::new(random.u64(first.number()..=last.next().number())),
-    ] {
+    let first = log.first_index();
+    let last = log.last_index();
+    let random_start = LogIndex::new(random.u64(first.number()..=last.next().number()));
+    for mut next in [first, random_start] {
         while next <= last {
-            let entries = read(reader, next)?;
+            let entries = read_entries(reader, next)?;
             if let Some((index, _)) = entries
                 .iter()
                 .find(|(index, entry)| log.entry(*index) != Some(entry))
@@ -114,22 +124,28 @@ fn check_reader(reader: &mut dyn LogReader, log: &Log, random: &mut Rng) -> Resu
     Ok(())
 }
 
-/// Returns the allowed state that equals the content of a store.
-fn pick(mut allowed: Vec<Persistent>, content: &Persistent) -> Result<Persistent, String> {
-    match allowed
+/// Returns the allowed state that equals the content of a store. Otherwise, the error describes how the
+/// content differs from the newest allowed state.
+fn find_matching_state(
+    mut allowed_states: Vec<Persistent>,
+    content: &Persistent,
+) -> Result<Persistent, String> {
+    let matching = allowed_states
         .iter()
-        .position(|state| difference(state, content).is_none())
-    {
-        Some(place) => Ok(allowed.swap_remove(place)),
-        None => Err(allowed
-            .last()
-            .and_then(|last| difference(last, content))
-            .unwrap_or_default()),
+        .position(|state| describe_difference(state, content).is_none());
+    if let Some(position) = matching {
+        return Ok(allowed_states.swap_remove(position));
     }
+
+    let difference = allowed_states
+        .last()
+        .and_then(|newest| describe_difference(newest, content));
+    Err(difference.unwrap_or_default())
 }
 
-fn difference(expected: &Persistent, found: &Persistent) -> Option<String> {
-    let parts = |state: &Persistent| {
+/// Describes the first part in which two states differ. Returns `None` if they are equal.
+fn describe_difference(expected: &Persistent, found: &Persistent) -> Option<String> {
+    let labelled_parts = |state: &Persistent| {
         let snapshot = state.snapshot.as_ref();
         let data = snapshot.map(|snapshot| snapshot.data.read_all().ok());
         [
@@ -147,46 +163,52 @@ fn difference(expected: &Persistent, found: &Persistent) -> Option<String> {
             ("latest configuration", format!("{:?}", state.log.configuration())),
         ]
     };
-    let mut pairs = parts(expected).into_iter().zip(parts(found));
+
+    let mut pairs = labelled_parts(expected).into_iter().zip(labelled_parts(found));
     let ((name, expected), (_, found)) = pairs.find(|(expected, found)| expected != found)?;
     Some(format!(
         "wrong {name}: {} instead of {}",
-        from_difference(&found, &expected),
-        from_difference(&expected, &found)
+        excerpt_at_difference(&found, &expected),
+        excerpt_at_difference(&expected, &found)
     ))
 }
 
 /// Returns the part of a text around its first difference from another.
-fn from_difference(text: &str, other: &str) -> String {
-    let same = text
+fn excerpt_at_difference(text: &str, other: &str) -> String {
+    let common_prefix = text
         .chars()
         .zip(other.chars())
-        .take_while(|(own, other)| own == other)
+        .take_while(|(left, right)| left == right)
         .count();
     text.chars()
-        .skip(same.saturating_sub(SHOWN / 2))
-        .take(SHOWN)
+        .skip(common_prefix.saturating_sub(SHOWN_CHARS / 2))
+        .take(SHOWN_CHARS)
         .collect()
 }
 
 /// Describes writes, without the ends of long ones.
-fn listed(writes: &[Write]) -> String {
-    let brief = |write| format!("{write:?}").chars().take(SHOWN).collect::<String>();
-    writes.iter().map(brief).collect::<Vec<_>>().join("; ")
+fn describe_writes(writes: &[Write]) -> String {
+    let shorten = |write| format!("{write:?}").chars().take(SHOWN_CHARS).collect::<String>();
+    writes.iter().map(shorten).collect::<Vec<_>>().join("; ")
 }
 
-/// Writes to a store, and drops it. Returns the states that it may then have, the synced one first.
-fn exercise<S: GroupSync>(
+/// Makes random writes to a store, records them in `writes`, and drops the store.
+///
+/// Returns the states that the store may have when it is opened again, the synced one first.
+fn run_random_writes<S: GroupSync>(
     mut store: S,
     mut state: Persistent,
     writes: &mut Vec<Write>,
     random: &mut Rng,
 ) -> Result<Vec<Persistent>, String> {
-    let (mut allowed, mut sequence) = (vec![state.clone()], WriteSequence::default());
+    let mut allowed_states = vec![state.clone()];
+    let mut sequence = WriteSequence::default();
+
+    let mut reader = store.log_reader();
     // The reader has its own random numbers, so that all stores get the same writes.
-    let (mut reader, mut places) = (store.log_reader(), random.clone());
+    let mut reader_random = random.clone();
     let mut check_entries = |state: &Persistent| match &mut reader {
-        Some(reader) => check_reader(&mut **reader, &state.log, &mut places),
+        Some(reader) => check_reader(&mut **reader, &state.log, &mut reader_random),
         None => Ok(()),
     };
     check_entries(&state)?;
@@ -194,30 +216,37 @@ fn exercise<S: GroupSync>(
     for _ in 0..random.usize(1..6) {
         sequence = sequence.next();
         let mut write = random_write(&state, sequence, random);
-        let mut next = state.clone();
-        next.apply(&write);
-        if let Some(snapshot) = write.snapshot.as_mut().filter(|_| random.bool()) {
-            write_ahead(&mut store, snapshot).map_err(|error| format!("a snapshot failed: {error}"))?;
+        let mut next_state = state.clone();
+        next_state.apply(&write);
+
+        if let Some(snapshot) = &mut write.snapshot
+            && random.bool()
+        {
+            write_snapshot_ahead(&mut store, snapshot)
+                .map_err(|error| format!("a snapshot failed: {error}"))?;
         }
         let sync = store.begin(&write);
         writes.push(write);
         let sync = sync.map_err(|error| format!("`begin` failed: {error}"))?;
-        if random.u8(..3) > 0 {
+
+        // A sync covers all earlier writes, so the store may no longer return to an earlier state.
+        let should_sync = random.u8(..3) > 0;
+        if should_sync {
             store.settle(S::sync(sync).map_err(|error| format!("`sync` failed: {error}"))?);
-            check_entries(&next)?;
-            allowed.clear();
+            check_entries(&next_state)?;
+            allowed_states.clear();
         }
-        state = next;
-        allowed.push(state.clone());
+        state = next_state;
+        allowed_states.push(state.clone());
     }
-    Ok(allowed)
+    Ok(allowed_states)
 }
 
 /// Writes the data of a snapshot before its write, as a server's snapshot thread does.
-fn write_ahead(store: &mut impl GroupSync, snapshot: &mut Snapshot) -> std::io::Result<()> {
+fn write_snapshot_ahead(store: &mut impl GroupSync, snapshot: &mut Snapshot) -> std::io::Result<()> {
     let mut writer = store.begin_snapshot(snapshot.last, &snapshot.configuration)?;
-    let snapshot_part = if snapshot.data.len() > 100 { 4099 } else { 7 };
-    for part in snapshot.data.read_all()?.chunks(snapshot_part) {
+    let part_bytes = if snapshot.data.len() > 100 { 4099 } else { 7 };
+    for part in snapshot.data.read_all()?.chunks(part_bytes) {
         writer.write(part)?;
     }
     snapshot.data = writer.finish()?;
@@ -226,22 +255,24 @@ fn write_ahead(store: &mut impl GroupSync, snapshot: &mut Snapshot) -> std::io::
 
 /// Returns a write that a server with this state could make.
 fn random_write(state: &Persistent, sequence: WriteSequence, random: &mut Rng) -> Write {
-    let (log, before) = (&state.log, state.metadata.term);
-    let covered = state
+    let log = &state.log;
+    let old_term = state.metadata.term;
+    let snapshot_index = state
         .snapshot
         .as_ref()
         .map_or(0, |snapshot| snapshot.last.index.number());
     let last = log.last_index().number();
-    let is_new_term = before.number() == 0 || random.bool();
+
+    let is_new_term = old_term.number() == 0 || random.bool();
     let term = if is_new_term {
-        Term::new(before.number() + random_step(random))
+        Term::new(old_term.number() + random_number(random))
     } else {
-        before
+        old_term
     };
-    let vote = random.bool().then(|| NodeId::new(random_step(random)));
+    let vote = random.bool().then(|| NodeId::new(random_number(random)));
     // A server can learn of a term first, and vote in it later.
-    let has_metadata = is_new_term || state.metadata.vote.is_none() && vote.is_some();
-    // A leader's first entries can come after its term, too. Only they replace others.
+    let has_metadata = is_new_term || (state.metadata.vote.is_none() && vote.is_some());
+    // A new leader's first entries can also arrive after its term. Only those entries replace others.
     let is_new_leader = log.last_position().term < term;
 
     let mut write = Write {
@@ -253,52 +284,54 @@ fn random_write(state: &Persistent, sequence: WriteSequence, random: &mut Rng) -
         append: Entries::empty(log.last_index().next()),
     };
     let mut first = log.last_index().next();
-    let snapshot = |last, configuration: &Arc<Configuration>, random: &mut Rng| Snapshot {
+    let random_snapshot = |last, configuration: &Arc<Configuration>, random: &mut Rng| Snapshot {
         last,
         configuration: Arc::clone(configuration),
         data: random_bytes(random).into(),
     };
     match random.u8(..5) {
-        // Its own snapshot. Some of the covered entries stay in the log.
-        0 if covered < last => {
-            let index = LogIndex::new(random.u64(covered + 1..=last));
-            let own = |last| snapshot(last, log.configuration_at(index), random);
-            write.snapshot = log.position_at(index).map(own);
-            write.compact = log.position_at(LogIndex::new(
-                random.u64(log.base().index.number()..=index.number()),
-            ));
-            write.compact = write.compact.filter(|base| *base != log.base());
+        // The server takes its own snapshot. Some of the covered entries stay in the log.
+        0 if snapshot_index < last => {
+            let index = LogIndex::new(random.u64(snapshot_index + 1..=last));
+            write.snapshot = log
+                .position_at(index)
+                .map(|last| random_snapshot(last, log.configuration_at(index), random));
+            let new_base = LogIndex::new(random.u64(log.base().index.number()..=index.number()));
+            write.compact = log.position_at(new_base).filter(|base| *base != log.base());
         }
         // The snapshot of a new leader replaces the whole log, even if that is longer.
         1 if is_new_leader => {
-            let end = last + random_step(random);
-            let position = LogPosition::new(LogIndex::new(random.u64(covered + 1..=end)), term);
-            write.snapshot = Some(snapshot(position, &random_configuration(random), random));
-            (write.compact, first) = (Some(position), position.index.next());
+            let end = last + random_number(random);
+            let position = LogPosition::new(LogIndex::new(random.u64(snapshot_index + 1..=end)), term);
+            write.snapshot = Some(random_snapshot(position, &random_configuration(random), random));
+            write.compact = Some(position);
+            first = position.index.next();
         }
-        2 if is_new_leader && covered < last => {
-            first = LogIndex::new(random.u64(covered + 1..=last));
+        // A new leader replaces the end of the log.
+        2 if is_new_leader && snapshot_index < last => {
+            first = LogIndex::new(random.u64(snapshot_index + 1..=last));
             write.truncate = Some(first);
         }
         _ => {}
     }
 
-    let is_empty = !has_metadata && write.snapshot.is_none() && write.truncate.is_none();
+    let needs_entries = !has_metadata && write.snapshot.is_none() && write.truncate.is_none();
     let count = if random.u8(..40) == 0 {
         300
     } else {
-        random.usize(usize::from(is_empty)..5)
+        random.usize(usize::from(needs_entries)..5)
     };
+
     // A follower that catches up gets entries of several terms in one write.
     let is_appending = write.snapshot.is_none() && write.truncate.is_none();
-    let oldest = if is_appending {
+    let older_term = if is_appending {
         log.last_position().term.max(Term::new(1))
     } else {
         term
     };
-    let older = random.usize(..=count);
-    let entries = (0..count).map(|place| Entry {
-        term: if place < older { oldest } else { term },
+    let older_count = random.usize(..=count);
+    let entries = (0..count).map(|nth| Entry {
+        term: if nth < older_count { older_term } else { term },
         payload: random_payload(random),
     });
     write.append = Entries::new(first, entries.collect::<Vec<_>>());
@@ -306,7 +339,7 @@ fn random_write(state: &Persistent, sequence: WriteSequence, random: &mut Rng) -
 }
 
 /// Returns a small positive number, and sometimes one that needs more than 8 or 32 bits.
-fn random_step(random: &mut Rng) -> u64 {
+fn random_number(random: &mut Rng) -> u64 {
     match random.u8(..16) {
         0 => random.u64(1 << 32..1 << 34),
         1 => random.u64(200..300),
@@ -315,7 +348,7 @@ fn random_step(random: &mut Rng) -> u64 {
 }
 
 fn random_payload(random: &mut Rng) -> Payload {
-    let session = SessionId::new(random_step(random));
+    let session = SessionId::new(random_number(random));
     match random.u8(..9) {
         0 => Payload::Noop,
         1 => Payload::Configuration(random_configuration(random)),
@@ -325,7 +358,7 @@ fn random_payload(random: &mut Rng) -> Payload {
         3 => Payload::CloseSession(session),
         4 => Payload::SessionCommand(SessionCommand {
             session,
-            serial: SerialNumber::new(4 + random_step(random)),
+            serial: SerialNumber::new(4 + random_number(random)),
             acknowledged: SerialNumber::new(random.u64(1..5)),
             command: random_bytes(random),
         }),
@@ -353,7 +386,7 @@ fn random_configuration(random: &mut Rng) -> Arc<Configuration> {
     configuration.into()
 }
 
-/// Possibly none, rarely text, and sometimes more than 64 KiB.
+/// Returns random bytes. They can be empty, are rarely valid text, and sometimes exceed 64 KiB.
 fn random_bytes(random: &mut Rng) -> Bytes {
     let length = if random.u16(..300) == 0 {
         70_000
@@ -518,17 +551,18 @@ mod tests {
                 }
             }),
             ("no learners", |write, _| {
-                change_members(write, |own| own.learners.clear());
+                change_members(write, |configuration| configuration.learners.clear());
             }),
             ("no old voters", |write, _| {
-                change_members(write, |own| own.outgoing = None);
+                change_members(write, |configuration| configuration.outgoing = None);
             }),
             ("no tokens", |write, _| {
-                change_members(write, |own| own.joined.clear());
+                change_members(write, |configuration| configuration.joined.clear());
             }),
             ("the last ID from the members", |write, _| {
-                change_members(write, |own| {
-                    own.last_id = *own.voters.union(&own.learners).max().unwrap();
+                change_members(write, |configuration| {
+                    configuration.last_id =
+                        *configuration.voters.union(&configuration.learners).max().unwrap();
                 });
             }),
             ("only voters in a snapshot", |write, _| {
