@@ -3,6 +3,9 @@
 //! A node begins each write before it sends the messages that depend on it. Such messages leave
 //! when the write is durable. Other messages leave at once. The node has no clock and no thread.
 //! Its host delivers inputs, runs the syncs and transports the messages.
+//!
+//! A step has two phases. [`Node::absorb`] passes inputs to the algorithm. [`Node::act`] then begins
+//! the write, releases messages, applies committed entries and answers clients.
 
 mod backoff;
 pub(crate) mod budget;
@@ -48,7 +51,7 @@ use raft_consensus::{Input, Observer, Output, Raft, Settings, State};
 use self::backoff::Backoff;
 use self::budget::MemoryBudget;
 use self::cache::EntryCache;
-use self::gossip::foreign;
+use self::gossip::foreign_message_event;
 use self::proposals::OpenProposals;
 use self::snapshot::{SnapshotInProgress, SnapshotPieceBacklog};
 use self::volume::VolumeState;
@@ -93,42 +96,43 @@ pub struct Node<M, S: Store> {
     raft: Raft,
     routes: Routes,
     driver: Driver<S>,
-    held: Vec<PendingSend<Envelope>>,
+    /// Messages that wait until a write is durable, oldest first.
+    held_messages: Vec<PendingSend<Envelope>>,
     machine: StateMachineLocation<M>,
     applying: Applying,
-    /// The snapshot that is being taken.
-    taking: Option<SnapshotInProgress>,
+    snapshot_in_progress: Option<SnapshotInProgress>,
     /// A snapshot from the leader. Another thread must restore the state machine from it.
-    to_restore: Option<Snapshot>,
-    /// True if the host does the slow work of snapshots on other threads.
+    snapshot_to_restore: Option<Snapshot>,
+    /// True if the host does the slow work of snapshots on other threads. See `set_hosted`.
     is_hosted: bool,
     /// True if the state machine must take a snapshot when it is back on this thread.
     is_snapshot_wanted: bool,
     /// When to take another snapshot, after one could not be written or read.
     snapshot_retry: Backoff,
     /// Pieces of a snapshot from the leader that the host has not written yet.
-    backlog: SnapshotPieceBacklog,
+    piece_backlog: SnapshotPieceBacklog,
     budget: MemoryBudget,
-    /// True if the state machine has refused a snapshot, and the limit is automatic.
+    /// True if the state machine has refused a snapshot, and the memory limit is automatic.
     refuses_snapshots: bool,
     /// `None` if all entries of the log are in memory.
     cache: Option<EntryCache>,
     volume: VolumeState,
     proposals: OpenProposals,
     /// Queries of the reads that are not answered yet.
-    queries: BTreeMap<ProposalId, Bytes>,
-    /// Reads that can be answered when the state machine has applied this index.
-    ready: BTreeSet<(LogIndex, ProposalId)>,
-    /// Reads that may be answered, if the host asks the state machine itself.
+    read_queries: BTreeMap<ProposalId, Bytes>,
+    /// Reads, each with the index that the state machine must apply before it answers them.
+    reads_awaiting_apply: BTreeSet<(LogIndex, ProposalId)>,
+    /// Reads that may be answered now. `None` unless the host queries the state machine itself.
     due_reads: Option<Vec<(ProposalId, Bytes)>>,
-    /// Since when requests have waited for an entry after the commit index without progress.
+    /// Since when requests have waited for an uncommitted entry without progress.
     waiting_since: Option<LocalTime>,
-    /// True if the current step ends the waits that have lasted too long. Always false between two
-    /// steps.
+    /// True if the current step times out the requests that have waited too long. Always false
+    /// between two steps.
     is_ending_waits: bool,
     /// Requests that two leaders may have accepted.
-    repeated: BTreeSet<ProposalId>,
-    out: Output,
+    repeated_requests: BTreeSet<ProposalId>,
+    /// The algorithm's output. Every step reuses its buffers.
+    output: Output,
 }
 
 impl<M: StateMachine, S: Store> Node<M, S> {
@@ -178,7 +182,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     ) -> Result<(), NodeError<S::Error>> {
         let input = match input {
             NodeInput::Receive { cluster, message } if cluster != self.settings.cluster => {
-                effects.routes.push(foreign(cluster, message.get()));
+                effects.routes.push(foreign_message_event(cluster, message.get()));
                 return Ok(());
             }
             NodeInput::Receive { message, .. } if matches!(message.get().message, Message::Gossip(_)) => {
@@ -190,11 +194,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             }
             NodeInput::Receive { mut message, .. } => {
                 self.drop_excess_piece(&mut message.get_mut().message);
-                self.note_sign_of_progress(now, message.get());
+                self.extend_waits_on_progress(now, message.get());
                 Input::Receive(message)
             }
             NodeInput::Gossip { draw } => {
-                self.gossip(now, draw);
+                self.gossip_with_random_peer(now, draw);
                 return Ok(());
             }
             NodeInput::ElectionTimeout => Input::ElectionTimeout,
@@ -204,13 +208,13 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             }
             NodeInput::Request { id, request } => {
                 if matches!(request, ClientRequest::Read(_)) {
-                    self.queries.insert(id, Bytes::new());
+                    self.read_queries.insert(id, Bytes::new());
                 }
                 Input::Request { id, request }
             }
             NodeInput::ProposeMany { first, commands } => Input::ProposeMany { first, commands },
             NodeInput::Read { id, way, query } => {
-                self.queries.insert(id, query);
+                self.read_queries.insert(id, query);
                 let request = ClientRequest::Read(way);
                 Input::Request { id, request }
             }
@@ -258,13 +262,14 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         effects: &mut Effects<S>,
         observer: &mut impl Observer,
     ) -> Result<(), NodeError<S::Error>> {
-        self.flush(effects)?;
+        self.flush_raft_output(effects)?;
         self.apply_committed(now, effects, observer)?;
-        self.answer_ready(effects);
-        self.end_stalled_waits(now, effects, observer);
-        self.correct_repeated(effects);
-        self.evict();
-        self.free_short_disk(now);
+        self.answer_applied_reads(effects);
+        self.time_out_stalled_requests(now, effects, observer);
+        self.mark_repeated_requests_unknown(effects);
+
+        self.evict_cached_entries();
+        self.compact_if_disk_is_short(now);
         self.begin_due_snapshot(now);
         self.report_failing_follower(effects);
         self.throttle_leader();
@@ -274,7 +279,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// Returns the last entry of the snapshot that is being taken, or `None`.
     pub fn taking(&self) -> Option<LogIndex> {
-        self.taking.as_ref().map(|taking| taking.index)
+        self.snapshot_in_progress.as_ref().map(|snapshot| snapshot.index)
     }
 
     /// True if exactly one write is not known to be durable yet.
@@ -320,7 +325,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// Panics if another thread has the state machine. This can't happen with [`Applying::Here`],
     /// if the host does not use [`set_hosted`](Self::set_hosted).
     pub fn machine(&self) -> &M {
-        self.machine.here().machine()
+        self.machine.expect_here().machine()
     }
 
     /// Returns the client sessions.
@@ -329,7 +334,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     ///
     /// Panics in the same case as [`machine`](Self::machine).
     pub fn sessions(&self) -> &SessionTable {
-        self.machine.here().table()
+        self.machine.expect_here().table()
     }
 
     /// Returns the known addresses of servers.
@@ -357,62 +362,69 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.raft.enable_safeguards();
     }
 
-    fn flush(&mut self, effects: &mut Effects<S>) -> Result<(), NodeError<S::Error>> {
-        self.raft.flush(&mut self.out);
-        self.repeated.extend(self.out.repeated.drain(..));
+    /// Carries out the algorithm's output: answers, a restore, a write, messages and timers.
+    fn flush_raft_output(&mut self, effects: &mut Effects<S>) -> Result<(), NodeError<S::Error>> {
+        self.raft.flush(&mut self.output);
+        self.repeated_requests.extend(self.output.repeated.drain(..));
+
         // Answers come first, so that they are not lost if the disk fails.
-        let mut answers = std::mem::take(&mut self.out.answers);
+        let mut answers = std::mem::take(&mut self.output.answers);
         for answer in answers.drain(..) {
-            self.note_answer(&answer, effects);
+            self.on_raft_answer(&answer, effects);
         }
-        self.out.answers = answers;
+        self.output.answers = answers;
+
         // Restore before the write that stores the snapshot. If the state machine refuses the
         // snapshot, the old one must stay on the disk.
-        if let Some(snapshot) = self.out.restore.take() {
+        if let Some(snapshot) = self.output.restore.take() {
             self.restore_from_leader(&snapshot, effects)?;
         }
-        if let Some(write) = self.out.write.take() {
+        if let Some(write) = self.output.write.take() {
             let pending = self.driver.begin(&write)?;
             effects.write = Some((write, pending));
         }
-        self.queue_pieces(effects);
-        self.read_pieces(effects);
-        self.release_held(effects);
-        effects.election = self.out.election;
-        effects.heartbeat = self.out.heartbeat;
-        effects.commit = self.out.commit;
+
+        self.queue_received_pieces(effects);
+        self.read_outgoing_pieces(effects);
+        self.release_held_messages(effects);
+
+        effects.election = self.output.election;
+        effects.heartbeat = self.output.heartbeat;
+        effects.commit = self.output.commit;
         Ok(())
     }
 
-    /// Sends the messages whose writes are durable, oldest first. The others stay in order.
-    fn release_held(&mut self, effects: &mut Effects<S>) {
+    /// Sends the messages whose writes are durable, oldest first. Holds the others, in order.
+    fn release_held_messages(&mut self, effects: &mut Effects<S>) {
         let proof = self.driver.proof();
-        let mut all = std::mem::take(&mut self.held);
-        for held in all.drain(..).chain(self.out.messages.drain(..)) {
-            match held.release(&proof) {
+        let mut previously_held = std::mem::take(&mut self.held_messages);
+        for pending in previously_held.drain(..).chain(self.output.messages.drain(..)) {
+            match pending.release(&proof) {
                 Ok(message) => {
                     let address = self.routes.address_of(message.get().to).cloned();
                     effects.sent.push(Sent { message, address });
                 }
-                Err(_) if self.is_hosted && self.held.len() >= HELD_MAX => {}
-                Err(held) => self.held.push(held),
+                Err(_) if self.is_hosted && self.held_messages.len() >= HELD_MAX => {}
+                Err(pending) => self.held_messages.push(pending),
             }
         }
-        if self.held.is_empty() {
+
+        if self.held_messages.is_empty() {
             // Reuses the allocation.
-            self.held = all;
+            self.held_messages = previously_held;
         }
     }
 
-    /// A leader adds the time to its log, if sessions can expire or the state machine uses it.
+    /// Lets a leader append the cluster time, if sessions can expire or the state machine uses it.
     fn update_cluster_time(&mut self, now: LocalTime, observer: &mut impl Observer) {
-        if let Some(time) = self.machine.running_time() {
+        if let Some(time) = self.machine.cluster_time_if_needed() {
             self.raft.absorb(now, Input::SessionsOpen(time), observer);
         } else {
             self.raft.pause_cluster_time();
         }
     }
 
+    /// Applies the committed entries on this thread, unless another thread is responsible for them.
     fn apply_committed<O: Observer>(
         &mut self,
         now: LocalTime,
@@ -420,65 +432,78 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         observer: &mut O,
     ) -> Result<(), NodeError<S::Error>> {
         let volatile = &self.raft.state().volatile;
-        let (commit, applied) = (volatile.commit, volatile.applied);
-        if self.applying == Applying::Apart || commit <= applied || self.machine.if_here().is_none() {
+        let commit = volatile.commit;
+        let applied = volatile.applied;
+        if self.applying == Applying::Apart || commit <= applied || self.is_machine_away() {
             return Ok(());
         }
+
         let check = serial_check(&self.raft);
-        let mut before = self.applied_term();
+        let mut previous_term = self.applied_term();
         let is_observed = observer.is_enabled();
         let mut next = applied.next();
         while next <= commit {
             let run = self.raft.state().persistent.log.run_from(next);
             if run.is_empty() {
+                // The entry was evicted. The host must read it from the disk first.
                 assert!(self.cache.is_some(), "committed entries are in the log");
                 break;
             }
 
             let run = run.ending_before(commit.next());
             next = run.last_index().next();
+
             // A follower usually has no clients that wait for these entries.
             if !is_observed && self.proposals.is_empty() {
-                self.machine.here_mut().apply_all(&run, check);
-                self.machine.here().check()?;
+                self.machine.expect_here_mut().apply_all(&run, check);
+                self.machine.expect_here().check()?;
                 continue;
             }
+
             for (index, entry) in run.iter() {
-                let machine = self.machine.here_mut();
+                let machine = self.machine.expect_here_mut();
                 let execution = machine.apply(index, &entry.payload, check);
                 machine.check()?;
-                self.note_applied(
+                self.on_entry_applied(
                     (index, entry),
                     execution,
-                    (&mut before, index),
+                    &mut previous_term,
+                    index,
                     is_observed,
                     effects,
                 );
             }
         }
-        let through = next.previous();
-        if through > applied {
-            self.raft.absorb(now, Input::Applied(through), observer);
+
+        let last_applied = next.previous();
+        if last_applied > applied {
+            self.raft.absorb(now, Input::Applied(last_applied), observer);
         }
         Ok(())
     }
 
-    /// Completes the requests that waited for an applied entry. The state machine has applied
-    /// everything up to `reached`. `before` is the term of the previous entry.
+    /// Completes the requests that waited for an applied entry, and records the entry if `is_observed`.
+    ///
+    /// The state machine has applied everything up to `applied_through`. `previous_term` is the term of
+    /// the previous entry, and is updated for the next call.
     #[inline]
-    fn note_applied(
+    fn on_entry_applied(
         &mut self,
         (index, entry): (LogIndex, &Entry),
         execution: Execution,
-        (before, reached): (&mut Option<Term>, LogIndex),
+        previous_term: &mut Option<Term>,
+        applied_through: LogIndex,
         is_observed: bool,
         effects: &mut Effects<S>,
     ) {
-        if before.replace(entry.term) != Some(entry.term) {
-            self.end_proposals_before(entry.term, effects);
+        let is_first_of_term = *previous_term != Some(entry.term);
+        *previous_term = Some(entry.term);
+        if is_first_of_term {
+            self.fail_proposals_before_term(entry.term, effects);
         }
+
         let position = LogPosition::new(index, entry.term);
-        self.end_proposals(position, &entry.payload, &execution, reached, effects);
+        self.complete_proposals_at(position, &entry.payload, &execution, applied_through, effects);
         if is_observed {
             effects.applied.push(Applied {
                 position,
@@ -489,6 +514,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     }
 }
 
+/// Returns whether sessions must detect repeated commands. Lessons can switch that rule off.
 fn serial_check(raft: &Raft) -> SerialCheck {
     if raft.checks_serial_numbers() {
         SerialCheck::Kept

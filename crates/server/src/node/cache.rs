@@ -18,27 +18,28 @@ use super::Node;
 use super::budget::{MemoryBudgetShare, OVERHEAD};
 use crate::machine::StateMachine;
 
-/// The least limit for the entries that a leader keeps for its followers, in bytes.
-const KEPT_MIN: u64 = 1 << 30;
+/// The lowest limit for the entries that a leader keeps for its followers, in bytes.
+const MIN_RETAINED_BYTES: u64 = 1 << 30;
 
+/// State of a node that evicts entries from memory.
 #[derive(Debug)]
 pub(crate) struct EntryCache {
-    /// The entries that the host is reading, with the terms in which they were asked for.
-    reading: BTreeMap<LogIndex, Term>,
-    kept_min: u64,
+    /// The first index of each read that the host is running, with the term in which it was requested.
+    pending_reads: BTreeMap<LogIndex, Term>,
+    min_retained_bytes: u64,
 }
 
 impl Default for EntryCache {
     fn default() -> Self {
-        Self::keeping(KEPT_MIN)
+        Self::keeping(MIN_RETAINED_BYTES)
     }
 }
 
 impl EntryCache {
-    pub(crate) fn keeping(kept_min: u64) -> Self {
+    pub(crate) fn keeping(min_retained_bytes: u64) -> Self {
         Self {
-            reading: BTreeMap::new(),
-            kept_min,
+            pending_reads: BTreeMap::new(),
+            min_retained_bytes,
         }
     }
 }
@@ -56,52 +57,53 @@ pub(crate) fn bytes_in_memory(log: &Log) -> u64 {
     log.__private_weight_in_memory() + OVERHEAD * log.last_index().since(log.__private_last_evicted())
 }
 
-/// Returns the entry up to which a log must be evicted, so that at most `bytes` stay in memory. Entries after
-/// `most` stay in any case.
-pub(crate) fn last_to_evict(log: &Log, bytes: u64, most: LogIndex) -> Option<LogIndex> {
-    let mut excess = bytes_in_memory(log).saturating_sub(bytes);
+/// Returns the index up to which entries must be evicted, so that at most `max_bytes` stay in memory.
+/// Entries after `last_evictable` always stay. Returns `None` if nothing can or must be evicted.
+pub(crate) fn last_to_evict(log: &Log, max_bytes: u64, last_evictable: LogIndex) -> Option<LogIndex> {
+    let mut excess_bytes = bytes_in_memory(log).saturating_sub(max_bytes);
     let mut through = None;
-    while excess > 0 {
-        let run = log.run_from(through.unwrap_or(log.__private_last_evicted()).next());
-        if run.is_empty() || run.last_index() > most {
+    while excess_bytes > 0 {
+        let next_index = through.unwrap_or(log.__private_last_evicted()).next();
+        let run = log.run_from(next_index);
+        if run.is_empty() || run.last_index() > last_evictable {
             break;
         }
-        excess = excess.saturating_sub(run.weight() + OVERHEAD * run.len() as u64);
+        excess_bytes = excess_bytes.saturating_sub(run.weight() + OVERHEAD * run.len() as u64);
         through = Some(run.last_index());
     }
     through
 }
 
 impl<M: StateMachine, S: Store> Node<M, S> {
-    /// Frees the oldest entries beyond the share of the cache.
-    pub(super) fn evict(&mut self) {
+    /// Evicts the oldest applied and durable entries, if the log exceeds the cache's share of memory.
+    pub(super) fn evict_cached_entries(&mut self) {
         if self.cache.is_none() {
             return;
         }
+
         let state = self.state();
-        let most = state.volatile.applied.min(state.volatile.durability.through);
-        if let Some(through) = last_to_evict(
-            &state.persistent.log,
-            self.share(MemoryBudgetShare::PART_OF_LOG),
-            most,
-        ) {
+        let last_evictable = state.volatile.applied.min(state.volatile.durability.through);
+        let cache_bytes = self.share(MemoryBudgetShare::PART_OF_LOG);
+        if let Some(through) = last_to_evict(&state.persistent.log, cache_bytes, last_evictable) {
             self.raft.__private_evict(through);
         }
     }
 
     /// Returns the limit for the entries that stay on the disk for followers, in bytes.
     ///
-    /// A link that is faster than the writers carries the snapshot before they have written its size.
-    pub(super) fn kept_for_followers(&self) -> u64 {
+    /// If a link is faster than the writers, it transfers the snapshot before they have appended as many
+    /// bytes as the snapshot has.
+    pub(super) fn max_bytes_kept_for_followers(&self) -> u64 {
         let Some(cache) = &self.cache else {
             return 0;
         };
-        let policy = self.settings.raft.limits.compaction.weight.unwrap_or(0);
-        let snapshot = self.snapshot_bytes().max(policy);
-        cache.kept_min.max(snapshot.saturating_mul(2))
+        let compaction_weight = self.settings.raft.limits.compaction.weight.unwrap_or(0);
+        let snapshot_bytes = self.snapshot_bytes().max(compaction_weight);
+        cache.min_retained_bytes.max(snapshot_bytes.saturating_mul(2))
     }
 
-    /// Returns the entries from which the host must begin to read.
+    /// Returns the indices at which the host must start reading evicted entries. A read is returned only
+    /// once while it runs.
     pub(crate) fn take_reads(&mut self) -> Vec<LogIndex> {
         let term = self.state().persistent.metadata.term;
         let Some(cache) = &mut self.cache else {
@@ -109,9 +111,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         };
 
         let mut missing = self.raft.__private_missing_entries();
-        missing.retain(|index| match cache.reading.entry(*index) {
-            Entry::Vacant(place) => {
-                place.insert(term);
+        // Record the new reads, and leave out the reads that are already running.
+        missing.retain(|index| match cache.pending_reads.entry(*index) {
+            Entry::Vacant(slot) => {
+                slot.insert(term);
                 true
             }
             Entry::Occupied(_) => false,
@@ -119,22 +122,31 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         missing
     }
 
-    /// Takes the result of a read that began at `index`.
+    /// Puts the entries back into memory that the host has read from `index` on.
     pub(crate) fn on_entries_read(
         &mut self,
         index: LogIndex,
-        read: io::Result<Entries>,
+        read_result: io::Result<Entries>,
     ) -> Result<(), MissingEntryError> {
-        let asked = self.cache.as_mut().and_then(|cache| cache.reading.remove(&index));
+        let requested_in_term = self
+            .cache
+            .as_mut()
+            .and_then(|cache| cache.pending_reads.remove(&index));
+
         // A snapshot or another leader may have removed the entry. If not, the next step asks again.
         let persistent = &self.state().persistent;
-        if asked != Some(persistent.metadata.term) || index < persistent.log.first_index() {
+        let is_stale =
+            requested_in_term != Some(persistent.metadata.term) || index < persistent.log.first_index();
+        if is_stale {
             return Ok(());
         }
 
-        let entries = read.map_err(|source| MissingEntryError { index, source })?;
-        if entries.first_index() == index && self.raft.__private_load(&entries) {
-            return Ok(());
+        let entries = read_result.map_err(|source| MissingEntryError { index, source })?;
+        if entries.first_index() == index {
+            let is_loaded = self.raft.__private_load(&entries);
+            if is_loaded {
+                return Ok(());
+            }
         }
         let source = io::Error::other("the store returns other entries than it was given");
         Err(MissingEntryError { index, source })

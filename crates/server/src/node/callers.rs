@@ -8,33 +8,24 @@ use raft_consensus::types::{
 };
 use raft_consensus::{Answer, Input, Observer, ProposalOutcome, ProposalRefusal};
 
-use super::io::answer_of;
+use super::io::answer_bytes;
 use super::{ClientAnswer, Effects, Node, NodeInput};
 use crate::machine::{Execution, StateMachine};
 
 impl<M: StateMachine, S: Store> Node<M, S> {
     /// Returns the requests whose result is not known yet. Reads come last.
     pub fn open_proposals(&self) -> impl Iterator<Item = ProposalId> + '_ {
-        let is_not_read = |id: &ProposalId| !self.queries.contains_key(id);
-        let forwarded = self
-            .raft
-            .state()
-            .volatile
-            .passed_on
-            .iter()
-            .map(|forwarded| forwarded.id);
-        let proposals = self
-            .proposals
-            .iter()
-            .map(|(_, id)| *id)
-            .chain(forwarded)
-            .filter(is_not_read);
-        proposals.chain(self.queries.keys().copied())
+        let is_not_read = |id: &ProposalId| !self.read_queries.contains_key(id);
+        let appended = self.proposals.iter().map(|(_, id)| *id);
+        let passed_on = &self.raft.state().volatile.passed_on;
+        let forwarded = passed_on.iter().map(|request| request.id);
+        let reads = self.read_queries.keys().copied();
+        appended.chain(forwarded).filter(is_not_read).chain(reads)
     }
 
     /// Returns the number of reads that wait for the leader or for an entry.
     pub(crate) fn open_reads(&self) -> usize {
-        self.queries.len()
+        self.read_queries.len()
     }
 
     /// Refuses a request of a client, or one that another server has forwarded.
@@ -62,11 +53,13 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
     }
 
-    pub(super) fn note_answer(&mut self, answer: &Answer, effects: &mut Effects<S>) {
-        let end = match self.checked_outcome(answer) {
+    /// Handles the algorithm's answer to a request. The client gets a final answer now, or the request
+    /// waits for an entry.
+    pub(super) fn on_raft_answer(&mut self, answer: &Answer, effects: &mut Effects<S>) {
+        let client_answer = match self.checked_outcome(answer) {
             ProposalOutcome::Appended(position) => return self.await_entry(answer.id, position, effects),
             ProposalOutcome::ReadAt(index) => {
-                self.ready.insert((index, answer.id));
+                self.reads_awaiting_apply.insert((index, answer.id));
                 return;
             }
             ProposalOutcome::Unknown => ClientAnswer::Unknown,
@@ -76,19 +69,19 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             ProposalOutcome::TransferStarted => ClientAnswer::TransferStarted,
             ProposalOutcome::TransferRefused(reason) => ClientAnswer::TransferRefused(reason),
         };
-        self.queries.remove(&answer.id);
-        effects.answers.push((answer.id, end));
+        self.read_queries.remove(&answer.id);
+        effects.answers.push((answer.id, client_answer));
     }
 
     /// Returns the outcome if it fits the request, and `Unknown` otherwise. Another server answers
     /// a forwarded request, and its answer can be wrong.
     fn checked_outcome(&self, answer: &Answer) -> ProposalOutcome {
         let is_mismatch = match answer.outcome {
-            ProposalOutcome::ReadAt(_) => !self.queries.contains_key(&answer.id),
+            ProposalOutcome::ReadAt(_) => !self.read_queries.contains_key(&answer.id),
             ProposalOutcome::ChangeRefused(_)
             | ProposalOutcome::Joined(_)
             | ProposalOutcome::TransferStarted
-            | ProposalOutcome::TransferRefused(_) => self.queries.contains_key(&answer.id),
+            | ProposalOutcome::TransferRefused(_) => self.read_queries.contains_key(&answer.id),
             ProposalOutcome::Appended(_) | ProposalOutcome::Refused(_) | ProposalOutcome::Unknown => false,
         };
         if is_mismatch {
@@ -98,157 +91,182 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
     }
 
-    /// Waits until the entry is applied. If it was applied before the leader's response arrived,
-    /// its result is unknown. If the log already has a later term at an earlier index, the entry
-    /// can't be committed any more, because terms never decrease in a log.
+    /// Lets a request wait until its entry is applied, or answers it now if waiting is useless.
     fn await_entry(&mut self, id: ProposalId, position: LogPosition, effects: &mut Effects<S>) {
         let LogPosition { index, term } = position;
         let state = self.raft.state();
         let applied = state.volatile.applied;
         // The term of an entry never exceeds the term of the server.
-        let may_be_past = term < state.persistent.metadata.term;
-        let reached = may_be_past
-            .then(|| state.persistent.log.term_at(applied))
-            .flatten();
-        let end = if index <= applied {
-            ClientAnswer::Unknown
-        } else if reached.is_some_and(|reached| reached > term) {
-            ClientAnswer::Overwritten { index }
-        } else if self.proposals.insert(position, id) {
-            return;
+        let is_from_earlier_term = term < state.persistent.metadata.term;
+        let applied_term = if is_from_earlier_term {
+            state.persistent.log.term_at(applied)
         } else {
+            None
+        };
+
+        let client_answer = if index <= applied {
+            // The entry was applied before the leader's response arrived, so its result is gone.
+            ClientAnswer::Unknown
+        } else if applied_term.is_some_and(|applied_term| applied_term > term) {
+            // Terms never decrease in a log, so the entry can't be committed any more.
+            ClientAnswer::Overwritten { index }
+        } else {
+            let is_waiting = self.proposals.insert(position, id);
+            if is_waiting {
+                return;
+            }
+            // Another request already waits for the same entry.
             ClientAnswer::Unknown
         };
-        self.queries.remove(&id);
-        effects.answers.push((id, end));
+        self.read_queries.remove(&id);
+        effects.answers.push((id, client_answer));
     }
 
-    /// Completes the requests that waited for this index, when an entry is applied there. Requests
-    /// for replaced entries get `Overwritten`.
+    /// Completes the requests that waited for the index of an applied entry. Requests whose entry was
+    /// replaced get `Overwritten`.
     #[inline]
-    pub(super) fn end_proposals(
+    pub(super) fn complete_proposals_at(
         &mut self,
         position: LogPosition,
         payload: &Payload,
         execution: &Execution,
-        reached: LogIndex,
+        applied_through: LogIndex,
         effects: &mut Effects<S>,
     ) {
         let LogPosition { index, term } = position;
-        while let Some((entry, id)) = self.proposals.take_through(index) {
-            let query = if self.queries.is_empty() {
+        while let Some((awaited, id)) = self.proposals.pop_first_through(index) {
+            let query = if self.read_queries.is_empty() {
                 None
             } else {
-                self.queries.remove(&id)
+                self.read_queries.remove(&id)
             };
-            let end = match (entry.term == term, query) {
-                (true, None) => end_of(position, payload, execution),
+            let is_same_entry = awaited.term == term;
+            let client_answer = match (is_same_entry, query) {
+                (true, None) => to_client_answer(position, payload, execution),
                 (true, Some(query)) => {
-                    self.answer_read((id, query), reached, effects);
+                    self.answer_read(id, query, applied_through, effects);
                     continue;
                 }
                 (false, _) => ClientAnswer::Overwritten { index },
             };
-            effects.answers.push((id, end));
+            effects.answers.push((id, client_answer));
         }
     }
 
     /// Completes all requests of earlier terms when the first entry of `term` is applied. Terms
     /// never decrease in a log, so their entries can't be committed any more, not even at later
     /// indices.
-    pub(super) fn end_proposals_before(&mut self, term: Term, effects: &mut Effects<S>) {
-        for (LogPosition { index, .. }, id) in self.proposals.take_before(term) {
-            self.queries.remove(&id);
+    pub(super) fn fail_proposals_before_term(&mut self, term: Term, effects: &mut Effects<S>) {
+        for (LogPosition { index, .. }, id) in self.proposals.take_before_term(term) {
+            self.read_queries.remove(&id);
             effects.answers.push((id, ClientAnswer::Overwritten { index }));
         }
     }
 
-    /// Answers requests that have waited too long for an entry. This server may never get it.
-    pub(super) fn end_stalled_waits(
+    /// Times out the requests that have waited too long for an uncommitted entry, because this server may
+    /// never get it. Also tells the host the next deadline.
+    pub(super) fn time_out_stalled_requests(
         &mut self,
         now: LocalTime,
         effects: &mut Effects<S>,
         observer: &mut impl Observer,
     ) {
         let commit = self.raft.state().volatile.commit;
-        let is_read_waiting = self.ready.last().is_some_and(|(index, _)| *index > commit);
-        if !is_read_waiting && !self.proposals.is_past(commit) {
+        let is_read_waiting = self
+            .reads_awaiting_apply
+            .last()
+            .is_some_and(|(index, _)| *index > commit);
+        if !is_read_waiting && !self.proposals.has_any_after(commit) {
             self.waiting_since = None;
         } else if self.waiting_since.is_none() || effects.commit.is_some() {
             self.waiting_since = Some(now);
         }
-        let mut entry_due = self.waiting_since.map(|since| self.raft.entry_wait_end(since));
+
+        let mut entry_deadline = self.waiting_since.map(|since| self.raft.entry_wait_end(since));
         // After a pause, a server must first process the messages that arrived in the meantime.
-        let is_ending = std::mem::take(&mut self.is_ending_waits) || self.raft.is_removed();
-        if entry_due.take_if(|due| is_ending && *due <= now).is_some() {
+        let is_timeout_step = std::mem::take(&mut self.is_ending_waits);
+        let may_time_out = is_timeout_step || self.raft.is_removed();
+        if may_time_out && entry_deadline.is_some_and(|deadline| deadline <= now) {
+            entry_deadline = None;
             self.waiting_since = None;
-            self.end_waits_past(commit, effects, observer);
+            self.time_out_requests_after(commit, effects, observer);
         }
-        effects.waits_due = entry_due.into_iter().chain(self.raft.waits_due(now)).min();
+
+        effects.waits_due = entry_deadline.into_iter().chain(self.raft.waits_due(now)).min();
     }
 
     /// Completes the requests that wait for an entry after the commit index. Reads have no effect,
     /// so they are refused. The result of a command is unknown, because it can still take effect.
-    fn end_waits_past(&mut self, commit: LogIndex, effects: &mut Effects<S>, observer: &mut impl Observer) {
+    fn time_out_requests_after(
+        &mut self,
+        commit: LogIndex,
+        effects: &mut Effects<S>,
+        observer: &mut impl Observer,
+    ) {
         let refusal = self.raft.reason_not_to_serve();
-        let proposals = self.proposals.take_past(commit).into_iter().map(|(_, id)| id);
-        let reads = self.ready.split_off(&(commit.next(), ProposalId::new(0)));
-        let before = effects.answers.len();
+        let proposals = self.proposals.take_after(commit).into_iter().map(|(_, id)| id);
+        let reads = self
+            .reads_awaiting_apply
+            .split_off(&(commit.next(), ProposalId::new(0)));
+
+        let earlier_answers = effects.answers.len();
         for id in proposals.chain(reads.into_iter().map(|(_, id)| id)) {
-            let end = match self.queries.remove(&id) {
+            let client_answer = match self.read_queries.remove(&id) {
                 Some(_) => ClientAnswer::Refused(refusal),
                 None => ClientAnswer::Unknown,
             };
-            effects.answers.push((id, end));
+            effects.answers.push((id, client_answer));
         }
         self.raft
-            .note_ended_waits(effects.answers.len() - before, observer);
+            .note_ended_waits(effects.answers.len() - earlier_answers, observer);
     }
 
     /// Replaces "no effect" by "unknown" for requests that two leaders may have accepted. The other
     /// leader may have executed them.
-    pub(super) fn correct_repeated(&mut self, effects: &mut Effects<S>) {
-        if self.repeated.is_empty() {
+    pub(super) fn mark_repeated_requests_unknown(&mut self, effects: &mut Effects<S>) {
+        if self.repeated_requests.is_empty() {
             return;
         }
-        for (id, end) in &mut effects.answers {
-            if self.repeated.remove(id) && end.denies_effect() {
-                *end = ClientAnswer::Unknown;
+        for (id, client_answer) in &mut effects.answers {
+            let was_repeated = self.repeated_requests.remove(id);
+            if was_repeated && client_answer.denies_effect() {
+                *client_answer = ClientAnswer::Unknown;
             }
         }
     }
 
     /// Answers the reads whose index is applied.
-    pub(super) fn answer_ready(&mut self, effects: &mut Effects<S>) {
+    pub(super) fn answer_applied_reads(&mut self, effects: &mut Effects<S>) {
         let applied = self.raft.state().volatile.applied;
-        while let Some(&(index, id)) = self.ready.first()
+        while let Some(&(index, id)) = self.reads_awaiting_apply.first()
             && !self.is_machine_away()
             && index <= applied
         {
-            self.ready.pop_first();
-            let query = self.queries.remove(&id);
+            self.reads_awaiting_apply.pop_first();
+            let query = self.read_queries.remove(&id);
             let query = query.expect("the query stays until the read is answered");
-            self.answer_read((id, query), applied, effects);
+            self.answer_read(id, query, applied, effects);
         }
     }
 
-    fn answer_read(&mut self, (id, query): (ProposalId, Bytes), applied: LogIndex, effects: &mut Effects<S>) {
-        if let Some(due) = &mut self.due_reads {
-            due.push((id, query));
+    /// Queries the state machine, or queues the read if the host runs the queries.
+    fn answer_read(&mut self, id: ProposalId, query: Bytes, applied: LogIndex, effects: &mut Effects<S>) {
+        if let Some(due_reads) = &mut self.due_reads {
+            due_reads.push((id, query));
         } else {
             let answer = self.machine().query(&query);
             effects.answers.push((id, ClientAnswer::Read { applied, answer }));
         }
     }
 
-    /// Returns the reads that this and every later state may answer. From the first call on, the node
-    /// leaves all queries to its host.
+    /// Returns the reads that may be answered from the current or any later state. After the first call,
+    /// the node leaves all queries to its host.
     pub(crate) fn take_due_reads(&mut self) -> impl Iterator<Item = (ProposalId, Bytes)> {
         self.due_reads.get_or_insert_default().drain(..)
     }
 
-    /// See [`Raft::note_arriving`](raft_consensus::Raft::note_arriving). Requests wait for such a
-    /// message of the leader.
+    /// See [`Raft::note_arriving`](raft_consensus::Raft::note_arriving). While a long message from the
+    /// leader arrives, waiting requests do not time out.
     pub(crate) fn note_arriving(&mut self, now: LocalTime, from: NodeId) {
         self.raft.note_arriving(now, from);
         if self.raft.state().role.leader() == Some(from) {
@@ -256,23 +274,27 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
     }
 
-    /// Requests at a leader wait for the long message that a follower says it is receiving.
-    pub(super) fn note_sign_of_progress(&mut self, now: LocalTime, envelope: &Envelope) {
+    /// Restarts the timeout of waiting requests if a follower reports that a long message is arriving.
+    ///
+    /// The follower reports that with a `StaleTerm` response in the leader's own term.
+    pub(super) fn extend_waits_on_progress(&mut self, now: LocalTime, envelope: &Envelope) {
+        let is_refusal = matches!(
+            envelope.message,
+            Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm)
+        );
         if self.is_hosted
-            && matches!(
-                envelope.message,
-                Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm)
-            )
+            && is_refusal
             && envelope.term == self.raft.state().persistent.metadata.term
+            && self.waiting_since.is_some()
         {
-            self.waiting_since = self.waiting_since.and(Some(now));
+            self.waiting_since = Some(now);
         }
     }
 }
 
 /// Returns the result of a request whose entry was applied.
 #[inline]
-fn end_of(position: LogPosition, payload: &Payload, execution: &Execution) -> ClientAnswer {
+fn to_client_answer(position: LogPosition, payload: &Payload, execution: &Execution) -> ClientAnswer {
     let index = position.index;
     match execution {
         Execution::Refused(reason) => ClientAnswer::SessionRefused {
@@ -287,7 +309,7 @@ fn end_of(position: LogPosition, payload: &Payload, execution: &Execution) -> Cl
         },
         Execution::Nothing | Execution::Expired(_) => ClientAnswer::Done {
             index,
-            answer: answer_of(execution, payload),
+            answer: answer_bytes(execution, payload),
         },
     }
 }

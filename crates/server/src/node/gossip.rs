@@ -8,21 +8,22 @@ use crate::machine::StateMachine;
 
 impl<M: StateMachine, S: Store> Node<M, S> {
     /// Sends the known addresses to a peer. `draw` selects the peer.
-    pub(super) fn gossip(&mut self, now: LocalTime, draw: u64) {
-        if let Some(peer) = self.routes.peer(draw) {
+    pub(super) fn gossip_with_random_peer(&mut self, now: LocalTime, draw: u64) {
+        if let Some(peer) = self.routes.choose_peer(draw) {
             self.greet(now, peer);
         }
     }
 
     /// Sends the known addresses to this peer, which replies.
     pub(crate) fn greet(&mut self, now: LocalTime, peer: NodeId) {
-        self.send_gossip(now, peer, self.routes.push(now));
+        self.send_gossip(now, peer, self.routes.push_message(now));
     }
 
     pub(crate) fn send_gossip(&mut self, now: LocalTime, to: NodeId, gossip: Gossip) {
         self.raft.carry(now, to, gossip);
     }
 
+    /// Merges the routes of a gossip message into the table, and replies to a push.
     pub(super) fn on_gossip(&mut self, now: LocalTime, envelope: Envelope, effects: &mut Effects<S>) {
         let Envelope {
             from, to, message, ..
@@ -30,16 +31,18 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let Message::Gossip(gossip) = message else {
             unreachable!("the caller checked the kind of the message")
         };
-        let own = self.settings.raft.id;
-        let merged = if to == own && from != own {
+
+        let own_id = self.settings.raft.id;
+        let merge_result = if to == own_id && from != own_id {
             self.routes.merge(now, from, gossip.news())
         } else {
             Err(RouteRefusal::NotForUs)
         };
-        match (merged, gossip) {
+
+        match (merge_result, gossip) {
             (Ok(events), Gossip::Push(news)) => {
                 effects.routes.extend(events);
-                self.raft.carry(now, from, self.routes.reply(&news, now));
+                self.raft.carry(now, from, self.routes.reply_message(&news, now));
             }
             (Ok(events), Gossip::Reply(_)) => effects.routes.extend(events),
             (Err(reason), Gossip::Push(_) | Gossip::Reply(_)) => {
@@ -51,7 +54,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
 /// Returns the event for a message of another cluster. The sender can have the same ID as a server
 /// of this cluster.
-pub(super) fn foreign(cluster: ClusterId, envelope: &Envelope) -> RouteEvent {
+pub(super) fn foreign_message_event(cluster: ClusterId, envelope: &Envelope) -> RouteEvent {
     RouteEvent::Foreign {
         from: envelope.from,
         cluster,

@@ -70,7 +70,7 @@ pub fn restore_sync<M, S: Store>(node: &Node<M, S>, sequence: WriteSequence, syn
 impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
     fn export(&self) -> Option<NodeImage> {
         let held = self
-            .held
+            .held_messages
             .iter()
             .map(|held| (held.waits_for(), peek_held_value(held).clone()))
             .collect();
@@ -86,28 +86,30 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
             held,
             proposals,
             executed_again: self.executed_again(),
-            reads: self.reads(),
+            reads: self.export_reads(),
             taking: self.taking(),
             waiting_since: self.waiting_since,
-            repeated: self.repeated.clone(),
+            repeated: self.repeated_requests.clone(),
         })
     }
 
     /// Returns the entries that were executed again since the snapshot, which already includes
     /// earlier ones.
     fn executed_again(&self) -> Vec<LogIndex> {
-        let snapshot = self.raft.state().persistent.snapshot.as_ref();
-        let last = snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index);
-        let again = self.machine.here().executed_again().iter().copied();
-        again.filter(|index| *index > last).collect()
+        let snapshot_index = self.snapshot_index();
+        let indices = self.machine.expect_here().executed_again().iter().copied();
+        indices.filter(|index| *index > snapshot_index).collect()
     }
 
-    fn reads(&self) -> Vec<(ProposalId, Bytes, Option<LogIndex>)> {
+    fn export_reads(&self) -> Vec<(ProposalId, Bytes, Option<LogIndex>)> {
         let index_of = |id: ProposalId| {
-            let ready = self.ready.iter().find(|(_, waiting)| *waiting == id);
+            let ready = self
+                .reads_awaiting_apply
+                .iter()
+                .find(|(_, waiting)| *waiting == id);
             ready.map(|(index, _)| *index)
         };
-        let queries = self.queries.iter();
+        let queries = self.read_queries.iter();
         queries
             .map(|(id, query)| (*id, query.clone(), index_of(*id)))
             .collect()
@@ -132,57 +134,64 @@ impl<M: StateMachine + Default, D: Disk> Node<M, Wal<D>> {
                 "the initial configurations of the node and of the cluster differ",
             ));
         }
+
         let recovered = Wal::inspect(&disk, settings.identity())?;
         check_recovered(&recovered, &state.persistent)?;
         let wal = Wal::restore(disk, settings.identity(), settings.wal, wal)?;
-        let (id, incarnation) = (settings.raft.id, settings.raft.incarnation);
-        let (begun, flushed) = (state.volatile.durability.begun, state.volatile.durability.flushed);
+
+        let id = settings.raft.id;
+        let incarnation = settings.raft.incarnation;
+        let begun = state.volatile.durability.begun;
+        let flushed = state.volatile.durability.flushed;
         let routes = settings.routes.clone();
         let raft = Raft::resume(settings.raft.clone(), state)?;
+
         let held = held.into_iter().map(|(waits_for, envelope)| {
-            let is_own = envelope.from == id && envelope.to != id;
-            let held = restore_held_value(id, incarnation, waits_for, begun, envelope);
-            held.filter(|_| is_own && waits_for > flushed)
+            let is_outgoing = envelope.from == id && envelope.to != id;
+            let pending = restore_held_value(id, incarnation, waits_for, begun, envelope)?;
+            (is_outgoing && waits_for > flushed).then_some(pending)
         });
         let held = held.collect::<Option<Vec<_>>>();
         let held = held.ok_or(StartError::Image(
             "a held message has a wrong sender or receiver, or waits for a write that is not running",
         ))?;
         let (driver, _) = restore_driver(wal, id, incarnation, begun, flushed);
-        let (machine, taking) = replayed(raft.state(), taking, &executed_again)?;
-        let proposals = open_proposals(proposals, raft.state())?;
+
+        let (machine, snapshot_in_progress) = rebuild_machine(raft.state(), taking, &executed_again)?;
+        let proposals = import_proposals(proposals, raft.state())?;
         check_reads(&reads, &proposals, raft.state())?;
-        let ready = reads
+        let reads_awaiting_apply = reads
             .iter()
             .filter_map(|(id, _, index)| Some(((*index)?, *id)))
             .collect();
-        let queries = reads.into_iter().map(|(id, query, _)| (id, query)).collect();
+        let read_queries = reads.into_iter().map(|(id, query, _)| (id, query)).collect();
+
         Ok(Self {
             settings,
             raft,
             routes,
             driver,
-            held,
+            held_messages: held,
             machine: StateMachineLocation::Here(machine),
             applying: Applying::Here,
-            taking,
-            to_restore: None,
+            snapshot_in_progress,
+            snapshot_to_restore: None,
             is_hosted: false,
             due_reads: None,
             is_snapshot_wanted: false,
             snapshot_retry: super::Backoff::default(),
-            backlog: SnapshotPieceBacklog::default(),
+            piece_backlog: SnapshotPieceBacklog::default(),
             budget: super::MemoryBudget::Unlimited,
             refuses_snapshots: false,
             cache: None,
             volume: super::VolumeState::default(),
             proposals,
-            queries,
-            ready,
+            read_queries,
+            reads_awaiting_apply,
             waiting_since,
             is_ending_waits: false,
-            repeated,
-            out: Output::default(),
+            repeated_requests: repeated,
+            output: Output::default(),
         })
     }
 }
@@ -199,14 +208,15 @@ fn check_recovered(recovered: &Recovered, memory: &Persistent) -> Result<(), Sta
     }
 }
 
-fn open_proposals(
-    listed: Vec<(LogIndex, Term, ProposalId)>,
+fn import_proposals(
+    saved_proposals: Vec<(LogIndex, Term, ProposalId)>,
     state: &State,
 ) -> Result<OpenProposals, StartError> {
     let mut proposals = OpenProposals::default();
-    for (index, term, id) in listed {
+    for (index, term, id) in saved_proposals {
         let is_open = index > state.volatile.applied;
-        if !is_open || !proposals.insert(LogPosition::new(index, term), id) {
+        let was_added = is_open && proposals.insert(LogPosition::new(index, term), id);
+        if !was_added {
             return Err(StartError::Image(
                 "a proposal waits for an applied entry, or two proposals wait for the same entry",
             ));
@@ -222,19 +232,20 @@ fn check_reads(
     proposals: &OpenProposals,
     state: &State,
 ) -> Result<(), StartError> {
-    let in_rounds: Vec<ProposalId> = match &state.role {
+    let reads_in_rounds: Vec<ProposalId> = match &state.role {
         Role::Leader(leader) => {
             let callers = leader.reading.waiting.iter().map(|read| read.caller);
-            let here = callers.filter_map(|caller| match caller {
+            let local_ids = callers.filter_map(|caller| match caller {
                 Caller::Here(id) => Some(id),
                 Caller::At(_) => None,
             });
-            here.collect()
+            local_ids.collect()
         }
         Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => Vec::new(),
     };
-    let waits = |(id, _, index): &(ProposalId, Bytes, Option<LogIndex>)| {
-        let rounds = in_rounds.iter().filter(|waiting| *waiting == id).count();
+
+    let waits_for_one_event = |(id, _, index): &(ProposalId, Bytes, Option<LogIndex>)| {
+        let rounds = reads_in_rounds.iter().filter(|waiting| *waiting == id).count();
         let entries = proposals.iter().filter(|(_, waiting)| waiting == id).count();
         let forwarded = state.volatile.passed_on.iter();
         let forwarded = forwarded.filter(|forwarded| forwarded.id == *id).count();
@@ -243,8 +254,9 @@ fn check_reads(
         is_open && rounds + entries + forwarded + usize::from(index.is_some()) == 1
     };
     let is_read = |id: &ProposalId| reads.iter().any(|(read, _, _)| read == id);
-    if reads.iter().all(waits)
-        && in_rounds.iter().all(is_read)
+
+    if reads.iter().all(waits_for_one_event)
+        && reads_in_rounds.iter().all(is_read)
         && reads.is_sorted_by(|(earlier, ..), (later, ..)| earlier < later)
     {
         Ok(())
@@ -257,36 +269,44 @@ fn check_reads(
 
 /// Rebuilds the state machine from the snapshot and the applied part of the log. Also restarts the
 /// snapshot that was being taken at its index.
-fn replayed<M: StateMachine + Default>(
+fn rebuild_machine<M: StateMachine + Default>(
     state: &State,
-    taking: Option<LogIndex>,
+    in_progress_at: Option<LogIndex>,
     executed_again: &[LogIndex],
 ) -> Result<(Sessions<M>, Option<SnapshotInProgress>), StartError> {
-    let (mut machine, mut begun) = (Sessions::around(M::default()), None);
+    let mut machine = Sessions::around(M::default());
     let snapshot = state.persistent.snapshot.as_ref();
-    let first = snapshot.map(|snapshot| snapshot.last.index.next());
-    let first = first.unwrap_or(LogIndex::GENESIS.next());
-    let is_possible = |index: LogIndex| index >= first && index <= state.volatile.applied;
-    if !taking.is_none_or(is_possible) {
+    let first_index = snapshot
+        .map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index)
+        .next();
+    let is_replayed = |index: LogIndex| index >= first_index && index <= state.volatile.applied;
+    if !in_progress_at.is_none_or(is_replayed) {
         return Err(StartError::Image(
             "the snapshot that is being taken must end at an applied entry",
         ));
     }
+
     if let Some(snapshot) = snapshot {
         snapshot::restore(&mut machine, &snapshot.data)?;
     }
-    let applied = state.persistent.log.iter();
-    let applied = applied.skip_while(|(index, _)| *index < first);
-    for (index, entry) in applied.take_while(|(index, _)| *index <= state.volatile.applied) {
+
+    let mut snapshot_in_progress = None;
+    let applied_entries = state
+        .persistent
+        .log
+        .iter()
+        .skip_while(|(index, _)| *index < first_index)
+        .take_while(|(index, _)| *index <= state.volatile.applied);
+    for (index, entry) in applied_entries {
         let check = if executed_again.contains(&index) {
             SerialCheck::Broken
         } else {
             SerialCheck::Kept
         };
         machine.apply(index, &entry.payload, check);
-        if taking == Some(index) {
-            begun = Some(SnapshotInProgress::begin(&mut machine, index));
+        if in_progress_at == Some(index) {
+            snapshot_in_progress = Some(SnapshotInProgress::begin(&mut machine, index));
         }
     }
-    Ok((machine, begun))
+    Ok((machine, snapshot_in_progress))
 }

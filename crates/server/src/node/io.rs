@@ -145,12 +145,12 @@ pub struct Applied {
 impl Applied {
     /// Returns the answer for the client that proposed the entry.
     pub fn answer(&self) -> Bytes {
-        answer_of(&self.execution, &self.payload)
+        answer_bytes(&self.execution, &self.payload)
     }
 }
 
 /// Returns the answer for the client that proposed the entry.
-pub(super) fn answer_of(execution: &Execution, payload: &Payload) -> Bytes {
+pub(super) fn answer_bytes(execution: &Execution, payload: &Payload) -> Bytes {
     match (execution, payload) {
         (Execution::Executed(answer) | Execution::Repeated(answer), _) => answer.clone(),
         (Execution::Opened(session) | Execution::Closed(session), _) => Bytes::from(session.to_string()),
@@ -160,7 +160,8 @@ pub(super) fn answer_of(execution: &Execution, payload: &Payload) -> Bytes {
     }
 }
 
-/// Answer to a client. It is final, unlike a [`ProposalOutcome`](raft_consensus::ProposalOutcome).
+/// The answer to a client's request. It is final, unlike a
+/// [`ProposalOutcome`](raft_consensus::ProposalOutcome).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ClientAnswer {
     /// The command was executed.
@@ -174,7 +175,7 @@ pub enum ClientAnswer {
     SessionRefused {
         /// Index of the entry.
         index: LogIndex,
-        /// Reason.
+        /// Why the command was not executed.
         reason: SessionRefusal,
     },
     /// The session is open.
@@ -279,11 +280,12 @@ pub enum NodeError<E: std::error::Error + 'static = WalError> {
     /// The state machine refused the snapshot of the leader. Nothing was written, so the node can
     /// start again with its old state. Or it [failed](crate::machine::StateMachine::try_apply) to apply
     /// a command, which is a [`RestoreError::Io`].
-    #[error("{}", describe(.0))]
+    #[error("{}", describe_machine_error(.0))]
     Machine(#[from] RestoreError),
 }
 
-fn describe(error: &RestoreError) -> String {
+/// Returns the message of [`NodeError::Machine`], which covers both a failed command and a failed restore.
+fn describe_machine_error(error: &RestoreError) -> String {
     if let RestoreError::Io(error) = error
         && let Some(cause) = error.get_ref()
         && cause.is::<crate::machine::ApplyError>()

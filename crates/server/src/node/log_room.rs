@@ -30,26 +30,28 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.log_limit().saturating_sub(self.log_bytes())
     }
 
-    /// Returns the answer to a writer if the log fills its memory.
+    /// Returns the refusal for new writes if the log fills its share of memory, or `None`.
     pub(crate) fn refusal_of_log(&self) -> Option<ProposalRefusal> {
-        let (weight, limit) = (self.log_bytes(), self.log_limit());
+        let weight = self.log_bytes();
+        let limit = self.log_limit();
         (weight >= limit).then_some(ProposalRefusal::TooMuchUncommitted { weight, limit })
     }
 
-    /// Lets the leader wait while the log is full.
+    /// Tells the algorithm how much room the log has, so that a full follower makes its leader wait.
     pub(super) fn throttle_leader(&mut self) {
         if self.budget == MemoryBudget::Unlimited {
             return;
         }
 
-        // After a restart, no entry is known to be committed, and only an acknowledgement changes that.
+        // Throttle only if committed entries can still free memory. After a restart, no entry is known to
+        // be committed, and only an acknowledgement changes that.
         let volatile = &self.state().volatile;
-        let freed = if self.needs_snapshots_for_memory() {
+        let freed_through = if self.needs_snapshots_for_memory() {
             self.snapshot_index()
         } else {
             volatile.applied
         };
-        let is_memory_full = volatile.commit > freed && self.room_in_memory() == 0;
+        let is_memory_full = volatile.commit > freed_through && self.room_in_memory() == 0;
 
         // The reserve is for the entries that can end the shortage, such as the no-op of a new leader.
         let room = if is_memory_full && self.log_bytes() >= self.share(MemoryBudgetShare::LOG_WITH_RESERVE) {
@@ -62,16 +64,17 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.raft.__private_throttle(room);
     }
 
+    /// Returns the log's share of the memory limit in the current role, in bytes.
     fn log_limit(&self) -> u64 {
-        let leads = matches!(self.state().role, Role::Leader(_));
-        self.share(if leads {
+        let is_leader = matches!(self.state().role, Role::Leader(_));
+        self.share(if is_leader {
             MemoryBudgetShare::LEADERS_LOG
         } else {
             MemoryBudgetShare::FOLLOWERS_LOG
         })
     }
 
-    /// Returns what the log counts towards the limit.
+    /// Returns the bytes of the log that count towards the memory limit.
     pub(super) fn log_bytes(&self) -> u64 {
         let log = &self.state().persistent.log;
         if self.cache.is_some() {

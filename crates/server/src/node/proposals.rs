@@ -11,22 +11,26 @@ use raft_consensus::types::{LogIndex, LogPosition, ProposalId, Term};
 /// after a change of leader.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OpenProposals {
-    open: VecDeque<(LogPosition, ProposalId)>,
+    queue: VecDeque<(LogPosition, ProposalId)>,
 }
 
 impl OpenProposals {
     /// Adds a request. Returns false and changes nothing if another one waits for the same entry.
     #[inline]
     pub(super) fn insert(&mut self, entry: LogPosition, id: ProposalId) -> bool {
-        let key = order(entry);
-        if self.open.back().is_none_or(|(last, _)| order(*last) < key) {
-            self.open.push_back((entry, id));
+        let key = sort_key(entry);
+        if self.queue.back().is_none_or(|(last, _)| sort_key(*last) < key) {
+            self.queue.push_back((entry, id));
             return true;
         }
-        match self.open.binary_search_by_key(&key, |(open, _)| order(*open)) {
+
+        match self
+            .queue
+            .binary_search_by_key(&key, |(awaited, _)| sort_key(*awaited))
+        {
             Ok(_) => false,
-            Err(place) => {
-                self.open.insert(place, (entry, id));
+            Err(offset) => {
+                self.queue.insert(offset, (entry, id));
                 true
             }
         }
@@ -34,45 +38,48 @@ impl OpenProposals {
 
     /// Removes and returns the first request, if its entry is at or before `index`.
     #[inline]
-    pub(super) fn take_through(&mut self, index: LogIndex) -> Option<(LogPosition, ProposalId)> {
-        let is_reached = |(entry, _): &&(LogPosition, ProposalId)| entry.index <= index;
-        self.open.front().filter(is_reached)?;
-        self.open.pop_front()
+    pub(super) fn pop_first_through(&mut self, index: LogIndex) -> Option<(LogPosition, ProposalId)> {
+        let (entry, _) = self.queue.front()?;
+        if entry.index > index {
+            return None;
+        }
+        self.queue.pop_front()
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.open.is_empty()
+        self.queue.is_empty()
     }
 
     /// True if a request waits for an entry after `index`.
-    pub(super) fn is_past(&self, index: LogIndex) -> bool {
-        self.open.back().is_some_and(|(entry, _)| entry.index > index)
+    pub(super) fn has_any_after(&self, index: LogIndex) -> bool {
+        self.queue.back().is_some_and(|(entry, _)| entry.index > index)
     }
 
     /// Removes and returns the requests that wait for an entry after `index`.
-    pub(super) fn take_past(&mut self, index: LogIndex) -> VecDeque<(LogPosition, ProposalId)> {
-        let first = self.open.partition_point(|(entry, _)| entry.index <= index);
-        self.open.split_off(first)
+    pub(super) fn take_after(&mut self, index: LogIndex) -> VecDeque<(LogPosition, ProposalId)> {
+        let first = self.queue.partition_point(|(entry, _)| entry.index <= index);
+        self.queue.split_off(first)
     }
 
     /// Removes and returns the requests that wait for an entry of a term before `term`.
-    pub(super) fn take_before(&mut self, term: Term) -> Vec<(LogPosition, ProposalId)> {
+    pub(super) fn take_before_term(&mut self, term: Term) -> Vec<(LogPosition, ProposalId)> {
         let is_earlier = |(entry, _): &(LogPosition, ProposalId)| entry.term < term;
-        if !self.open.iter().any(is_earlier) {
+        if !self.queue.iter().any(is_earlier) {
             return Vec::new();
         }
-        let (earlier, open): (Vec<_>, Vec<_>) = self.open.drain(..).partition(is_earlier);
-        self.open = open.into();
+
+        let (earlier, remaining): (Vec<_>, Vec<_>) = self.queue.drain(..).partition(is_earlier);
+        self.queue = remaining.into();
         earlier
     }
 
     /// Iterates over all requests in order.
     pub(super) fn iter(&self) -> impl Iterator<Item = &(LogPosition, ProposalId)> {
-        self.open.iter()
+        self.queue.iter()
     }
 }
 
-fn order(entry: LogPosition) -> (LogIndex, Term) {
+fn sort_key(entry: LogPosition) -> (LogIndex, Term) {
     (entry.index, entry.term)
 }
 
@@ -97,9 +104,9 @@ mod tests {
         let ids = |taken: Vec<(LogPosition, ProposalId)>| -> Vec<u64> {
             taken.into_iter().map(|(_, id)| id.number()).collect()
         };
-        let through = std::iter::from_fn(|| proposals.take_through(LogIndex::new(5)));
+        let through = std::iter::from_fn(|| proposals.pop_first_through(LogIndex::new(5)));
         assert_eq!(ids(through.collect()), [0, 3]);
-        assert_eq!(ids(proposals.take_before(Term::new(3))), [1, 2]);
+        assert_eq!(ids(proposals.take_before_term(Term::new(3))), [1, 2]);
         assert_eq!(ids(proposals.iter().copied().collect()), [4]);
     }
 }

@@ -53,9 +53,9 @@ impl KnownRoute {
     /// larger address wins, so that all servers decide alike. For equal addresses, the younger news
     /// wins.
     fn is_beaten_by(&self, news: &RouteNews, now: LocalTime) -> bool {
-        let own = (self.route.version, &self.route.address);
-        let theirs = (news.route.version, &news.route.address);
-        theirs > own || (theirs == own && news.age.min(MAX_AGE) < self.age_at(now))
+        let known_rank = (self.route.version, &self.route.address);
+        let news_rank = (news.route.version, &news.route.address);
+        news_rank > known_rank || (news_rank == known_rank && news.age.min(MAX_AGE) < self.age_at(now))
     }
 }
 
@@ -85,7 +85,7 @@ pub enum RouteEvent {
     Refused {
         /// Sender of the message.
         from: NodeId,
-        /// Reason.
+        /// Why the message is invalid.
         reason: RouteRefusal,
     },
     /// The server ignored a message from another cluster.
@@ -125,10 +125,11 @@ impl Routes {
     /// among the others, too many routes, or invalid values.
     pub fn of(id: NodeId, own: Route, known: NodeMap<KnownRoute>) -> Option<Self> {
         let routes = known.values().map(|known| &known.route).chain([&own]);
-        let are_possible = routes.map(|route| route.version).all(RouteVersion::is_possible);
-        let are_young = known.values().all(|known| known.age <= MAX_AGE);
-        let is_table = are_possible && are_young && !known.contains_key(&id) && known.len() <= ROUTES_MOST;
-        is_table.then_some(Self { id, own, known })
+        let are_versions_valid = routes.map(|route| route.version).all(RouteVersion::is_possible);
+        let are_ages_valid = known.values().all(|known| known.age <= MAX_AGE);
+        let is_valid =
+            are_versions_valid && are_ages_valid && !known.contains_key(&id) && known.len() <= ROUTES_MOST;
+        is_valid.then_some(Self { id, own, known })
     }
 
     /// Returns the server that owns the table.
@@ -163,9 +164,9 @@ impl Routes {
         }
     }
 
-    /// Increases the version of the own route at a start, so that it wins over what other servers
+    /// Increases the version of this server's route at a start, so that it wins over what other servers
     /// know.
-    pub(super) fn restart(&mut self, incarnation: Incarnation) {
+    pub(super) fn raise_version_at_start(&mut self, incarnation: Incarnation) {
         let fresh = RouteVersion {
             incarnation,
             change: 0,
@@ -187,29 +188,32 @@ impl Routes {
     }
 
     /// Returns the peer that the random number `draw` selects, or `None` if no peer is known.
-    pub(super) fn peer(&self, draw: u64) -> Option<NodeId> {
-        let place = draw.checked_rem(self.known.len() as u64)?;
-        self.known.keys().nth(usize::try_from(place).ok()?).copied()
+    pub(super) fn choose_peer(&self, draw: u64) -> Option<NodeId> {
+        let offset = draw.checked_rem(self.known.len() as u64)?;
+        self.known.keys().nth(usize::try_from(offset).ok()?).copied()
     }
 
     /// Returns a push message with all known routes and the server's own.
-    pub(super) fn push(&self, now: LocalTime) -> Gossip {
+    pub(super) fn push_message(&self, now: LocalTime) -> Gossip {
         let mut news = vec![self.own_news()];
-        news.extend(self.known.iter().map(|known| news_of(known, now)));
+        news.extend(self.known.iter().map(|known| to_route_news(known, now)));
         Gossip::Push(news)
     }
 
-    /// Returns a reply with the routes that are newer than in `theirs`. It always includes the
+    /// Returns a reply with the routes that are newer than in `peer_news`. It always includes the
     /// server's own route, to refresh its age.
-    pub(super) fn reply(&self, theirs: &[RouteNews], now: LocalTime) -> Gossip {
-        let is_news = |node: &NodeId, known: &KnownRoute| {
-            let mut of_node = theirs.iter().filter(|news| news.node == *node);
-            let own = (known.route.version, &known.route.address);
-            of_node.all(|news| (news.route.version, &news.route.address) < own)
+    pub(super) fn reply_message(&self, peer_news: &[RouteNews], now: LocalTime) -> Gossip {
+        let is_newer_than_peers = |node: &NodeId, known: &KnownRoute| {
+            let mut news_of_node = peer_news.iter().filter(|news| news.node == *node);
+            let known_rank = (known.route.version, &known.route.address);
+            news_of_node.all(|news| (news.route.version, &news.route.address) < known_rank)
         };
-        let newer = self.known.iter().filter(|(node, known)| is_news(node, known));
+        let newer = self
+            .known
+            .iter()
+            .filter(|(node, known)| is_newer_than_peers(node, known));
         let mut news = vec![self.own_news()];
-        news.extend(newer.map(|known| news_of(known, now)));
+        news.extend(newer.map(|known| to_route_news(known, now)));
         Gossip::Reply(news)
     }
 
@@ -233,22 +237,28 @@ impl Routes {
         from: NodeId,
         news: &[RouteNews],
     ) -> Result<Vec<RouteEvent>, RouteRefusal> {
-        self.check(news)?;
-        let events = news.iter().filter_map(|news| {
-            if news.node == self.id {
-                self.correct_own_route(from, &news.route)
+        self.validate_news(news)?;
+
+        let mut events = Vec::new();
+        for route_news in news {
+            let event = if route_news.node == self.id {
+                self.correct_own_route(from, &route_news.route)
             } else {
-                self.take(now, from, news)
+                self.adopt_if_better(now, from, route_news)
+            };
+            if let Some(event) = event {
+                events.push(event);
             }
-        });
-        Ok(events.collect())
+        }
+        Ok(events)
     }
 
-    fn check(&self, news: &[RouteNews]) -> Result<(), RouteRefusal> {
+    fn validate_news(&self, news: &[RouteNews]) -> Result<(), RouteRefusal> {
         let unknown = news.iter().filter(|news| !self.known.contains_key(&news.node));
         if news.len() > ROUTES_MOST + 1 || self.known.len() + unknown.count() > ROUTES_MOST + 1 {
             return Err(RouteRefusal::TooMany);
         }
+
         let mut versions = news.iter().map(|news| news.route.version);
         if versions.all(RouteVersion::is_possible) {
             Ok(())
@@ -257,36 +267,44 @@ impl Routes {
         }
     }
 
-    fn take(&mut self, now: LocalTime, from: NodeId, news: &RouteNews) -> Option<RouteEvent> {
+    /// Stores `news` if it beats the known route. Returns an event if the address has changed.
+    fn adopt_if_better(&mut self, now: LocalTime, from: NodeId, news: &RouteNews) -> Option<RouteEvent> {
         let known = self.known.get(&news.node);
         if known.is_some_and(|known| !known.is_beaten_by(news, now)) {
             return None;
         }
+
         let before = known.map(|known| known.route.address.clone());
         self.note(now, news.clone());
-        (before.as_ref() != Some(&news.route.address)).then(|| RouteEvent::Learned {
+
+        if before.as_ref() == Some(&news.route.address) {
+            return None;
+        }
+        Some(RouteEvent::Learned {
             news: news.clone(),
             from,
             before,
         })
     }
 
-    fn correct_own_route(&mut self, from: NodeId, theirs: &Route) -> Option<RouteEvent> {
-        let is_newer = theirs.version > self.own.version;
-        let is_disputed = theirs.version == self.own.version && theirs.address != self.own.address;
+    /// Overrules a peer's wrong route to this server, by raising the version of the real route above it.
+    fn correct_own_route(&mut self, from: NodeId, claimed: &Route) -> Option<RouteEvent> {
+        let is_newer = claimed.version > self.own.version;
+        let is_disputed = claimed.version == self.own.version && claimed.address != self.own.address;
         if !is_newer && !is_disputed {
             return None;
         }
-        self.own.version = theirs.version.next();
+
+        self.own.version = claimed.version.next();
         Some(RouteEvent::Defended {
             from,
-            wrong: theirs.address.clone(),
+            wrong: claimed.address.clone(),
             version: self.own.version,
         })
     }
 }
 
-fn news_of((node, known): (&NodeId, &KnownRoute), now: LocalTime) -> RouteNews {
+fn to_route_news((node, known): (&NodeId, &KnownRoute), now: LocalTime) -> RouteNews {
     RouteNews {
         node: *node,
         route: known.route.clone(),

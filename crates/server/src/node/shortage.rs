@@ -28,19 +28,22 @@ pub enum Shortage {
 }
 
 impl<M: StateMachine, S: Store> Node<M, S> {
-    /// True if this leader's disk has stored nothing for `time`, while that of a follower works.
-    pub(crate) fn is_disk_stalled(&self, now: LocalTime, time: Duration) -> bool {
-        self.raft.__private_is_disk_stalled(now, time)
+    /// True if this leader's disk has stored nothing for `duration`, while that of a follower works.
+    pub(crate) fn is_disk_stalled(&self, now: LocalTime, duration: Duration) -> bool {
+        self.raft.__private_is_disk_stalled(now, duration)
     }
 
+    /// Returns why the server can't take writes, or `None` if it can.
     pub(crate) fn shortage(&self, now: LocalTime) -> Option<Shortage> {
         // A full disk or a stalled majority also fills the memory, so name these causes first.
         if self.volume.is_short() || self.is_log_stuck() {
             Some(Shortage::Disk)
         } else if self.raft.__private_lacks_storing_majority(now) {
             Some(Shortage::Majority)
+        } else if self.room_in_memory() == 0 {
+            Some(Shortage::Memory)
         } else {
-            (self.room_in_memory() == 0).then_some(Shortage::Memory)
+            None
         }
     }
 }

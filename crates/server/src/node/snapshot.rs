@@ -46,9 +46,9 @@ use crate::machine::{
 };
 
 /// Section of the client sessions. Left out if there never was a session.
-const SESSIONS: &str = "sessions";
+const SESSIONS_SECTION: &str = "sessions";
 /// Section of the state machine.
-const MACHINE: &str = "machine";
+const MACHINE_SECTION: &str = "machine";
 
 /// Stands for the length of a section that ends with the data.
 const TO_THE_END: &str = "*";
@@ -75,7 +75,9 @@ pub(super) struct SnapshotInProgress {
 /// Progress of a snapshot.
 #[derive(Debug)]
 enum SnapshotStage {
+    /// The state machine is working on it.
     Taking(SnapshotTask),
+    /// The state machine has finished or failed.
     Taken(Result<(), SnapshotError>),
     /// The host writes the file.
     Writing,
@@ -98,13 +100,13 @@ impl SnapshotInProgress {
 pub fn encode(sessions: &SessionTable, machine: &[u8]) -> Bytes {
     let mut data = BytesMut::with_capacity(machine.len() + 32);
     write_sessions(&mut data, sessions);
-    write_section(&mut data, MACHINE, machine);
+    write_section(&mut data, MACHINE_SECTION, machine);
     data.freeze()
 }
 
 fn write_sessions(data: &mut BytesMut, sessions: &SessionTable) {
     if *sessions != SessionTable::default() {
-        write_section(data, SESSIONS, &sessions.encode());
+        write_section(data, SESSIONS_SECTION, &sessions.encode());
     }
 }
 
@@ -127,43 +129,73 @@ pub fn decode(data: &Bytes) -> Result<(SessionTable, Bytes), RestoreError> {
 /// Reads everything before the bytes of the state machine. `length` is the length of the data.
 fn read_sessions(data: &mut impl BufRead, length: u64) -> Result<SessionTable, RestoreError> {
     let malformed = || RestoreError::Malformed("the sections of the snapshot are invalid");
-    let (name, bytes, mut rest) = read_header(data, length)?;
-    if name != SESSIONS {
-        return (name == MACHINE && bytes == rest)
-            .then(SessionTable::default)
-            .ok_or_else(malformed);
+    let first = read_header(data, length)?;
+    if first.name != SESSIONS_SECTION {
+        if !first.is_final_machine_section() {
+            return Err(malformed());
+        }
+        return Ok(SessionTable::default());
     }
-    let mut sessions = Vec::new();
-    data.take(bytes).read_to_end(&mut sessions)?;
-    rest -= bytes;
-    let table = SessionTable::decode(&sessions).filter(|(_, more)| more.is_empty());
-    let (table, _) = table.ok_or_else(malformed)?;
+
+    let mut encoded_table = Vec::new();
+    data.take(first.length).read_to_end(&mut encoded_table)?;
+    let Some((table, [])) = SessionTable::decode(&encoded_table) else {
+        return Err(malformed());
+    };
     // Equal states must have equal bytes.
-    let is_canonical = table != SessionTable::default() && table.encode() == sessions;
-    let (name, bytes, rest) = read_header(data, rest)?;
-    let is_whole = is_canonical && name == MACHINE && bytes == rest;
-    is_whole.then_some(table).ok_or_else(malformed)
+    let is_canonical = table != SessionTable::default() && table.encode() == encoded_table;
+
+    let second = read_header(data, first.remaining_bytes - first.length)?;
+    if !is_canonical || !second.is_final_machine_section() {
+        return Err(malformed());
+    }
+    Ok(table)
 }
 
-/// Reads the first line of a section. Returns its name, its length, and how many bytes of `left`
-/// follow the line.
-fn read_header(data: &mut impl BufRead, left: u64) -> Result<(String, u64, u64), RestoreError> {
+/// The first line of a section, such as `sessions 120`.
+struct SectionHeader {
+    name: String,
+    /// Length of the section in bytes. Never more than `remaining_bytes`.
+    length: u64,
+    /// The number of bytes of the snapshot that follow this line.
+    remaining_bytes: u64,
+}
+
+impl SectionHeader {
+    /// True if this is the state machine's section, and nothing follows it.
+    fn is_final_machine_section(&self) -> bool {
+        self.name == MACHINE_SECTION && self.length == self.remaining_bytes
+    }
+}
+
+/// Reads the first line of a section. `unread_bytes` is the length of `data`, including that line.
+fn read_header(data: &mut impl BufRead, unread_bytes: u64) -> Result<SectionHeader, RestoreError> {
     let malformed = || RestoreError::Malformed("the sections of the snapshot can't be read");
     let mut line = Vec::new();
     data.take(MAX_HEADER_BYTES).read_until(b'\n', &mut line)?;
-    let rest = left.checked_sub(line.len() as u64).ok_or_else(malformed)?;
-    let text = std::str::from_utf8(&line).ok();
-    let text = text.and_then(|line| line.strip_suffix('\n')?.split_once(' '));
-    let (name, length) = text.ok_or_else(malformed)?;
-    let bytes = match length {
-        TO_THE_END if name == MACHINE => Some(rest),
-        _ => length
-            .parse()
-            .ok()
-            .filter(|bytes: &u64| bytes.to_string() == length),
+    let remaining_bytes = unread_bytes
+        .checked_sub(line.len() as u64)
+        .ok_or_else(malformed)?;
+
+    let line = std::str::from_utf8(&line).map_err(|_| malformed())?;
+    let line = line.strip_suffix('\n').ok_or_else(malformed)?;
+    let (name, length_text) = line.split_once(' ').ok_or_else(malformed)?;
+
+    let length = if length_text == TO_THE_END && name == MACHINE_SECTION {
+        remaining_bytes
+    } else {
+        // Accept only the form that is written: `3`, but not `03` or `+3`.
+        let length: u64 = length_text.parse().map_err(|_| malformed())?;
+        if length.to_string() != length_text || length > remaining_bytes {
+            return Err(malformed());
+        }
+        length
     };
-    let bytes = bytes.filter(|bytes| *bytes <= rest).ok_or_else(malformed)?;
-    Ok((name.to_owned(), bytes, rest))
+    Ok(SectionHeader {
+        name: name.to_owned(),
+        length,
+        remaining_bytes,
+    })
 }
 
 /// Restores a state machine and its sessions from snapshot data.
@@ -178,7 +210,8 @@ pub fn restore<M: StateMachine>(machine: &mut Sessions<M>, data: &SnapshotData) 
     machine.restore(sessions, &mut reader)
 }
 
-/// Restores a state machine. If it has kept a later state of its own, only the sessions are restored.
+/// Restores a state machine from a snapshot. If its state already includes the snapshot, for example
+/// from its own disk, only the sessions are restored.
 pub(crate) fn restore_if_behind<M: StateMachine>(
     machine: &mut Sessions<M>,
     snapshot: &Snapshot,
@@ -213,7 +246,7 @@ impl SnapshotJob {
         self.run_counting(|_| is_cancelled())
     }
 
-    /// The same, and `is_cancelled` gets the length of each part.
+    /// Like [`run`](Self::run), but `is_cancelled` gets the length of each part.
     pub(crate) fn run_counting(self, is_cancelled: impl FnMut(usize) -> bool) -> SnapshotWritten {
         let index = self.index;
         // The reader is code of the application, and has its own copy of the state.
@@ -224,10 +257,11 @@ impl SnapshotJob {
     }
 
     fn write(mut self, mut is_cancelled: impl FnMut(usize) -> bool) -> io::Result<SnapshotData> {
-        let mut front = BytesMut::new();
-        write_sessions(&mut front, &self.sessions);
-        front.put_slice(format!("{MACHINE} {TO_THE_END}\n").as_bytes());
-        self.writer.write(&front)?;
+        let mut prefix = BytesMut::new();
+        write_sessions(&mut prefix, &self.sessions);
+        prefix.put_slice(format!("{MACHINE_SECTION} {TO_THE_END}\n").as_bytes());
+        self.writer.write(&prefix)?;
+
         let mut part = vec![0; PART_BYTES];
         loop {
             match self.machine.reader.read(&mut part) {
@@ -255,11 +289,12 @@ pub struct PieceJob {
 pub(super) struct SnapshotPieceBacklog(Arc<AtomicU64>);
 
 impl SnapshotPieceBacklog {
-    /// A snapshot does not begin behind another one. After its disk has hung, a server would restore them
-    /// all.
+    /// True if the piece may be queued. A first piece needs an empty backlog. Otherwise snapshots would
+    /// queue up while the disk hangs, and the server would then restore them all.
     fn has_room_for(&self, piece: &InstallSnapshot) -> bool {
-        let waiting = self.0.load(Ordering::Relaxed);
-        waiting == 0 || (piece.offset > 0 && waiting < MAX_BACKLOG_BYTES)
+        let waiting_bytes = self.0.load(Ordering::Relaxed);
+        let is_first_piece = piece.offset == 0;
+        waiting_bytes == 0 || (!is_first_piece && waiting_bytes < MAX_BACKLOG_BYTES)
     }
 }
 
@@ -273,7 +308,13 @@ impl Drop for PieceJob {
 /// Writes the pieces of one snapshot after another.
 #[derive(Default)]
 pub struct PieceKeeper {
-    current: Option<(LogPosition, Box<dyn SnapshotWriter>)>,
+    current: Option<IncomingSnapshot>,
+}
+
+/// A snapshot from the leader whose pieces are being written.
+struct IncomingSnapshot {
+    last: LogPosition,
+    writer: Box<dyn SnapshotWriter>,
 }
 
 /// Result of receiving a snapshot from the leader: the complete snapshot, or an error.
@@ -288,7 +329,7 @@ impl PieceKeeper {
     pub fn keep(&mut self, mut job: PieceJob) -> Option<SnapshotReceived> {
         let last = job.piece.last;
         match job.writer.take() {
-            Some(Ok(writer)) => self.current = Some((last, writer)),
+            Some(Ok(writer)) => self.current = Some(IncomingSnapshot { last, writer }),
             Some(Err(error)) => {
                 return Some(SnapshotReceived {
                     last,
@@ -297,19 +338,22 @@ impl PieceKeeper {
             }
             None => {}
         }
+
         // After an error, the remaining pieces of the snapshot are ignored.
-        let (_, writer) = self.current.as_mut().filter(|(current, _)| *current == last)?;
-        if let Err(error) = writer.write(&job.piece.data) {
+        let incoming = self.current.as_mut().filter(|incoming| incoming.last == last)?;
+        if let Err(error) = incoming.writer.write(&job.piece.data) {
             self.current = None;
             return Some(SnapshotReceived {
                 last,
                 result: Err(error),
             });
         }
+
         if job.piece.end() != Some(job.piece.total) {
             return None;
         }
-        let (_, writer) = self.current.take()?;
+
+        let writer = self.current.take()?.writer;
         let configuration = Arc::clone(&job.piece.configuration);
         let result = writer.finish().map(|data| Snapshot {
             last,
@@ -321,36 +365,31 @@ impl PieceKeeper {
 }
 
 impl<M: StateMachine, S: Store> Node<M, S> {
-    /// Starts a snapshot of the current state, unless one is being taken or nothing new was
-    /// applied.
+    /// Starts a snapshot of the current state, unless one is being taken or nothing new was applied. A
+    /// hosted node only records the request, which `take_work` passes to another thread.
     pub(super) fn begin_snapshot(&mut self) {
         if self.is_hosted {
             self.is_snapshot_wanted = true;
             return;
         }
-        let state = self.raft.state();
-        let index = state.volatile.applied;
-        let last = state
-            .persistent
-            .snapshot
-            .as_ref()
-            .map(|snapshot| snapshot.last.index);
-        if self.taking.is_none()
-            && index > last.unwrap_or_default()
+
+        let index = self.raft.state().volatile.applied;
+        if self.snapshot_in_progress.is_none()
+            && index > self.snapshot_index()
             && let Some(machine) = self.machine.if_here_mut()
             && index >= machine.machine().applied()
         {
-            self.taking = Some(SnapshotInProgress::begin(machine, index));
+            self.snapshot_in_progress = Some(SnapshotInProgress::begin(machine, index));
         }
     }
 
     /// Starts a snapshot if the log has become too long or too large, or to replace one that has failed.
     pub(super) fn begin_due_snapshot(&mut self, now: LocalTime) {
-        if self.taking.is_some() {
+        if self.snapshot_in_progress.is_some() {
             return;
         }
         if self.snapshot_retry.has_failed() {
-            if self.snapshot_retry.is_over(now) {
+            if self.snapshot_retry.poll_elapsed(now) {
                 self.raft.outdate_snapshot();
                 self.begin_snapshot();
             }
@@ -371,10 +410,13 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// [finish](super::NodeInput::FinishSnapshot) it. If it is still busy, it wakes the task of
     /// `context` when it is done. Always false while another thread has the state machine.
     pub fn is_snapshot_made(&mut self, context: &mut Context<'_>) -> bool {
-        let (Some(SnapshotInProgress { stage, .. }), Some(_)) = (&mut self.taking, self.machine.if_here())
-        else {
+        if self.is_machine_away() {
+            return false;
+        }
+        let Some(SnapshotInProgress { stage, .. }) = &mut self.snapshot_in_progress else {
             return false;
         };
+
         if let SnapshotStage::Taking(task) = stage
             && let Poll::Ready(result) = Pin::new(task).poll(context)
         {
@@ -387,18 +429,25 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// on another thread, and delivers the result with
     /// [`NodeInput::SnapshotWritten`](super::NodeInput::SnapshotWritten).
     pub fn write_snapshot(&mut self, effects: &mut Effects<S>) -> Option<SnapshotJob> {
-        let taking = self.taking.as_mut()?;
-        let SnapshotStage::Taken(result) = std::mem::replace(&mut taking.stage, SnapshotStage::Writing)
+        let in_progress = self.snapshot_in_progress.as_mut()?;
+        let SnapshotStage::Taken(result) = std::mem::replace(&mut in_progress.stage, SnapshotStage::Writing)
         else {
             return None;
         };
-        let index = taking.index;
-        let sessions = std::mem::take(&mut taking.sessions);
+
+        let index = in_progress.index;
+        let sessions = std::mem::take(&mut in_progress.sessions);
         let job = result.and_then(|()| self.begin_writing(index, sessions));
-        if let Err(SnapshotError::Refused(_)) = job {
-            self.note_refused_snapshot();
+        match job {
+            Ok(job) => Some(job),
+            Err(error) => {
+                if matches!(error, SnapshotError::Refused(_)) {
+                    self.on_snapshot_refused();
+                }
+                self.abort_snapshot(&error, effects);
+                None
+            }
         }
-        job.map_err(|error| self.abort_snapshot(&error, effects)).ok()
     }
 
     fn begin_writing(
@@ -406,9 +455,10 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         index: LogIndex,
         sessions: SessionTable,
     ) -> Result<SnapshotJob, SnapshotError> {
-        let machine = self.finished(index)?;
+        let machine = self.finished_machine_snapshot(index)?;
         // The reader has its own copy of the data.
-        self.machine.here_mut().machine_mut().release_snapshot();
+        self.machine.expect_here_mut().machine_mut().release_snapshot();
+
         let log = &self.raft.state().persistent.log;
         let outdated = SnapshotError::Refused("a newer snapshot exists");
         let last = log.position_at(index).ok_or(outdated)?;
@@ -422,10 +472,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         })
     }
 
+    /// Gives up the current snapshot, reports the error, and schedules a retry.
     fn abort_snapshot(&mut self, error: &dyn std::error::Error, effects: &mut Effects<S>) {
-        self.taking = None;
+        self.snapshot_in_progress = None;
         self.is_snapshot_wanted = false;
-        self.snapshot_retry.fail();
+        self.snapshot_retry.record_failure();
         effects.snapshot_failure = Some(error.to_string());
     }
 
@@ -438,18 +489,20 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         observer: &mut impl Observer,
     ) {
         let SnapshotWritten { index, result } = written;
-        if self.taking().is_none_or(|taking| taking != index) {
+        if self.taking() != Some(index) {
             // A snapshot from the leader has replaced it.
             return;
         }
+
         let is_full = |error: &io::Error| error.kind() == ErrorKind::StorageFull;
-        self.raft
-            .__private_note_short_disk(self.volume.is_short() || self.is_disk_tight());
+        let is_disk_short = self.volume.is_short() || self.is_disk_tight();
+        self.raft.__private_note_short_disk(is_disk_short);
         self.volume.lacks_room_for_snapshot = result.as_ref().is_err_and(is_full);
         match result {
             Ok(data) => {
-                self.taking = None;
-                self.raft.__private_keep_for_followers(self.kept_for_followers());
+                self.snapshot_in_progress = None;
+                self.raft
+                    .__private_keep_for_followers(self.max_bytes_kept_for_followers());
                 self.snapshot_retry = Backoff::default();
                 let input = Input::SnapshotTaken { index, data };
                 self.raft.absorb(now, input, observer);
@@ -468,33 +521,31 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// Returns the index at which another thread must take a snapshot now, or `None`.
     pub(super) fn take_wanted_snapshot(&mut self) -> Option<LogIndex> {
-        let state = self.raft.state();
-        let (index, snapshot) = (state.volatile.applied, state.persistent.snapshot.as_ref());
-        let last = snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index);
+        let index = self.raft.state().volatile.applied;
         // After a restart, a state on disk can be ahead. The snapshot waits until the node has caught up.
         if !self.is_snapshot_wanted || index < self.machine().applied() {
             return None;
         }
         self.is_snapshot_wanted = false;
-        (self.taking.is_none() && index > last).then_some(index)
+        (self.snapshot_in_progress.is_none() && index > self.snapshot_index()).then_some(index)
     }
 
     /// Drops the data of a snapshot piece if too many pieces wait to be written. The rest of the
     /// message still counts as a heartbeat.
     pub(super) fn drop_excess_piece(&self, message: &mut Message) {
         if let Message::InstallSnapshot(piece) = message
-            && !self.backlog.has_room_for(piece)
+            && !self.piece_backlog.has_room_for(piece)
         {
             piece.data = Bytes::new();
         }
     }
 
     /// Creates a job for each received piece of the leader's snapshot. The host writes the pieces.
-    pub(super) fn queue_pieces(&mut self, effects: &mut Effects<S>) {
-        for piece in self.out.received.drain(..) {
+    pub(super) fn queue_received_pieces(&mut self, effects: &mut Effects<S>) {
+        for piece in self.output.received.drain(..) {
             let store = self.driver.store_mut();
             let writer = (piece.offset == 0).then(|| store.begin_snapshot(piece.last, &piece.configuration));
-            let backlog = self.backlog.clone();
+            let backlog = self.piece_backlog.clone();
             backlog.0.fetch_add(piece.data.len() as u64, Ordering::Relaxed);
             effects.pieces.push(PieceJob {
                 piece,
@@ -506,27 +557,27 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
     /// Reads the pieces of the snapshot that go to followers. If a piece can't be read, the message
     /// is sent without data, as a heartbeat, and the leader takes a new snapshot.
-    pub(super) fn read_pieces(&mut self, effects: &mut Effects<S>) {
+    pub(super) fn read_outgoing_pieces(&mut self, effects: &mut Effects<S>) {
         let Some(snapshot) = &self.raft.state().persistent.snapshot else {
             return;
         };
-        for (follower, range) in self.out.unread.drain(..) {
+        for (follower, range) in self.output.unread.drain(..) {
             match snapshot.data.read(range) {
                 Ok(data) => {
-                    for held in &mut self.out.messages {
-                        held.fill_chunk(follower, &data);
+                    for message in &mut self.output.messages {
+                        message.fill_chunk(follower, &data);
                     }
                 }
                 Err(_) if self.snapshot_retry.has_failed() => {}
                 Err(error) => {
-                    self.snapshot_retry.fail();
+                    self.snapshot_retry.record_failure();
                     effects.snapshot_failure = Some(error.to_string());
                 }
             }
         }
     }
 
-    /// Tells the host of a follower that does not store this leader's snapshot.
+    /// Reports a follower that fails to store this leader's snapshot.
     pub(super) fn report_failing_follower(&mut self, effects: &mut Effects<S>) {
         if effects.snapshot_failure.is_none()
             && let Some(follower) = take_failing_follower(&mut self.raft)
@@ -550,7 +601,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         match result {
             Ok(snapshot) if last.index > self.raft.state().volatile.applied => {
                 self.raft.begin_restoring();
-                self.to_restore = Some(snapshot);
+                self.snapshot_to_restore = Some(snapshot);
             }
             Ok(_) => {}
             Err(error) => {
@@ -560,7 +611,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
     }
 
-    /// Handles a restored state machine.
+    /// Installs the leader's snapshot after another thread has restored the state machine from it.
     pub(super) fn on_restored(
         &mut self,
         now: LocalTime,
@@ -568,12 +619,12 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         effects: &mut Effects<S>,
         observer: &mut impl Observer,
     ) {
-        self.taking = None;
+        self.snapshot_in_progress = None;
         self.volume.lacks_room_for_snapshot = false;
         // The leader can have sent the same snapshot again during this restore.
-        self.to_restore
-            .take_if(|next| next.last.index <= snapshot.last.index);
-        self.end_proposals_through(snapshot.last, effects);
+        self.snapshot_to_restore
+            .take_if(|queued| queued.last.index <= snapshot.last.index);
+        self.complete_proposals_in_snapshot(snapshot.last, effects);
         self.raft.absorb(now, Input::SnapshotRestored(snapshot), observer);
     }
 
@@ -589,24 +640,27 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             index,
             sessions,
             stage,
-        }) = self.taking.take()
+        }) = self.snapshot_in_progress.take()
         else {
             return;
         };
-        let made = match stage {
+
+        let task_result = match stage {
             SnapshotStage::Taking(task) => task.wait(),
             SnapshotStage::Taken(result) => result,
             SnapshotStage::Writing => return,
         };
-        let taken = made.and_then(|()| Ok(self.finished(index)?.into_bytes()?));
-        match taken {
-            Ok(machine) => {
+        let serialized =
+            task_result.and_then(|()| Ok(self.finished_machine_snapshot(index)?.into_bytes()?));
+
+        match serialized {
+            Ok(machine_bytes) => {
                 let sessions = if self.raft.puts_sessions_into_snapshots() {
                     sessions
                 } else {
                     SessionTable::default()
                 };
-                let data = encode(&sessions, &machine).into();
+                let data = encode(&sessions, &machine_bytes).into();
                 self.snapshot_retry = Backoff::default();
                 self.raft
                     .absorb(now, Input::SnapshotTaken { index, data }, observer);
@@ -615,7 +669,8 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
     }
 
-    fn finished(&self, index: LogIndex) -> Result<MachineSnapshot, SnapshotError> {
+    /// Returns the state machine's latest snapshot, which must be the one at `index`.
+    fn finished_machine_snapshot(&self, index: LogIndex) -> Result<MachineSnapshot, SnapshotError> {
         match self.machine().snapshot() {
             Some(snapshot) if snapshot.last_applied == index => Ok(snapshot),
             Some(_) | None => Err(SnapshotError::Refused(
@@ -631,19 +686,19 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         snapshot: &Snapshot,
         effects: &mut Effects<S>,
     ) -> Result<(), NodeError<S::Error>> {
-        self.taking = None;
-        restore_if_behind(self.machine.here_mut(), snapshot)?;
-        self.end_proposals_through(snapshot.last, effects);
+        self.snapshot_in_progress = None;
+        restore_if_behind(self.machine.expect_here_mut(), snapshot)?;
+        self.complete_proposals_in_snapshot(snapshot.last, effects);
         Ok(())
     }
 
     /// Completes the requests whose entries a snapshot includes. Their results are unknown here.
-    fn end_proposals_through(&mut self, last: LogPosition, effects: &mut Effects<S>) {
-        while let Some((_, id)) = self.proposals.take_through(last.index) {
-            self.queries.remove(&id);
+    fn complete_proposals_in_snapshot(&mut self, last: LogPosition, effects: &mut Effects<S>) {
+        while let Some((_, id)) = self.proposals.pop_first_through(last.index) {
+            self.read_queries.remove(&id);
             effects.answers.push((id, ClientAnswer::Unknown));
         }
-        self.end_proposals_before(last.term, effects);
+        self.fail_proposals_before_term(last.term, effects);
     }
 }
 
@@ -666,7 +721,7 @@ mod tests {
     }
 
     #[test]
-    fn sections_read_back() {
+    fn decode_returns_the_encoded_sections() {
         for machine in [&b""[..], b"x 1\n", b"machine 3\nabc"] {
             for sessions in [SessionTable::default(), sessions()] {
                 let data = encode(&sessions, machine);

@@ -8,15 +8,16 @@ use super::Node;
 use super::budget::{MemoryBudget, MemoryBudgetShare, OVERHEAD};
 use crate::machine::StateMachine;
 
-/// From this number of bytes on, a snapshot is replaced only after entries of a similar size.
+/// A snapshot of at least this many bytes is replaced only after entries of a similar size.
 const LARGE_SNAPSHOT: u64 = 1 << 20;
 
-/// A correction of the policy for snapshots, which knows neither the size of the state nor the limit.
+/// Overrides the algorithm's compaction policy, which knows neither the size of the state nor the memory
+/// limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SnapshotUrgency {
     /// A snapshot would write much more than it frees.
     Early,
-    /// The policy decides.
+    /// The compaction policy decides.
     Usual,
     /// The memory or the disk is nearly full.
     Overdue,
@@ -30,49 +31,57 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
         // The followers can commit without the leader's disk. Its waiting writes must not escape the limit.
         let volatile = &self.state().volatile;
-        let last = self.snapshot_index();
-        if volatile.applied == last || volatile.durability.through < last {
+        let snapshot_index = self.snapshot_index();
+        if volatile.applied == snapshot_index || volatile.durability.through < snapshot_index {
             return SnapshotUrgency::Early;
         }
 
-        // A snapshot after entries of its own size at most doubles what a steady state writes. Without a
-        // cache, these entries are in memory, so half of that must do.
-        let size = self.snapshot_bytes();
-        let worthwhile = if self.cache.is_some() { size } else { size / 2 };
+        // If a snapshot waits for as many bytes of entries as it has itself, it at most doubles the writes
+        // of a steady state. Without a cache, these entries are in memory, so it waits for only half.
+        let snapshot_bytes = self.snapshot_bytes();
+        let worthwhile_weight = if self.cache.is_some() {
+            snapshot_bytes
+        } else {
+            snapshot_bytes / 2
+        };
         if self.is_snapshot_overdue() {
             SnapshotUrgency::Overdue
-        } else if size >= LARGE_SNAPSHOT && self.weight_of_applied() < worthwhile {
+        } else if snapshot_bytes >= LARGE_SNAPSHOT && self.weight_of_applied_entries() < worthwhile_weight {
             SnapshotUrgency::Early
         } else {
             SnapshotUrgency::Usual
         }
     }
 
+    /// True if the log takes so much memory or disk space that a snapshot must not wait any longer.
     fn is_snapshot_overdue(&self) -> bool {
         let State {
             persistent, volatile, ..
         } = self.state();
         if self.cache.is_none() {
             // A slow state machine must not take a snapshot after each entry.
-            let freed =
-                || self.weight_of_applied() + OVERHEAD * volatile.applied.since(self.snapshot_index());
-            let is_worth_it = || {
-                volatile.applied == volatile.commit || freed() >= self.share(MemoryBudgetShare::PART_OF_LOG)
+            let is_worthwhile = || {
+                if volatile.applied == volatile.commit {
+                    return true;
+                }
+                let entry_count = volatile.applied.since(self.snapshot_index());
+                let freed_bytes = self.weight_of_applied_entries() + OVERHEAD * entry_count;
+                freed_bytes >= self.share(MemoryBudgetShare::PART_OF_LOG)
             };
-            return self.log_bytes() >= self.share(MemoryBudgetShare::OVERDUE_LOG) && is_worth_it();
+            return self.log_bytes() >= self.share(MemoryBudgetShare::OVERDUE_LOG) && is_worthwhile();
         }
 
         // With a cache, the log costs disk space instead of memory.
-        let most = if self.is_disk_tight() {
+        let max_weight = if self.is_disk_tight() {
             self.volume.space.reserve() / 2
         } else {
-            self.kept_for_followers()
+            self.max_bytes_kept_for_followers()
         };
-        persistent.log.weight() >= most && self.weight_of_applied() >= most
+        persistent.log.weight() >= max_weight && self.weight_of_applied_entries() >= max_weight
     }
 
     /// Returns the weight of the entries that a snapshot would replace now, in bytes.
-    pub(super) fn weight_of_applied(&self) -> u64 {
+    pub(super) fn weight_of_applied_entries(&self) -> u64 {
         let State {
             persistent, volatile, ..
         } = self.state();
@@ -81,8 +90,9 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             .weight_between(self.snapshot_index(), volatile.applied)
     }
 
-    /// A state machine can refuse all snapshots. Such a server must go on as long as it has memory.
-    pub(super) fn note_refused_snapshot(&mut self) {
+    /// Records that the state machine has refused a snapshot. It may refuse all of them, and such a server
+    /// must keep running as long as it has memory.
+    pub(super) fn on_snapshot_refused(&mut self) {
         self.refuses_snapshots = self.budget == MemoryBudget::Automatic;
     }
 
@@ -91,6 +101,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         self.cache.is_none() && self.can_compact()
     }
 
+    /// True if the node can count on snapshots to shorten its log.
     pub(super) fn can_compact(&self) -> bool {
         let state = self.state();
         if matches!(
@@ -102,16 +113,13 @@ impl<M: StateMachine, S: Store> Node<M, S> {
 
         // A snapshot contains the configuration, which a new server does not know at first.
         let knows_voters = || {
-            !state
-                .persistent
-                .log
-                .configuration_at(state.volatile.applied)
-                .voters
-                .is_empty()
+            let configuration = state.persistent.log.configuration_at(state.volatile.applied);
+            !configuration.voters.is_empty()
         };
         state.persistent.snapshot.is_some() || (!self.refuses_snapshots && knows_voters())
     }
 
+    /// Returns the last index in the current snapshot, or 0 without one.
     pub(super) fn snapshot_index(&self) -> LogIndex {
         let snapshot = self.state().persistent.snapshot.as_ref();
         snapshot.map_or(LogIndex::GENESIS, |snapshot| snapshot.last.index)

@@ -41,56 +41,60 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                 "the log has evicted entries, but its store has no `log_reader`",
             ));
         }
+
         let mut machine = Sessions::around(machine);
         if let Some(snapshot) = &snapshot {
             snapshot::restore_if_behind(&mut machine, snapshot)?;
         }
+
         let state = State::recovered(metadata, log, snapshot);
         let raft = Raft::start(settings.raft.clone(), state)?;
         let (driver, _) = Driver::new(store, settings.raft.id, settings.raft.incarnation);
         let mut routes = settings.routes.clone();
-        routes.restart(settings.raft.incarnation);
+        routes.raise_version_at_start(settings.raft.incarnation);
+
         let mut node = Self {
             settings,
             raft,
             routes,
             driver,
-            held: Vec::new(),
+            held_messages: Vec::new(),
             machine: StateMachineLocation::Here(machine),
             applying: Applying::Here,
-            taking: None,
-            to_restore: None,
+            snapshot_in_progress: None,
+            snapshot_to_restore: None,
             is_hosted: false,
             is_snapshot_wanted: false,
             snapshot_retry: super::Backoff::default(),
-            backlog: SnapshotPieceBacklog::default(),
+            piece_backlog: SnapshotPieceBacklog::default(),
             budget: super::MemoryBudget::Unlimited,
             refuses_snapshots: false,
             cache: None,
             volume: super::VolumeState::default(),
             proposals: OpenProposals::default(),
-            queries: BTreeMap::new(),
+            read_queries: BTreeMap::new(),
             due_reads: None,
             waiting_since: None,
             is_ending_waits: false,
-            repeated: BTreeSet::new(),
-            ready: BTreeSet::new(),
-            out: Output::default(),
+            repeated_requests: BTreeSet::new(),
+            reads_awaiting_apply: BTreeSet::new(),
+            output: Output::default(),
         };
+
         let mut effects = Effects::default();
-        let flushed = node.flush(&mut effects);
+        let flushed = node.flush_raft_output(&mut effects);
         debug_assert!(flushed.is_ok(), "a start writes nothing");
         Ok((node, effects))
     }
 
-    /// Must be called before the first step.
+    /// Makes the sessions record their answers in `file`. Must be called before the first step.
     pub(crate) fn keep_answers_in(&mut self, file: SessionAnswerFile) {
-        self.machine.here_mut().keep_answers_in(file);
+        self.machine.expect_here_mut().keep_answers_in(file);
     }
 
-    /// Must be called before the first step.
+    /// Tells the state machine that a real server runs it. Must be called before the first step.
     pub(crate) fn host_machine(&mut self) {
-        self.machine.here_mut().machine_mut().__private_host();
+        self.machine.expect_here_mut().machine_mut().__private_host();
     }
 
     /// Returns the entry at which the state machine has panicked, if it has. This is no API.
@@ -113,10 +117,10 @@ impl<M: StateMachine, D: Disk> Node<M, Wal<D>> {
     /// Creates a node from its disk. The effects start the election timer.
     pub fn start(settings: NodeSettings, disk: D, machine: M) -> Result<Started<M, D>, StartError> {
         let (wal, mut recovered) = Wal::open(disk, settings.identity(), settings.wal)?;
-        let cut = recovered.cut.take();
+        let torn_tail = recovered.cut.take();
         let persistent = recovered_state(&settings, recovered);
         let (node, effects) = Self::with_store(settings, wal, persistent, machine)?;
-        Ok((node, effects, cut))
+        Ok((node, effects, torn_tail))
     }
 
     /// Returns the log store.
@@ -124,14 +128,14 @@ impl<M: StateMachine, D: Disk> Node<M, Wal<D>> {
         self.driver.store()
     }
 
-    /// Lists up to `most` of the newest writes on the disk, newest last. Also returns the number of
+    /// Lists up to `max_writes` of the newest writes on the disk, newest last. Also returns the number of
     /// the last write.
     ///
     /// # Errors
     ///
     /// Returns an error if the disk can't be read.
-    pub fn list(&self, most: usize) -> Result<(Listing, WriteSequence), OpenError> {
-        let listing = list(&self.settings, self.wal().disk(), most)?;
+    pub fn list(&self, max_writes: usize) -> Result<(Listing, WriteSequence), OpenError> {
+        let listing = list(&self.settings, self.wal().disk(), max_writes)?;
         Ok((listing, self.driver.begun()))
     }
 
@@ -156,9 +160,9 @@ pub fn inspect<D: Disk>(settings: &NodeSettings, disk: &D) -> Result<Recovered, 
     Wal::inspect(disk, settings.identity())
 }
 
-/// Lists up to `most` of the newest writes on the disk of a node, newest last. Changes nothing.
-pub fn list<D: Disk>(settings: &NodeSettings, disk: &D, most: usize) -> Result<Listing, OpenError> {
-    Wal::list(disk, settings.identity(), most)
+/// Lists up to `max_writes` of the newest writes on the disk of a node, newest last. Changes nothing.
+pub fn list<D: Disk>(settings: &NodeSettings, disk: &D, max_writes: usize) -> Result<Listing, OpenError> {
+    Wal::list(disk, settings.identity(), max_writes)
 }
 
 /// Returns the log that a node starts with. If entries were compacted, its first configuration
@@ -194,6 +198,7 @@ pub fn prepare<D: Disk>(
         mut log,
         snapshot,
     } = persistent;
+
     log.seal();
     let base = log.base();
     let write = Write {
@@ -204,8 +209,10 @@ pub fn prepare<D: Disk>(
         truncate: None,
         append: log.slice(log.first_index(), usize::MAX, u64::MAX),
     };
+
     let pending = driver.begin(&write)?;
     driver.complete(pending.sync())?;
+
     let wal = driver.into_store();
     let image = wal
         .image()

@@ -1,7 +1,8 @@
 //! Keeps the commands that the state machine does not understand out of the log.
 //!
-//! A leader can answer a forwarded command only with a place in its log. And only a session knows if a
-//! repeated command was executed before. So the refusal is an entry, too.
+//! Such a command is replaced instead of being rejected, so the refusal is a log entry, too. There are two
+//! reasons. A leader can answer a forwarded command only with a position in its log. And only a session
+//! knows whether a repeated command was executed before.
 
 use bytes::Bytes;
 use raft_consensus::durable::Store;
@@ -11,11 +12,15 @@ use super::{Node, NodeInput};
 use crate::machine::StateMachine;
 
 impl<M: StateMachine, S: Store> Node<M, S> {
-    /// Puts [substitutes](StateMachine::substitute_for) in the place of such commands of an input.
+    /// Replaces each command in `input` for which the state machine has a
+    /// [substitute](StateMachine::substitute_for).
     pub(crate) fn substitute_commands(&self, input: &mut NodeInput<S>) {
         let request = match input {
             NodeInput::ProposeMany { commands, .. } => {
-                return commands.iter_mut().for_each(|command| self.substitute(command));
+                for command in commands {
+                    self.substitute(command);
+                }
+                return;
             }
             NodeInput::Request { request, .. } => request,
             // The sender can run another version of the state machine.

@@ -13,8 +13,8 @@ use crate::storage::space::DiskSpace;
 pub(super) struct VolumeState {
     /// The host's last measurement.
     pub(super) space: DiskSpace,
-    /// The last entry that it includes for sure. Later writes may still wait for the sync thread.
-    measured: LogIndex,
+    /// The last entry that `space` certainly includes. Later writes may still wait for the sync thread.
+    measured_through: LogIndex,
     /// True if the last snapshot did not fit.
     pub(super) lacks_room_for_snapshot: bool,
     /// When to free the log again, if the volume stays short.
@@ -25,7 +25,7 @@ impl Default for VolumeState {
     fn default() -> Self {
         Self {
             space: DiskSpace::UNKNOWN,
-            measured: LogIndex::GENESIS,
+            measured_through: LogIndex::GENESIS,
             lacks_room_for_snapshot: false,
             retry: Backoff::default(),
         }
@@ -33,65 +33,75 @@ impl Default for VolumeState {
 }
 
 impl VolumeState {
+    /// True if the volume is nearly full, or the last snapshot did not fit.
     pub(super) fn is_short(&self) -> bool {
         self.lacks_room_for_snapshot || !self.space.has_room_for(0)
     }
 }
 
 impl<M: StateMachine, S: Store> Node<M, S> {
+    /// Records the host's latest measurement of the volume.
     pub(crate) fn set_space(&mut self, space: DiskSpace) {
         self.volume.space = space;
-        self.volume.measured = self.state().volatile.durability.through;
+        self.volume.measured_through = self.state().volatile.durability.through;
     }
 
-    /// True if the next snapshot must come soon. The old one stays until it is complete, so it must still
-    /// fit. A state that grows can become as large as the entries since.
+    /// True if the next snapshot must come soon, because the room for it is running out.
+    ///
+    /// The old snapshot stays until the new one is complete. A growing state can become as large as the
+    /// entries since the old snapshot.
     pub(super) fn is_disk_tight(&self) -> bool {
         let longest_command = self.settings.raft.limits.command_bytes;
-        let fits = |snapshot: u64| self.volume.space.has_room_for(snapshot + longest_command);
+        let fits = |snapshot_bytes: u64| self.volume.space.has_room_for(snapshot_bytes + longest_command);
 
-        // The weight of the whole log is known without a search.
-        let whole_log = self.state().persistent.log.weight();
-        !(fits(self.snapshot_bytes()) && (fits(whole_log) || fits(self.weight_of_applied())))
+        // Try the weight of the whole log first. It is an upper bound that needs no search.
+        let log_weight = self.state().persistent.log.weight();
+        let has_room =
+            fits(self.snapshot_bytes()) && (fits(log_weight) || fits(self.weight_of_applied_entries()));
+        !has_room
     }
 
-    /// Replaces all applied entries by a snapshot while the volume is short.
+    /// Replaces all applied entries by a snapshot while the volume is short of space.
     ///
-    /// Writers stop at such a volume. So no rule that waits for further entries would ever free it, and the
-    /// deletions of an operator weigh almost nothing.
-    pub(super) fn free_short_disk(&mut self, now: LocalTime) {
+    /// Writers stop when the volume is short, and an operator's deletions weigh almost nothing. So a rule
+    /// that waits for further entries would never free it.
+    pub(super) fn compact_if_disk_is_short(&mut self, now: LocalTime) {
         if !self.volume.is_short() {
             self.volume.retry = Backoff::default();
             return;
         }
-        if !self.volume.retry.is_over(now) || self.taking.is_some() || !self.can_compact() {
+        let may_retry = self.volume.retry.poll_elapsed(now);
+        if !may_retry || self.snapshot_in_progress.is_some() || !self.can_compact() {
             return;
         }
 
         // Nothing is freed until the disk has finished its earlier writes.
         let state = self.state();
         let is_disk_behind = state.volatile.durability.through < self.snapshot_index();
-        if is_disk_behind || state.persistent.log.base().index == state.volatile.applied {
+        let is_fully_compacted = state.persistent.log.base().index == state.volatile.applied;
+        if is_disk_behind || is_fully_compacted {
             return;
         }
 
-        // The entries behind the old snapshot need no new one, which may not fit while they are there.
+        // First drop the entries that the old snapshot covers. A new snapshot may not fit beside them.
         compact_through_snapshot(&mut self.raft);
         if !self.snapshot_retry.has_failed() {
             self.begin_snapshot();
         }
-        self.volume.retry.fail();
+        self.volume.retry.record_failure();
     }
 
     /// True if commands of this length fit on the disk.
     pub(crate) fn has_disk_room(&self, bytes: u64) -> bool {
         let room = self.volume.space.room_for_commands();
-        // The weight of the whole log is known without a search.
-        let whole_log = self.state().persistent.log.weight();
-        let leaves_room = |entries| self.fits(self.room_for_snapshot_of(entries).saturating_add(bytes), room);
-        leaves_room(whole_log)
+        // Try the weight of the whole log first. It is an upper bound that needs no search.
+        let log_weight = self.state().persistent.log.weight();
+        let leaves_room = |entry_bytes| {
+            self.fits_after_new_entries(self.room_for_snapshot_of(entry_bytes).saturating_add(bytes), room)
+        };
+        leaves_room(log_weight)
             || leaves_room(self.weight_after_snapshot())
-            || (self.fits(bytes, room) && !self.is_snapshot_coming())
+            || (self.fits_after_new_entries(bytes, room) && !self.is_snapshot_coming())
     }
 
     /// True if snapshots fail, and the log will soon have taken all but the room for the next one.
@@ -103,10 +113,11 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     ///
     /// Its size is unknown. But if it is larger than both the last one and the entries since, and does not
     /// fit, then the state takes more than a third of the disk.
-    fn room_for_snapshot_of(&self, entries: u64) -> u64 {
-        self.snapshot_bytes().max(entries) + self.volume.space.reserve() / 2
+    fn room_for_snapshot_of(&self, entry_bytes: u64) -> u64 {
+        self.snapshot_bytes().max(entry_bytes) + self.volume.space.reserve() / 2
     }
 
+    /// Returns the weight of the entries that follow the current snapshot, in bytes.
     fn weight_after_snapshot(&self) -> u64 {
         let log = &self.state().persistent.log;
         log.weight() - log.weight_between(log.base().index, self.snapshot_index())
@@ -115,13 +126,13 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// True if a snapshot will free the log of a tight disk. Writers must then leave it its room, however
     /// long it takes and however often it fails. If the last one did not fit, only deletions can help.
     fn is_snapshot_coming(&self) -> bool {
-        let is_wanted = self.taking.is_some()
+        let is_wanted = self.snapshot_in_progress.is_some()
             || self.snapshot_retry.has_failed()
             || self.weight_after_snapshot() >= self.volume.space.reserve() / 2;
         is_wanted && self.can_compact() && !self.volume.lacks_room_for_snapshot
     }
 
-    /// Returns the answer to a writer whose commands do not fit on the disk.
+    /// Returns the refusal for commands that do not fit on the disk.
     pub(crate) fn refusal_of_disk(&self) -> ProposalRefusal {
         let DiskSpace { size, free } = self.volume.space;
         ProposalRefusal::TooMuchUncommitted {
@@ -130,24 +141,26 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         }
     }
 
-    /// True for entries whose write would fail, and so stop the server. The leader has sent them before it
-    /// could learn that. They count as lost.
+    /// True if the entries of `message` do not fit on the disk. Their write would fail and stop the server.
+    ///
+    /// The leader sent them before it could learn that the disk is full. The message counts as lost.
     pub(super) fn is_too_large_to_store(&self, message: &Message) -> bool {
         let Message::AppendEntries(request) = message else {
             return false;
         };
         !request.entries.is_empty()
-            && !self.fits(request.entries.weight(), self.volume.space.room_for_entries())
+            && !self.fits_after_new_entries(request.entries.weight(), self.volume.space.room_for_entries())
     }
 
-    /// True if these bytes fit into `room`, after the entries since its measurement.
-    fn fits(&self, bytes: u64, room: u64) -> bool {
-        let Some(rest) = room.checked_sub(bytes) else {
+    /// True if `bytes` fit into `room`, together with the entries appended since `room` was measured.
+    fn fits_after_new_entries(&self, bytes: u64, room: u64) -> bool {
+        let Some(spare_bytes) = room.checked_sub(bytes) else {
             return false;
         };
-        // The weight of the whole log is known without a search.
+        // Try the weight of the whole log first. It is an upper bound that needs no search.
         let log = &self.state().persistent.log;
-        log.weight() <= rest
-            || log.weight() - log.weight_between(log.base().index, self.volume.measured) <= rest
+        log.weight() <= spare_bytes
+            || log.weight() - log.weight_between(log.base().index, self.volume.measured_through)
+                <= spare_bytes
     }
 }

@@ -33,7 +33,7 @@ pub enum Applying {
 /// Where the state machine is.
 pub(super) enum StateMachineLocation<M> {
     Here(Sessions<M>),
-    /// Another thread has it. The value is its [`running_time`](Self::running_time) when it left.
+    /// Another thread has it. The value is what `cluster_time_if_needed` returned when it left.
     OtherThread(Option<ClusterTime>),
 }
 
@@ -53,16 +53,16 @@ impl<M: StateMachine> StateMachineLocation<M> {
     }
 
     /// Returns the state machine. Panics if another thread has it.
-    pub(super) fn here(&self) -> &Sessions<M> {
+    pub(super) fn expect_here(&self) -> &Sessions<M> {
         self.if_here().expect("no other thread has the state machine")
     }
 
-    pub(super) fn here_mut(&mut self) -> &mut Sessions<M> {
+    pub(super) fn expect_here_mut(&mut self) -> &mut Sessions<M> {
         self.if_here_mut().expect("no other thread has the state machine")
     }
 
     /// Returns the latest cluster time, or `None` if nothing needs that time to advance.
-    pub(super) fn running_time(&self) -> Option<ClusterTime> {
+    pub(super) fn cluster_time_if_needed(&self) -> Option<ClusterTime> {
         match self {
             Self::Here(machine) => {
                 let is_needed = M::__private_uses_time() || !machine.table().is_empty();
@@ -102,12 +102,12 @@ enum MachineTaskResult {
     Applied(Vec<Entries>, Vec<Execution>),
     Snapshot(SnapshotInProgress),
     Restored(Result<Snapshot, RestoreError>),
-    /// The answers to the first queries.
+    /// The answers, in order. There are fewer than queries if the task ran out of time.
     Answers(Vec<Bytes>),
 }
 
 impl<M> Worked<M> {
-    /// Returns the answers to the first queries of [`Node::take_queries`].
+    /// Returns the answers to the queries, in order. There are fewer if the task ran out of time.
     pub(crate) fn take_answers(&mut self) -> Vec<Bytes> {
         match &mut self.result {
             MachineTaskResult::Answers(answers) => std::mem::take(answers),
@@ -181,42 +181,49 @@ impl<M: StateMachine, S: Store> Node<M, S> {
     /// Returns the state machine with its next task for another thread. Returns `None` if there is
     /// no task, or if another thread already has the state machine.
     pub fn take_work(&mut self) -> Option<Work<M>> {
-        self.machine.if_here()?;
-        let task = if let Some(snapshot) = self.to_restore.take() {
+        if self.is_machine_away() {
+            return None;
+        }
+
+        let task = if let Some(snapshot) = self.snapshot_to_restore.take() {
             MachineTask::Restore(snapshot)
         } else if let Some(index) = self.take_wanted_snapshot() {
             MachineTask::MakeSnapshot(index)
         } else {
-            MachineTask::Apply(self.take_runs()?)
+            MachineTask::Apply(self.runs_to_apply()?)
         };
-        self.lend(task)
+        self.lend_machine(task)
     }
 
     /// Returns the state machine with queries for another thread, unless one has it already.
     pub(crate) fn take_queries(&mut self, queries: Vec<StateQuery>) -> Option<Work<M>> {
-        self.lend(MachineTask::Query(queries))
+        self.lend_machine(MachineTask::Query(queries))
     }
 
-    fn lend(&mut self, task: MachineTask) -> Option<Work<M>> {
+    /// Moves the state machine out of the node, into a task. Returns `None` if it is already away.
+    fn lend_machine(&mut self, task: MachineTask) -> Option<Work<M>> {
         let check = super::serial_check(&self.raft);
-        let other_thread = StateMachineLocation::OtherThread(self.machine.running_time());
+        let other_thread = StateMachineLocation::OtherThread(self.machine.cluster_time_if_needed());
         match std::mem::replace(&mut self.machine, other_thread) {
             StateMachineLocation::Here(machine) => Some(Work { machine, task, check }),
             StateMachineLocation::OtherThread(_) => None,
         }
     }
 
-    /// Returns the entries that another thread must apply, or `None`.
-    fn take_runs(&self) -> Option<Vec<Entries>> {
+    /// Returns the committed entries that another thread must apply, or `None` if there are none.
+    fn runs_to_apply(&self) -> Option<Vec<Entries>> {
         let volatile = &self.raft.state().volatile;
-        let (mut next, commit) = (volatile.applied.next(), volatile.commit);
+        let commit = volatile.commit;
+        let mut next = volatile.applied.next();
         if self.applying == Applying::Here || next > commit {
             return None;
         }
+
         let mut runs = Vec::new();
         while next <= commit && runs.len() < RUNS_MAX {
             let run = self.raft.state().persistent.log.run_from(next);
             if run.is_empty() {
+                // The entry was evicted. The host must read it from the disk first.
                 assert!(self.cache.is_some(), "committed entries are in the log");
                 break;
             }
@@ -247,11 +254,12 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         let Worked { machine, result } = worked;
         machine.check()?;
         self.machine = StateMachineLocation::Here(machine);
+
         let (runs, executions) = match result {
             MachineTaskResult::Applied(runs, executions) => (runs, executions),
             MachineTaskResult::Answers(_) => return Ok(()),
-            MachineTaskResult::Snapshot(taking) => {
-                self.taking = Some(taking);
+            MachineTaskResult::Snapshot(in_progress) => {
+                self.snapshot_in_progress = Some(in_progress);
                 return Ok(());
             }
             MachineTaskResult::Restored(restored) => {
@@ -259,24 +267,29 @@ impl<M: StateMachine, S: Store> Node<M, S> {
                 return Ok(());
             }
         };
-        let Some((through, _)) = runs.iter().flat_map(Entries::iter).take(executions.len()).last() else {
+
+        // The task may have run out of time before it applied all entries.
+        let applied_entries = runs.iter().flat_map(Entries::iter).take(executions.len());
+        let Some((last_applied, _)) = applied_entries.last() else {
             return Ok(());
         };
-        let mut before = self.applied_term();
+        let mut previous_term = self.applied_term();
         let is_observed = observer.is_enabled();
         let entries = runs.iter().flat_map(Entries::iter);
         for ((index, entry), execution) in entries.zip(executions) {
-            self.note_applied(
+            self.on_entry_applied(
                 (index, entry),
                 execution,
-                (&mut before, through),
+                &mut previous_term,
+                last_applied,
                 is_observed,
                 effects,
             );
         }
+
         // A snapshot from the leader may already include these entries.
-        if through > self.raft.state().volatile.applied {
-            self.raft.absorb(now, Input::Applied(through), observer);
+        if last_applied > self.raft.state().volatile.applied {
+            self.raft.absorb(now, Input::Applied(last_applied), observer);
         }
         Ok(())
     }

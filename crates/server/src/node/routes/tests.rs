@@ -48,7 +48,7 @@ fn any_news() -> impl Strategy<Value = Vec<RouteNews>> {
 
 /// The routes in a table, without the time at which each was stored.
 fn content(routes: &Routes, now: LocalTime) -> Gossip {
-    routes.push(now)
+    routes.push_message(now)
 }
 
 fn merged(all: &[&[RouteNews]]) -> Routes {
@@ -74,9 +74,9 @@ proptest! {
         let mut left = merged(&[&one]);
         let mut right = Routes::new(id(7), address("ch-7"));
         right.merge(at(10), id(8), &other).expect("the routes are valid");
-        let push = left.push(at(10));
+        let push = left.push_message(at(10));
         right.merge(at(10), id(9), push.news()).expect("the routes are valid");
-        let reply = right.reply(push.news(), at(10));
+        let reply = right.reply_message(push.news(), at(10));
         left.merge(at(10), id(7), reply.news()).expect("the routes are valid");
         for node in (1..=MEMBERS).map(id) {
             let route = |routes: &Routes| routes.known().get(&node).map(|known| known.route.clone());
@@ -181,12 +181,12 @@ fn every_start_and_every_address_is_a_later_version() {
     let mut routes = table();
     let mut versions = vec![routes.own().version];
     for incarnation in [1, 2, 5] {
-        routes.restart(Incarnation::new(incarnation));
+        routes.raise_version_at_start(Incarnation::new(incarnation));
         versions.push(routes.own().version);
         routes.readdress(address("ch-9.1"));
         versions.push(routes.own().version);
     }
-    routes.restart(Incarnation::new(5));
+    routes.raise_version_at_start(Incarnation::new(5));
     versions.push(routes.own().version);
     assert!(
         versions.is_sorted_by(|earlier, later| earlier < later),
@@ -197,12 +197,12 @@ fn every_start_and_every_address_is_a_later_version() {
 #[test]
 fn the_random_number_selects_the_peer() {
     let mut routes = table();
-    assert_eq!(routes.peer(3), None, "no peer is known");
+    assert_eq!(routes.choose_peer(3), None, "no peer is known");
     for node in [2, 4, 6] {
         routes.note(at(0), news(node, "ch-x", version(0, 0), 0));
     }
-    let drawn: Vec<Option<NodeId>> = (0..4).map(|draw| routes.peer(draw)).collect();
+    let drawn: Vec<Option<NodeId>> = (0..4).map(|draw| routes.choose_peer(draw)).collect();
     assert_eq!(drawn, [2, 4, 6, 2].map(|node| Some(id(node))));
     routes.forget(id(4));
-    assert_eq!(routes.peer(1), Some(id(6)));
+    assert_eq!(routes.choose_peer(1), Some(id(6)));
 }
