@@ -1,4 +1,4 @@
-//! Which server is this, and of which cluster? The answers are stored beside the log.
+//! The identity of a server and of its cluster, stored in small files beside the log.
 //!
 //! A server with an empty directory is either new or has lost its data. The directory can't tell, so the
 //! caller states it with `Begin`, and the peers [object](lost_folder) if they know better. Small files
@@ -6,9 +6,11 @@
 //!
 //! - `origin` holds the founding configuration. It is written after the empty log and before the first
 //!   start. So a directory with `origin` and without a log has lost its log.
-//! - `founding` holds the number of the cluster, and `addresses` what is known of the other servers.
-//!   `has-founding` tells a lost `founding` from an old folder without one.
-//! - `owner` holds the ID of a server with a store of the application. Our own log has it in its headers.
+//! - `founding` holds the cluster ID. `has-founding` distinguishes a folder that has lost `founding` from an
+//!   old folder that never had it.
+//! - `addresses` holds what is known of the other servers.
+//! - `starts` counts the starts of the server.
+//! - `owner` holds the server's ID if the application provides the store. Our own log has it in its headers.
 //! - `newest-segment` names the newest segment of the log, and how much of it was synced when the log was
 //!   last closed. It is written before the first batch of a segment, so that a write needs no additional
 //!   sync. After a crash, damage to the last batches can still look like a torn write.

@@ -33,6 +33,7 @@ struct StoredAddresses {
     taking_part: BTreeSet<NodeId>,
 }
 
+/// Keeps the file `addresses` up to date.
 pub(crate) struct AddressBook {
     /// `None` for a server in memory.
     disk: Option<RealDisk>,
@@ -44,37 +45,47 @@ pub(crate) struct AddressBook {
 /// The thread keeps the directory locked, so it must end with the server.
 impl Drop for AddressBook {
     fn drop(&mut self) {
-        drop(finish(self.writer.take()));
+        drop(join_writer(self.writer.take()));
     }
 }
 
-fn finish(writer: Option<JoinHandle<io::Result<()>>>) -> io::Result<()> {
-    let panicked = |_| Err(io::Error::other("the writer of the addresses panicked"));
-    writer.map_or(Ok(()), |thread| thread.join().unwrap_or_else(panicked))
+/// Waits for the thread that writes the file, if there is one, and returns its result.
+fn join_writer(writer: Option<JoinHandle<io::Result<()>>>) -> io::Result<()> {
+    let Some(thread) = writer else {
+        return Ok(());
+    };
+    thread
+        .join()
+        .unwrap_or_else(|_| Err(io::Error::other("the writer of the addresses panicked")))
 }
 
 impl AddressBook {
-    /// Adds the stored addresses to those of the options.
+    /// Reads the file, and adds its addresses to `routes`, which holds the addresses from the options.
     pub(crate) fn open(
         disk: Option<RealDisk>,
         routes: &mut Routes,
-        log: TracingObserver,
+        observer: TracingObserver,
     ) -> io::Result<Self> {
-        let before: StoredAddresses = match disk.as_ref().map_or(Ok(None), |disk| side_file::read(disk, FILE))
-        {
-            // Gossip brings all of it back.
+        let read_result = match &disk {
+            Some(disk) => side_file::read(disk, FILE),
+            None => Ok(None),
+        };
+        let previous: StoredAddresses = match read_result {
+            // A damaged file need not stop the server, because gossip brings the addresses back.
             Err(error) if error.kind() == ErrorKind::InvalidData => {
-                log.addresses_damaged();
+                observer.addresses_damaged();
                 StoredAddresses::default()
             }
-            read => read?.unwrap_or_default(),
+            result => result?.unwrap_or_default(),
         };
+
+        // A stored address wins, unless the options have a new address for that server since the last start.
         let given = addresses_in(routes);
-        for (&node, address) in &before.known {
-            if given
+        for (&node, address) in &previous.known {
+            let is_option_changed = given
                 .get(&node)
-                .is_none_or(|given| before.given.get(&node) == Some(given))
-            {
+                .is_some_and(|address| previous.given.get(&node) != Some(address));
+            if !is_option_changed {
                 let route = Route {
                     address: address.clone(),
                     version: RouteVersion::default(),
@@ -89,56 +100,63 @@ impl AddressBook {
                 );
             }
         }
+
         Ok(Self {
             disk,
-            stored: StoredAddresses { given, ..before },
+            stored: StoredAddresses { given, ..previous },
             writer: None,
         })
     }
 
     /// Begins to store the addresses of a node if they have changed. Returns the error of an earlier call.
     pub(crate) fn update<M: StateMachine, S: Store>(&mut self, node: &Node<M, S>) -> io::Result<()> {
-        finish(self.writer.take_if(|writer| writer.is_finished()))?;
+        let finished_writer = self.writer.take_if(|writer| writer.is_finished());
+        join_writer(finished_writer)?;
 
         let mut known = addresses_in(node.routes());
         known.retain(|id, _| !node.has_removed(*id));
         if known == self.stored.known {
             return Ok(());
         }
+
         self.stored.known = known;
         self.stored.taking_part.retain(|id| !node.has_removed(*id));
-        self.store(Duration::ZERO)
+        self.store_in_background(Duration::ZERO)
     }
 
     pub(crate) fn has_taken_part(&self, voter: NodeId) -> bool {
         self.stored.taking_part.contains(&voter)
     }
 
-    /// The record should be durable before the voter counts. But a slow disk must not cost the leadership, so
-    /// this waits only up to `most`.
-    pub(crate) fn note_taking_part(&mut self, voter: NodeId, most: Duration) -> io::Result<()> {
+    /// Records that a voter has taken part in the cluster.
+    ///
+    /// The record should be durable before the voter counts. But a slow disk must not cost the
+    /// leadership, so this waits only up to `max_wait`.
+    pub(crate) fn note_taking_part(&mut self, voter: NodeId, max_wait: Duration) -> io::Result<()> {
         if self.stored.taking_part.insert(voter) {
-            self.store(most)?;
+            self.store_in_background(max_wait)?;
         }
         Ok(())
     }
 
-    /// Begins to write the file, and waits up to `most` for the end.
-    fn store(&mut self, most: Duration) -> io::Result<()> {
+    /// Writes the file on another thread, after any earlier write. Waits up to `max_wait` for it.
+    fn store_in_background(&mut self, max_wait: Duration) -> io::Result<()> {
         let Some(mut disk) = self.disk.as_ref().and_then(Disk::share) else {
             return Ok(());
         };
         let stored = self.stored.clone();
-        let earlier = self.writer.take();
+        let previous_writer = self.writer.take();
+
+        // Nothing is sent. The channel closes when the thread drops its end.
         let (running, ended) = oneshot::channel::<()>();
         let write = move || {
             let _running = running;
-            finish(earlier).and_then(|()| side_file::write(&mut disk, FILE, &stored))
+            join_writer(previous_writer).and_then(|()| side_file::write(&mut disk, FILE, &stored))
         };
 
         let name = "raft-addresses".to_owned();
         self.writer = Some(thread::Builder::new().name(name).spawn(write)?);
-        let _ = ended.recv_timeout(most);
+        let _ = ended.recv_timeout(max_wait);
         Ok(())
     }
 }

@@ -13,17 +13,22 @@ use crate::identity::starts;
 use crate::storage::wal::{Identity, Wal};
 
 /// True for a directory of the first release. Later releases write `newest-segment` before a server
-/// runs, which tells it from a directory that has lost its `origin`.
+/// runs, which distinguishes it from a directory that has lost its `origin`.
 pub(crate) fn is_needed(disk: &impl Disk) -> io::Result<bool> {
-    let is_later = disk
+    let is_from_later_release = disk
         .list()?
         .iter()
         .any(|name| ["origin", "newest-segment"].contains(&name.as_str()));
-    Ok(!is_later && starts::has_run(disk) && Wal::is_on(disk)?)
+    Ok(!is_from_later_release && starts::has_run(disk) && Wal::is_on(disk)?)
 }
 
-/// Returns the origin for such a directory, after checking that its log belongs to the server.
-pub(crate) fn origin(begin: Begin, disk: &impl Disk, identity: Identity) -> Result<Origin, BeginError> {
+/// Returns the origin to record for a directory of the first release. Fails if its log belongs to another
+/// server, or if the founders are needed and `begin` does not name them.
+pub(crate) fn choose_origin(
+    begin: Begin,
+    disk: &impl Disk,
+    identity: Identity,
+) -> Result<Origin, BeginError> {
     let has_snapshot = Wal::inspect(disk, identity)?.snapshot.is_some();
     match begin {
         // A server that joined also got the founders, so it need not be one of them.

@@ -63,7 +63,7 @@ pub(crate) fn check(disk: &impl Disk, node: NodeId) -> io::Result<()> {
     }
 }
 
-/// Lets the server start again.
+/// Deletes the alarm durably, so that the server can start again.
 pub(crate) fn clear(disk: &mut impl Disk) -> io::Result<()> {
     if side_file::exists(disk, FILE)? {
         disk.remove(FILE)?;

@@ -21,7 +21,7 @@ use crate::identity::{adoption, side_file, starts};
 use crate::storage::wal::{Identity, LOST, OpenError, Wal, WalOptions};
 
 /// File that records how the server began.
-const ORIGIN: &str = "origin";
+const ORIGIN_FILE: &str = "origin";
 
 /// How a server begins.
 ///
@@ -131,8 +131,11 @@ impl Origin {
         if stored == *self {
             return Ok(());
         }
-        let (stored, asked) = (Box::new(stored), Box::new(self.clone()));
-        Err(BeginError::OtherOrigin { node, stored, asked })
+        Err(BeginError::OtherOrigin {
+            node,
+            stored: Box::new(stored),
+            asked: Box::new(self.clone()),
+        })
     }
 }
 
@@ -150,12 +153,14 @@ impl Begin {
         options: WalOptions,
     ) -> Result<(D, Configuration), BeginError> {
         if adoption::is_needed(&disk)? {
-            let origin = adoption::origin(self, &disk, identity)?;
-            side_file::write(&mut disk, ORIGIN, &origin)?;
+            let origin = adoption::choose_origin(self, &disk, identity)?;
+            side_file::write(&mut disk, ORIGIN_FILE, &origin)?;
             return Ok((disk, origin.genesis()));
         }
+
+        // Refuse a directory that has lost a part of its data.
         let node = identity.node;
-        let stored = side_file::read::<Origin>(&disk, ORIGIN)?;
+        let stored = side_file::read::<Origin>(&disk, ORIGIN_FILE)?;
         if stored.is_some() && !Wal::is_on(&disk)? {
             return Err(BeginError::Lost {
                 node,
@@ -168,10 +173,14 @@ impl Begin {
                 missing: "the file `origin`",
             });
         }
-        let Some(asked) = self.origin(node)? else {
+
+        // `Continue` only needs the stored origin.
+        let Some(asked) = self.into_origin(node)? else {
             let origin = stored.ok_or(BeginError::Empty(node))?;
             return Ok((disk, origin.genesis()));
         };
+
+        // `Found` and `Join` can be repeated, but only in the same way, and only while the log is unused.
         let is_recorded = stored.is_some();
         if let Some(stored) = stored {
             asked.check(node, stored)?;
@@ -179,26 +188,30 @@ impl Begin {
         if !Wal::is_unused(&disk, identity)? {
             return Err(BeginError::Exists(node));
         }
+
+        // The log comes first, because `origin` without a log means that the log was lost.
         let mut disk = Wal::open(disk, identity, options)?.0.into_disk();
         if !is_recorded {
-            side_file::write(&mut disk, ORIGIN, &asked)?;
+            side_file::write(&mut disk, ORIGIN_FILE, &asked)?;
         }
         Ok((disk, asked.genesis()))
     }
 
     /// Returns the initial configuration of a server without a disk.
     pub(crate) fn in_memory(self, node: NodeId) -> Result<Configuration, BeginError> {
-        let origin = self.origin(node)?.ok_or(BeginError::Empty(node))?;
+        let origin = self.into_origin(node)?.ok_or(BeginError::Empty(node))?;
         Ok(origin.genesis())
     }
 
-    /// Returns the record of a new server, or `None` for [`Continue`](Self::Continue).
-    fn origin(self, node: NodeId) -> Result<Option<Origin>, BeginError> {
+    /// Returns the origin of a new server, or `None` for [`Continue`](Self::Continue). Fails if the
+    /// server can't found a cluster with the given configuration.
+    fn into_origin(self, node: NodeId) -> Result<Option<Origin>, BeginError> {
         let configuration = match self {
             Self::Found(configuration) => configuration,
             Self::Continue => return Ok(None),
             Self::Join => return Ok(Some(Origin::Joined)),
         };
+
         let reason = if configuration.voters.is_empty() {
             "it has no voters"
         } else if configuration.is_joint() {

@@ -1,17 +1,17 @@
-//! The identity of a founding.
+//! The cluster ID, which distinguishes one founding of a cluster from another.
 //!
-//! Raft takes two entries with the same index and term for equal. That holds only within one
+//! Raft assumes that two entries with the same index and term are equal. That holds only within one
 //! founding, so servers of different foundings must refuse each other. But founders start separately,
-//! and share no number that is new each time. So the number belongs to the first log entry:
+//! and share no value that is new each time. So the ID is tied to the first log entry:
 //!
-//! 1. A leader that writes entry 1 draws a number. Every message names the number of its sender's
-//!    entry 1, or 0 until it has stored one.
-//! 2. A follower stores that number before it stores the entry. Until entry 1 is committed, another
-//!    leader can replace it, and with it the number.
-//! 3. When entry 1 is committed, the number is settled.
+//! 1. A leader that writes entry 1 draws a random ID. Every message carries the ID of its sender's
+//!    entry 1, or 0 until the sender has stored one.
+//! 2. A follower stores that ID before it stores the entry. Until entry 1 is committed, another
+//!    leader can replace the entry, and with it the ID.
+//! 3. When entry 1 is committed, the ID is *settled*: no leader can replace it any more.
 //!
-//! A number in the options is settled from the start. So is the 0 of a log without this file.
-//! [Newcomers](super::newcomers) still have another number than their settled cluster.
+//! An ID in the options is settled from the start. So is the 0 of a log without the file `founding`.
+//! [Newcomers](super::newcomers) still have another ID than their settled cluster.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -28,18 +28,19 @@ use crate::storage::real::RealDisk;
 use crate::wire::{DRAWN_CLUSTERS, may_be_one_cluster};
 
 const FILE: &str = "founding";
-/// An empty file. It tells a directory that has lost [`FILE`] from an old one that never had it.
-const MARK: &str = "has-founding";
-const FIRST: LogIndex = LogIndex::new(1);
+/// An empty file. It distinguishes a directory that has lost [`FILE`] from an old one that never had it.
+const MARKER_FILE: &str = "has-founding";
+const FIRST_INDEX: LogIndex = LogIndex::new(1);
 
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(rename = "Stored")]
 enum StoredFoundingId {
-    /// The number for each term that entry 1 can have. So the file fits the log after any crash.
+    /// The ID for each term that entry 1 can have. So the file matches the log after any crash.
     Open(BTreeMap<Term, u64>),
     Settled(u64),
 }
 
+/// The cluster ID of a server, and the file that stores it.
 pub(crate) struct FoundingIdFile {
     /// `None` for a server in memory.
     disk: Option<RealDisk>,
@@ -47,34 +48,39 @@ pub(crate) struct FoundingIdFile {
 }
 
 impl FoundingIdFile {
-    /// Changes nothing on the disk.
-    pub(crate) fn open(disk: Option<RealDisk>, given: ClusterId, log: &Log) -> io::Result<Self> {
-        let stored = disk
-            .as_ref()
-            .map_or(Ok(None), |disk| side_file::read(disk, FILE))?;
-        let is_marked = disk
-            .as_ref()
-            .map_or(Ok(false), |disk| side_file::exists(disk, MARK))?;
+    /// Reads the stored ID, if there is one. Changes nothing on the disk.
+    pub(crate) fn open(disk: Option<RealDisk>, configured_id: ClusterId, log: &Log) -> io::Result<Self> {
+        let mut stored = None;
+        let mut is_marked = false;
+        if let Some(disk) = &disk {
+            stored = side_file::read(disk, FILE)?;
+            is_marked = side_file::exists(disk, MARKER_FILE)?;
+        }
+
         let stored = match stored {
-            Some(StoredFoundingId::Open(numbers)) if numbers.is_empty() && given.number() != 0 => {
-                StoredFoundingId::Settled(given.number())
+            Some(StoredFoundingId::Open(id_by_term))
+                if id_by_term.is_empty() && configured_id.number() != 0 =>
+            {
+                StoredFoundingId::Settled(configured_id.number())
             }
             Some(stored) => stored,
-            None if given.number() == 0 && log.last_index() < FIRST => {
+            // A new server without an ID in its options.
+            None if configured_id.number() == 0 && log.last_index() < FIRST_INDEX => {
                 StoredFoundingId::Open(BTreeMap::new())
             }
             None if is_marked => {
                 return Err(io::Error::other(format!(
                     "the file `{FILE}` is missing. Copy it from another server of this cluster. If this is the \
-                     only server, delete the file `{MARK}` instead"
+                     only server, delete the file `{MARKER_FILE}` instead"
                 )));
             }
-            None => StoredFoundingId::Settled(given.number()),
+            // The options have an ID, or the log is older than this file.
+            None => StoredFoundingId::Settled(configured_id.number()),
         };
         Ok(Self { disk, stored })
     }
 
-    /// Makes a later loss of the file noticeable.
+    /// Creates the marker file, so that a later loss of the ID's file is detected.
     pub(crate) fn mark(&mut self) -> io::Result<()> {
         if !self.is_settled() {
             self.store()?;
@@ -82,39 +88,45 @@ impl FoundingIdFile {
 
         if let Some(disk) = &mut self.disk
             && side_file::exists(disk, FILE)?
-            && !side_file::exists(disk, MARK)?
+            && !side_file::exists(disk, MARKER_FILE)?
         {
-            disk.create(MARK)?;
+            disk.create(MARKER_FILE)?;
             disk.sync_directory()?;
         }
         Ok(())
     }
 
-    /// Returns the number for the messages of a server with this log.
+    /// Returns the cluster ID that a server with this log puts into its messages.
     pub(crate) fn cluster(&self, log: &Log) -> ClusterId {
         ClusterId::new(match &self.stored {
             StoredFoundingId::Settled(number) => *number,
-            StoredFoundingId::Open(numbers) => match log.term_at(FIRST) {
-                Some(term) => numbers.get(&term).copied().unwrap_or(0),
-                // A crash can lose entry 1 after a peer has seen its number. A 0 would look like a lost
+            StoredFoundingId::Open(id_by_term) => match log.term_at(FIRST_INDEX) {
+                Some(term) => id_by_term.get(&term).copied().unwrap_or(0),
+                // A crash can lose entry 1 after a peer has seen its ID. A 0 would look like a lost
                 // folder.
-                None => numbers.values().next_back().copied().unwrap_or(0),
+                None => id_by_term.values().next_back().copied().unwrap_or(0),
             },
         })
     }
 
-    /// Draws or settles the number. Call it before the messages of a step leave, and before its write.
+    /// Draws an ID if this leader has written entry 1, and settles the ID once that entry is committed.
+    /// Call it before the messages of a step leave, and before its write.
     pub(crate) fn advance(&mut self, state: &State) -> io::Result<()> {
-        let StoredFoundingId::Open(numbers) = &mut self.stored else {
+        let StoredFoundingId::Open(id_by_term) = &mut self.stored else {
             return Ok(());
         };
-        let (log, term) = (&state.persistent.log, state.persistent.metadata.term);
-        let has_written_first = state.role.name() == RoleName::Leader && log.term_at(FIRST) == Some(term);
-        if has_written_first && !numbers.contains_key(&term) {
-            numbers.insert(term, draw().number());
+
+        let log = &state.persistent.log;
+        let term = state.persistent.metadata.term;
+        let has_written_first_entry =
+            state.role.name() == RoleName::Leader && log.term_at(FIRST_INDEX) == Some(term);
+        if has_written_first_entry && !id_by_term.contains_key(&term) {
+            id_by_term.insert(term, draw().number());
             self.store()?;
         }
-        if state.volatile.commit.min(state.volatile.durability.through) >= FIRST {
+
+        let durably_committed = state.volatile.commit.min(state.volatile.durability.through);
+        if durably_committed >= FIRST_INDEX {
             self.settle(self.cluster(log))?;
         }
         Ok(())
@@ -124,32 +136,36 @@ impl FoundingIdFile {
         matches!(self.stored, StoredFoundingId::Settled(_))
     }
 
-    /// Returns false if a message that names the number `theirs` is of another founding than this log.
-    pub(crate) fn admit(&mut self, theirs: ClusterId, message: &Message, log: &Log) -> io::Result<bool> {
-        let own = self.cluster(log);
-        if theirs != own && !may_be_one_cluster(theirs, own) {
+    /// Returns false if a message with the cluster ID `sender_id` is from another founding than this log.
+    /// If the message brings entry 1 or a snapshot, stores the sender's ID first.
+    pub(crate) fn admit(&mut self, sender_id: ClusterId, message: &Message, log: &Log) -> io::Result<bool> {
+        let own_id = self.cluster(log);
+        if sender_id != own_id && !may_be_one_cluster(sender_id, own_id) {
             return Ok(false);
         }
-        let StoredFoundingId::Open(numbers) = &mut self.stored else {
-            return Ok(theirs == own || may_be_from_newcomer(theirs, message));
+        let StoredFoundingId::Open(id_by_term) = &mut self.stored else {
+            return Ok(sender_id == own_id || may_be_from_newcomer(sender_id, message));
         };
+
         // Within one founding, logs with a common entry also have the same entry 1 (§5.3).
         let is_false_match =
-            |entry: LogPosition| theirs != own && log.term_at(entry.index) == Some(entry.term);
+            |entry: LogPosition| sender_id != own_id && log.term_at(entry.index) == Some(entry.term);
         if let Message::InstallSnapshot(piece) = message {
             if is_false_match(piece.last) {
                 return Ok(false);
             }
-            self.settle(theirs)?;
+            // A snapshot has only committed entries, so the sender's entry 1 is committed.
+            self.settle(sender_id)?;
         } else if let Message::AppendEntries(request) = message {
-            if request.previous.index >= FIRST {
+            if request.previous.index >= FIRST_INDEX {
                 return Ok(!is_false_match(request.previous));
             }
-            if let Some((_, first)) = request.entries.iter().next() {
-                if let Some(known) = numbers.get(&first.term) {
-                    return Ok(*known == theirs.number());
+            // The request begins with entry 1. Within one founding, its term has one leader, and so one ID.
+            if let Some((_, first_entry)) = request.entries.iter().next() {
+                if let Some(stored_id) = id_by_term.get(&first_entry.term) {
+                    return Ok(*stored_id == sender_id.number());
                 }
-                numbers.insert(first.term, theirs.number());
+                id_by_term.insert(first_entry.term, sender_id.number());
                 self.store()?;
             }
         }
@@ -162,9 +178,10 @@ impl FoundingIdFile {
     }
 
     fn store(&mut self) -> io::Result<()> {
-        self.disk
-            .as_mut()
-            .map_or(Ok(()), |disk| side_file::write(disk, FILE, &self.stored))
+        match &mut self.disk {
+            Some(disk) => side_file::write(disk, FILE, &self.stored),
+            None => Ok(()),
+        }
     }
 }
 
@@ -176,18 +193,19 @@ pub(crate) fn has_committed(disk: &impl Disk) -> io::Result<bool> {
     ))
 }
 
-/// Gives a stopped server a new number.
+/// Gives a stopped server a new random cluster ID.
 pub(crate) fn renew(disk: &mut impl Disk) -> io::Result<ClusterId> {
     let cluster = draw();
     assign(disk, cluster)?;
     Ok(cluster)
 }
 
-/// Gives a stopped server this number.
+/// Gives a stopped server this cluster ID.
 pub(crate) fn assign(disk: &mut impl Disk, cluster: ClusterId) -> io::Result<()> {
     side_file::write(disk, FILE, &StoredFoundingId::Settled(cluster.number()))
 }
 
+/// Returns a random cluster ID.
 pub(crate) fn draw() -> ClusterId {
     // The time is in the seed, because an application can give `fastrand` a fixed one.
     ClusterId::new(fastrand::Rng::with_seed(fastrand::u64(..) ^ unix_time()).u64(DRAWN_CLUSTERS))
@@ -219,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn number_follows_entry_1_until_it_is_committed() {
+    fn cluster_id_follows_entry_1_until_it_is_committed() {
         let folder = tempfile::tempdir().unwrap();
         let open = |log: &Log| {
             FoundingIdFile::open(RealDisk::open(folder.path()).ok(), ClusterId::default(), log).unwrap()

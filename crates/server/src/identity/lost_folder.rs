@@ -1,14 +1,15 @@
-//! A voter that has lost its folder, and begins again under its old ID.
+//! Detects a voter that has lost its folder, and starts again under its old ID.
 //!
-//! It has forgotten its votes and its entries, so it could elect a leader that lacks committed ones. By
-//! itself, it can't tell that from being a late founder. But the others can:
+//! It has forgotten its votes and its entries, so it could elect a leader that lacks committed ones. To
+//! that voter, this looks like being a late founder. But its peers can tell the difference:
 //!
-//! 1. A message leaves a server only when its term and the number of its cluster are durable. So a voter that
+//! 1. A message leaves a server only when its term and its cluster ID are durable. So a voter that
 //!    has sent both is never [blank](is_blank) again. Each server [stores](super::addresses) these voters.
-//! 2. It drops a blank message from such a voter, and answers with a [notice].
-//! 3. A server that gets a notice stops, if it is blank. So a stray one can't stop a healthy server.
+//! 2. A server drops a blank message from such a voter, and answers with a [notice].
+//! 3. A server that gets a notice stops, if it is blank. So a stray notice can't stop a healthy server.
 //!    It stores an [alarm](super::alarm) first, because no peer may be there to object to its next start.
-//! 4. A leader's first message would end that state. So a blank server [asks](LostFolderInquiry) before it takes one.
+//! 4. A leader's first message would end the blank state. So a blank server
+//!    [asks its peers](LostFolderInquiry) before it accepts such a message.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -27,6 +28,7 @@ const PATIENCE_MAX: Duration = Duration::from_secs(1);
 /// Further messages are lost, which Raft tolerates. A leader sends little to a server that does not answer.
 const HELD_MAX: usize = 4096;
 
+/// The peer `witness` has seen this server take part in the cluster, although its folder is new.
 #[derive(Debug, thiserror::Error)]
 #[error("{}", self.alarm().explain(self.own))]
 pub(crate) struct LostFolderEvidence {
@@ -42,17 +44,19 @@ impl LostFolderEvidence {
     }
 }
 
-/// True if a server with this term and this number has never taken part in `cluster`, but could.
-pub(crate) fn is_blank(term: Term, number: ClusterId, cluster: ClusterId) -> bool {
-    if number == cluster {
+/// True if a server with this term and cluster ID has never taken part in `cluster`, but could.
+pub(crate) fn is_blank(term: Term, server_cluster: ClusterId, cluster: ClusterId) -> bool {
+    if server_cluster == cluster {
         term == Term::default()
     } else {
-        number == ClusterId::default()
+        server_cluster == ClusterId::default()
     }
 }
 
-/// Tells a server that it has taken part before. This is a route to itself without an address, so that every
-/// transport carries it, and earlier releases ignore it.
+/// Returns the message that tells a server that it has taken part before.
+///
+/// It is gossip with a route to that server without an address. So every transport carries it, and
+/// earlier releases ignore it.
 pub(crate) fn notice(to: NodeId) -> Gossip {
     Gossip::Reply(vec![RouteNews {
         node: to,
@@ -65,11 +69,16 @@ pub(crate) fn is_notice(envelope: &Envelope) -> bool {
     matches!(&envelope.message, Message::Gossip(gossip) if *gossip == notice(envelope.to))
 }
 
-/// The questions of a server without a term. It gossips, and an ordinary reply means that it is unknown.
+/// Lets a server in term 0 ask its peers whether it has taken part before.
+///
+/// The question is a gossip push. An ordinary reply, instead of a [notice], means no.
 pub(crate) struct LostFolderInquiry {
+    /// The peers that have not replied yet.
     unanswered: BTreeSet<NodeId>,
-    patience: Duration,
-    next_question: LocalTime,
+    /// How long held messages wait for these peers.
+    max_wait: Duration,
+    next_question_at: LocalTime,
+    /// Messages that wait for the end of the inquiry, with the cluster IDs of their senders.
     held: Vec<(ClusterId, Inbound<Envelope>)>,
     /// When the first message was held.
     waiting_since: Option<LocalTime>,
@@ -78,19 +87,24 @@ pub(crate) struct LostFolderInquiry {
 impl LostFolderInquiry {
     pub(crate) fn new(routes: &Routes, members: &Configuration, election_timeout: Duration) -> Self {
         // A server that joins knows no members yet.
-        let may_know = |id: &&NodeId| members.voters.is_empty() || members.is_member(**id);
+        let may_know_this_server = |id: &&NodeId| members.voters.is_empty() || members.is_member(**id);
         Self {
-            unanswered: routes.known().keys().filter(may_know).copied().collect(),
-            patience: election_timeout.min(PATIENCE_MAX),
+            unanswered: routes
+                .known()
+                .keys()
+                .filter(may_know_this_server)
+                .copied()
+                .collect(),
+            max_wait: election_timeout.min(PATIENCE_MAX),
             // The other founders may still be starting. But two blank ones must ask before they elect each
             // other.
-            next_question: LocalTime::default().after(election_timeout / 2),
+            next_question_at: LocalTime::default().after(election_timeout / 2),
             held: Vec::new(),
             waiting_since: None,
         }
     }
 
-    /// Returns false if a message must wait, because a peer may still object.
+    /// Returns false if a message must wait, because a peer may still object. Also records gossip replies.
     pub(crate) fn admit(&mut self, envelope: &Envelope, now: LocalTime) -> bool {
         let is_harmless = match &envelope.message {
             Message::Gossip(Gossip::Reply(_)) => {
@@ -103,14 +117,16 @@ impl LostFolderInquiry {
             Message::RequestVote(request) => request.last.index == LogIndex::GENESIS,
             _ => envelope.term == Term::default(),
         };
-        is_harmless || (self.held.is_empty() && self.is_over(now))
+
+        // A message must not overtake the held ones.
+        is_harmless || (self.held.is_empty() && self.is_finished(now))
     }
 
     /// Keeps a message that was not admitted.
     pub(crate) fn hold(&mut self, cluster: ClusterId, message: Inbound<Envelope>, now: LocalTime) {
         if self.waiting_since.is_none() {
             self.waiting_since = Some(now);
-            self.next_question = now;
+            self.next_question_at = now;
         }
         if self.held.len() < HELD_MAX {
             self.held.push((cluster, message));
@@ -119,29 +135,28 @@ impl LostFolderInquiry {
 
     /// Returns the held messages, oldest first, once no peer can object any more.
     pub(crate) fn release(&mut self, now: LocalTime) -> Vec<(ClusterId, Inbound<Envelope>)> {
-        if self.held.is_empty() || !self.is_over(now) {
+        if self.held.is_empty() || !self.is_finished(now) {
             return Vec::new();
         }
         std::mem::take(&mut self.held)
     }
 
-    fn is_over(&self, now: LocalTime) -> bool {
-        self.unanswered.is_empty()
-            || self
-                .waiting_since
-                .is_some_and(|since| now.since(since) >= self.patience)
+    /// True if all peers have replied, or the held messages have waited long enough.
+    fn is_finished(&self, now: LocalTime) -> bool {
+        let has_timed_out = |since| now.since(since) >= self.max_wait;
+        self.unanswered.is_empty() || self.waiting_since.is_some_and(has_timed_out)
     }
 
-    /// Returns the peers to ask now.
+    /// Returns the peers to ask now, and schedules the next round of questions.
     pub(crate) fn take_questions(&mut self, now: LocalTime) -> Vec<NodeId> {
-        if now < self.next_question {
+        if now < self.next_question_at {
             return Vec::new();
         }
-        self.next_question = now.after(self.patience / 10);
+        self.next_question_at = now.after(self.max_wait / 10);
         self.unanswered.iter().copied().collect()
     }
 
     pub(crate) fn time_to_next_question(&self, now: LocalTime) -> Option<Duration> {
-        (!self.unanswered.is_empty()).then(|| self.next_question.since(now))
+        (!self.unanswered.is_empty()).then(|| self.next_question_at.since(now))
     }
 }

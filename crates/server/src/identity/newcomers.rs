@@ -1,9 +1,9 @@
-//! The messages that a settled server takes from a sender with another [number](super::founding).
+//! Filters the messages that a server with a settled [cluster ID](super::founding) gets under another ID.
 //!
-//! A newcomer is a member that does not have entry 1 yet, so it does not know the number. It can't be
-//! told from a stranger: a founder of another cluster, with the same ID and a wrong address in its
-//! options. So such a sender may only do what it needs to get entry 1. It can answer, and it can say
-//! where it is.
+//! A newcomer is a member that does not have entry 1 yet, so it does not know the cluster ID. It looks
+//! exactly like a stranger: a founder of another cluster, with the same server ID and a wrong address in
+//! its options. So such a sender may only do what it needs to get entry 1. It can respond to requests,
+//! and it can announce its address.
 
 use std::time::Duration;
 
@@ -14,8 +14,8 @@ use raft_consensus::{RoleName, State};
 
 use crate::node::Routes;
 
-/// False if no member can send this while it has another number.
-pub(super) fn may_be_from_newcomer(theirs: ClusterId, message: &Message) -> bool {
+/// False if no member can send this message while it still has another cluster ID.
+pub(super) fn may_be_from_newcomer(sender_cluster: ClusterId, message: &Message) -> bool {
     match message {
         Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
             *through == LogIndex::GENESIS
@@ -26,7 +26,7 @@ pub(super) fn may_be_from_newcomer(theirs: ClusterId, message: &Message) -> bool
         | Message::InstallSnapshotResponse(_) => true,
         Message::RequestPreVote(request) => request.last.index == LogIndex::GENESIS,
         Message::RequestVote(request) => request.last.index == LogIndex::GENESIS,
-        Message::Gossip(_) | Message::Forward(_) => theirs.number() == 0,
+        Message::Gossip(_) | Message::Forward(_) => sender_cluster.number() == 0,
         Message::AppendEntries(_)
         | Message::InstallSnapshot(_)
         | Message::TimeoutNow(_)
@@ -35,43 +35,45 @@ pub(super) fn may_be_from_newcomer(theirs: ClusterId, message: &Message) -> bool
 }
 
 pub(crate) struct ClusterIdMismatchFilter {
-    /// When each member last sent the number of this cluster.
-    settled: NodeMap<LocalTime>,
-    /// For this long, another number under the same ID is that of a stranger. Later, it can be that of
-    /// a learner, after it has lost its data.
+    /// When each member last sent a message with the ID of this cluster.
+    last_matching_message: NodeMap<LocalTime>,
+    /// For this long after such a message, another cluster ID from the same server ID means a stranger.
+    /// Later, it can be a learner that has lost its data.
     election_timeout: Duration,
 }
 
 impl ClusterIdMismatchFilter {
     pub(crate) fn new(election_timeout: Duration) -> Self {
         Self {
-            settled: NodeMap::new(),
+            last_matching_message: NodeMap::new(),
             election_timeout,
         }
     }
 
-    /// Records a message with the number of this cluster.
+    /// Records that `from` has sent a message with the ID of this cluster.
     pub(crate) fn note_settled(&mut self, from: NodeId, now: LocalTime) {
-        self.settled.insert(from, now);
+        self.last_matching_message.insert(from, now);
     }
 
     pub(crate) fn forget(&mut self, node: NodeId) {
-        self.settled.remove(&node);
+        self.last_matching_message.remove(&node);
     }
 
-    /// Cuts a message with another number down to what a newcomer needs. Returns false if nothing is
-    /// left.
+    /// Reduces a message with another cluster ID to what a newcomer needs. Returns false if the message
+    /// must be dropped.
     pub(crate) fn screen(
         &self,
         envelope: &mut Envelope,
         (state, routes): (&State, &Routes),
         now: LocalTime,
     ) -> bool {
-        let (from, role) = (envelope.from, state.role.name());
-        let settled = self.settled.get(&from);
-        if settled.is_some_and(|&heard| now.since(heard) < self.election_timeout) {
+        let from = envelope.from;
+        let role = state.role.name();
+        let last_match = self.last_matching_message.get(&from);
+        if last_match.is_some_and(|&heard_at| now.since(heard_at) < self.election_timeout) {
             return false;
         }
+
         match &mut envelope.message {
             Message::AppendEntriesResponse(_) | Message::InstallSnapshotResponse(_) => {
                 role == RoleName::Leader
@@ -80,10 +82,15 @@ impl ClusterIdMismatchFilter {
             Message::RequestVoteResponse(_) => role == RoleName::Candidate,
             Message::Gossip(Gossip::Push(news) | Gossip::Reply(news)) => {
                 let configuration = state.configuration();
-                let may_move = settled.is_none() && configuration.learners.contains(&from);
-                let known = routes.address_of(from).filter(|_| !may_move);
+                // Keep only the sender's own route. Only a new learner may change a known address.
+                let may_change_address = last_match.is_none() && configuration.learners.contains(&from);
+                let required_address = if may_change_address {
+                    None
+                } else {
+                    routes.address_of(from)
+                };
                 news.retain(|news| {
-                    news.node == from && known.is_none_or(|known| *known == news.route.address)
+                    news.node == from && required_address.is_none_or(|address| *address == news.route.address)
                 });
                 configuration.is_member(from) && !news.is_empty()
             }

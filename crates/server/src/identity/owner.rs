@@ -1,4 +1,4 @@
-//! Ties a store of the application to its directory and its server. Our own log has both in its headers.
+//! Ties an application's custom store to its directory and its server. Our own log has both in its headers.
 
 use std::io;
 
@@ -23,7 +23,7 @@ pub(crate) fn check(disk: &impl Disk, identity: Identity, log: &Log) -> io::Resu
         )));
     }
 
-    // The drawn number of the cluster is only in the directory.
+    // A drawn cluster ID is stored only in the directory.
     if cluster == ClusterId::default() && log.last_index() > LogIndex::GENESIS && !starts::has_run(disk) {
         return Err(io::Error::other(format!(
             "the store of {node} has entries, but this directory is new. Use the directory of its earlier \
@@ -34,6 +34,7 @@ pub(crate) fn check(disk: &impl Disk, identity: Identity, log: &Log) -> io::Resu
     Ok(())
 }
 
+/// Stores the server's ID, unless the directory already has an owner.
 pub(crate) fn record(disk: &mut impl Disk, node: NodeId) -> io::Result<()> {
     if side_file::exists(disk, FILE)? {
         return Ok(());

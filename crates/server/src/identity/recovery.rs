@@ -57,7 +57,7 @@ pub struct Recovery {
     directory: PathBuf,
     wal: Wal<RealDisk>,
     content: Persistent,
-    /// True if a leader has drawn the number of the cluster, so that new servers accept another one.
+    /// True if a leader has drawn the cluster ID, so that new servers accept another one.
     has_drawn_number: bool,
 }
 
@@ -78,6 +78,7 @@ impl Recovery {
             .map_err(|source| ServerError::begin(directory, source))?;
         let opened = Wal::open(disk, options.identity(), options.wal);
         let (wal, recovered) = opened.map_err(StartError::from)?;
+
         let settings = options.node_settings(genesis, Incarnation::default());
         let content = recovered_state(&settings, recovered);
         let founding = founding::FoundingIdFile::open(wal.disk().share(), options.cluster, &content.log)
@@ -105,8 +106,9 @@ impl Recovery {
     /// again, it needs only the majority of these voters.
     ///
     /// Call it on one server only. If other servers are left, the configuration can contain them.
-    /// They then take over the log of this server. If none is left, a number that the cluster has drawn
-    /// is replaced. For a copy of a running cluster, use [`found_new_cluster`](Self::found_new_cluster).
+    /// They then take over the log of this server. If this server is the only member, a cluster ID that
+    /// a leader has drawn is replaced by a new one. For a copy of a running cluster, use
+    /// [`found_new_cluster`](Self::found_new_cluster).
     ///
     /// # Errors
     ///
@@ -120,9 +122,11 @@ impl Recovery {
             };
             return Err(ServerError::begin(&self.directory, source));
         }
+
         if self.has_drawn_number && configuration.members().len() == 1 {
-            self.separate()?;
+            self.separate_from_old_cluster()?;
         }
+
         let configuration = Configuration {
             // IDs of lost servers must not be used again.
             last_id: configuration.last_id.max(self.configuration().last_id),
@@ -130,12 +134,12 @@ impl Recovery {
         };
         let entry = Entry::configuration(self.content.metadata.term.next(), configuration);
         let append = Entries::new(self.last().index.next(), vec![entry]);
-        self.write(None, append)
+        self.write_as_next_leader(None, append)
     }
 
-    /// Makes the server the only member of a new cluster with the same state, and returns the number of
+    /// Makes the server the only member of a new cluster with the same state, and returns the ID of
     /// that cluster. The old and the new cluster refuse each other. This server keeps its options, and
-    /// servers that join use the new number, or 0.
+    /// servers that join use the new cluster ID, or 0.
     ///
     /// The log is applied to `machine`, and replaced by a snapshot. The old cluster may have used
     /// further indices, and clients may remember them. So the new log begins far beyond this one and
@@ -150,14 +154,15 @@ impl Recovery {
         machine: impl StateMachine,
         used: LogIndex,
     ) -> Result<ClusterId, ServerError> {
-        self.found(machine, |_| used)
+        self.found_cluster_beyond(machine, |_| used)
     }
 
-    fn found<M: StateMachine>(
+    fn found_cluster_beyond<M: StateMachine>(
         mut self,
         machine: M,
         used: impl FnOnce(&M) -> LogIndex,
     ) -> Result<ClusterId, ServerError> {
+        // Rebuild the state from the snapshot and the whole log.
         let mut machine = Sessions::around(machine);
         let mut applied = LogIndex::GENESIS;
         if let Some(snapshot) = &self.content.snapshot {
@@ -168,12 +173,14 @@ impl Recovery {
             machine.apply(index, &entry.payload, SerialCheck::Kept);
         }
         machine.check().map_err(StartError::from)?;
-        let beyond = used(machine.machine_mut())
-            .max(self.last().index)
-            .number()
-            .saturating_add(INDEX_GAP + fastrand::u64(..INDEX_GAP));
-        let index = LogIndex::new(beyond.max(unix_time() / 1000));
-        let state = state_of(machine.machine_mut(), index).map_err(ServerError::Io)?;
+
+        let last_used = used(machine.machine_mut()).max(self.last().index);
+        let gap = INDEX_GAP + fastrand::u64(..INDEX_GAP);
+        let after_gap = last_used.number().saturating_add(gap);
+        let microseconds_since_1970 = unix_time() / 1000;
+        let index = LogIndex::new(after_gap.max(microseconds_since_1970));
+
+        let state = serialize_state(machine.machine_mut(), index).map_err(ServerError::Io)?;
         let snapshot = Snapshot {
             last: LogPosition::new(index, self.content.metadata.term.next()),
             configuration: Arc::new(Configuration {
@@ -182,20 +189,26 @@ impl Recovery {
             }),
             data: snapshot::encode(&machine.table().without_sessions(), &state).into(),
         };
-        let cluster = self.separate()?;
-        self.write(Some(snapshot), Entries::new(index.next(), Vec::new()))?;
+
+        let cluster = self.separate_from_old_cluster()?;
+        self.write_as_next_leader(Some(snapshot), Entries::new(index.next(), Vec::new()))?;
         Ok(cluster)
     }
 
-    /// Ends all contact with the old cluster. This comes first, so that it also holds after a crash.
-    fn separate(&mut self) -> Result<ClusterId, ServerError> {
+    /// Forgets the old addresses and draws a new cluster ID. Call it before the write, so that the
+    /// separation also holds after a crash.
+    fn separate_from_old_cluster(&mut self) -> Result<ClusterId, ServerError> {
         let disk = self.wal.disk_mut();
-        addresses::forget(disk)
-            .and_then(|()| founding::renew(disk))
-            .map_err(ServerError::Io)
+        addresses::forget(disk).map_err(ServerError::Io)?;
+        founding::renew(disk).map_err(ServerError::Io)
     }
 
-    fn write(mut self, snapshot: Option<Snapshot>, append: Entries) -> Result<(), ServerError> {
+    /// Stores a snapshot or entries in the next term, clears the alarm, and closes the log.
+    fn write_as_next_leader(
+        mut self,
+        snapshot: Option<Snapshot>,
+        append: Entries,
+    ) -> Result<(), ServerError> {
         let write = Write {
             sequence: WriteSequence::default().next(),
             // The server acts like a leader of the next term. With its vote for itself, no other server
@@ -209,9 +222,10 @@ impl Recovery {
             truncate: None,
             append,
         };
-        let failed = |error: WalError| ServerError::Io(io::Error::other(error));
-        let sync = self.wal.begin(&write).map_err(failed)?;
-        let synced = Wal::<RealDisk>::sync(sync).map_err(failed)?;
+
+        let to_server_error = |error: WalError| ServerError::Io(io::Error::other(error));
+        let sync = self.wal.begin(&write).map_err(to_server_error)?;
+        let synced = Wal::<RealDisk>::sync(sync).map_err(to_server_error)?;
         self.wal.settle(synced);
 
         // This comes last, so that a recovery that is interrupted leaves the server stopped.
@@ -227,10 +241,11 @@ pub fn found_beyond<M: StateMachine>(
     machine: M,
     used: impl FnOnce(&M) -> LogIndex,
 ) -> Result<ClusterId, ServerError> {
-    recovery.found(machine, used)
+    recovery.found_cluster_beyond(machine, used)
 }
 
-fn state_of(machine: &mut impl StateMachine, index: LogIndex) -> io::Result<bytes::Bytes> {
+/// Takes a snapshot of the state machine at `index`, and returns its bytes.
+fn serialize_state(machine: &mut impl StateMachine, index: LogIndex) -> io::Result<bytes::Bytes> {
     machine.perform_snapshot(index).wait().map_err(io::Error::other)?;
     machine
         .snapshot()

@@ -8,38 +8,45 @@ use serde::de::DeserializeOwned;
 
 use crate::storage::wal::LOST;
 
-/// Returns `None` if the file does not exist, and [`io::ErrorKind::InvalidData`] if it is damaged.
+/// Reads the value in a file. Returns `None` if the file does not exist, and
+/// [`io::ErrorKind::InvalidData`] if it is damaged or of a later format.
 pub(crate) fn read<T: DeserializeOwned>(disk: &impl Disk, file: &str) -> io::Result<Option<T>> {
     if !exists(disk, file)? {
         return Ok(None);
     }
+
     let bytes = disk.read(file)?;
     let invalid = |problem: String| io::Error::new(io::ErrorKind::InvalidData, format!("{file}: {problem}"));
-    let parts = std::str::from_utf8(&bytes)
+    let checksum_and_text = std::str::from_utf8(&bytes)
         .ok()
-        .and_then(|text| text.split_once(' '));
-    let Some((_, text)) = parts.filter(|(checksum, text)| *checksum == checksum_of(text)) else {
-        return Err(invalid(format!("damaged; {LOST}")));
+        .and_then(|content| content.split_once(' '));
+    let text = match checksum_and_text {
+        Some((checksum, text)) if checksum == checksum_of(text) => text,
+        Some(_) | None => return Err(invalid(format!("damaged; {LOST}"))),
     };
-    // The checksum holds, so a program has written exactly this.
-    let later = |version: &str| {
+
+    // The checksum matches, so a program has written exactly this. If it can't be parsed, it is too new.
+    let too_new = |version: &str| {
         invalid(format!(
             "intact, but of {version}. This program reads version 1. Use a newer raft-play"
         ))
     };
     match ron::from_str(text) {
-        Ok(SideFileVersionHeader { version }) if version > 1 => Err(later(&format!("version {version}"))),
-        Ok(_) | Err(_) => ron::from_str(text).map(Some).map_err(|_| later("a later format")),
+        Ok(SideFileVersionHeader { version }) if version > 1 => Err(too_new(&format!("version {version}"))),
+        Ok(_) | Err(_) => ron::from_str(text)
+            .map(Some)
+            .map_err(|_| too_new("a later format")),
     }
 }
 
-/// The first version of each file has no such field.
+/// The `version` field of a file. Files of version 1 have none.
 #[derive(serde::Deserialize)]
 #[serde(rename = "Head")]
 struct SideFileVersionHeader {
     version: u64,
 }
 
+/// Stores a value with its checksum, atomically and durably.
 pub(crate) fn write(disk: &mut impl Disk, file: &str, value: &impl Serialize) -> io::Result<()> {
     let text = ron::to_string(value).map_err(io::Error::other)?;
     replace(disk, file, &format!("{} {text}", checksum_of(&text)))
@@ -47,14 +54,15 @@ pub(crate) fn write(disk: &mut impl Disk, file: &str, value: &impl Serialize) ->
 
 /// Replaces the content of a file, atomically and durably.
 pub(crate) fn replace(disk: &mut impl Disk, file: &str, text: &str) -> io::Result<()> {
-    let draft = format!("{file}.tmp");
-    if exists(disk, &draft)? {
-        disk.remove(&draft)?;
+    let temporary = format!("{file}.tmp");
+    if exists(disk, &temporary)? {
+        disk.remove(&temporary)?;
     }
-    disk.create(&draft)?;
-    disk.write_at(&draft, 0, text.as_bytes())?;
-    disk.sync_now(&draft)?;
-    disk.rename(&draft, file)?;
+
+    disk.create(&temporary)?;
+    disk.write_at(&temporary, 0, text.as_bytes())?;
+    disk.sync_now(&temporary)?;
+    disk.rename(&temporary, file)?;
     disk.sync_directory()
 }
 

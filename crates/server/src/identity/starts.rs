@@ -10,10 +10,15 @@ use crate::identity::side_file;
 
 /// File with the number of the last start.
 pub(crate) const FILE: &str = "starts";
+
 /// Returns the number of the next start. It must be [recorded](record) before the server runs.
 pub(crate) fn next(disk: &impl Disk) -> io::Result<Incarnation> {
-    let before = side_file::exists(disk, FILE)?.then(|| read(disk)).transpose()?;
-    Ok(before.unwrap_or_default().next())
+    let previous = if side_file::exists(disk, FILE)? {
+        read_last_incarnation(disk)?
+    } else {
+        Incarnation::default()
+    };
+    Ok(previous.next())
 }
 
 pub(crate) fn record(disk: &mut impl Disk, incarnation: Incarnation) -> io::Result<()> {
@@ -25,16 +30,16 @@ pub(crate) fn has_run(disk: &impl Disk) -> bool {
     side_file::exists(disk, FILE).unwrap_or(true)
 }
 
-fn read<D: Disk>(disk: &D) -> io::Result<Incarnation> {
+fn read_last_incarnation<D: Disk>(disk: &D) -> io::Result<Incarnation> {
     let bytes = disk.read(FILE)?;
     let number = std::str::from_utf8(&bytes)
         .ok()
         .and_then(|text| text.parse().ok());
     let number = number.filter(|number| *number < u64::MAX);
     number.map(Incarnation::new).ok_or_else(|| {
-        let what =
+        let advice =
             format!("the file `{FILE}` must contain the number of starts of this server; write a number that is larger than ever before");
-        io::Error::new(io::ErrorKind::InvalidData, what)
+        io::Error::new(io::ErrorKind::InvalidData, advice)
     })
 }
 
