@@ -61,11 +61,12 @@ pub trait StateMachine: Send + 'static {
         Ok(self.apply_at(index, command))
     }
 
-    /// Returns what the log gets in place of a client's command, or `None` to take the command itself.
+    /// Returns a command to append in place of a client's command, or `None` to append the original.
     ///
     /// Override it if [`try_apply`](Self::try_apply) fails for commands that it does not understand.
     /// Otherwise one bad client could stop all servers. The substitute must be a command that changes
-    /// nothing, and whose answer tells the client why. The asked server and the leader both call this.
+    /// nothing, and whose answer tells the client why. The server that receives the request and
+    /// the leader both call this.
     fn substitute_for(_command: &[u8]) -> Option<Bytes>
     where
         Self: Sized,
@@ -73,8 +74,9 @@ pub trait StateMachine: Send + 'static {
         None
     }
 
-    /// Returns the last index that is contained in the state. A state
-    /// machine that keeps its state on disk overrides this method. The server then does not restore
+    /// Returns the index of the last entry that the state contains.
+    ///
+    /// A state machine that keeps its state on disk overrides this method. The server then does not restore
     /// it from a snapshot that ends at this index or earlier, and asks for no snapshot below it.
     fn applied(&self) -> LogIndex {
         LogIndex::GENESIS
@@ -155,7 +157,7 @@ pub trait Inspect: StateMachine {
         None
     }
 
-    /// Returns the name that saves contain. `raft_play::play` needs one.
+    /// Returns the name that identifies this state machine in saves. `raft_play::play` needs one.
     ///
     /// With a name, the simulator also compares the [`contents`](Self::contents) of several copies after each
     /// command.
@@ -193,7 +195,7 @@ pub trait Inspect: StateMachine {
 /// shown in hexadecimal.
 pub fn readable(bytes: &[u8]) -> String {
     match std::str::from_utf8(bytes) {
-        Ok(text) => text.chars().flat_map(escaped).collect(),
+        Ok(text) => text.chars().flat_map(escape_unless_printable).collect(),
         Err(_) => bytes
             .iter()
             .flat_map(|byte| [byte >> 4, byte & 0xf])
@@ -210,12 +212,9 @@ pub fn plain(text: &str) -> String {
         return text.to_owned();
     }
 
-    let written_out = |letter: char| {
-        let escape = is_hidden(letter).then(|| letter.escape_unicode());
-        let itself = escape.is_none().then_some(letter);
-        itself.into_iter().chain(escape.into_iter().flatten())
-    };
-    text.chars().flat_map(written_out).collect()
+    text.chars()
+        .flat_map(|character| escape_if(is_hidden(character), character))
+        .collect()
 }
 
 /// True for control characters, for characters that change the text direction, and for invisible
@@ -229,6 +228,7 @@ pub fn is_hidden(character: char) -> bool {
             | '\u{e0000}'..='\u{e00ff}' | '\u{e01f0}'..='\u{e0fff}')
 }
 
+/// Returns the message in the payload of a panic.
 pub(crate) fn message_of_panic(payload: &(dyn Any + Send)) -> &str {
     let text = payload.downcast_ref::<String>().map(String::as_str);
     let text = text.or_else(|| payload.downcast_ref::<&str>().copied());
@@ -239,9 +239,15 @@ fn hex_digit(nibble: u8) -> Option<char> {
     char::from_digit(u32::from(nibble), 16)
 }
 
-fn escaped(character: char) -> impl Iterator<Item = char> {
-    let is_plain = character == ' ' || character.is_alphanumeric() || character.is_ascii_graphic();
-    let plain = is_plain.then_some(character);
-    let escape = (!is_plain).then(|| character.escape_unicode());
-    plain.into_iter().chain(escape.into_iter().flatten())
+/// Escapes a character unless it is a space, a letter, a digit or printable ASCII.
+fn escape_unless_printable(character: char) -> impl Iterator<Item = char> {
+    let is_printable = character == ' ' || character.is_alphanumeric() || character.is_ascii_graphic();
+    escape_if(!is_printable, character)
+}
+
+/// Yields an escape such as `\u{1b}` if `needs_escape`, and otherwise the character itself.
+fn escape_if(needs_escape: bool, character: char) -> impl Iterator<Item = char> {
+    let unchanged = (!needs_escape).then_some(character);
+    let escape = needs_escape.then(|| character.escape_unicode());
+    unchanged.into_iter().chain(escape.into_iter().flatten())
 }

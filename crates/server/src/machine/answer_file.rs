@@ -19,7 +19,7 @@ use super::SessionTable;
 
 const FILE: &str = "answers";
 
-/// The file is written anew when it has doubled, and has grown by at least this number of bytes.
+/// The file is rewritten when it has doubled, and has grown by at least this number of bytes.
 const GROWTH_MIN: usize = 4 << 20;
 
 type SessionAnswerKey = (SessionId, SerialNumber);
@@ -28,15 +28,15 @@ type SessionAnswerKey = (SessionId, SerialNumber);
 pub(crate) struct SessionAnswerFile {
     path: PathBuf,
     /// The answers from before this start.
-    earlier: BTreeMap<SessionAnswerKey, Bytes>,
+    earlier_answers: BTreeMap<SessionAnswerKey, Bytes>,
     /// `None` until the first new answer.
     file: Option<File>,
-    /// The number of bytes that can still be appended.
-    room: usize,
+    /// The number of bytes that can be appended before the file is rewritten.
+    bytes_until_rewrite: usize,
 }
 
 impl SessionAnswerFile {
-    /// Changes nothing on the disk.
+    /// Reads the answers from before this start. Changes nothing on the disk.
     pub(crate) fn open(directory: &Path) -> io::Result<Self> {
         let path = directory.join(FILE);
         let bytes = match fs::read(&path) {
@@ -47,57 +47,58 @@ impl SessionAnswerFile {
         let mut rest = &bytes[..];
         Ok(Self {
             path,
-            earlier: std::iter::from_fn(|| decode(&mut rest)).collect(),
+            earlier_answers: std::iter::from_fn(|| decode_record(&mut rest)).collect(),
             file: None,
-            room: 0,
+            bytes_until_rewrite: 0,
         })
     }
 
     /// Returns the answer that a command got before this start.
     pub(super) fn take_earlier(&mut self, key: SessionAnswerKey) -> Option<Bytes> {
-        self.earlier.remove(&key)
+        self.earlier_answers.remove(&key)
     }
 
-    /// Adds the answer to a new command. `table` must contain it, and all earlier ones that still matter.
-    pub(super) fn add(
+    /// Stores the answer to a new command. `table` must contain it, and all earlier ones that still matter.
+    pub(super) fn append(
         &mut self,
         key: SessionAnswerKey,
         answer: &[u8],
         table: &SessionTable,
     ) -> io::Result<()> {
-        let record = encode(key, answer);
-        match (&mut self.file, self.room.checked_sub(record.len())) {
-            (Some(file), Some(room)) => {
-                self.room = room;
+        let record = encode_record(key, answer);
+        match (&mut self.file, self.bytes_until_rewrite.checked_sub(record.len())) {
+            (Some(file), Some(remaining_bytes)) => {
+                self.bytes_until_rewrite = remaining_bytes;
                 file.write_all(&record)
             }
-            _ => self.replace(table),
+            _ => self.rewrite(table),
         }
     }
 
-    /// Drops acknowledged answers, and a torn record at the end.
-    fn replace(&mut self, table: &SessionTable) -> io::Result<()> {
+    /// Replaces the file by the answers in `table`. This drops acknowledged answers and a torn last record.
+    fn rewrite(&mut self, table: &SessionTable) -> io::Result<()> {
         let mut records = Vec::new();
         for (id, session) in table.iter() {
             for (serial, answer) in &session.answers {
-                records.extend(encode((id, *serial), answer));
+                records.extend(encode_record((id, *serial), answer));
             }
         }
 
-        let draft = self.path.with_extension("tmp");
+        let temporary = self.path.with_extension("tmp");
         let mut options = File::options();
         #[cfg(unix)]
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
-        let file = options.write(true).create(true).truncate(true).open(&draft)?;
-        self.file.insert(file).write_all(&records)?;
+        let file = options.write(true).create(true).truncate(true).open(&temporary)?;
+        let file = self.file.insert(file);
+        file.write_all(&records)?;
 
-        self.earlier.clear();
-        self.room = records.len().max(GROWTH_MIN);
-        fs::rename(draft, &self.path)
+        self.earlier_answers.clear();
+        self.bytes_until_rewrite = records.len().max(GROWTH_MIN);
+        fs::rename(temporary, &self.path)
     }
 }
 
-fn encode((session, serial): SessionAnswerKey, answer: &[u8]) -> Vec<u8> {
+fn encode_record((session, serial): SessionAnswerKey, answer: &[u8]) -> Vec<u8> {
     let mut record = Vec::new();
     record.put_u64(session.number());
     record.put_u64(serial.number());
@@ -107,15 +108,15 @@ fn encode((session, serial): SessionAnswerKey, answer: &[u8]) -> Vec<u8> {
     record
 }
 
-/// Returns `None` at the end, and at a torn record.
-fn decode(rest: &mut &[u8]) -> Option<(SessionAnswerKey, Bytes)> {
-    let all = *rest;
+/// Reads a record and advances `rest`. Returns `None` at the end, and at a torn record.
+fn decode_record(rest: &mut &[u8]) -> Option<(SessionAnswerKey, Bytes)> {
+    let record = *rest;
     let session = SessionId::new(rest.try_get_u64().ok()?);
     let serial = SerialNumber::new(rest.try_get_u64().ok()?);
     let length = usize::try_from(rest.try_get_u64().ok()?).ok()?;
     let answer = Bytes::copy_from_slice(rest.split_off(..length)?);
 
-    let checksum = crc32c::crc32c(&all[..all.len() - rest.len()]);
+    let checksum = crc32c::crc32c(&record[..record.len() - rest.len()]);
     (rest.try_get_u32().ok()? == checksum).then_some(((session, serial), answer))
 }
 
@@ -126,14 +127,14 @@ mod tests {
     #[test]
     fn only_a_whole_record_is_read() {
         let key = (SessionId::new(7), SerialNumber::new(2));
-        let record = encode(key, b"done");
-        assert_eq!(decode(&mut &record[..]), Some((key, "done".into())));
+        let record = encode_record(key, b"done");
+        assert_eq!(decode_record(&mut &record[..]), Some((key, "done".into())));
 
-        for place in 0..record.len() {
+        for offset in 0..record.len() {
             let mut damaged = record.clone();
-            damaged[place] ^= 0x80;
-            assert_eq!(decode(&mut &damaged[..]), None);
-            assert_eq!(decode(&mut &record[..place]), None);
+            damaged[offset] ^= 0x80;
+            assert_eq!(decode_record(&mut &damaged[..]), None);
+            assert_eq!(decode_record(&mut &record[..offset]), None);
         }
     }
 }

@@ -7,7 +7,7 @@ use raft_consensus::types::{ClusterTime, LogIndex};
 
 use super::StateMachine;
 #[cfg(feature = "simulation")]
-use super::progress::{followed, is_followed};
+use super::progress::{is_monitored, run_monitored};
 
 /// Applies the command of an entry. `time` is the latest cluster time before it.
 #[inline]
@@ -18,20 +18,20 @@ pub fn apply_command<M: StateMachine>(
     command: &Bytes,
 ) -> io::Result<Bytes> {
     #[cfg(feature = "simulation")]
-    if is_followed() {
-        return followed(index, Some(command), || {
+    if is_monitored() {
+        return run_monitored(index, Some(command), || {
             machine.__private_apply(index, time, command)
         });
     }
     machine.__private_apply(index, time, command)
 }
 
-/// Applies an entry with the cluster time, if the state machine uses that.
+/// Applies an entry that advances the cluster time, if the state machine uses the time.
 pub fn advance_time<M: StateMachine>(machine: &mut M, index: LogIndex, time: ClusterTime) {
     if M::__private_uses_time() {
         #[cfg(feature = "simulation")]
-        if is_followed() {
-            return followed(index, None, || machine.__private_advance_time(index, time));
+        if is_monitored() {
+            return run_monitored(index, None, || machine.__private_advance_time(index, time));
         }
         machine.__private_advance_time(index, time);
     }

@@ -107,11 +107,13 @@ impl KeyValue {
     pub fn snapshot_of(values: &BTreeMap<String, String>) -> Result<Bytes, RestoreError> {
         let pairs = values.iter().map(|(key, value)| (key.as_str(), value.as_str()));
         let text: String = pairs.flat_map(|(key, value)| [key, " ", value, "\n"]).collect();
-        let is_possible =
-            read(&mut text.as_bytes(), &ValueMap::new()).is_ok_and(|read| read.len() == values.len());
-        is_possible
-            .then(|| Bytes::from(text))
-            .ok_or(RestoreError::Malformed("no key or value holds white space"))
+
+        // Valid keys and values give a text that parses, with one line for each.
+        let parsed = parse_snapshot(&mut text.as_bytes(), &ValueMap::new());
+        if !parsed.is_ok_and(|parsed| parsed.len() == values.len()) {
+            return Err(RestoreError::Malformed("no key or value holds white space"));
+        }
+        Ok(Bytes::from(text))
     }
 
     /// Returns the value of a key.
@@ -119,7 +121,7 @@ impl KeyValue {
         self.values.get(key).map(|value| &**value)
     }
 
-    fn run(&mut self, command: KeyValueCommand) -> String {
+    fn execute(&mut self, command: KeyValueCommand) -> String {
         let none = || "none".to_owned();
         match command {
             KeyValueCommand::Set(key, value) => {
@@ -137,9 +139,9 @@ impl KeyValue {
                 None => none(),
             },
             KeyValueCommand::Append(key, value) => {
-                let whole = self.value(&key).unwrap_or_default().to_owned() + &value;
-                self.values.insert(key.into(), whole.as_str().into());
-                whole
+                let appended = self.value(&key).unwrap_or_default().to_owned() + &value;
+                self.values.insert(key.into(), appended.as_str().into());
+                appended
             }
         }
     }
@@ -172,24 +174,29 @@ impl Read for KeyValueSnapshotEncoder {
 ///
 /// Keys and values that did not change are shared with the old state. So restoring a similar state
 /// needs little memory.
-fn read(text: &mut dyn BufRead, old: &ValueMap) -> Result<ValueMap, RestoreError> {
+fn parse_snapshot(text: &mut dyn BufRead, old_values: &ValueMap) -> Result<ValueMap, RestoreError> {
     let malformed = || {
         RestoreError::Malformed(
             "each line holds a key, a space and a value, without further white space and in ascending order",
         )
     };
-    let (mut values, mut line) = (ValueMap::new(), Vec::new());
+    let has_space = |word: &str| word.contains(char::is_whitespace);
+
+    let mut values = ValueMap::new();
+    let mut line = Vec::new();
     while text.read_until(b'\n', &mut line)? > 0 {
-        let whole = std::str::from_utf8(&line).map_err(|_| RestoreError::Malformed("it is no text"))?;
-        let pair = whole.strip_suffix('\n').and_then(|line| line.split_once(' '));
-        let has_no_space = |word: &str| !word.contains(char::is_whitespace);
-        let is_ours = |(key, value): &(&str, &str)| {
-            let is_next = values.last_key_value().is_none_or(|(last, _)| **last < **key);
-            !key.is_empty() && is_next && has_no_space(key) && has_no_space(value)
-        };
-        let (key, value) = pair.filter(is_ours).ok_or_else(malformed)?;
-        let (key, value) = match old.get_key_value(key) {
-            Some((key, same)) if **same == *value => (Arc::clone(key), Arc::clone(same)),
+        let line_text = std::str::from_utf8(&line).map_err(|_| RestoreError::Malformed("it is no text"))?;
+        let line_text = line_text.strip_suffix('\n').ok_or_else(malformed)?;
+        let (key, value) = line_text.split_once(' ').ok_or_else(malformed)?;
+        let is_ascending = values
+            .last_key_value()
+            .is_none_or(|(last_key, _)| **last_key < *key);
+        if key.is_empty() || !is_ascending || has_space(key) || has_space(value) {
+            return Err(malformed());
+        }
+
+        let (key, value) = match old_values.get_key_value(key) {
+            Some((key, old_value)) if **old_value == *value => (Arc::clone(key), Arc::clone(old_value)),
             Some((key, _)) => (Arc::clone(key), value.into()),
             None => (key.into(), value.into()),
         };
@@ -202,7 +209,7 @@ fn read(text: &mut dyn BufRead, old: &ValueMap) -> Result<ValueMap, RestoreError
 impl StateMachine for KeyValue {
     fn apply(&mut self, command: &[u8]) -> Bytes {
         let answer = match KeyValueCommand::parse(command) {
-            Ok(command) => self.run(command),
+            Ok(command) => self.execute(command),
             Err(error) => format!("error: {error}"),
         };
         Bytes::from(answer)
@@ -229,7 +236,7 @@ impl StateMachine for KeyValue {
     }
 
     fn restore(&mut self, reader: &mut dyn Read) -> Result<(), RestoreError> {
-        self.values = read(&mut BufReader::new(reader), &self.values)?;
+        self.values = parse_snapshot(&mut BufReader::new(reader), &self.values)?;
         Ok(())
     }
 
@@ -270,7 +277,7 @@ fn sample_key(key: u64) -> String {
         0 => "x".to_owned(),
         1 => "y".to_owned(),
         2 => "z".to_owned(),
-        more => format!("k{}", more + 1),
+        _ => format!("k{}", key + 1),
     }
 }
 

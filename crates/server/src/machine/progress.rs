@@ -18,25 +18,25 @@ const COMMANDS_KEPT: usize = 6;
 
 thread_local! {
     /// Real servers read only this flag, which needs no initialisation.
-    static IS_FOLLOWED: Cell<bool> = const { Cell::new(false) };
-    static PROGRESS: RefCell<MachineCallMonitor> = RefCell::default();
+    static IS_MONITORED: Cell<bool> = const { Cell::new(false) };
+    static MONITOR: RefCell<MachineCallMonitor> = RefCell::default();
 }
 
-/// The calls of the state machines on one thread. Clones belong to the same thread.
+/// Records the calls of the state machines on one thread. Clones share the record.
 #[derive(Clone, Debug, Default)]
 pub struct MachineCallMonitor(Arc<Mutex<MachineCallMonitorState>>);
 
 #[derive(Debug, Default)]
 struct MachineCallMonitorState {
-    count: u64,
+    call_count: u64,
     running: Option<RunningMachineCall>,
-    latest: BTreeMap<LogIndex, Bytes>,
+    latest_commands: BTreeMap<LogIndex, Bytes>,
 }
 
 /// A call that has not returned yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunningMachineCall {
-    /// Tells it from other calls for the same entry.
+    /// Distinguishes it from other calls for the same entry.
     number: u64,
     /// The index of its entry.
     pub index: LogIndex,
@@ -50,13 +50,13 @@ struct MachineCallGuard(MachineCallMonitor);
 impl MachineCallMonitor {
     /// Records the calls on this thread from now on.
     pub fn follow_this_thread(self) {
-        PROGRESS.set(self);
-        IS_FOLLOWED.set(true);
+        MONITOR.set(self);
+        IS_MONITORED.set(true);
     }
 
     /// Stops recording the calls on this thread.
     pub fn leave_this_thread() {
-        IS_FOLLOWED.set(false);
+        IS_MONITORED.set(false);
     }
 
     /// Returns the call that the thread is in.
@@ -66,9 +66,9 @@ impl MachineCallMonitor {
 
     /// Returns the latest commands before an entry, oldest first.
     pub fn commands_before(&self, index: LogIndex) -> Vec<Bytes> {
-        let calls = self.lock();
-        calls
-            .latest
+        let state = self.lock();
+        state
+            .latest_commands
             .range(..index)
             .map(|(_, command)| command.clone())
             .collect()
@@ -81,38 +81,39 @@ impl MachineCallMonitor {
 
 /// True if the calls on this thread are recorded.
 #[inline]
-pub(super) fn is_followed() -> bool {
-    IS_FOLLOWED.get()
+pub(super) fn is_monitored() -> bool {
+    IS_MONITORED.get()
 }
 
 /// Records a call while it runs.
 #[cold]
 #[inline(never)]
-pub(super) fn followed<T>(index: LogIndex, command: Option<&Bytes>, call: impl FnOnce() -> T) -> T {
+pub(super) fn run_monitored<T>(index: LogIndex, command: Option<&Bytes>, call: impl FnOnce() -> T) -> T {
     let _guard = begin_call(index, command);
     call()
 }
 
 fn begin_call(index: LogIndex, command: Option<&Bytes>) -> MachineCallGuard {
-    let progress = PROGRESS.with_borrow(MachineCallMonitor::clone);
+    let monitor = MONITOR.with_borrow(MachineCallMonitor::clone);
     let command = command.cloned();
 
-    let mut calls = progress.lock();
-    calls
-        .latest
-        .extend(command.clone().map(|command| (index, command)));
-    if calls.latest.len() > COMMANDS_KEPT {
-        calls.latest.pop_first();
+    let mut state = monitor.lock();
+    if let Some(command) = &command {
+        state.latest_commands.insert(index, command.clone());
     }
-    calls.count += 1;
-    calls.running = Some(RunningMachineCall {
-        number: calls.count,
+    if state.latest_commands.len() > COMMANDS_KEPT {
+        state.latest_commands.pop_first();
+    }
+
+    state.call_count += 1;
+    state.running = Some(RunningMachineCall {
+        number: state.call_count,
         index,
         command,
     });
 
-    drop(calls);
-    MachineCallGuard(progress)
+    drop(state);
+    MachineCallGuard(monitor)
 }
 
 impl Drop for MachineCallGuard {

@@ -37,7 +37,7 @@ pub struct Sessions<M> {
     again: BTreeSet<LogIndex>,
     /// After a failure, nothing more is applied.
     failure: Option<ApplyError>,
-    /// The entry that is being applied. It stays after a panic.
+    /// The entry that is being applied. It stays set after a panic.
     applying: Option<LogIndex>,
     /// Only real servers have one, and they never clone their state machine.
     answer_file: Option<Arc<SessionAnswerFile>>,
@@ -122,11 +122,10 @@ impl<M: StateMachine> Sessions<M> {
 
     /// Creates a state machine with the sessions of a snapshot.
     pub fn with(machine: M, table: SessionTable) -> Self {
-        let again = BTreeSet::new();
         Self {
             machine,
             table,
-            again,
+            again: BTreeSet::new(),
             failure: None,
             applying: None,
             answer_file: None,
@@ -202,7 +201,7 @@ impl<M: StateMachine> Sessions<M> {
         let execution = self.execute(index, payload, check);
         self.applying = None;
 
-        execution.unwrap_or_else(|error| self.fail(index, &error))
+        execution.unwrap_or_else(|error| self.record_failure(index, &error))
     }
 
     /// Applies entries whose results are not needed.
@@ -213,7 +212,7 @@ impl<M: StateMachine> Sessions<M> {
     }
 
     #[cold]
-    fn fail(&mut self, index: LogIndex, error: &io::Error) -> Execution {
+    fn record_failure(&mut self, index: LogIndex, error: &io::Error) -> Execution {
         let reason = error.to_string();
         self.failure = Some(ApplyError { index, reason });
         Execution::Nothing
@@ -229,14 +228,14 @@ impl<M: StateMachine> Sessions<M> {
             Payload::OpenSession { timeout } => Execution::Opened(self.table.open(index, *timeout)),
             Payload::CloseSession(session) => self.table.close(*session),
             Payload::ClusterTime(time) => self.apply_time(index, *time),
-            Payload::SessionCommand(guarded) => self.apply_guarded(index, guarded, check)?,
+            Payload::SessionCommand(request) => self.apply_session_command(index, request, check)?,
         })
     }
 
     // Keeps the code for a plain command small enough to be inlined into the loops over entries.
     #[inline(never)]
     fn apply_time(&mut self, index: LogIndex, time: ClusterTime) -> Execution {
-        let expired = self.table.advance(time);
+        let expired = self.table.advance_and_expire(time);
         advance_time(&mut self.machine, index, self.table.time);
         if expired.is_empty() {
             Execution::Nothing
@@ -245,44 +244,51 @@ impl<M: StateMachine> Sessions<M> {
         }
     }
 
+    /// Executes a command of a session, unless it is a repetition or the session refuses it.
     #[inline(never)]
-    fn apply_guarded(
+    fn apply_session_command(
         &mut self,
         index: LogIndex,
-        guarded: &SessionCommand,
+        request: &SessionCommand,
         check: SerialCheck,
     ) -> io::Result<Execution> {
         let time = self.table.time;
-        let session = match self.table.used(guarded) {
+        let session = match self.table.touch_session(request) {
             Ok(session) => session,
             Err(refusal) => return Ok(Execution::Refused(refusal)),
         };
-        Ok(match session.answers.get(&guarded.serial) {
-            Some(answer) if check == SerialCheck::Kept => Execution::Repeated(answer.clone()),
-            None if session.answers.len() >= WINDOW => Execution::Refused(SessionRefusal::WindowFull),
-            known => {
-                if known.is_some() {
-                    self.again.insert(index);
-                }
 
-                let key = (guarded.session, guarded.serial);
-                let mut file = self.answer_file.as_mut().and_then(Arc::get_mut);
-                let is_skipped = index <= self.machine.applied();
-                let earlier = file
-                    .as_mut()
-                    .filter(|_| is_skipped)
-                    .and_then(|file| file.take_earlier(key));
-                let given = apply_command(&mut self.machine, index, time, &guarded.command)?;
-                let answer = earlier.unwrap_or(given);
-                session.answers.insert(guarded.serial, answer.clone());
-
-                // The last command in the state counts as new: a crash can have come before its record.
-                if let Some(file) = file.filter(|_| index == self.machine.applied()) {
-                    file.add(key, &answer, &self.table)?;
-                }
-                Execution::Executed(answer)
+        match session.answers.get(&request.serial) {
+            Some(answer) if check == SerialCheck::Kept => return Ok(Execution::Repeated(answer.clone())),
+            Some(_) => {
+                self.again.insert(index);
             }
-        })
+            None if session.answers.len() >= WINDOW => {
+                return Ok(Execution::Refused(SessionRefusal::WindowFull));
+            }
+            None => {}
+        }
+
+        // After a restart, a state machine on disk skips the commands that it contains, and usually no
+        // longer knows their answers. The answer file has the original ones.
+        let key = (request.session, request.serial);
+        let mut answer_file = self.answer_file.as_mut().and_then(Arc::get_mut);
+        let is_skipped = index <= self.machine.applied();
+        let original_answer = match &mut answer_file {
+            Some(file) if is_skipped => file.take_earlier(key),
+            Some(_) | None => None,
+        };
+        let new_answer = apply_command(&mut self.machine, index, time, &request.command)?;
+        let answer = original_answer.unwrap_or(new_answer);
+        session.answers.insert(request.serial, answer.clone());
+
+        // The last command in the state counts as new: a crash can have come before its record.
+        if let Some(file) = answer_file
+            && index == self.machine.applied()
+        {
+            file.append(key, &answer, &self.table)?;
+        }
+        Ok(Execution::Executed(answer))
     }
 }
 
@@ -297,7 +303,7 @@ impl SessionTable {
         self.open.is_empty()
     }
 
-    /// Returns a table with the same time.
+    /// Returns an empty table with the same cluster time.
     pub(crate) fn without_sessions(&self) -> Self {
         Self {
             time: self.time,
@@ -327,7 +333,7 @@ impl SessionTable {
         id
     }
 
-    /// Closes a session and discards its answers. Does nothing if the session is not open, so a
+    /// Closes a session and discards its answers. Changes nothing if the session is not open, so a
     /// repeated request is harmless.
     fn close(&mut self, session: SessionId) -> Execution {
         match self.open.remove(&session) {
@@ -338,28 +344,32 @@ impl SessionTable {
 
     /// Advances the cluster time, which never decreases. Removes and returns the sessions that have
     /// expired.
-    fn advance(&mut self, time: ClusterTime) -> Vec<SessionId> {
+    fn advance_and_expire(&mut self, time: ClusterTime) -> Vec<SessionId> {
         self.time = self.time.max(time);
         let now = self.time;
         let mut expired = Vec::new();
         self.open.retain(|id, session| {
             let is_expired = now.since(session.used) > session.timeout;
-            expired.extend(is_expired.then_some(*id));
+            if is_expired {
+                expired.push(*id);
+            }
             !is_expired
         });
         expired
     }
 
-    /// Marks a session as used, and discards the answers that the client acknowledged.
-    fn used(&mut self, guarded: &SessionCommand) -> Result<&mut Session, SessionRefusal> {
-        let session = self.open.get_mut(&guarded.session);
+    /// Marks the session of a command as used, and discards the answers that the client acknowledged.
+    /// Fails if the session is not open, or if the command itself is already acknowledged.
+    fn touch_session(&mut self, request: &SessionCommand) -> Result<&mut Session, SessionRefusal> {
+        let session = self.open.get_mut(&request.session);
         let session = session.ok_or(SessionRefusal::NoSession)?;
         session.used = self.time;
-        if guarded.serial < session.acknowledged {
+        if request.serial < session.acknowledged {
             return Err(SessionRefusal::Acknowledged);
         }
+
         // A client can't acknowledge the answer to the command that it is sending.
-        let acknowledged = guarded.acknowledged.min(guarded.serial);
+        let acknowledged = request.acknowledged.min(request.serial);
         session.acknowledged = session.acknowledged.max(acknowledged);
         while let Some(oldest) = session.answers.first_entry()
             && *oldest.key() < session.acknowledged
@@ -394,6 +404,7 @@ impl SessionTable {
     pub fn decode(mut bytes: &[u8]) -> Option<(Self, &[u8])> {
         let time = ClusterTime::from_nanos(read_number(&mut bytes)?);
         let count = read_number(&mut bytes)?;
+
         let mut open = BTreeMap::new();
         for _ in 0..count {
             let (id, session) = read_session(&mut bytes)?;
@@ -425,18 +436,20 @@ fn write_session(bytes: &mut Vec<u8>, id: SessionId, session: &Session) {
 }
 
 fn read_session(bytes: &mut &[u8]) -> Option<(SessionId, Session)> {
-    let mut number = || read_number(bytes);
-    let id = SessionId::new(number()?);
-    let timeout = Duration::from_nanos(number()?);
-    let used = ClusterTime::from_nanos(number()?);
-    let acknowledged = SerialNumber::new(number()?);
-    let count = number()?;
+    let mut next_number = || read_number(bytes);
+    let id = SessionId::new(next_number()?);
+    let timeout = Duration::from_nanos(next_number()?);
+    let used = ClusterTime::from_nanos(next_number()?);
+    let acknowledged = SerialNumber::new(next_number()?);
+    let answer_count = next_number()?;
+
     let mut answers = BTreeMap::new();
-    for _ in 0..count {
+    for _ in 0..answer_count {
         let serial = SerialNumber::new(read_number(bytes)?);
         let length = usize::try_from(read_number(bytes)?).ok()?;
         let (answer, rest) = bytes.split_at_checked(length)?;
         *bytes = rest;
+
         let is_in_order = answers.last_key_value().is_none_or(|(last, _)| *last < serial);
         if !is_in_order || serial < acknowledged || answers.len() >= WINDOW {
             return None;

@@ -28,7 +28,8 @@ use serde::de::DeserializeOwned;
 pub use self::context::Context;
 pub use self::encoding::EncodingError;
 use self::encoding::{
-    CommandEncodingError, RoundTripError, decoded, decoded_whole, encoded, encoded_for_storage, text_of,
+    CommandEncodingError, RoundTripError, decode_ignoring_unknown_fields, decode_losslessly,
+    encode_for_storage, encode_value, to_ron_text,
 };
 use self::round_trip::RoundTripWarning;
 use self::verified::LazilyVerifiedSnapshot;
@@ -37,12 +38,12 @@ use super::{
     readable,
 };
 
-/// The query for the whole state. It is no text, so it can't be the name of a field.
+/// The query for the whole state. It is not valid UTF-8, so it can't be the name of a field.
 pub(crate) const WHOLE_STATE: &[u8] = b"\xff";
-/// Begins the reason why there is no answer. No value in RON begins with it.
+/// Marks a refusal: an answer that holds a reason instead of a value. No value in RON begins with it.
 ///
 /// A refusal also takes the place of its command in the log. Applying it changes nothing in any release.
-const REFUSAL: &[u8] = b"!";
+const REFUSAL_PREFIX: &[u8] = b"!";
 /// The most characters of a reason in a refusal. The reason can quote a long command.
 const REASON_MAX: usize = 300;
 /// The most characters of a command in a message.
@@ -110,27 +111,29 @@ pub trait Machine: Debug + Default + Serialize + DeserializeOwned + Send + 'stat
         context.is_ignored.set(true);
     }
 
-    /// Reads a line that a user has typed. The default reads RON, such as `Book(3, "ann")`.
+    /// Parses a line that a user has typed. The default parses RON, such as `Book(3, "ann")`.
     fn parse_command(line: &str) -> Result<Self::Command, Box<dyn Error>> {
         Ok(ron::from_str(line)?)
     }
 
     /// Describes a command in a few characters, for a log cell. The default is RON.
     fn describe(command: &Self::Command) -> String {
-        text_of(command).unwrap_or_default()
+        to_ron_text(command).unwrap_or_default()
     }
 
     /// Describes an answer. The default is RON.
     fn describe_answer(answer: &Self::Answer) -> String {
-        text_of(answer).unwrap_or_default()
+        to_ron_text(answer).unwrap_or_default()
     }
 
     /// Returns the state as pairs of names and values. The playground shows and compares them. The default
     /// has the serialized fields as `Debug` prints them, with maps and sets in a fixed order.
     fn contents(&self) -> Vec<(String, String)> {
         // A field that serde skips can be a cache, which may differ between servers.
-        let copy: Option<Self> = encoded(self).and_then(|bytes| decoded(&bytes)).ok();
-        fields::of(&format!("{:?}", copy.as_ref().unwrap_or(self)))
+        let copy: Option<Self> = encode_value(self)
+            .and_then(|bytes| decode_ignoring_unknown_fields(&bytes))
+            .ok();
+        fields::from_debug_text(&format!("{:?}", copy.as_ref().unwrap_or(self)))
     }
 
     /// Returns an error if the state is one that must never occur. Only the playground calls this.
@@ -138,7 +141,7 @@ pub trait Machine: Debug + Default + Serialize + DeserializeOwned + Send + 'stat
         Ok(())
     }
 
-    /// Returns the name that saves contain. The default is the name of the type.
+    /// Returns the name that identifies this state machine in saves. The default is the name of the type.
     fn machine_name() -> &'static str {
         let path = std::any::type_name::<Self>();
         let path = path.split_once('<').map_or(path, |(path, _)| path);
@@ -160,7 +163,7 @@ pub struct Typed<T> {
     /// True in a real server, which has a thread for snapshots, and an operator who needs advice. The
     /// playground must not print warnings, because it may own the terminal.
     is_hosted: bool,
-    /// The entries that need not be decodable, and may panic.
+    /// The entries that are skipped if their command can't be decoded or panics.
     skipped: BTreeSet<LogIndex>,
     /// The cluster's time at the latest entry. The server's part of a snapshot stores it.
     time: Duration,
@@ -216,7 +219,7 @@ impl<T: Machine> Typed<T> {
     fn encode_without_warning(
         command: &T::Command,
     ) -> Result<(Bytes, Option<RoundTripWarning>), EncodingError> {
-        encoded_for_storage(command)
+        encode_for_storage(command)
             .map_err(|mismatch| EncodingError::Value(CommandEncodingError(mismatch).into()))
     }
 
@@ -237,7 +240,8 @@ impl<T: Machine> Typed<T> {
 
         let context = Context::new(index, self.time);
         if !T::USES_TIME {
-            // Without the constant, the time does not run, and nothing would ever expire.
+            // Detects a `Machine` that overrides `advance_time` but forgets the constant. Its time would not
+            // run, and nothing would ever expire.
             self.state.advance_time(&context);
             assert!(
                 context.is_ignored.get(),
@@ -245,34 +249,38 @@ impl<T: Machine> Typed<T> {
             );
         }
 
-        let answer = self.state.apply_with(decoded_whole(command)?, &context);
+        let answer = self.state.apply_with(decode_losslessly(command)?, &context);
         Ok(self.encode_answer(&answer))
     }
 
     fn encode_answer(&self, answer: &T::Answer) -> Bytes {
-        match encoded_for_storage(answer) {
+        match encode_for_storage(answer) {
             Ok((bytes, Some(warning))) if self.is_hosted => {
                 warning.warn_once();
                 bytes
             }
             Ok((bytes, _)) => bytes,
-            Err(mismatch) => refusal(format_args!(
+            Err(mismatch) => encode_refusal(format_args!(
                 "the command was executed, but its answer {mismatch}"
             )),
         }
     }
 
-    /// A command that panics halfway must leave no trace, so this keeps a copy of the state.
+    /// Applies a command that may be skipped. One that panics halfway must leave no trace, so this keeps a
+    /// copy of the state.
     #[cold]
     fn execute_or_skip(&mut self, index: LogIndex, command: &[u8]) -> Result<Bytes, RoundTripError> {
-        let before = encoded_for_storage(&self.state);
-        catch_unwind(AssertUnwindSafe(|| self.apply_at(index, command))).or_else(|_| {
-            let (state, _) = before?;
-            self.state = decoded(&state)?;
-            Ok(refusal("the command was skipped, because it panics"))
-        })
+        let backup = encode_for_storage(&self.state);
+        if let Ok(answer) = catch_unwind(AssertUnwindSafe(|| self.apply_at(index, command))) {
+            return Ok(answer);
+        }
+
+        let (encoded_state, _) = backup?;
+        self.state = decode_ignoring_unknown_fields(&encoded_state)?;
+        Ok(encode_refusal("the command was skipped, because it panics"))
     }
 
+    /// Encodes the state as the latest snapshot. A real server verifies it later, on its snapshot thread.
     fn keep_snapshot(&mut self, index: LogIndex) -> Result<(), RoundTripError> {
         let mut state = LazilyVerifiedSnapshot::encode(&self.state)?;
         if !self.is_hosted {
@@ -282,8 +290,8 @@ impl<T: Machine> Typed<T> {
         Ok(())
     }
 
-    /// Applies an entry. In a real server, the message of a panic then names it, and says what to do.
-    fn explaining_panic<R>(
+    /// Runs `apply` for an entry. In a real server, a panic's message also names the entry and gives advice.
+    fn run_and_explain_panic<R>(
         &mut self,
         index: LogIndex,
         command: Option<&[u8]>,
@@ -292,7 +300,7 @@ impl<T: Machine> Typed<T> {
         match catch_unwind(AssertUnwindSafe(|| apply(self))) {
             Ok(result) => result,
             Err(panic) if self.is_hosted => {
-                resume_unwind(Box::new(explained(message_of_panic(&*panic), index, command)))
+                resume_unwind(Box::new(explain_panic(message_of_panic(&*panic), index, command)))
             }
             Err(panic) => resume_unwind(panic),
         }
@@ -306,7 +314,7 @@ impl<T: Machine> StateMachine for Typed<T> {
 
     fn apply_at(&mut self, index: LogIndex, command: &[u8]) -> Bytes {
         self.execute(index, command)
-            .unwrap_or_else(|mismatch| refusal_of_command(&mismatch))
+            .unwrap_or_else(|mismatch| encode_command_refusal(&mismatch))
     }
 
     fn try_apply(&mut self, index: LogIndex, command: &[u8]) -> io::Result<Bytes> {
@@ -317,7 +325,7 @@ impl<T: Machine> StateMachine for Typed<T> {
         self.execute(index, command).map_err(|mismatch| {
             io::Error::other(IncompatibleDataError::Command {
                 index,
-                command: quoted(command),
+                command: quote_command(command),
                 mismatch,
             })
         })
@@ -327,15 +335,15 @@ impl<T: Machine> StateMachine for Typed<T> {
         if is_refusal(command) {
             return None;
         }
-        let mismatch = decoded_whole::<T::Command>(command).err()?;
-        Some(refusal_of_command(&mismatch))
+        let mismatch = decode_losslessly::<T::Command>(command).err()?;
+        Some(encode_command_refusal(&mismatch))
     }
 
     fn query(&self, query: &[u8]) -> Bytes {
         match query {
-            WHOLE_STATE => encoded(&self.state).unwrap_or_else(refusal),
+            WHOLE_STATE => encode_value(&self.state).unwrap_or_else(encode_refusal),
             b"" => Bytes::new(),
-            name => fields::named(&self.state.contents(), &String::from_utf8_lossy(name)).into(),
+            name => fields::describe_field(&self.state.contents(), &String::from_utf8_lossy(name)).into(),
         }
     }
 
@@ -346,7 +354,7 @@ impl<T: Machine> StateMachine for Typed<T> {
     }
 
     fn restore(&mut self, reader: &mut dyn Read) -> Result<(), RestoreError> {
-        let state = decoded_whole(&read_all(reader)?);
+        let state = decode_losslessly(&read_all(reader)?);
         self.state = state.map_err(|mismatch| io::Error::other(IncompatibleDataError::Snapshot(mismatch)))?;
         Ok(())
     }
@@ -370,19 +378,20 @@ impl<T: Machine> StateMachine for Typed<T> {
 
     fn __private_apply(&mut self, index: LogIndex, time: ClusterTime, command: &[u8]) -> io::Result<Bytes> {
         self.time = Duration::from_nanos(time.nanos());
-        self.explaining_panic(index, Some(command), |own| own.try_apply(index, command))
+        self.run_and_explain_panic(index, Some(command), |typed| typed.try_apply(index, command))
     }
 
     fn __private_advance_time(&mut self, index: LogIndex, time: ClusterTime) {
         self.time = Duration::from_nanos(time.nanos());
         let context = Context::new(index, self.time);
-        self.explaining_panic(index, None, |own| own.state.advance_time(&context));
+        self.run_and_explain_panic(index, None, |typed| typed.state.advance_time(&context));
     }
 }
 
 impl<T: Machine> Inspect for Typed<T> {
     fn describe(command: &[u8]) -> String {
-        decoded(command).map_or_else(|_| readable(command), |command| T::describe(&command))
+        decode_ignoring_unknown_fields(command)
+            .map_or_else(|_| readable(command), |command| T::describe(&command))
     }
 
     fn contents(&self) -> Vec<(String, String)> {
@@ -390,9 +399,10 @@ impl<T: Machine> Inspect for Typed<T> {
     }
 
     fn sample_command(key: u64, number: u64) -> Option<String> {
-        let place = key.wrapping_add(number).wrapping_sub(1);
-        let place = usize::try_from(place.checked_rem(T::EXAMPLES.len() as u64)?).ok()?;
-        Some(T::EXAMPLES[place].to_owned())
+        // Key 0 and number 1 select the first example.
+        let choice = key.wrapping_add(number).wrapping_sub(1);
+        let offset = usize::try_from(choice.checked_rem(T::EXAMPLES.len() as u64)?).ok()?;
+        Some(T::EXAMPLES[offset].to_owned())
     }
 
     fn sample_query(_key: u64) -> Option<String> {
@@ -409,7 +419,8 @@ impl<T: Machine> Inspect for Typed<T> {
     }
 
     fn describe_answer(answer: &[u8]) -> String {
-        decoded(answer).map_or_else(|_| readable(answer), |answer| T::describe_answer(&answer))
+        decode_ignoring_unknown_fields(answer)
+            .map_or_else(|_| readable(answer), |answer| T::describe_answer(&answer))
     }
 
     fn check_invariant(&self) -> Result<(), Box<dyn Error>> {
@@ -418,9 +429,9 @@ impl<T: Machine> Inspect for Typed<T> {
 }
 
 /// Adds the entry and advice to the message of a panic. An entry without a command advances the time.
-fn explained(message: &str, index: LogIndex, command: Option<&[u8]>) -> String {
+fn explain_panic(message: &str, index: LogIndex, command: Option<&[u8]>) -> String {
     let advice = "Nothing is lost. Correct your `Machine`, and start the server again";
-    match command.map(quoted) {
+    match command.map(quote_command) {
         None => format!("{message}. That was in `advance_time`, at entry {index}. {advice}"),
         Some(command) => format!(
             "{message}. That was at entry {index}, with the command `{command}`. {advice}. If no server has \
@@ -429,37 +440,40 @@ fn explained(message: &str, index: LogIndex, command: Option<&[u8]>) -> String {
     }
 }
 
-fn quoted(command: &[u8]) -> String {
-    shortened(&String::from_utf8_lossy(command), QUOTED_MAX)
+fn quote_command(command: &[u8]) -> String {
+    shorten(&String::from_utf8_lossy(command), QUOTED_MAX)
 }
 
-fn refusal_of_command(mismatch: &RoundTripError) -> Bytes {
-    refusal(format_args!("the command was refused, because {mismatch}"))
+fn encode_command_refusal(mismatch: &RoundTripError) -> Bytes {
+    encode_refusal(format_args!("the command was refused, because {mismatch}"))
 }
 
-fn refusal(reason: impl Display) -> Bytes {
-    let reason = shortened(&reason.to_string(), REASON_MAX);
-    [REFUSAL, reason.as_bytes()].concat().into()
+fn encode_refusal(reason: impl Display) -> Bytes {
+    let reason = shorten(&reason.to_string(), REASON_MAX);
+    [REFUSAL_PREFIX, reason.as_bytes()].concat().into()
 }
 
-/// The limit keeps a client from storing any bytes in the log.
+/// True if a command is an encoded refusal. The limit on its length keeps a client from storing
+/// arbitrary amounts of data in the log.
 fn is_refusal(command: &[u8]) -> bool {
     const BYTES_PER_CHARACTER: usize = 4;
-    command.starts_with(REFUSAL) && command.len() <= REFUSAL.len() + (REASON_MAX + 1) * BYTES_PER_CHARACTER
+    command.starts_with(REFUSAL_PREFIX)
+        && command.len() <= REFUSAL_PREFIX.len() + (REASON_MAX + 1) * BYTES_PER_CHARACTER
 }
 
-/// Returns a text as one line, with up to `most` characters and an ellipsis.
-fn shortened(text: &str, most: usize) -> String {
+/// Returns a text as one line, with up to `max_chars` characters and an ellipsis.
+fn shorten(text: &str, max_chars: usize) -> String {
     let text = plain(text);
-    match text.char_indices().nth(most) {
+    match text.char_indices().nth(max_chars) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text,
     }
 }
 
+/// Decodes an answer. A refusal becomes [`EncodingError::Refused`].
 pub(crate) fn answered<V: DeserializeOwned>(answer: &[u8]) -> Result<V, EncodingError> {
-    match answer.strip_prefix(REFUSAL) {
+    match answer.strip_prefix(REFUSAL_PREFIX) {
         Some(reason) => Err(EncodingError::Refused(plain(&String::from_utf8_lossy(reason)))),
-        None => Ok(decoded(answer)?),
+        None => Ok(decode_ignoring_unknown_fields(answer)?),
     }
 }

@@ -153,18 +153,18 @@ fn an_unused_session_expires_by_the_cluster_time() {
         time(131),
         guarded(2, 1, 1, "append x a"),
     ];
-    let found = executions(&entries, SerialCheck::Kept);
+    let results = executions(&entries, SerialCheck::Kept);
     assert_eq!(
-        found[3],
+        results[3],
         executed("a"),
         "a session expires only after more than its timeout"
     );
     assert_eq!(
-        found[6],
+        results[6],
         repeated("a"),
         "use extends the session, and the cluster time never decreases"
     );
-    assert_eq!(found[8], no_session);
+    assert_eq!(results[8], no_session);
     assert_eq!(
         executions(&[guarded(7, 1, 1, "append x a")], SerialCheck::Kept),
         [no_session]
@@ -175,9 +175,9 @@ fn an_unused_session_expires_by_the_cluster_time() {
 fn commands_are_refused_when_the_window_is_full() {
     let mut entries = vec![open(10)];
     entries.extend((1..=WINDOW as u64 + 1).map(|serial| guarded(1, serial, 1, "append x a")));
-    let found = executions(&entries, SerialCheck::Kept);
+    let results = executions(&entries, SerialCheck::Kept);
     assert_eq!(
-        found.last(),
+        results.last(),
         Some(&Execution::Refused(SessionRefusal::WindowFull))
     );
 }

@@ -1,4 +1,4 @@
-//! A shortcut in front of RON's reader, for the text without spaces that we write.
+//! A fast path in front of RON's reader, for the text without spaces that we write.
 //!
 //! Each command is decoded by its sender and by every server. RON's reader looks for spaces, comments and
 //! other forms around each token, which would be half of a command's cost. This reads the frame of a usual
@@ -6,7 +6,7 @@
 //! RON.
 //!
 //! It must accept nothing that RON refuses or reads differently. It may refuse anything, because RON then
-//! reads the whole text again, and words the error.
+//! reads the whole text again, and reports the error.
 
 use std::str::FromStr;
 
@@ -20,9 +20,10 @@ use super::writer::{LEVELS_PER_BRACKET, LEVELS_READ};
 const DEPTH_MAX: usize = 8;
 
 pub(super) struct CompactRonReader<'de> {
+    /// The text that is not read yet.
     rest: &'de str,
     depth: usize,
-    /// A type can swallow an error, and would then get another value than from RON.
+    /// True after any error. A type can swallow an error, and would then get another value than from RON.
     has_failed: bool,
 }
 
@@ -41,28 +42,30 @@ impl<'de> CompactRonReader<'de> {
         }
     }
 
+    /// True if the whole text was read without any error.
     pub(super) fn has_read_all(&self) -> bool {
         self.rest.is_empty() && !self.has_failed
     }
 
     #[inline]
-    fn noted<T>(&mut self, result: Result<T>) -> Result<T> {
+    fn track_failure<T>(&mut self, result: Result<T>) -> Result<T> {
         self.has_failed |= result.is_err();
         result
     }
 
     #[inline]
-    fn expect(&mut self, sign: char) -> Result<()> {
-        let Some(rest) = self.rest.strip_prefix(sign) else {
-            return self.noted(Err(Error::TrailingCharacters));
+    fn expect(&mut self, expected: char) -> Result<()> {
+        let Some(rest) = self.rest.strip_prefix(expected) else {
+            return self.track_failure(Err(Error::TrailingCharacters));
         };
         self.rest = rest;
         Ok(())
     }
 
+    /// Reads a plain decimal integer. Returns `None` and consumes nothing for any other token.
     #[inline]
-    fn number<N: FromStr>(&mut self) -> Option<N> {
-        let (digits, rest) = split_after(self.rest, |byte| byte.is_ascii_digit() || byte == b'-');
+    fn try_read_number<N: FromStr>(&mut self) -> Option<N> {
+        let (digits, rest) = split_prefix(self.rest, |byte| byte.is_ascii_digit() || byte == b'-');
         if !rest.is_empty() && !rest.starts_with([',', ')']) {
             return None;
         }
@@ -71,7 +74,8 @@ impl<'de> CompactRonReader<'de> {
         Some(number)
     }
 
-    fn plain_text(&mut self) -> Option<&'de str> {
+    /// Reads a string without escapes. Returns `None` and consumes nothing for any other token.
+    fn try_read_plain_text(&mut self) -> Option<&'de str> {
         let (text, rest) = self.rest.strip_prefix('"')?.split_once('"')?;
         if text.contains('\\') {
             return None;
@@ -81,60 +85,69 @@ impl<'de> CompactRonReader<'de> {
     }
 
     /// Reads the name of a field or a variant.
-    fn name<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value> {
-        let (name, rest) = split_after(self.rest, |byte| byte.is_ascii_alphanumeric() || byte == b'_');
+    fn read_name<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value> {
+        let (name, rest) = split_prefix(self.rest, |byte| byte.is_ascii_alphanumeric() || byte == b'_');
         let is_plain = name.starts_with(|first: char| first.is_ascii_alphabetic())
             && (rest.is_empty() || rest.starts_with([':', '(', ',', ')']));
         if !is_plain {
-            return self.by_ron(|ron| seed.deserialize(ron));
+            return self.delegate_to_ron(|ron| seed.deserialize(ron));
         }
         self.rest = rest;
-        self.noted(seed.deserialize(BorrowedStrDeserializer::new(name)))
+        self.track_failure(seed.deserialize(BorrowedStrDeserializer::new(name)))
     }
 
-    fn in_parentheses<T>(&mut self, read: impl FnOnce(CompactRonItems<'_, 'de>) -> Result<T>) -> Result<T> {
+    fn read_in_parentheses<T>(
+        &mut self,
+        read: impl FnOnce(CompactRonItems<'_, 'de>) -> Result<T>,
+    ) -> Result<T> {
         self.expect('(')?;
         self.depth += 1;
-        let read = read(CompactRonItems {
+        let result = read(CompactRonItems {
             reader: self,
             is_first: true,
         });
         self.depth -= 1;
 
-        let value = self.noted(read)?;
+        let value = self.track_failure(result)?;
         self.expect(')')?;
         Ok(value)
     }
 
     #[inline]
-    fn can_enter(&self) -> bool {
+    fn can_read_parentheses(&self) -> bool {
         self.depth < DEPTH_MAX && self.rest.starts_with('(')
     }
 
-    fn by_ron<T>(&mut self, read: impl FnOnce(&mut ron::Deserializer<'de>) -> Result<T>) -> Result<T> {
-        let read = self.ron().and_then(|mut ron| {
+    /// Lets RON's own reader read the next value, and continues after it.
+    fn delegate_to_ron<T>(
+        &mut self,
+        read: impl FnOnce(&mut ron::Deserializer<'de>) -> Result<T>,
+    ) -> Result<T> {
+        let result = self.new_ron_reader().and_then(|mut ron| {
             let value = read(&mut ron)?;
             self.rest = ron.remainder();
             Ok(value)
         });
-        self.noted(read)
+        self.track_failure(result)
     }
 
-    fn ron(&self) -> Result<ron::Deserializer<'de>> {
+    fn new_ron_reader(&self) -> Result<ron::Deserializer<'de>> {
         let options =
             ron::Options::default().with_recursion_limit(LEVELS_READ - LEVELS_PER_BRACKET * self.depth);
         let ron = ron::Deserializer::from_str_with_options(self.rest, &options)?;
 
         // A new reader skips spaces, but also attributes, which only the whole text may have.
-        if self.rest[..self.rest.len() - ron.remainder().len()].contains('#') {
+        let skipped = &self.rest[..self.rest.len() - ron.remainder().len()];
+        if skipped.contains('#') {
             return Err(Error::UnexpectedChar('#'));
         }
         Ok(ron)
     }
 }
 
+/// Splits `text` after the longest prefix whose bytes all satisfy `is_part`.
 #[inline]
-fn split_after(text: &str, is_part: impl Fn(u8) -> bool) -> (&str, &str) {
+fn split_prefix(text: &str, is_part: impl Fn(u8) -> bool) -> (&str, &str) {
     text.split_at(text.bytes().take_while(|byte| is_part(*byte)).count())
 }
 
@@ -143,18 +156,18 @@ macro_rules! token {
     ($($method:ident: $shortcut:ident, $visit:ident;)*) => {
         $(fn $method<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value> {
             match self.$shortcut() {
-                Some(value) => self.noted(visitor.$visit(value)),
-                None => self.by_ron(|ron| ron.$method(visitor)),
+                Some(value) => self.track_failure(visitor.$visit(value)),
+                None => self.delegate_to_ron(|ron| ron.$method(visitor)),
             }
         })*
     };
 }
 
 /// Implements methods without a shortcut.
-macro_rules! by_ron {
+macro_rules! delegate_to_ron {
     ($($method:ident($($argument:ident: $type:ty),*))*) => {
         $(fn $method<V: Visitor<'de>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value> {
-            self.by_ron(|ron| ron.$method($($argument,)* visitor))
+            self.delegate_to_ron(|ron| ron.$method($($argument,)* visitor))
         })*
     };
 }
@@ -166,15 +179,15 @@ impl<'de> Deserializer<'de> for &mut CompactRonReader<'de> {
     type Error = Error;
 
     token! {
-        deserialize_i8: number, visit_i8; deserialize_u8: number, visit_u8;
-        deserialize_i16: number, visit_i16; deserialize_u16: number, visit_u16;
-        deserialize_i32: number, visit_i32; deserialize_u32: number, visit_u32;
-        deserialize_i64: number, visit_i64; deserialize_u64: number, visit_u64;
-        deserialize_str: plain_text, visit_borrowed_str;
-        deserialize_string: plain_text, visit_borrowed_str;
+        deserialize_i8: try_read_number, visit_i8; deserialize_u8: try_read_number, visit_u8;
+        deserialize_i16: try_read_number, visit_i16; deserialize_u16: try_read_number, visit_u16;
+        deserialize_i32: try_read_number, visit_i32; deserialize_u32: try_read_number, visit_u32;
+        deserialize_i64: try_read_number, visit_i64; deserialize_u64: try_read_number, visit_u64;
+        deserialize_str: try_read_plain_text, visit_borrowed_str;
+        deserialize_string: try_read_plain_text, visit_borrowed_str;
     }
 
-    by_ron! {
+    delegate_to_ron! {
         deserialize_any() deserialize_ignored_any() deserialize_identifier()
         deserialize_bool() deserialize_char() deserialize_bytes() deserialize_byte_buf()
         deserialize_i128() deserialize_u128() deserialize_f32() deserialize_f64()
@@ -185,10 +198,10 @@ impl<'de> Deserializer<'de> for &mut CompactRonReader<'de> {
     }
 
     fn deserialize_tuple<V: Visitor<'de>>(self, length: usize, visitor: V) -> Result<V::Value> {
-        if self.can_enter() {
+        if self.can_read_parentheses() {
             return self.tuple_variant(length, visitor);
         }
-        self.by_ron(|ron| ron.deserialize_tuple(length, visitor))
+        self.delegate_to_ron(|ron| ron.deserialize_tuple(length, visitor))
     }
 
     fn deserialize_struct<V: Visitor<'de>>(
@@ -197,10 +210,10 @@ impl<'de> Deserializer<'de> for &mut CompactRonReader<'de> {
         fields: SerdeNames,
         visitor: V,
     ) -> Result<V::Value> {
-        if self.can_enter() {
+        if self.can_read_parentheses() {
             return self.struct_variant(fields, visitor);
         }
-        self.by_ron(|ron| ron.deserialize_struct(name, fields, visitor))
+        self.delegate_to_ron(|ron| ron.deserialize_struct(name, fields, visitor))
     }
 
     fn deserialize_enum<V: Visitor<'de>>(
@@ -212,7 +225,7 @@ impl<'de> Deserializer<'de> for &mut CompactRonReader<'de> {
         if self.depth < DEPTH_MAX {
             return visitor.visit_enum(self);
         }
-        self.by_ron(|ron| ron.deserialize_enum(name, variants, visitor))
+        self.delegate_to_ron(|ron| ron.deserialize_enum(name, variants, visitor))
     }
 }
 
@@ -221,7 +234,7 @@ impl<'de> EnumAccess<'de> for &mut CompactRonReader<'de> {
     type Variant = Self;
 
     fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self)> {
-        Ok((self.name(seed)?, self))
+        Ok((self.read_name(seed)?, self))
     }
 }
 
@@ -233,24 +246,29 @@ impl<'de> VariantAccess<'de> for &mut CompactRonReader<'de> {
     }
 
     fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value> {
-        self.in_parentheses(|items| seed.deserialize(items.reader))
+        self.read_in_parentheses(|items| seed.deserialize(items.reader))
     }
 
     fn tuple_variant<V: Visitor<'de>>(self, _: usize, visitor: V) -> Result<V::Value> {
-        self.in_parentheses(|items| visitor.visit_seq(items))
+        self.read_in_parentheses(|items| visitor.visit_seq(items))
     }
 
     fn struct_variant<V: Visitor<'de>>(self, _: SerdeNames, visitor: V) -> Result<V::Value> {
-        self.in_parentheses(|items| visitor.visit_map(items))
+        self.read_in_parentheses(|items| visitor.visit_map(items))
     }
 }
 
 impl<'de> CompactRonItems<'_, 'de> {
-    fn next<T>(&mut self, read: impl FnOnce(&mut CompactRonReader<'de>) -> Result<T>) -> Result<Option<T>> {
+    fn read_next_item<T>(
+        &mut self,
+        read: impl FnOnce(&mut CompactRonReader<'de>) -> Result<T>,
+    ) -> Result<Option<T>> {
         if self.reader.rest.starts_with(')') {
             return Ok(None);
         }
-        if !std::mem::take(&mut self.is_first) {
+        if self.is_first {
+            self.is_first = false;
+        } else {
             self.reader.expect(',')?;
         }
         read(self.reader).map(Some)
@@ -261,7 +279,7 @@ impl<'de> SeqAccess<'de> for CompactRonItems<'_, 'de> {
     type Error = Error;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
-        self.next(|reader| seed.deserialize(reader))
+        self.read_next_item(|reader| seed.deserialize(reader))
     }
 }
 
@@ -269,7 +287,7 @@ impl<'de> MapAccess<'de> for CompactRonItems<'_, 'de> {
     type Error = Error;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>> {
-        self.next(|reader| reader.name(seed))
+        self.read_next_item(|reader| reader.read_name(seed))
     }
 
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value> {

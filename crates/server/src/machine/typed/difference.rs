@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::fingerprint::OUTSIDE;
+use super::fingerprint::NO_FIELD;
 use super::parts::{CompoundValuePart, CompoundValueText};
 
 /// No ordinary type can be decoded from this value.
@@ -51,8 +51,8 @@ pub(super) fn find_differences<'a>(
     ignored: &BTreeSet<String>,
 ) -> Option<Vec<RoundTripDifference<'a>>> {
     let outside = ValuePath {
-        label: OUTSIDE,
-        field: OUTSIDE,
+        label: NO_FIELD,
+        field: NO_FIELD,
     };
     compare_values(original, copy, outside, ignored)
 }
@@ -80,7 +80,8 @@ pub(super) fn spoil_replaced_values(original: &str, differences: &[RoundTripDiff
     spoiled
 }
 
-/// Returns `None` if the two values have different shapes. The field around them then counts as replaced.
+/// Returns the innermost differences between two values, or `None` if they have different shapes. The
+/// field around them then counts as replaced.
 fn compare_values<'a>(
     original: &'a str,
     copy: &'a str,
@@ -141,21 +142,22 @@ fn compare_values<'a>(
 
 /// Returns the parts that are not ignored, ordered by their labels. The items of a list keep their order.
 fn comparable_parts<'a>(
-    nested: &CompoundValueText<'a>,
+    compound: &CompoundValueText<'a>,
     ignored: &BTreeSet<String>,
 ) -> Vec<CompoundValuePart<'a>> {
-    let mut parts = nested.parts.clone();
-    parts.retain(|part| !(is_field(nested, part) && ignored.contains(name_of(part))));
+    let mut parts = compound.parts.clone();
+    parts.retain(|part| !(is_field(compound, part) && ignored.contains(name_of(part))));
     parts.sort_by_key(|part| part.label);
     parts
 }
 
+/// Adds the names of all fields inside `value`, at any depth.
 fn add_inner_fields(value: &str, names: &mut BTreeSet<String>) {
-    let Some(nested) = CompoundValueText::of(value) else {
+    let Some(compound) = CompoundValueText::of(value) else {
         return;
     };
-    for part in &nested.parts {
-        if is_field(&nested, part) {
+    for part in &compound.parts {
+        if is_field(&compound, part) {
             add_name(name_of(part), names);
         }
         add_inner_fields(part.value, names);
@@ -170,8 +172,8 @@ fn add_name(name: &str, names: &mut BTreeSet<String>) {
 }
 
 /// Returns true for a field of a struct, and false for an item or an entry of a map.
-fn is_field(nested: &CompoundValueText<'_>, part: &CompoundValuePart<'_>) -> bool {
-    nested.closing == ")" && !part.label.is_empty()
+fn is_field(compound: &CompoundValueText<'_>, part: &CompoundValuePart<'_>) -> bool {
+    compound.closing == ")" && !part.label.is_empty()
 }
 
 /// Returns `name` for the labels `name:`, `r#name:` and `"name":`.

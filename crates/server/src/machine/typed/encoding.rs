@@ -1,8 +1,8 @@
 //! The encoding of commands, answers and snapshots: RON, version 1.
 //!
 //! Serde and RON can write values that they read as others or not at all, and they drop unknown fields. Each
-//! would lose acknowledged writes. So what a server stores is [read back](encoded_for_storage) first, and
-//! what it applies must be [understood whole](decoded_whole).
+//! would lose acknowledged writes. So what a server stores is [read back](encode_for_storage) first, and
+//! what it applies must be [decoded without loss](decode_losslessly).
 
 use std::any::type_name;
 use std::error::Error;
@@ -12,7 +12,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::compact::CompactRonReader;
-use super::fingerprint::OUTSIDE;
+use super::fingerprint::NO_FIELD;
 use super::ignored::{self, IgnoredFields};
 use super::round_trip::{RoundTripWarning, check_round_trip};
 use super::writer::{LEVELS_READ, write_text, write_text_and_fingerprint};
@@ -20,7 +20,7 @@ use super::writer::{LEVELS_READ, write_text, write_text_and_fingerprint};
 const ADVICE: &str = "Check its serde attributes: RON can't read newtypes, empty structs or similar variants \
     inside `tag`, `untagged` and `flatten`. If such a type is stored already, add a new one instead of changing it";
 
-/// Why bytes and a typed value do not fit together.
+/// Why a value can't be encoded, or bytes can't be decoded.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum EncodingError {
@@ -32,7 +32,7 @@ pub enum EncodingError {
     Refused(String),
 }
 
-/// A command that its own client has refused.
+/// The client could not encode a command, and so has not sent it.
 #[derive(Debug, thiserror::Error)]
 #[error(transparent)]
 pub(super) struct CommandEncodingError(pub(super) RoundTripError);
@@ -44,7 +44,7 @@ impl EncodingError {
     }
 }
 
-/// Each variant begins with the name of a type.
+/// Why a value does not survive encoding and decoding. The first field of each variant names its type.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RoundTripError {
     #[error("`{0}` can't be encoded in RON: {1}")]
@@ -77,7 +77,7 @@ pub(super) enum RoundTripError {
 /// Returns the end of a sentence that names `field`.
 pub(super) fn describe_field(field: &str) -> String {
     match field {
-        OUTSIDE => String::new(),
+        NO_FIELD => String::new(),
         field => format!(", in the field `{field}`"),
     }
 }
@@ -89,63 +89,62 @@ impl From<RoundTripError> for EncodingError {
 }
 
 /// Encodes a value. Equal values get equal bytes.
-pub(super) fn text_of<V: Serialize + ?Sized>(value: &V) -> Result<String, RoundTripError> {
-    let text = write_text(value).map_err(unwritable::<V>)?;
+pub(super) fn to_ron_text<V: Serialize + ?Sized>(value: &V) -> Result<String, RoundTripError> {
+    let text = write_text(value).map_err(to_write_error::<V>)?;
     Ok(text.into_sorted())
 }
 
-pub(super) fn encoded(value: &impl Serialize) -> Result<Bytes, RoundTripError> {
-    text_of(value).map(Bytes::from)
+pub(super) fn encode_value(value: &impl Serialize) -> Result<Bytes, RoundTripError> {
+    to_ron_text(value).map(Bytes::from)
 }
 
-/// Encodes a value, unless it is known to come back changed.
-pub(super) fn encoded_for_storage<V: Serialize + DeserializeOwned>(
+/// Encodes a value, and checks that it can be decoded again. Fails if it is known to come back changed.
+pub(super) fn encode_for_storage<V: Serialize + DeserializeOwned>(
     value: &V,
 ) -> Result<(Bytes, Option<RoundTripWarning>), RoundTripError> {
-    let (text, fingerprint) = write_text_and_fingerprint(value).map_err(unwritable::<V>)?;
+    let (text, fingerprint) = write_text_and_fingerprint(value).map_err(to_write_error::<V>)?;
     let text = text.into_sorted();
     let warning = check_round_trip::<V>(&text, &fingerprint)?;
     Ok((text.into(), warning))
 }
 
-/// Decodes a value for a reader that may leave out fields.
-pub(super) fn decoded<V: DeserializeOwned>(bytes: &[u8]) -> Result<V, RoundTripError> {
-    let (value, _) = read_bytes(bytes).map_err(unreadable::<V>)?;
+/// Decodes a value. Fields that its type lacks are ignored.
+pub(super) fn decode_ignoring_unknown_fields<V: DeserializeOwned>(bytes: &[u8]) -> Result<V, RoundTripError> {
+    let (value, _) = parse_ron_bytes(bytes).map_err(to_read_error::<V>)?;
     Ok(value)
 }
 
-/// Decodes a value, unless the bytes have a value in a field that its type lacks.
-pub(super) fn decoded_whole<V: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<V, RoundTripError> {
-    let (value, ignored) = read_bytes::<V>(bytes).map_err(unreadable::<V>)?;
+/// Decodes a value. Fails if the bytes have a value in a field that its type lacks.
+pub(super) fn decode_losslessly<V: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<V, RoundTripError> {
+    let (value, ignored) = parse_ron_bytes::<V>(bytes).map_err(to_read_error::<V>)?;
     if ignored.lost.is_empty() {
         return Ok(value);
     }
 
     // Nothing is lost in a field that the type itself writes, and ignores on purpose.
-    let (_, own) = read::<V>(&text_of(&value)?).map_err(unreadable::<V>)?;
-    match ignored
-        .lost
-        .iter()
-        .find(|name| !own.all.contains(*name) && !own.lost.contains(*name))
-    {
+    let (_, ignored_on_purpose) = parse_ron::<V>(&to_ron_text(&value)?).map_err(to_read_error::<V>)?;
+    let is_unknown =
+        |name: &&String| !ignored_on_purpose.all.contains(*name) && !ignored_on_purpose.lost.contains(*name);
+    match ignored.lost.iter().find(is_unknown) {
         Some(field) => Err(RoundTripError::UnknownField(type_name::<V>(), field.clone())),
         None => Ok(value),
     }
 }
 
-fn read_bytes<V: DeserializeOwned>(bytes: &[u8]) -> Result<(V, IgnoredFields), ron::Error> {
-    read(std::str::from_utf8(bytes)?)
+fn parse_ron_bytes<V: DeserializeOwned>(bytes: &[u8]) -> Result<(V, IgnoredFields), ron::Error> {
+    parse_ron(std::str::from_utf8(bytes)?)
 }
 
 /// Returns a value, and the names of the fields that its type has ignored.
-pub(super) fn read<V: DeserializeOwned>(text: &str) -> Result<(V, IgnoredFields), ron::Error> {
+pub(super) fn parse_ron<V: DeserializeOwned>(text: &str) -> Result<(V, IgnoredFields), ron::Error> {
     let mut compact = CompactRonReader::new(text);
-    if let Ok(read) = ignored::deserialize(&mut compact)
+    if let Ok(value_and_ignored) = ignored::deserialize(&mut compact)
         && compact.has_read_all()
     {
-        return Ok(read);
+        return Ok(value_and_ignored);
     }
 
+    // The fast path has given up, so RON reads the whole text again.
     let options = ron::Options::default().with_recursion_limit(LEVELS_READ);
     let mut reader = ron::Deserializer::from_str_with_options(text, &options)?;
 
@@ -154,14 +153,14 @@ pub(super) fn read<V: DeserializeOwned>(text: &str) -> Result<(V, IgnoredFields)
     Ok((value, ignored))
 }
 
-pub(super) fn unwritable<V: ?Sized>(error: ron::Error) -> RoundTripError {
+pub(super) fn to_write_error<V: ?Sized>(error: ron::Error) -> RoundTripError {
     match error {
         ron::Error::ExceededRecursionLimit => RoundTripError::TooDeep(type_name::<V>()),
         error => RoundTripError::Unwritable(type_name::<V>(), error),
     }
 }
 
-fn unreadable<V>(error: ron::Error) -> RoundTripError {
+fn to_read_error<V>(error: ron::Error) -> RoundTripError {
     match error {
         ron::Error::ExceededRecursionLimit => RoundTripError::TooDeep(type_name::<V>()),
         error => RoundTripError::Unreadable(type_name::<V>(), error),

@@ -1,88 +1,102 @@
 //! Lists the fields of a value, from the text that `Debug` prints.
 //!
-//! Serde would be the usual way, but it does not tell a set from a list. Equal sets would then differ in
-//! their order. `Debug` prints maps and sets in braces.
+//! Serde would be the usual way, but it does not distinguish a set from a list. Equal sets would then
+//! differ in their order. `Debug` prints maps and sets in braces.
 
-use super::parts::{items, outermost, unquoted};
+use super::parts::{split_items, top_level_delimiters, unquote_word};
 
 /// The name of the whole value.
 pub(super) const WHOLE: &str = "state";
 
 /// Returns the fields of a struct. Each entry of a map in it counts as a field, such as `taken[3]`. If the
 /// map is all there is, its keys are the names, because the card of a server has little room.
-pub(super) fn of(text: &str) -> Vec<(String, String)> {
-    let text = sorted(text);
-    let in_struct = text
-        .split_once(" { ")
-        .filter(|(name, _)| !name.contains(['(', '[', '{', '"']));
-    let fields = in_struct.and_then(|(_, rest)| pairs(rest.strip_suffix(" }")?));
-    let fields = fields.unwrap_or_else(|| vec![(WHOLE, &text)]);
+pub(super) fn from_debug_text(text: &str) -> Vec<(String, String)> {
+    let text = sort_maps_and_sets(text);
+    let fields = parse_struct_fields(&text).unwrap_or_else(|| vec![(WHOLE, &text)]);
 
     let mut listed = Vec::new();
     for &(name, value) in &fields {
-        let in_map = value.strip_prefix('{').and_then(|rest| rest.strip_suffix('}'));
-        let Some(entries) = in_map.and_then(pairs) else {
-            listed.push((name.to_owned(), unquoted(value)));
+        let map_body = value.strip_prefix('{').and_then(|rest| rest.strip_suffix('}'));
+        let Some(entries) = map_body.and_then(parse_pairs) else {
+            listed.push((name.to_owned(), unquote_word(value)));
             continue;
         };
         for (key, value) in entries {
-            let key = unquoted(key);
+            let key = unquote_word(key);
             let name = if fields.len() == 1 {
                 key
             } else {
                 format!("{name}[{key}]")
             };
-            listed.push((name, unquoted(value)));
+            listed.push((name, unquote_word(value)));
         }
     }
     listed
 }
 
-/// Describes the field with this name, all entries of the map with it, or everything for [`WHOLE`].
-pub(super) fn named(fields: &[(String, String)], name: &str) -> String {
-    let is_it = |own: &str| {
-        own.strip_prefix(name)
+/// Describes the field `name`, all entries of the map `name`, or everything for [`WHOLE`].
+pub(super) fn describe_field(fields: &[(String, String)], name: &str) -> String {
+    // `taken` matches `taken` and `taken[3]`, but not `taken_by`.
+    let matches_name = |field: &str| {
+        field
+            .strip_prefix(name)
             .is_some_and(|rest| rest.is_empty() || rest.starts_with('['))
     };
-    let found = fields.iter().filter(|(own, _)| name == WHOLE || is_it(own));
-    let found: Vec<String> = found.map(|(own, value)| format!("{own}={value}")).collect();
-    if found.is_empty() {
+    let descriptions: Vec<String> = fields
+        .iter()
+        .filter(|(field, _)| name == WHOLE || matches_name(field))
+        .map(|(field, value)| format!("{field}={value}"))
+        .collect();
+    if descriptions.is_empty() {
         return "not there".to_owned();
     }
-    found.join(" ")
+    descriptions.join(" ")
 }
 
-/// Reads `a: 1, b: 2`. Returns `None` if an item has no name.
-fn pairs(text: &str) -> Option<Vec<(&str, &str)>> {
-    let pair = |item| {
-        let (colon, _) = outermost(item).into_iter().find(|(_, sign)| *sign == ':')?;
+/// Parses `Name { a: 1, b: 2 }`. Returns `None` for any other value, such as `Some(Name { a: 1 })`.
+fn parse_struct_fields(text: &str) -> Option<Vec<(&str, &str)>> {
+    let (type_name, body) = text.split_once(" { ")?;
+    if type_name.contains(['(', '[', '{', '"']) {
+        return None;
+    }
+    parse_pairs(body.strip_suffix(" }")?)
+}
+
+/// Parses `a: 1, b: 2`. Returns `None` if an item has no name.
+fn parse_pairs(text: &str) -> Option<Vec<(&str, &str)>> {
+    let split_pair = |item| {
+        let (colon, _) = top_level_delimiters(item)
+            .into_iter()
+            .find(|(_, delimiter)| *delimiter == ':')?;
         Some((&item[..colon], item[colon + 1..].trim_start()))
     };
-    items(text).into_iter().map(pair).collect()
+    split_items(text).into_iter().map(split_pair).collect()
 }
 
 /// Returns the text with the items of each map and set in order.
-fn sorted(text: &str) -> String {
-    let (mut result, mut done) = (String::new(), 0);
-    for (at, sign) in outermost(text) {
-        let part = &text[done..at];
-        match sign {
+fn sort_maps_and_sets(text: &str) -> String {
+    let mut result = String::new();
+    let mut copied_until = 0;
+    for (offset, delimiter) in top_level_delimiters(text) {
+        let part = &text[copied_until..offset];
+        match delimiter {
             '(' | '[' | '{' => result.push_str(part),
             // A struct has spaces in its braces.
             '}' if !part.starts_with(' ') => {
-                let mut items: Vec<String> = items(part).into_iter().map(sorted).collect();
+                let mut items: Vec<String> = split_items(part).into_iter().map(sort_maps_and_sets).collect();
                 items.sort_by_cached_key(|item| (leading_number(item), item.clone()));
                 result.push_str(&items.join(", "));
             }
-            ')' | ']' | '}' => result.push_str(&sorted(part)),
+            ')' | ']' | '}' => result.push_str(&sort_maps_and_sets(part)),
             _ => continue,
         }
-        result.push(sign);
-        done = at + 1;
+        result.push(delimiter);
+        copied_until = offset + 1;
     }
-    result + &text[done..]
+    result + &text[copied_until..]
 }
 
+/// Returns the key of an item if it is a number, so that 9 sorts before 10.
 fn leading_number(item: &str) -> Option<i128> {
     item.split(':').next()?.parse().ok()
 }
@@ -111,15 +125,15 @@ mod tests {
                 "z=P { y: {1, 2}, x: 0 } a=()",
             ),
         ] {
-            let found: Vec<String> = of(text)
+            let found: Vec<String> = from_debug_text(text)
                 .iter()
                 .map(|(name, value)| format!("{name}={value}"))
                 .collect();
             assert_eq!(found.join(" "), listed);
         }
 
-        let fields = of("S { a: {1: 2, 3: 4}, ab: 5 }");
-        let answers = ["a", "a[3]", "ab", "b", WHOLE].map(|name| named(&fields, name));
+        let fields = from_debug_text("S { a: {1: 2, 3: 4}, ab: 5 }");
+        let answers = ["a", "a[3]", "ab", "b", WHOLE].map(|name| describe_field(&fields, name));
         assert_eq!(
             answers,
             [
@@ -143,12 +157,12 @@ mod tests {
         ) {
             let hashed: HashMap<_, _> =
                 one.iter().map(|(key, (set, list))| (key, (set.iter().collect::<HashSet<_>>(), list))).collect();
-            let listed = of(&format!("{one:?}"));
-            prop_assert_eq!(&of(&format!("{hashed:?}")), &listed);
+            let listed = from_debug_text(&format!("{one:?}"));
+            prop_assert_eq!(&from_debug_text(&format!("{hashed:?}")), &listed);
             prop_assert_eq!(listed.len(), one.len().max(1));
 
-            // An own `Debug` can print anything.
-            prop_assert!(!of(&text).is_empty());
+            // A custom `Debug` can print anything.
+            prop_assert!(!from_debug_text(&text).is_empty());
         }
     }
 }

@@ -1,9 +1,10 @@
-//! Tells if a value has come back equal. Its type need not have `PartialEq`, and the original can be gone.
+//! Detects whether a decoded copy equals its original. The type need not implement `PartialEq`, and the
+//! original may already be dropped.
 //!
-//! A fingerprint sums up the hashes of all that serde says about a value: each number and text, its type, and
-//! each list, struct or variant around it. The encoded text could not take its place, because it names few
-//! types. A sum has no order, so a set may come back in another one. Each name of a field has its own sum, so
-//! an error can name it.
+//! A fingerprint sums up the hashes of everything that serde reports about a value: each number and text,
+//! its type, and each list, struct or variant around it. Comparing the encoded texts is not enough, because
+//! they name few types. A sum ignores order, so a set may come back in another order. Each field name has its
+//! own sum, so that an error can name the field.
 
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, Hash};
@@ -12,7 +13,7 @@ use foldhash::quality::FixedState;
 use smallvec::SmallVec;
 
 /// Stands for the part of a value that is in no field.
-pub(super) const OUTSIDE: &str = "*";
+pub(super) const NO_FIELD: &str = "*";
 
 type FieldHashSums = SmallVec<[(&'static str, u64); 8]>;
 
@@ -38,7 +39,7 @@ impl FingerprintRecorder {
         self.current_sum = self.current_sum.wrapping_add(hash);
     }
 
-    /// A type can write a set or a map as one text, so the order of the words does not count.
+    /// Adds a string. A type can write a set or a map as one string, so the order of words does not count.
     pub(super) fn add_text(&mut self, text: &str) {
         self.add(("text", text.bytes().map(u64::from).sum::<u64>()));
 
@@ -48,7 +49,8 @@ impl FingerprintRecorder {
         }
     }
 
-    /// Returns the sum of the surrounding field, which [`end_field`](Self::end_field) needs.
+    /// Starts the sum of a field. Returns the sum of the surrounding field, for
+    /// [`end_field`](Self::end_field).
     #[inline]
     pub(super) fn begin_field(&mut self) -> u64 {
         std::mem::take(&mut self.current_sum)
@@ -63,7 +65,7 @@ impl FingerprintRecorder {
     }
 
     pub(super) fn finish<V>(mut self, value: &V) -> ValueFingerprint {
-        self.end_field(OUTSIDE, 0);
+        self.end_field(NO_FIELD, 0);
         ValueFingerprint {
             field_sums: self.field_sums,
             variant: FixedState::default().hash_one(std::mem::discriminant(value)),

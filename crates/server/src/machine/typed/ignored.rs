@@ -15,39 +15,52 @@ use serde::de::{
 /// The names of the fields that a type has ignored.
 #[derive(Default)]
 pub(super) struct IgnoredFields {
-    /// Those that had a value. For serde, `None` is the same as a missing field.
+    /// The ignored fields that had a value. For serde, `None` is the same as a missing field.
     pub(super) lost: BTreeSet<String>,
-    /// All of them, and the fields inside them.
+    /// All ignored fields, and the fields inside them.
     pub(super) all: BTreeSet<String>,
     /// True if a value was read before its type was known, as for `tag`, `untagged` and `flatten`. Fields that
     /// are ignored inside such a value are not in the sets.
     pub(super) has_untyped_values: bool,
 }
 
+/// Deserializes a value, and also returns the fields that its type has ignored.
 pub(super) fn deserialize<'de, V: Deserialize<'de>, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<(V, IgnoredFields), D::Error> {
     let notes = IgnoredFieldNotes::default();
-    let value = V::deserialize(IgnoredFieldAdapter(deserializer, &notes))?;
+    let value = V::deserialize(IgnoredFieldAdapter::new(deserializer, &notes))?;
     Ok((value, notes.ignored.into_inner()))
 }
 
 #[derive(Default)]
 struct IgnoredFieldNotes<'de> {
-    /// When a value is ignored, this is the name of its field.
+    /// The last string that was visited. When a value is ignored, this is the name of its field.
     last_text: Cell<Cow<'de, str>>,
+    /// True if `None` was visited.
     has_none: Cell<bool>,
     ignored: RefCell<IgnoredFields>,
 }
 
-/// A deserializer, a visitor or one of their helpers. It wraps all that it passes on.
-struct IgnoredFieldAdapter<'notes, 'de, X>(X, &'notes IgnoredFieldNotes<'de>);
+/// Wraps a deserializer, a visitor or one of their helpers. It also wraps everything that it passes on, so
+/// that it sees nested values.
+struct IgnoredFieldAdapter<'notes, 'de, X> {
+    inner: X,
+    notes: &'notes IgnoredFieldNotes<'de>,
+}
+
+impl<'notes, 'de, X> IgnoredFieldAdapter<'notes, 'de, X> {
+    #[inline]
+    fn new(inner: X, notes: &'notes IgnoredFieldNotes<'de>) -> Self {
+        Self { inner, notes }
+    }
+}
 
 /// Forwards methods whose last argument is a visitor.
 macro_rules! forward_visitor {
     ($($method:ident($($argument:ident: $type:ty),*))*) => {
         $(fn $method<V: Visitor<'de>>(self, $($argument: $type,)* visitor: V) -> Result<V::Value, X::Error> {
-            self.0.$method($($argument,)* IgnoredFieldAdapter(visitor, self.1))
+            self.inner.$method($($argument,)* IgnoredFieldAdapter::new(visitor, self.notes))
         })*
     };
 }
@@ -56,7 +69,7 @@ macro_rules! forward_visitor {
 macro_rules! forward_value {
     ($($method:ident($($argument:ident: $type:ty)?))*) => {
         $(fn $method<E: Error>(self, $($argument: $type)?) -> Result<X::Value, E> {
-            self.0.$method($($argument)?)
+            self.inner.$method($($argument)?)
         })*
     };
 }
@@ -65,7 +78,7 @@ macro_rules! forward_value {
 macro_rules! forward_access {
     ($($method:ident($access:ident))*) => {
         $(fn $method<A: $access<'de>>(self, access: A) -> Result<X::Value, A::Error> {
-            self.0.$method(IgnoredFieldAdapter(access, self.1))
+            self.inner.$method(IgnoredFieldAdapter::new(access, self.notes))
         })*
     };
 }
@@ -92,27 +105,32 @@ impl<'de, X: Deserializer<'de>> Deserializer<'de> for IgnoredFieldAdapter<'_, 'd
     }
 
     fn deserialize_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, X::Error> {
-        self.1.ignored.borrow_mut().has_untyped_values = true;
-        self.0.deserialize_any(IgnoredFieldAdapter(visitor, self.1))
+        self.notes.ignored.borrow_mut().has_untyped_values = true;
+        self.inner
+            .deserialize_any(IgnoredFieldAdapter::new(visitor, self.notes))
     }
 
     fn deserialize_ignored_any<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, X::Error> {
         // Each nested value comes here again, so these notes are only about this value itself.
-        let own = IgnoredFieldNotes::default();
+        let value_notes = IgnoredFieldNotes::default();
         let value = self
-            .0
-            .deserialize_ignored_any(IgnoredFieldAdapter(visitor, &own))?;
+            .inner
+            .deserialize_ignored_any(IgnoredFieldAdapter::new(visitor, &value_notes))?;
 
         // Inside an ignored struct, the name of a field is ignored, too. It comes before its value.
-        let name = self.1.last_text.replace(own.last_text.take()).into_owned();
-        let mut ignored = self.1.ignored.borrow_mut();
-        if !own.has_none.get() {
+        let name = self
+            .notes
+            .last_text
+            .replace(value_notes.last_text.take())
+            .into_owned();
+        let mut ignored = self.notes.ignored.borrow_mut();
+        if !value_notes.has_none.get() {
             ignored.lost.insert(name.clone());
         }
         if !name.is_empty() {
             ignored.all.insert(name);
         }
-        ignored.all.extend(own.ignored.into_inner().all);
+        ignored.all.extend(value_notes.ignored.into_inner().all);
         Ok(value)
     }
 }
@@ -121,7 +139,7 @@ impl<'de, X: Visitor<'de>> Visitor<'de> for IgnoredFieldAdapter<'_, 'de, X> {
     type Value = X::Value;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.expecting(formatter)
+        self.inner.expecting(formatter)
     }
 
     forward_value! {
@@ -139,23 +157,23 @@ impl<'de, X: Visitor<'de>> Visitor<'de> for IgnoredFieldAdapter<'_, 'de, X> {
     }
 
     fn visit_none<E: Error>(self) -> Result<X::Value, E> {
-        self.1.has_none.set(true);
-        self.0.visit_none()
+        self.notes.has_none.set(true);
+        self.inner.visit_none()
     }
 
     fn visit_str<E: Error>(self, text: &str) -> Result<X::Value, E> {
-        self.1.last_text.set(text.to_owned().into());
-        self.0.visit_str(text)
+        self.notes.last_text.set(text.to_owned().into());
+        self.inner.visit_str(text)
     }
 
     fn visit_borrowed_str<E: Error>(self, text: &'de str) -> Result<X::Value, E> {
-        self.1.last_text.set(text.into());
-        self.0.visit_borrowed_str(text)
+        self.notes.last_text.set(text.into());
+        self.inner.visit_borrowed_str(text)
     }
 
     fn visit_string<E: Error>(self, text: String) -> Result<X::Value, E> {
-        self.1.last_text.set(text.clone().into());
-        self.0.visit_string(text)
+        self.notes.last_text.set(text.clone().into());
+        self.inner.visit_string(text)
     }
 }
 
@@ -163,7 +181,8 @@ impl<'de, X: DeserializeSeed<'de>> DeserializeSeed<'de> for IgnoredFieldAdapter<
     type Value = X::Value;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<X::Value, D::Error> {
-        self.0.deserialize(IgnoredFieldAdapter(deserializer, self.1))
+        self.inner
+            .deserialize(IgnoredFieldAdapter::new(deserializer, self.notes))
     }
 }
 
@@ -171,7 +190,8 @@ impl<'de, X: SeqAccess<'de>> SeqAccess<'de> for IgnoredFieldAdapter<'_, 'de, X> 
     type Error = X::Error;
 
     fn next_element_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, X::Error> {
-        self.0.next_element_seed(IgnoredFieldAdapter(seed, self.1))
+        self.inner
+            .next_element_seed(IgnoredFieldAdapter::new(seed, self.notes))
     }
 }
 
@@ -179,11 +199,13 @@ impl<'de, X: MapAccess<'de>> MapAccess<'de> for IgnoredFieldAdapter<'_, 'de, X> 
     type Error = X::Error;
 
     fn next_key_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<Option<S::Value>, X::Error> {
-        self.0.next_key_seed(IgnoredFieldAdapter(seed, self.1))
+        self.inner
+            .next_key_seed(IgnoredFieldAdapter::new(seed, self.notes))
     }
 
     fn next_value_seed<S: DeserializeSeed<'de>>(&mut self, seed: S) -> Result<S::Value, X::Error> {
-        self.0.next_value_seed(IgnoredFieldAdapter(seed, self.1))
+        self.inner
+            .next_value_seed(IgnoredFieldAdapter::new(seed, self.notes))
     }
 }
 
@@ -192,8 +214,8 @@ impl<'de, 'notes, X: EnumAccess<'de>> EnumAccess<'de> for IgnoredFieldAdapter<'n
     type Variant = IgnoredFieldAdapter<'notes, 'de, X::Variant>;
 
     fn variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<(S::Value, Self::Variant), X::Error> {
-        let (name, variant) = self.0.variant_seed(seed)?;
-        Ok((name, IgnoredFieldAdapter(variant, self.1)))
+        let (name, variant) = self.inner.variant_seed(seed)?;
+        Ok((name, IgnoredFieldAdapter::new(variant, self.notes)))
     }
 }
 
@@ -206,10 +228,11 @@ impl<'de, X: VariantAccess<'de>> VariantAccess<'de> for IgnoredFieldAdapter<'_, 
     }
 
     fn unit_variant(self) -> Result<(), X::Error> {
-        self.0.unit_variant()
+        self.inner.unit_variant()
     }
 
     fn newtype_variant_seed<S: DeserializeSeed<'de>>(self, seed: S) -> Result<S::Value, X::Error> {
-        self.0.newtype_variant_seed(IgnoredFieldAdapter(seed, self.1))
+        self.inner
+            .newtype_variant_seed(IgnoredFieldAdapter::new(seed, self.notes))
     }
 }

@@ -1,5 +1,5 @@
 //! Splits the text of a value, as `Debug` or RON print it. A user's own `Debug` can print anything, so no
-//! text is an error.
+//! text may cause an error.
 
 /// A value that has others inside: `Lease { owner: "ann" }`, `Some(3)`, `[1, 2]`.
 #[derive(Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub struct CompoundValuePart<'a> {
 impl<'a> CompoundValueText<'a> {
     /// Returns `None` if the text is not one pair of brackets with something inside.
     pub fn of(text: &'a str) -> Option<Self> {
-        let [(open, '(' | '[' | '{'), (close, _)] = outermost(text)[..] else {
+        let [(open, '(' | '[' | '{'), (close, _)] = top_level_delimiters(text)[..] else {
             return None;
         };
         let inside = &text[open + 1..close];
@@ -34,15 +34,20 @@ impl<'a> CompoundValueText<'a> {
 
         Some(Self {
             opening: &text[..close - inside.trim_start().len()],
-            parts: items(inside).into_iter().map(CompoundValuePart::of).collect(),
+            parts: split_items(inside)
+                .into_iter()
+                .map(CompoundValuePart::parse)
+                .collect(),
             closing: &text[open + 1 + inside.trim_end().len()..],
         })
     }
 }
 
 impl<'a> CompoundValuePart<'a> {
-    fn of(item: &'a str) -> Self {
-        let colon = outermost(item).into_iter().find(|(_, sign)| *sign == ':');
+    fn parse(item: &'a str) -> Self {
+        let colon = top_level_delimiters(item)
+            .into_iter()
+            .find(|(_, character)| *character == ':');
         let value = colon.map_or(item, |(colon, _)| item[colon + 1..].trim_start());
         Self {
             label: &item[..item.len() - value.len()],
@@ -54,53 +59,75 @@ impl<'a> CompoundValuePart<'a> {
 /// Leaves out the names of the fields: `Acquire(name:"a",seconds:3)` becomes `Acquire(a,3)`.
 pub fn without_field_names(text: String) -> String {
     let has_name = |part: &CompoundValuePart<'_>| part.label.starts_with(char::is_alphabetic);
-    let Some(nested) = CompoundValueText::of(&text).filter(|nested| nested.parts.iter().all(has_name)) else {
+    let Some(compound) = CompoundValueText::of(&text).filter(|compound| compound.parts.iter().all(has_name))
+    else {
         return text;
     };
 
-    let values: Vec<String> = nested.parts.iter().map(|part| unquoted(part.value)).collect();
-    [nested.opening, &values.join(","), nested.closing].concat()
+    let values: Vec<String> = compound
+        .parts
+        .iter()
+        .map(|part| unquote_word(part.value))
+        .collect();
+    [compound.opening, &values.join(","), compound.closing].concat()
 }
 
 /// Removes the quotes from a single word.
-pub(super) fn unquoted(text: &str) -> String {
+pub(super) fn unquote_word(text: &str) -> String {
     let word = text.strip_prefix('"').and_then(|rest| rest.strip_suffix('"'));
     let word = word.filter(|word| !word.is_empty() && word.chars().all(char::is_alphanumeric));
     word.unwrap_or(text).to_owned()
 }
 
-pub(super) fn items(text: &str) -> Vec<&str> {
-    let commas = outermost(text).into_iter().filter(|(_, sign)| *sign == ',');
-    let mut begin = 0;
-    let item = |end: usize| text[std::mem::replace(&mut begin, end + 1)..end].trim();
-    commas.map(|(at, _)| at).chain([text.len()]).map(item).collect()
+/// Splits `a, (b, c)` at its top-level commas, into `a` and `(b, c)`.
+pub(super) fn split_items(text: &str) -> Vec<&str> {
+    let mut items = Vec::new();
+    let mut item_start = 0;
+    for (offset, delimiter) in top_level_delimiters(text) {
+        if delimiter == ',' {
+            items.push(text[item_start..offset].trim());
+            item_start = offset + 1;
+        }
+    }
+    items.push(text[item_start..].trim());
+    items
 }
 
-/// Finds the brackets, commas and colons that are neither within brackets nor within quotes.
-pub(super) fn outermost(text: &str) -> Vec<(usize, char)> {
-    let mut found = Vec::new();
+/// Returns the brackets, commas and colons that are neither within brackets nor within quotes, with their
+/// byte offsets.
+pub(super) fn top_level_delimiters(text: &str) -> Vec<(usize, char)> {
+    let mut delimiters = Vec::new();
     let mut depth = 0_usize;
     let mut quote = None;
 
-    let mut signs = text.char_indices();
-    while let Some((at, sign)) = signs.next() {
-        match (quote, sign) {
-            (Some(_), '\\') => drop(signs.next()),
-            (Some(open), _) => quote = (sign != open).then_some(open),
-            (None, '"' | '\'') => quote = Some(sign),
+    let mut characters = text.char_indices();
+    while let Some((offset, character)) = characters.next() {
+        match (quote, character) {
+            // Skip the escaped character, which can be a quote.
+            (Some(_), '\\') => drop(characters.next()),
+            (Some(opening_quote), _) => {
+                if character == opening_quote {
+                    quote = None;
+                }
+            }
+            (None, '"' | '\'') => quote = Some(character),
             (None, '(' | '[' | '{') => {
-                found.extend((depth == 0).then_some((at, sign)));
+                if depth == 0 {
+                    delimiters.push((offset, character));
+                }
                 depth += 1;
             }
             (None, ')' | ']' | '}') if depth > 0 => {
                 depth -= 1;
-                found.extend((depth == 0).then_some((at, sign)));
+                if depth == 0 {
+                    delimiters.push((offset, character));
+                }
             }
-            (None, ',' | ':') if depth == 0 => found.push((at, sign)),
+            (None, ',' | ':') if depth == 0 => delimiters.push((offset, character)),
             (None, _) => {}
         }
     }
-    found
+    delimiters
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::difference::{RoundTripDifferenceKind, find_differences, spoil_replaced_values};
-use super::encoding::{RoundTripError, describe_field, read, text_of, unwritable};
+use super::encoding::{RoundTripError, describe_field, parse_ron, to_ron_text, to_write_error};
 use super::fingerprint::ValueFingerprint;
 use super::writer::take_fingerprint;
 use crate::stderr_log;
@@ -71,55 +71,60 @@ pub(super) fn check_round_trip<V: Serialize + DeserializeOwned>(
     original: &ValueFingerprint,
 ) -> Result<Option<RoundTripWarning>, RoundTripError> {
     let type_name = type_name::<V>();
-    let (copy, ignored) = read::<V>(text).map_err(|error| RoundTripError::OneWay(type_name, error))?;
-    let copied = take_fingerprint(&copy).map_err(unwritable::<V>)?;
+    let (copy, ignored) = parse_ron::<V>(text).map_err(|error| RoundTripError::OneWay(type_name, error))?;
+    let copy_fingerprint = take_fingerprint(&copy).map_err(to_write_error::<V>)?;
 
     // A type can write a field that it ignores on purpose, for example with `skip_deserializing`.
-    let mut excused = ignored.all;
-    let mut doubt = None;
-    if original.find_changed_field(&copied, &excused).is_some() {
-        let copy_text = text_of(&copy)?;
+    let mut excused_fields = ignored.all;
+    let mut warning_kind = None;
+    if original
+        .find_changed_field(&copy_fingerprint, &excused_fields)
+        .is_some()
+    {
+        let copy_text = to_ron_text(&copy)?;
         // The next step decodes further copies, and a state can be large.
         drop(copy);
-        doubt = excuse_intended_differences::<V>(text, &copy_text, &copied, &mut excused);
+        warning_kind =
+            excuse_intended_differences::<V>(text, &copy_text, &copy_fingerprint, &mut excused_fields);
 
-        if let Some(field) = original.find_lost_field(&copied, &excused) {
+        if let Some(field) = original.find_lost_field(&copy_fingerprint, &excused_fields) {
             return Err(RoundTripError::Lossy(type_name, field));
         }
-        if let Some(field) = original.find_changed_field(&copied, &excused) {
+        if let Some(field) = original.find_changed_field(&copy_fingerprint, &excused_fields) {
             return Err(RoundTripError::Changed(type_name, field));
         }
     }
 
     // A `Cow` always comes back owned, which does not change its value.
     let is_cow = type_name.starts_with("alloc::borrow::Cow<");
-    if !original.has_same_variant(&copied) && !is_cow {
+    if !original.has_same_variant(&copy_fingerprint) && !is_cow {
         // Serde has tried the variants of an `untagged` enum, and an earlier one has matched.
         if ignored.has_untyped_values {
             return Err(RoundTripError::OtherVariant(type_name));
         }
-        doubt = Some(RoundTripWarningKind::OtherVariant);
+        warning_kind = Some(RoundTripWarningKind::OtherVariant);
     }
 
-    Ok(doubt.map(|kind| RoundTripWarning { type_name, kind }))
+    Ok(warning_kind.map(|kind| RoundTripWarning { type_name, kind }))
 }
 
-/// Adds the fields to `excused` whose differences the type may intend. Returns the first doubt about them.
+/// Adds the fields whose differences the type may intend to `excused_fields`. Returns a warning about the
+/// first difference, or `None` if it can't be excused.
 fn excuse_intended_differences<V: Serialize + DeserializeOwned>(
     text: &str,
     copy_text: &str,
-    copied: &ValueFingerprint,
-    excused: &mut BTreeSet<String>,
+    copy_fingerprint: &ValueFingerprint,
+    excused_fields: &mut BTreeSet<String>,
 ) -> Option<RoundTripWarningKind> {
     // With `skip_serializing_if`, only the copy may have written a skipped field.
-    let (_, ignored_in_copy) = read::<V>(copy_text).ok()?;
-    excused.extend(ignored_in_copy.all);
+    let (_, ignored_in_copy) = parse_ron::<V>(copy_text).ok()?;
+    excused_fields.extend(ignored_in_copy.all);
 
-    let differences = find_differences(text, copy_text, excused)?;
+    let differences = find_differences(text, copy_text, excused_fields)?;
     let first_difference = differences.first()?;
 
-    let mut differing_fields = excused.clone();
-    let mut reordered_fields = excused.clone();
+    let mut differing_fields = excused_fields.clone();
+    let mut reordered_fields = excused_fields.clone();
     for difference in &differences {
         difference.add_affected_fields(&mut differing_fields);
         if difference.kind == RoundTripDifferenceKind::Reordered {
@@ -128,13 +133,16 @@ fn excuse_intended_differences<V: Serialize + DeserializeOwned>(
     }
 
     // If nonsense in the replaced fields gives the same copy, the type never reads them.
-    let (probe, _) = read::<V>(&spoil_replaced_values(text, &differences)).ok()?;
-    let probed = take_fingerprint(&probe).ok()?;
-    if probed.find_changed_field(copied, &reordered_fields).is_some() {
+    let (probe, _) = parse_ron::<V>(&spoil_replaced_values(text, &differences)).ok()?;
+    let probe_fingerprint = take_fingerprint(&probe).ok()?;
+    if probe_fingerprint
+        .find_changed_field(copy_fingerprint, &reordered_fields)
+        .is_some()
+    {
         return None;
     }
 
-    *excused = differing_fields;
+    *excused_fields = differing_fields;
     let label = first_difference.path.label.to_owned();
     Some(match first_difference.kind {
         RoundTripDifferenceKind::Replaced => RoundTripWarningKind::UnreadField(label),

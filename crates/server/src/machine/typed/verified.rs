@@ -7,13 +7,13 @@ use std::sync::Arc;
 use bytes::{Buf, Bytes};
 
 use super::Machine;
-use super::encoding::{RoundTripError, unwritable};
+use super::encoding::{RoundTripError, to_write_error};
 use super::fingerprint::ValueFingerprint;
 use super::round_trip::{RoundTripWarning, check_round_trip};
 use super::unsorted::UnsortedRonText;
 use super::writer::write_text_and_fingerprint;
 
-/// An encoded state. It can be read only if it would come back equal.
+/// An encoded state that is verified on its first read. Reading fails if it would come back changed.
 #[derive(Clone, Debug)]
 pub(super) struct LazilyVerifiedSnapshot {
     /// `None` after the verification. A server drops its own clone first, so the text is not copied.
@@ -32,7 +32,7 @@ struct UnverifiedSnapshot {
 
 impl LazilyVerifiedSnapshot {
     pub(super) fn encode<T: Machine>(state: &T) -> Result<Self, RoundTripError> {
-        let (text, fingerprint) = write_text_and_fingerprint(state).map_err(unwritable::<T>)?;
+        let (text, fingerprint) = write_text_and_fingerprint(state).map_err(to_write_error::<T>)?;
         let unverified = UnverifiedSnapshot {
             text,
             fingerprint,

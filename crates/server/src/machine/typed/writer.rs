@@ -255,7 +255,7 @@ fn push_quoted(text: &mut UnsortedRonText, string: &str) {
     // Without an early exit, the compiler checks many bytes at once.
     let has_escapes = string
         .bytes()
-        .fold(false, |found, byte| found | may_need_escape(byte));
+        .fold(false, |has_escape, byte| has_escape | may_need_escape(byte));
     if has_escapes {
         push_escaped(text, string);
     } else {
