@@ -456,14 +456,14 @@ impl<M: StateMachine, S: Store> Node<M, S> {
             // A follower usually has no clients that wait for these entries.
             if !is_observed && self.proposals.is_empty() {
                 self.machine.expect_here_mut().apply_all(&run, check);
-                self.machine.expect_here().check()?;
+                self.machine.expect_here().check_not_failed()?;
                 continue;
             }
 
             for (index, entry) in run.iter() {
                 let machine = self.machine.expect_here_mut();
                 let execution = machine.apply(index, &entry.payload, check);
-                machine.check()?;
+                machine.check_not_failed()?;
                 self.on_entry_applied(
                     (index, entry),
                     execution,

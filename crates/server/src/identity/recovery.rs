@@ -172,7 +172,7 @@ impl Recovery {
         for (index, entry) in self.content.log.iter().filter(|(index, _)| *index > applied) {
             machine.apply(index, &entry.payload, SerialCheck::Kept);
         }
-        machine.check().map_err(StartError::from)?;
+        machine.check_not_failed().map_err(StartError::from)?;
 
         let last_used = used(machine.machine_mut()).max(self.last().index);
         let gap = INDEX_GAP + fastrand::u64(..INDEX_GAP);

@@ -182,7 +182,7 @@ impl<M: StateMachine> Sessions<M> {
 
     /// Returns an error if the state machine has failed to apply an entry.
     #[inline]
-    pub(crate) fn check(&self) -> Result<(), RestoreError> {
+    pub(crate) fn check_not_failed(&self) -> Result<(), RestoreError> {
         match &self.failure {
             None => Ok(()),
             Some(failure) => Err(io::Error::other(failure.clone()).into()),

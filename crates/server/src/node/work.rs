@@ -252,7 +252,7 @@ impl<M: StateMachine, S: Store> Node<M, S> {
         observer: &mut O,
     ) -> Result<(), NodeError<S::Error>> {
         let Worked { machine, result } = worked;
-        machine.check()?;
+        machine.check_not_failed()?;
         self.machine = StateMachineLocation::Here(machine);
 
         let (runs, executions) = match result {
