@@ -271,13 +271,11 @@ impl<T: Machine> Typed<T> {
     #[cold]
     fn execute_or_skip(&mut self, index: LogIndex, command: &[u8]) -> Result<Bytes, RoundTripError> {
         let backup = encode_for_storage(&self.state);
-        if let Ok(answer) = catch_unwind(AssertUnwindSafe(|| self.apply_at(index, command))) {
-            return Ok(answer);
-        }
-
-        let (encoded_state, _) = backup?;
-        self.state = decode_ignoring_unknown_fields(&encoded_state)?;
-        Ok(encode_refusal("the command was skipped, because it panics"))
+        catch_unwind(AssertUnwindSafe(|| self.apply_at(index, command))).or_else(|_| {
+            let (encoded_state, _) = backup?;
+            self.state = decode_ignoring_unknown_fields(&encoded_state)?;
+            Ok(encode_refusal("the command was skipped, because it panics"))
+        })
     }
 
     /// Encodes the state as the latest snapshot. A real server verifies it later, on its snapshot thread.
