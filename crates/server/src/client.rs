@@ -1,4 +1,7 @@
 //! Client requests to a server in the same process.
+//!
+//! A [`Client`] sends each request once, and a [`Stream`] does the same for many commands at a time. On top
+//! of that, `SessionClient` and the typed `Handle` retry requests within sessions (`requester`).
 
 pub(crate) mod call;
 mod closure_query;
@@ -26,7 +29,7 @@ use raft_consensus::types::{
 use self::error::AskError;
 use self::handle::StateMachineTypeId;
 use self::queue::ClientMessageSender;
-use self::requester::{RetryingRequester, USUAL_TIMEOUT};
+use self::requester::{DEFAULT_TIMEOUT, RetryingRequester};
 use self::streams::Stream;
 use self::ticket::{Changed, Done, ReadDone, Ticket};
 use self::waiting::block_on;
@@ -39,7 +42,7 @@ use crate::server::Ended;
 
 /// Sends requests to a server of this process.
 ///
-/// Clones are cheap and belong to the same server. They do not keep it running: after its end, all
+/// Clones are cheap and belong to the same server. They do not keep it running: after it has stopped, all
 /// requests fail with [`AskError::Stopped`].
 ///
 /// All requests can be sent to any server. A follower [forwards](crate::ServerOptions::reroute)
@@ -66,26 +69,27 @@ impl Client {
         let (sender, receiver) = oneshot::channel();
         let message = MailboxMessage::Command(command.into(), ReplyChannel::Once(sender));
         self.mailbox.send(message);
-        Ticket::new(receiver, ticket::done)
+        Ticket::new(receiver, ticket::as_done)
     }
 
-    /// Asks this server's copy of the state machine, without asking the leader. The answer can be
-    /// old, but it comes even if the cluster has no leader.
+    /// Queries this server's copy of the state machine, without asking the leader. The answer can be
+    /// stale, but it comes even if the cluster has no leader.
     pub fn read_local(&self, query: impl Into<Bytes>) -> Ticket<ReadDone> {
-        self.ask_local(StateQuery::Bytes(query.into()))
+        self.query_local_state(StateQuery::Bytes(query.into()))
     }
 
-    fn ask_local(&self, query: StateQuery) -> Ticket<ReadDone> {
+    fn query_local_state(&self, query: StateQuery) -> Ticket<ReadDone> {
         let (sender, receiver) = oneshot::channel();
         self.mailbox.send(MailboxMessage::ReadLocal(query, sender));
-        Ticket::new(receiver, ticket::read)
+        Ticket::new(receiver, ticket::as_read_done)
     }
 
-    /// Asks a closure about each state after the entry `seen`, until it has its result.
-    fn await_condition(&self, closure: Arc<QueryClosure>, seen: LogIndex) -> Ticket<ReadDone> {
+    /// Runs a closure on states after the applied index `checked_at`, until it has its result.
+    fn await_condition(&self, closure: Arc<QueryClosure>, checked_at: LogIndex) -> Ticket<ReadDone> {
         let (sender, receiver) = oneshot::channel();
-        self.mailbox.send(MailboxMessage::Await(closure, seen, sender));
-        Ticket::new(receiver, ticket::read)
+        self.mailbox
+            .send(MailboxMessage::Await(closure, checked_at, sender));
+        Ticket::new(receiver, ticket::as_read_done)
     }
 
     /// Returns what the server has done since the page that ended with `after`. The first call, with
@@ -116,7 +120,7 @@ impl Client {
     pub fn open_session(&self, timeout: Duration) -> Ticket<SessionId> {
         self.send_request(
             EngineRequest::Client(ClientRequest::OpenSession { timeout }),
-            ticket::opened,
+            ticket::as_opened_session,
         )
     }
 
@@ -125,21 +129,22 @@ impl Client {
     pub fn close_session(&self, session: SessionId) -> Ticket<()> {
         self.send_request(
             EngineRequest::Client(ClientRequest::CloseSession(session)),
-            ticket::closed,
+            ticket::as_closed_session,
         )
     }
 
     /// Replicates and applies a command of a session. It takes effect at most once.
-    pub fn propose_in(&self, guarded: SessionCommand) -> Ticket<Done> {
+    pub fn propose_in(&self, command: SessionCommand) -> Ticket<Done> {
         self.send_request(
-            EngineRequest::Client(ClientRequest::ProposeIn(guarded)),
-            ticket::done,
+            EngineRequest::Client(ClientRequest::ProposeIn(command)),
+            ticket::as_done,
         )
     }
 
-    /// The same for a command that this server's own state machine has encoded.
-    fn propose_verified(&self, guarded: SessionCommand) -> Ticket<Done> {
-        self.send_request(EngineRequest::Verified(guarded), ticket::done)
+    /// Like [`propose_in`](Self::propose_in), for a command that was encoded for this server's type of state
+    /// machine. The server need not check that it understands the command.
+    fn propose_verified(&self, command: SessionCommand) -> Ticket<Done> {
+        self.send_request(EngineRequest::Verified(command), ticket::as_done)
     }
 
     /// Sends a query to the state machine. The read is linearizable: it sees all writes
@@ -149,9 +154,9 @@ impl Client {
         self.read_by(ReadWay::Index, query)
     }
 
-    /// Like [`read`](Self::read), with a choice of the method.
+    /// Like [`read`](Self::read), with a choice of how the read is made linearizable.
     pub fn read_by(&self, way: ReadWay, query: impl Into<Bytes>) -> Ticket<ReadDone> {
-        self.send_request(EngineRequest::Read(way, query.into()), ticket::read)
+        self.send_request(EngineRequest::Read(way, query.into()), ticket::as_read_done)
     }
 
     /// Adds a server to the cluster as a learner, under a new ID. `token` is a random number that
@@ -167,6 +172,7 @@ impl Client {
     ///
     /// Returns the error of the request. Repeat it with the same token.
     pub fn add_server(&self, token: JoinToken) -> Result<NodeId, AskError> {
+        // The first request commits the change, and the second one returns the ID.
         loop {
             if let Changed::JoinedBefore(node) = self.add_learner(token).wait()? {
                 return Ok(node);
@@ -175,11 +181,11 @@ impl Client {
     }
 
     /// Like [`add_server`](Self::add_server), but repeats the request, for example during an election.
-    pub(crate) fn add_server_patiently(&self, token: JoinToken) -> Result<NodeId, AskError> {
-        let requester = RetryingRequester::new(vec![self.clone()], USUAL_TIMEOUT);
+    pub(crate) fn add_server_with_retries(&self, token: JoinToken) -> Result<NodeId, AskError> {
+        let requester = RetryingRequester::new(vec![self.clone()], DEFAULT_TIMEOUT);
         loop {
-            if let Changed::JoinedBefore(node) = block_on(requester.ask(|server| server.add_learner(token)))?
-            {
+            let changed = block_on(requester.send_idempotent(|server| server.add_learner(token)))?;
+            if let Changed::JoinedBefore(node) = changed {
                 return Ok(node);
             }
         }
@@ -217,7 +223,7 @@ impl Client {
         let request = EngineRequest::Client(ClientRequest::Reconfigure(change));
         self.mailbox
             .send(MailboxMessage::Request(Box::new(request), reply));
-        Ticket::new(receiver, ticket::changed)
+        Ticket::new(receiver, ticket::as_changed)
     }
 
     /// Transfers the leadership to another voter (thesis §3.10). The ticket completes when the
@@ -225,7 +231,7 @@ impl Client {
     pub fn transfer_leadership(&self, target: NodeId) -> Ticket<()> {
         self.send_request(
             EngineRequest::Client(ClientRequest::Transfer(target)),
-            ticket::transfer_started,
+            ticket::as_transfer_started,
         )
     }
 
@@ -235,7 +241,7 @@ impl Client {
     /// Fails with [`AskError::TransferRefused`] if this server is not the leader, or the only
     /// voter.
     pub fn step_down(&self) -> Ticket<()> {
-        self.send_request(EngineRequest::StepDown, ticket::transfer_started)
+        self.send_request(EngineRequest::StepDown, ticket::as_transfer_started)
     }
 
     /// Returns the latest status of the server. Does not wait for it. To wait for a condition, use
@@ -268,7 +274,7 @@ impl Client {
         Stream::open(self.mailbox.clone())
     }
 
-    fn send_request<T>(&self, request: EngineRequest, read: fn(&ClientAnswer) -> Option<T>) -> Ticket<T> {
+    fn send_request<T>(&self, request: EngineRequest, extract: fn(&ClientAnswer) -> Option<T>) -> Ticket<T> {
         let (sender, receiver) = oneshot::channel();
         // If the server has stopped, the message is dropped with its sender. The ticket then
         // returns an error.
@@ -276,6 +282,6 @@ impl Client {
             Box::new(request),
             ReplyChannel::Once(sender),
         ));
-        Ticket::new(receiver, read)
+        Ticket::new(receiver, extract)
     }
 }

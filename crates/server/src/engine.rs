@@ -1,28 +1,37 @@
-//! The threads of a server, and what they wait for.
+//! Runs a `Node` in real time: the threads of a server, and their queues.
 //!
-//! A server runs its `Node` on a thread in real time. The thread takes everything that has arrived
-//! (messages, requests, finished syncs, timers), processes it as one batch, and acts once. Many commands then
-//! share one write, one sync and one message to each follower. A second thread syncs; one sync covers all
-//! writes before it. A follower syncs small writes on its own thread, but only while its last 32 syncs took
-//! less than 20 ms each. A long write, and one that begins a new segment, is left to the sync thread as a
-//! whole.
+//! # The main loop
 //!
-//! The clock is read after the inputs were taken. Otherwise a follower's wait for its leader could begin
-//! too early.
+//! The main thread (`run`) takes all inputs that have arrived: messages, requests, finished syncs and
+//! expired timers. It passes them to the node as one batch, and then executes the effects. Many commands
+//! then share one write, one sync and one message to each follower.
 //!
-//! The state machine runs on the server's thread, or on its own with `ServerOptions::applying`. In the
-//! second case, the state machine moves to that thread together with the entries, and comes back with the
-//! results, without locks.
+//! The thread reads the clock after it has taken an input. Otherwise a follower's wait for its leader could
+//! begin too early.
 //!
-//! The thread publishes its status before it does anything that can wait for the disk (`Watch`). So
-//! `status()` answers at once, even if the disk hangs.
+//! It publishes its status (`Watch`) before it does anything that can wait for the disk. So `status()`
+//! returns at once, even if the disk hangs.
+//!
+//! # Syncs
+//!
+//! A second thread syncs the log (`sync`), and one sync covers all writes before it. A follower syncs small
+//! writes on its main thread, but only while its last 32 syncs took less than 20 ms each. If a write is large
+//! or begins a new segment, the sync thread also does the writing (`deferring`).
 //!
 //! A follower answers each round of heartbeats at once with the entries that are on its disk, so slow syncs
 //! do not make its leader step down.
 //!
+//! # The state machine
+//!
+//! The state machine runs on the main thread, or on the apply thread if `ServerOptions::applying` says so.
+//! In the second case, it moves to that thread together with the entries, and comes back with the results.
+//! So it needs no lock.
+//!
+//! # Limits
+//!
 //! A follower forwards up to 16 MiB at a time, so that its link drops no request. Up to 16,384 messages
-//! wait for a sync. A leader whose own disk is behind its last snapshot takes no other, so its log fills
-//! instead of its queue of writes.
+//! wait for a sync. A leader whose own disk is behind its last snapshot takes no further snapshot, so its log
+//! fills instead of its queue of writes.
 
 pub(crate) mod admission;
 pub(crate) mod apply;

@@ -14,17 +14,17 @@ use crate::storage::wal::{Identity, WalOptions};
 use crate::wire::{self, Versions};
 
 /// Bounds of the timers. With shorter ones, a server would do nothing else.
-const SHORTEST: Duration = Duration::from_millis(1);
-const LONGEST: Duration = Duration::from_secs(365 * 24 * 3600);
+const SHORTEST_TIMER: Duration = Duration::from_millis(1);
+const LONGEST_TIMER: Duration = Duration::from_secs(365 * 24 * 3600);
 
 const MEMORY_MIN: u64 = 1 << 20;
 
-pub(crate) const USUAL_WAL: WalOptions = WalOptions {
+pub(crate) const DEFAULT_WAL: WalOptions = WalOptions {
     segment_bytes: 64 << 20,
     room_bytes: 512 << 10,
 };
 
-const NO_LIMIT: &str = ". Use `None` for no limit";
+const NO_LIMIT_ADVICE: &str = ". Use `None` for no limit";
 
 /// Options of a server.
 ///
@@ -37,15 +37,17 @@ const NO_LIMIT: &str = ". Use `None` for no limit";
 pub struct ServerOptions {
     /// ID of the cluster. Messages from other clusters are refused.
     ///
-    /// With the default, 0, the first leader draws a number, and all servers store it. If you choose
-    /// a number, take a new one for each founding.
+    /// With the default, 0, the first leader picks a random ID, and all servers store it. If you choose
+    /// an ID, use a new one each time you found a cluster.
     pub cluster: ClusterId,
     /// ID of the server. Unique in the cluster, and never reused.
     pub id: NodeId,
     /// Address under which other servers reach this one.
     pub address: Address,
     /// Known addresses of other servers, up to 256. The server learns further ones by gossip.
-    /// It stores what it has learned. An address here replaces that only if it differs from the last start.
+    ///
+    /// The server stores the addresses that it learns. An address in this list replaces a stored one only if
+    /// you have changed it since the last start.
     pub peers: Vec<(NodeId, Address)>,
     /// Minimum time without a leader until a server starts an election. The actual timeout is
     /// random, up to 1.4 times this value (§5.2).
@@ -68,20 +70,23 @@ pub struct ServerOptions {
     /// Limits for messages and for the log, and when to take snapshots. Commands, requests and
     /// chunks can have up to 32 MiB, and a request up to 65,536 entries.
     ///
-    /// If `compaction` has a `weight`, a snapshot of at least 1 MiB is not replaced before the entries
-    /// after it have its size, or the disk is nearly full. If the whole log is in memory, half its size is
-    /// enough.
+    /// If `compaction` has a `weight`, large snapshots are taken less often. A snapshot of at least 1 MiB is
+    /// replaced only when the entries after it have reached its size, or when the disk is nearly full. If the
+    /// whole log is in memory, half its size is enough.
     pub limits: Limits,
-    /// Limit for the entries in memory and the waiting requests together, in bytes, from 1 MiB on. Near
-    /// it, writers wait for up to three election timeouts, and then get
-    /// [`Overloaded`](crate::AskError::Overloaded). The server lowers [`limits`](Self::limits) to fit, and
-    /// takes snapshots as needed. `None` means 512 MiB, or more for larger `limits`.
+    /// Limit for the entries in memory and the waiting requests together, in bytes. It must be at least
+    /// 1 MiB. `None` means 512 MiB, or more for larger [`limits`](Self::limits).
     ///
-    /// Older entries are only on the disk. A server without a disk, or with a store without a
-    /// [`log_reader`](raft_consensus::durable::Store::log_reader), has its whole log in memory. There,
-    /// `None` also grows with a snapshot of more than 192 MiB. And it keeps all applied entries if
-    /// `compaction` has no `weight`, or if the state machine
-    /// [refuses](crate::machine::SnapshotError::Refused) all snapshots.
+    /// The server lowers `limits` to fit, takes snapshots as needed, and keeps older entries only on the
+    /// disk. Near the limit, writers wait for up to three election timeouts, and then get
+    /// [`Overloaded`](crate::AskError::Overloaded).
+    ///
+    /// A server has its whole log in memory if it has no disk, or if its store has no
+    /// [`log_reader`](raft_consensus::durable::Store::log_reader). On such a server:
+    ///
+    /// - `None` also grows with a snapshot of more than 192 MiB.
+    /// - All applied entries stay if `compaction` has no `weight`, or if the state machine
+    ///   [refuses](crate::machine::SnapshotError::Refused) all snapshots.
     pub memory_limit: Option<u64>,
     /// Options of the log. Not used by servers without a disk.
     pub wal: WalOptions,
@@ -93,6 +98,7 @@ pub struct ServerOptions {
     pub(super) versions: Versions,
     /// Tests replace the clock to simulate sleep.
     pub(super) clock: MonotonicClock,
+    /// See [`require_distinct_addresses`].
     pub(super) needs_distinct_addresses: bool,
 }
 
@@ -103,7 +109,7 @@ pub fn require_distinct_addresses(options: &mut ServerOptions) {
 }
 
 impl ServerOptions {
-    /// Creates options with the usual values:
+    /// Creates options with these defaults:
     ///
     /// - an election timeout of 1 to 1.4 seconds, and a heartbeat every 100 ms
     /// - `PreVote` and `CheckQuorum` on, lease reads off
@@ -131,7 +137,7 @@ impl ServerOptions {
                 ..Limits::default()
             },
             memory_limit: None,
-            wal: USUAL_WAL,
+            wal: DEFAULT_WAL,
             applying: Applying::Here,
             versions: Versions::SUPPORTED,
             clock: clock::system,
@@ -152,12 +158,13 @@ impl ServerOptions {
         ];
         if let Some((name, time)) = timers
             .iter()
-            .find(|(_, time)| !(SHORTEST..=LONGEST).contains(time))
+            .find(|(_, time)| !(SHORTEST_TIMER..=LONGEST_TIMER).contains(time))
         {
             return Err(format!(
                 "`{name}` is {time:?}, but it must be between a millisecond and a year"
             ));
         }
+
         if self.heartbeat_interval > self.election_timeout / 3 {
             return Err(format!(
                 "`heartbeat_interval` is {:?}, but it must not exceed a third of `election_timeout`, which is \
@@ -165,20 +172,26 @@ impl ServerOptions {
                 self.heartbeat_interval, self.election_timeout
             ));
         }
+
         if self.protections.lease && !self.protections.check_quorum {
             return Err("`protections.lease` requires `protections.check_quorum`".to_owned());
         }
-        let count = self.peers.iter().filter(|(id, _)| *id != self.id).count();
-        if count > ROUTES_MOST {
+
+        let peer_count = self.peers.iter().filter(|(id, _)| *id != self.id).count();
+        if peer_count > ROUTES_MOST {
             return Err(format!(
-                "`peers` has {count} servers, and the limit is {ROUTES_MOST}"
+                "`peers` has {peer_count} servers, and the limit is {ROUTES_MOST}"
             ));
         }
-        if let Some(bytes @ ..MEMORY_MIN) = self.memory_limit {
+
+        if let Some(bytes) = self.memory_limit
+            && bytes < MEMORY_MIN
+        {
             return Err(format!(
                 "`memory_limit` is {bytes} bytes, but it must be at least {MEMORY_MIN}"
             ));
         }
+
         self.check_limits()
     }
 
@@ -192,29 +205,35 @@ impl ServerOptions {
             compaction,
             chunk_bytes,
         } = self.limits;
-        let frame = wire::Limits::default();
+
+        let wire_limits = wire::Limits::default();
         // Half a frame leaves enough room for everything else in a message.
-        let message_bytes = u64::from(frame.frame_bytes) / 2;
-        let upper = [
+        let message_bytes = u64::from(wire_limits.frame_bytes) / 2;
+        let upper_bounds = [
             (
                 "entries_per_request",
                 entries_per_request as u64,
-                frame.items.into(),
+                wire_limits.items.into(),
             ),
             ("weight_per_request", weight_per_request, message_bytes),
             ("command_bytes", command_bytes, message_bytes),
             ("chunk_bytes", chunk_bytes, message_bytes),
         ];
-        if let Some((name, value, most)) = upper.iter().find(|(_, value, most)| value > most) {
-            return Err(format!("`limits.{name}` is {value}, and the limit is {most}"));
+        if let Some((name, value, limit)) = upper_bounds.iter().find(|(_, value, limit)| value > limit) {
+            return Err(format!("`limits.{name}` is {value}, and the limit is {limit}"));
         }
-        let positive = [
+
+        let must_be_positive = [
             ("in_flight.requests", in_flight.requests == 0, ""),
             ("in_flight.weight", in_flight.weight == 0, ""),
-            ("compaction.entries", compaction.entries == Some(0), NO_LIMIT),
-            ("compaction.weight", compaction.weight == Some(0), NO_LIMIT),
+            (
+                "compaction.entries",
+                compaction.entries == Some(0),
+                NO_LIMIT_ADVICE,
+            ),
+            ("compaction.weight", compaction.weight == Some(0), NO_LIMIT_ADVICE),
         ];
-        match positive.iter().find(|(_, is_zero, _)| *is_zero) {
+        match must_be_positive.iter().find(|(_, is_zero, _)| *is_zero) {
             Some((name, _, advice)) => Err(format!("`limits.{name}` must not be 0{advice}")),
             None => Ok(()),
         }
@@ -228,7 +247,7 @@ impl ServerOptions {
         }
     }
 
-    /// Returns the owner of the log.
+    /// Returns the cluster and the server that the log must belong to.
     pub(super) fn identity(&self) -> Identity {
         Identity {
             cluster: self.cluster,
@@ -251,6 +270,7 @@ impl ServerOptions {
             };
             routes.note(LocalTime::default(), news);
         }
+
         NodeSettings {
             cluster: self.cluster,
             genesis,
@@ -303,8 +323,8 @@ mod tests {
             (
                 "`election_timeout`",
                 |options, seconds| options.election_timeout = Duration::from_secs(seconds),
-                LONGEST.as_secs(),
-                LONGEST.as_secs() + 1,
+                LONGEST_TIMER.as_secs(),
+                LONGEST_TIMER.as_secs() + 1,
             ),
             (
                 "`gossip_interval`",
@@ -315,7 +335,7 @@ mod tests {
             (
                 "`gossip_interval`",
                 |options, seconds| options.gossip_interval = Duration::from_secs(seconds),
-                LONGEST.as_secs(),
+                LONGEST_TIMER.as_secs(),
                 u64::MAX,
             ),
             (

@@ -1,4 +1,4 @@
-//! A running server.
+//! Starts and stops a server: opens its storage, spawns its threads, and joins them at the end.
 
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -85,22 +85,25 @@ pub enum ServerError {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ServerFailure {
     /// The disk or the state machine failed. Fix the cause, and start the server again from its
-    /// directory. Or a peer knows that the server has lost its directory, and the message says so.
+    /// directory.
+    ///
+    /// A server also fails if a peer knows that it has lost its directory. The message then says so.
     #[error("{0}")]
     Failed(String),
-    /// A thread of the server panicked, for example in the state machine. This is the message of the
-    /// panic. For a [`Machine`](crate::Machine), the entry and advice follow.
+    /// A thread of the server panicked, for example in the state machine. The text is the message of
+    /// the panic. For a [`Machine`](crate::Machine), it also names the log entry and gives advice.
     #[error("a thread of the server panicked: {0}")]
     Panicked(String),
 }
 
 impl ServerFailure {
-    pub(super) fn of_panic(payload: &(dyn Any + Send)) -> Self {
+    pub(super) fn from_panic(payload: &(dyn Any + Send)) -> Self {
         Self::Panicked(message_of_panic(payload).to_owned())
     }
 }
 
 impl ServerError {
+    /// Wraps a [`BeginError`] with the directory that it is about.
     pub(super) fn begin(directory: &Path, source: BeginError) -> Self {
         Self::Begin {
             directory: directory.into(),
@@ -123,13 +126,14 @@ pub type Ended = Result<(), ServerFailure>;
 pub struct Server {
     client: Client,
     thread: Option<JoinHandle<()>>,
+    /// What the start has cut off the log.
     cut: Option<TornTail>,
 }
 
-/// The log store of a server, as its threads need it.
+/// The parts of a server that depend on its kind of log store.
 struct StorageParts<M, S: GroupSync> {
     syncer: WalSyncer<S>,
-    finished_sync_receiver: FinishedSyncReceiver<S>,
+    finished_syncs: FinishedSyncReceiver<S>,
     /// Called with the node when the server has stopped.
     close: fn(Node<M, S>),
     /// The directory for the files beside the log. `None` for a server in memory.
@@ -138,34 +142,40 @@ struct StorageParts<M, S: GroupSync> {
 }
 
 impl<M: StateMachine, S: GroupSync + 'static> StorageParts<M, S> {
-    fn durable(
+    /// Creates the parts for a durable store, and starts the sync thread.
+    fn with_sync_thread(
         options: &ServerOptions,
         disk: Option<RealDisk>,
         volume: DiskSpaceProbe,
         close: fn(Node<M, S>),
     ) -> Result<Self, ServerError> {
         let name = format!("raft-sync-{}", options.id.number());
-        let (syncer, finished_sync_receiver) =
+        let (syncer, finished_syncs) =
             WalSyncer::with_thread(name, SyncTimeHistogram::of(options.id)).map_err(ServerError::Thread)?;
         Ok(Self {
             syncer,
-            finished_sync_receiver,
+            finished_syncs,
             close,
             disk,
             volume,
         })
     }
 
-    /// Reads the files beside the log. The start is recorded last, so that a refused one changes nothing.
-    fn begin(
+    /// Reads the files beside the log, and records this start. It is recorded last, so that a refused start
+    /// changes nothing.
+    fn open_side_files(
         &mut self,
         node: &mut Node<M, S>,
-        log: TracingObserver,
+        observer: TracingObserver,
     ) -> io::Result<(FoundingIdFile, AddressBook)> {
-        let share = || self.disk.as_ref().and_then(Disk::share);
-        let mut founding =
-            FoundingIdFile::open(share(), node.settings().cluster, &node.state().persistent.log)?;
-        let addresses = AddressBook::open(share(), node.routes_mut(), log)?;
+        let share_disk = || self.disk.as_ref().and_then(Disk::share);
+        let mut founding = FoundingIdFile::open(
+            share_disk(),
+            node.settings().cluster,
+            &node.state().persistent.log,
+        )?;
+        let addresses = AddressBook::open(share_disk(), node.routes_mut(), observer)?;
+
         if let Some(disk) = &mut self.disk {
             node.keep_answers_in(SessionAnswerFile::open(disk.directory())?);
             founding.mark()?;
@@ -176,8 +186,8 @@ impl<M: StateMachine, S: GroupSync + 'static> StorageParts<M, S> {
 }
 
 impl<M: StateMachine, S: GroupSync> Node<M, S> {
-    /// Turns on all that a real server has, and the playground lacks.
-    pub(crate) fn host(&mut self, options: &ServerOptions, cache: Option<EntryCache>) {
+    /// Turns on the features that a real server has, and the playground lacks.
+    pub(crate) fn configure_as_real_server(&mut self, options: &ServerOptions, cache: Option<EntryCache>) {
         self.set_applying(options.applying);
         self.set_hosted();
         self.host_machine();
@@ -193,25 +203,69 @@ fn open_directory(directory: &Path, node: NodeId) -> Result<RealDisk, ServerErro
     Ok(disk)
 }
 
-/// Refuses a state machine that has applied entries of another log. It would skip as many new ones.
-/// `log` is `None` for a new server.
-fn check_machine(
+/// Refuses a state machine that has applied entries of another log. It would skip the same number of new
+/// entries. `log` is `None` for a new server.
+fn check_machine_matches_log(
     machine: &impl StateMachine,
     log: Option<&Log>,
     directory: &Path,
 ) -> Result<(), ServerError> {
-    let (applied, last) = (machine.applied(), log.map_or(LogIndex::GENESIS, Log::last_index));
+    let applied = machine.applied();
+    let last = log.map_or(LogIndex::GENESIS, Log::last_index);
+
     // Other servers can commit an entry before it is durable here. They send it again.
     let may_be_ahead =
         log.is_some_and(|log| last > LogIndex::GENESIS && log.configuration().members().len() != 1);
     if applied <= last || may_be_ahead {
         return Ok(());
     }
+
     let reason = format!(
         "the state machine has applied entry {applied}, but the log ends at {last}. Give a new server an \
          empty state machine, or continue from the directory that belongs to this state"
     );
     Err(ServerError::begin(directory, io::Error::other(reason).into()))
+}
+
+/// The threads of a server beside its main thread. Each ends when the engine drops the channel to it.
+struct HelperThreads {
+    sync: Option<JoinHandle<()>>,
+    apply: JoinHandle<()>,
+    snapshot: JoinHandle<()>,
+    read: Option<JoinHandle<()>>,
+}
+
+impl HelperThreads {
+    /// Waits for all threads, even if one has panicked. Returns the first panic.
+    fn join(self) -> thread::Result<()> {
+        // The sync thread ends after its last write.
+        let sync = self.sync.map_or(Ok(()), JoinHandle::join);
+        let apply = self.apply.join();
+        let snapshot = self.snapshot.join();
+        let read = self.read.map_or(Ok(()), JoinHandle::join);
+        sync.and(apply).and(snapshot).and(read)
+    }
+}
+
+/// Runs the engine on this thread until it stops. Then joins the helper threads, and closes the store.
+fn run_to_end<M: StateMachine, S: GroupSync + 'static, T: Transport>(
+    engine: Engine<M, S, T>,
+    helpers: HelperThreads,
+    close: fn(Node<M, S>),
+) -> Ended {
+    let outcome = catch_unwind(AssertUnwindSafe(|| engine.run()));
+    let joined = helpers.join();
+
+    match outcome {
+        Ok(Ok(node)) => {
+            // The directory is unlocked only now.
+            close(node);
+            // If another thread has panicked, the server has stopped by itself.
+            joined.map_err(|panic| ServerFailure::from_panic(&*panic))
+        }
+        Ok(Err(error)) => Err(ServerFailure::Failed(error.to_string())),
+        Err(panic) => Err(ServerFailure::from_panic(&*panic)),
+    }
 }
 
 /// Start and stop.
@@ -237,36 +291,40 @@ impl Server {
         options.check().map_err(ServerError::Options)?;
         let disk = open_directory(directory, options.id)?;
         if begin != Begin::Continue && !starts::has_run(&disk) {
-            check_machine(&machine, None, directory)?;
+            check_machine_matches_log(&machine, None, directory)?;
         }
+
         let prepared = begin.prepare(disk, options.identity(), options.wal);
         let (disk, genesis) = prepared.map_err(|source| ServerError::begin(directory, source))?;
         let settings = options.node_settings(genesis, starts::next(&disk).map_err(ServerError::Io)?);
         let volume = DiskSpaceProbe::of(directory.into());
-        let storage = StorageParts::durable(options, disk.share(), volume.clone(), |node| {
+        let storage = StorageParts::with_sync_thread(options, disk.share(), volume.clone(), |node| {
             DeferringWal::close(node.into_store());
         })?;
 
-        let cached = options.budget().cached(&options.limits);
-        let (wal, content, cut) =
-            DeferringWal::open(disk, volume, &settings, cached).map_err(StartError::from)?;
+        let cached_bytes = options.budget().cached(&options.limits);
+        let (wal, content, torn_tail) =
+            DeferringWal::open(disk, volume, &settings, cached_bytes).map_err(StartError::from)?;
         let (node, effects) = Node::with_store(settings, wal, content, machine)?;
-        check_machine(node.machine(), Some(&node.state().persistent.log), directory)?;
-        let mut server = Self::run(options, node, effects, storage, connect)?;
-        server.cut = cut;
+        check_machine_matches_log(node.machine(), Some(&node.state().persistent.log), directory)?;
+
+        let mut server = Self::spawn(options, node, effects, storage, connect)?;
+        server.cut = torn_tail;
         Ok(server)
     }
 
     /// Starts a server on a log store of the application. `content` is what the store has made durable.
     ///
-    /// A new server has an empty log [after](Log::after) [`LogPosition::GENESIS`]. Its configuration is
-    /// that of the founders, or the default if the server joins. Never start a server whose store has
-    /// lost data. `directory` gets some small files, such as the number of starts.
+    /// A new server has an empty log [after](Log::after) [`LogPosition::GENESIS`]. Its configuration has
+    /// the founders as voters, or is the default if the server joins. Never start a server whose store has
+    /// lost data.
+    ///
+    /// The server keeps some small files in `directory`, such as the number of its starts.
     ///
     /// # Errors
     ///
     /// Returns an error if an option or the content is invalid, if the directory can't be used, or if
-    /// the store is empty although the directory is that of a member.
+    /// the store is empty although the directory belongs to a member of a cluster.
     pub fn start_with_store<M: StateMachine, S: GroupSync + Send + 'static, T: Transport>(
         options: &ServerOptions,
         store: S,
@@ -276,16 +334,21 @@ impl Server {
         connect: impl FnOnce(Mailbox) -> T,
     ) -> Result<Self, ServerError> {
         options.check().map_err(ServerError::Options)?;
-        check_machine(&machine, Some(&content.log), directory)?;
+        check_machine_matches_log(&machine, Some(&content.log), directory)?;
         let mut disk = open_directory(directory, options.id)?;
         owner::check(&disk, options.identity(), &content.log)
             .map_err(|error| ServerError::begin(directory, error.into()))?;
+
         let is_empty =
             content.metadata == Metadata::default() && content.log.last_index() == LogIndex::GENESIS;
         if is_empty && founding::has_committed(&disk).map_err(ServerError::Io)? {
-            let (node, missing) = (options.id, "the content of its store");
-            return Err(ServerError::begin(directory, BeginError::Lost { node, missing }));
+            let lost = BeginError::Lost {
+                node: options.id,
+                missing: "the content of its store",
+            };
+            return Err(ServerError::begin(directory, lost));
         }
+
         let genesis = content
             .log
             .configuration_at(content.log.base().index)
@@ -294,14 +357,10 @@ impl Server {
         let settings = options.node_settings(genesis, starts::next(&disk).map_err(ServerError::Io)?);
         let (node, effects) = Node::with_store(settings, store, content, machine)?;
         owner::record(&mut disk, options.id).map_err(ServerError::Io)?;
-        Self::run(
-            options,
-            node,
-            effects,
-            // The store can be on another volume than the directory.
-            StorageParts::durable(options, Some(disk), DiskSpaceProbe::unknown(), drop)?,
-            connect,
-        )
+
+        // The store can be on another volume than the directory, so its free space is unknown.
+        let storage = StorageParts::with_sync_thread(options, Some(disk), DiskSpaceProbe::unknown(), drop)?;
+        Self::spawn(options, node, effects, storage, connect)
     }
 
     /// Starts a server that keeps its log only in memory. Never start it again under the same ID:
@@ -318,37 +377,42 @@ impl Server {
         connect: impl FnOnce(Mailbox) -> T,
     ) -> Result<Self, ServerError> {
         options.check().map_err(ServerError::Options)?;
-        check_machine(&machine, None, Path::new("in memory"))?;
+        check_machine_matches_log(&machine, None, Path::new("in memory"))?;
+
         let genesis = begin
             .in_memory(options.id)
             .map_err(|source| ServerError::begin(Path::new("in memory"), source))?;
         let settings = options.node_settings(genesis.clone(), Incarnation::new(1));
-        let genesis = Persistent {
+        let content = Persistent {
             log: Log::after(LogPosition::GENESIS, genesis.into()),
             ..Persistent::default()
         };
-        let (node, effects) = Node::with_store(settings, MemoryStore, genesis, machine)?;
-        let (syncer, finished_sync_receiver) = WalSyncer::without_thread();
+        let (node, effects) = Node::with_store(settings, MemoryStore, content, machine)?;
+
+        let (syncer, finished_syncs) = WalSyncer::without_thread();
         let storage = StorageParts {
             syncer,
-            finished_sync_receiver,
+            finished_syncs,
             close: drop,
             disk: None,
             volume: DiskSpaceProbe::unknown(),
         };
-        Self::run(options, node, effects, storage, connect)
+        Self::spawn(options, node, effects, storage, connect)
     }
 
-    fn run<M: StateMachine, S: GroupSync + Send + 'static, T: Transport>(
+    /// Starts the helper threads and the main thread.
+    fn spawn<M: StateMachine, S: GroupSync + Send + 'static, T: Transport>(
         options: &ServerOptions,
         mut node: Node<M, S>,
         effects: Effects<S>,
         mut storage: StorageParts<M, S>,
         connect: impl FnOnce(Mailbox) -> T,
     ) -> Result<Self, ServerError> {
-        let (messages, received) = unbounded();
+        let (messages, inbox) = unbounded();
         let observer = TracingObserver::server_started(options.id);
-        let (founding, addresses) = storage.begin(&mut node, observer).map_err(ServerError::Io)?;
+        let (founding, addresses) = storage
+            .open_side_files(&mut node, observer)
+            .map_err(ServerError::Io)?;
         let health = Health {
             cluster: founding.cluster(&node.state().persistent.log),
             ..Health::default()
@@ -364,19 +428,26 @@ impl Server {
         };
         let StorageParts {
             syncer,
-            finished_sync_receiver,
+            finished_syncs,
             close,
             disk,
             volume,
         } = storage;
-        let name = |work| format!("raft-{work}-{}", options.id.number());
-        let (applier, apply_thread) = ApplyThread::start(name("apply")).map_err(ServerError::Thread)?;
+
+        let thread_name = |job| format!("raft-{job}-{}", options.id.number());
+        let (applier, apply_thread) =
+            ApplyThread::start(thread_name("apply")).map_err(ServerError::Thread)?;
         let (snapshots, snapshot_thread) =
-            SnapshotThread::start(name("snapshot"), messages.clone()).map_err(ServerError::Thread)?;
+            SnapshotThread::start(thread_name("snapshot"), messages.clone()).map_err(ServerError::Thread)?;
         let reader = node.store().log_reader();
-        let started = reader.map(|reader| LogReadThread::start(name("read"), reader, messages.clone()));
-        let (log_reads, read_thread) = started.transpose().map_err(ServerError::Thread)?.unzip();
-        node.host(options, log_reads.is_some().then(EntryCache::default));
+        let read_thread_start =
+            reader.map(|reader| LogReadThread::start(thread_name("read"), reader, messages.clone()));
+        let (log_reads, read_thread) = read_thread_start
+            .transpose()
+            .map_err(ServerError::Thread)?
+            .unzip();
+
+        node.configure_as_real_server(options, log_reads.is_some().then(EntryCache::default));
         let timers = ServerTimers::new(options);
         let links = IncomingLinks::new(&mailbox, options.election_timeout);
         let watch = Watch::new(Status::of(&node, 0, &links, timers.now()), health.clone());
@@ -386,8 +457,8 @@ impl Server {
             effects,
             transport: connect(mailbox.clone()),
             mailbox,
-            messages: received,
-            synced: finished_sync_receiver.receiver,
+            messages: inbox,
+            synced: finished_syncs.receiver,
             syncer,
             applier,
             snapshots,
@@ -414,31 +485,22 @@ impl Server {
             transfer: None,
             is_finishing: false,
         };
-        let name = format!("raft-{}", options.id.number());
-        let id = options.id;
-        let end = ThreadExitGuard(watch.clone());
-        let work = move || {
-            let end = end;
-            let ended = catch_unwind(AssertUnwindSafe(|| engine.run()));
-            // The sync thread ends after its last write, because the channel to it is closed.
-            let synced = finished_sync_receiver.thread.map_or(Ok(()), JoinHandle::join);
-            let worked = apply_thread.join().and(snapshot_thread.join());
-            let worked = worked.and(read_thread.map_or(Ok(()), JoinHandle::join));
-            let ended = match ended {
-                Ok(Ok(node)) => {
-                    // The directory is unlocked only now.
-                    close(node);
-                    // If another thread has panicked, the server has stopped by itself.
-                    let joined = synced.and(worked);
-                    joined.map_err(|panic| ServerFailure::of_panic(&*panic))
-                }
-                Ok(Err(error)) => Err(ServerFailure::Failed(error.to_string())),
-                Err(panic) => Err(ServerFailure::of_panic(&*panic)),
-            };
-            report_end(id, ended.as_ref().err(), observer);
-            end.0.end(ended);
+
+        let helpers = HelperThreads {
+            sync: finished_syncs.thread,
+            apply: apply_thread,
+            snapshot: snapshot_thread,
+            read: read_thread,
         };
-        let thread = thread::Builder::new().name(name).spawn(work);
+        let id = options.id;
+        let exit_guard = ThreadExitGuard(watch.clone());
+        let main_thread = thread::Builder::new()
+            .name(format!("raft-{}", id.number()))
+            .spawn(move || {
+                let ended = run_to_end(engine, helpers, close);
+                report_end(id, ended.as_ref().err(), observer);
+                exit_guard.record_end(ended);
+            });
         Ok(Self {
             client: Client {
                 id: options.id,
@@ -446,7 +508,7 @@ impl Server {
                 watch,
                 machine: StateMachineTypeId::of::<M>(),
             },
-            thread: Some(thread.map_err(ServerError::Thread)?),
+            thread: Some(main_thread.map_err(ServerError::Thread)?),
             cut: None,
         })
     }

@@ -1,4 +1,4 @@
-//! The short way to servers in separate processes.
+//! A simple way to found, start and extend a cluster of servers in separate processes.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -15,11 +15,12 @@ use crate::machine::StateMachine;
 use crate::network::hosts::{is_on_this_computer, loopback_for_wildcard};
 use crate::network::tcp::TcpLinks;
 use crate::node::first_nodes;
-use crate::options::{ServerOptions, USUAL_WAL};
+use crate::options::{DEFAULT_WAL, ServerOptions};
 use crate::server::{Server, ServerError};
 use crate::storage::real::RealDisk;
 use crate::storage::wal::Identity;
 
+/// Operating systems create these by themselves, so a folder with only these counts as empty.
 const SYSTEM_FILES: [&str; 4] = [
     "lost+found",
     "System Volume Information",
@@ -46,7 +47,7 @@ const SYSTEM_FILES: [&str; 4] = [
 /// # Ok::<(), Box<dyn std::error::Error>>(())
 /// ```
 ///
-/// The links are neither encrypted nor authenticated: everyone who reaches a server's port can control the
+/// The links are neither encrypted nor authenticated: anyone who can reach a server's port can control the
 /// cluster. For TLS or for other options, pass the same folder to [`Server::start`], with
 /// [`Begin::Continue`].
 #[derive(Clone, Debug)]
@@ -114,8 +115,8 @@ impl TcpCluster {
         }
     }
 
-    /// Lets the server of this process listen on another address than the one in the list. In a container,
-    /// that is usually `0.0.0.0` with a port.
+    /// Makes the server of this process listen on `address`, instead of its address in the list. In a
+    /// container, that is usually `0.0.0.0` with a port.
     #[must_use]
     pub fn listening_on(mut self, address: impl Into<String>) -> Self {
         self.listen = Some(address.into());
@@ -135,9 +136,11 @@ impl TcpCluster {
         if founders.is_empty() {
             return Err(TcpClusterError::NoSuchServer(1));
         }
+
+        // Validate all addresses and folders before any folder is created.
         for &id in &founders {
             self.options_of(id)?;
-            if !is_empty(&self.folder_of(id))? {
+            if !is_folder_empty(&self.folder_of(id))? {
                 return Err(TcpClusterError::Founded(self.folder_of(id)));
             }
         }
@@ -145,17 +148,19 @@ impl TcpCluster {
         let cluster = founding::draw();
         let begin = Begin::Found(Configuration::of_voters(founders.iter().copied()));
         for id in founders {
-            self.prepare(id, cluster, begin.clone())?;
+            self.create_folder(id, cluster, begin.clone())?;
         }
         Ok(())
     }
 
-    /// Adds a server through a running one, creates its folder, and returns its number. Each call adds
-    /// another one. It blocks for two requests, and repeats each for up to ten seconds.
+    /// Adds a new server to the cluster, creates its folder, and returns its number. `running` is the client
+    /// of any running member.
     ///
-    /// Append an address for it to the list, and [`start`](Self::start) it. It becomes a voter when it has
-    /// caught up. To replace a lost server, first [`remove`](Client::remove) that one. The new server can
-    /// take over its address, but never its number.
+    /// Each call adds another server. It blocks for two requests, and retries each for up to ten seconds.
+    ///
+    /// Then append the new server's address to the list, and [`start`](Self::start) it. It becomes a voter
+    /// when it has caught up. To replace a lost server, first [`remove`](Client::remove) the lost one. The
+    /// new server can take over its address, but never its number.
     ///
     /// # Errors
     ///
@@ -163,18 +168,18 @@ impl TcpCluster {
     pub fn add(&self, running: &Client) -> Result<u64, TcpClusterError> {
         let token = JoinToken::new(founding::draw().number());
         let id = running
-            .add_server_patiently(token)
+            .add_server_with_retries(token)
             .map_err(TcpClusterError::Add)?;
-        if !is_empty(&self.folder_of(id))? {
+        if !is_folder_empty(&self.folder_of(id))? {
             return Err(TcpClusterError::Founded(self.folder_of(id)));
         }
 
-        // The new configuration is committed, so the number of the cluster is settled.
-        self.prepare(id, running.health().cluster, Begin::Join)?;
+        // The new configuration is committed, so the cluster ID is settled.
+        self.create_folder(id, running.health().cluster, Begin::Join)?;
         Ok(id.number())
     }
 
-    /// Starts the server with this number from its folder. It runs until the result is dropped.
+    /// Starts the server with this number from its folder. It runs until the [`Server`] is dropped.
     ///
     /// # Errors
     ///
@@ -183,18 +188,20 @@ impl TcpCluster {
         let options = self.options_of(NodeId::new(server))?;
         let folder = self.folder_of(options.id);
         // Opening would create the folder, and then it could not be founded.
-        if is_empty(&folder)? {
+        if is_folder_empty(&folder)? {
             return Err(TcpClusterError::NoData(folder));
         }
 
-        let listed = self.listed().find(|(id, _)| *id == options.id);
-        let (_, listed) = listed.ok_or(TcpClusterError::NoSuchServer(server))?;
+        let list_entry = self.listed_servers().find(|(id, _)| *id == options.id);
+        let (_, listed) = list_entry.ok_or(TcpClusterError::NoSuchServer(server))?;
         let address = self.listen.as_ref().unwrap_or(listed);
         let links =
             TcpLinks::bind(address).map_err(|error| TcpClusterError::Listen(address.into(), error))?;
-        match Server::start(&options, Begin::Continue, &folder, machine, |mailbox| {
+
+        let started = Server::start(&options, Begin::Continue, &folder, machine, |mailbox| {
             links.open(mailbox)
-        }) {
+        });
+        match started {
             Err(ServerError::Begin {
                 source: BeginError::Empty(_),
                 ..
@@ -207,12 +214,14 @@ impl TcpCluster {
         self.directory.join(format!("s{}", id.number()))
     }
 
-    fn listed(&self) -> impl Iterator<Item = (NodeId, &String)> {
+    fn listed_servers(&self) -> impl Iterator<Item = (NodeId, &String)> {
         first_nodes(self.addresses.len() as u64).zip(&self.addresses)
     }
 
-    /// Returns the address that gossip spreads for one in the list.
-    fn announced(&self, listed: &str) -> Result<Address, TcpClusterError> {
+    /// Validates an address of the list, and returns the form that gossip spreads.
+    ///
+    /// A wildcard such as `0.0.0.0:7101` becomes a loopback address if all servers are on this computer.
+    fn announced_address(&self, listed: &str) -> Result<Address, TcpClusterError> {
         let is_one_computer = || self.addresses.iter().all(|address| is_on_this_computer(address));
         let address = match loopback_for_wildcard(listed) {
             _ if !has_host_and_port(listed) => None,
@@ -225,42 +234,50 @@ impl TcpCluster {
 
     fn options_of(&self, id: NodeId) -> Result<ServerOptions, TcpClusterError> {
         // A later server takes over the address of one that it replaces.
-        let mut owners = BTreeMap::new();
-        let mut own = None;
-        for (peer, text) in self.listed() {
-            let address = self.announced(text)?;
+        let mut server_by_address = BTreeMap::new();
+        let mut own_address = None;
+        for (peer, text) in self.listed_servers() {
+            let address = self.announced_address(text)?;
             if peer == id {
-                own = Some(address.clone());
+                own_address = Some(address.clone());
             }
-            owners.insert(text, (peer, address));
+            server_by_address.insert(text, (peer, address));
         }
 
-        let own = own.ok_or(TcpClusterError::NoSuchServer(id.number()))?;
-        if owners.values().all(|(owner, _)| *owner != id) {
-            return Err(TcpClusterError::SharedAddress(own.into()));
+        let own_address = own_address.ok_or(TcpClusterError::NoSuchServer(id.number()))?;
+        let is_replaced = server_by_address.values().all(|(owner, _)| *owner != id);
+        if is_replaced {
+            return Err(TcpClusterError::SharedAddress(own_address.into()));
         }
 
-        let mut options = ServerOptions::new(id, own);
-        options.peers = owners.into_values().filter(|(peer, _)| *peer != id).collect();
+        let mut options = ServerOptions::new(id, own_address);
+        options.peers = server_by_address
+            .into_values()
+            .filter(|(peer, _)| *peer != id)
+            .collect();
         options.auto_promote = true;
         Ok(options)
     }
 
     /// Creates the folder of a server that has not run yet.
-    fn prepare(&self, id: NodeId, cluster: ClusterId, begin: Begin) -> Result<(), ServerError> {
+    fn create_folder(&self, id: NodeId, cluster: ClusterId, begin: Begin) -> Result<(), ServerError> {
         let folder = self.folder_of(id);
-        let failed = |source| ServerError::begin(&folder, source);
+        let begin_error = |source| ServerError::begin(&folder, source);
 
-        // The number comes first. After a crash, a folder that can start must not accept another cluster.
+        // The cluster ID is stored first. After a crash, a folder that can start must not accept another
+        // cluster.
         let mut disk = RealDisk::open(&folder)?;
-        founding::assign(&mut disk, cluster).map_err(|error| failed(error.into()))?;
+        founding::assign(&mut disk, cluster).map_err(|error| begin_error(error.into()))?;
 
-        // The log has the usual identity, because the options of a server need not name its cluster.
+        // The log has the default cluster ID, because the options of a server need not name its cluster.
         let identity = Identity {
             cluster: ClusterId::default(),
             node: id,
         };
-        begin.prepare(disk, identity, USUAL_WAL).map(drop).map_err(failed)
+        begin
+            .prepare(disk, identity, DEFAULT_WAL)
+            .map(drop)
+            .map_err(begin_error)
     }
 }
 
@@ -271,14 +288,17 @@ fn has_host_and_port(address: &str) -> bool {
     !host.is_empty() && !host.contains('/') && port.parse::<u16>().is_ok_and(|port| port != 0)
 }
 
-/// A new volume or a folder in a repository is empty, although it has `lost+found` or a hidden file.
-fn is_empty(folder: &Path) -> Result<bool, ServerError> {
-    let is_of_system = |entry: fs::DirEntry| {
+/// True if the folder is missing, or has only hidden files and [`SYSTEM_FILES`].
+///
+/// So a new volume with `lost+found` counts as empty, and so does a folder in a repository.
+fn is_folder_empty(folder: &Path) -> Result<bool, ServerError> {
+    let is_system_file = |entry: fs::DirEntry| {
         let name = entry.file_name();
-        name.as_encoded_bytes().starts_with(b".") || SYSTEM_FILES.iter().any(|own| name == *own)
+        name.as_encoded_bytes().starts_with(b".")
+            || SYSTEM_FILES.iter().any(|system_name| name == *system_name)
     };
     match fs::read_dir(folder) {
-        Ok(mut files) => Ok(files.all(|entry| entry.is_ok_and(is_of_system))),
+        Ok(mut files) => Ok(files.all(|entry| entry.is_ok_and(is_system_file))),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(true),
         Err(error) => Err(ServerError::begin(folder, error.into())),
     }

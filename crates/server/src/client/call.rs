@@ -6,11 +6,12 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use super::typed::TypedError;
-use super::waiting::{block_on, within};
+use super::waiting::{block_on, with_timeout};
 
 /// A request of a [`Handle`](crate::Handle). Await it with any runtime, or block with [`wait`](Self::wait).
 ///
-/// It begins only then. If you drop it before it ends, its command takes effect at most once.
+/// The request is not sent before you do so. If you drop the call before it ends, its command takes effect at
+/// most once.
 #[must_use = "nothing happens until you await it or call `wait`"]
 pub struct Call<R>(Pin<Box<dyn Future<Output = Result<R, TypedError>> + Send>>);
 
@@ -24,10 +25,10 @@ impl<R> Call<R> {
         block_on(self)
     }
 
-    /// Blocks until the result arrives, for up to `most`. After that, returns the call in `Err`, so that you
-    /// can wait again.
-    pub fn wait_timeout(mut self, most: Duration) -> Result<Result<R, TypedError>, Self> {
-        block_on(within(most, &mut self)).ok_or(self)
+    /// Blocks until the result arrives, for up to `timeout`. After that, returns the call in `Err`, so that
+    /// you can wait again.
+    pub fn wait_timeout(mut self, timeout: Duration) -> Result<Result<R, TypedError>, Self> {
+        block_on(with_timeout(timeout, &mut self)).ok_or(self)
     }
 }
 

@@ -1,5 +1,5 @@
-//! Takes a caller's closure to the state, and its result back. So a read copies nothing that it does not
-//! return.
+//! Runs a caller's closure on the server's state, and passes its result back. So a read copies nothing that
+//! it does not return.
 
 #![expect(
     clippy::disallowed_types,
@@ -14,19 +14,21 @@ use std::thread;
 use crate::machine::{Machine, Typed};
 use crate::node::QueryClosure;
 
-/// A closure that is asked until it returns `Some`.
+/// A closure that the server runs until it returns `Some`.
 pub(super) struct ClosureQuery<R> {
+    /// Wraps the caller's closure. Returns true once `outcome` was set.
     closure: Arc<QueryClosure>,
+    /// The result or the panic of the caller's closure.
     outcome: Arc<Mutex<Option<thread::Result<R>>>>,
 }
 
 impl<R: Send + 'static> ClosureQuery<R> {
     pub(super) fn new<T: Machine>(closure: impl FnMut(&T) -> Option<R> + Send + 'static) -> Self {
         let outcome = Arc::new(Mutex::new(None));
-        let found = Arc::clone(&outcome);
+        let shared_outcome = Arc::clone(&outcome);
         let unfinished = Mutex::new(Some(closure));
 
-        let ask = move |machine: &dyn Any| {
+        let attempt = move |machine: &dyn Any| {
             let machine: &Typed<T> = machine
                 .downcast_ref()
                 .expect("`Client::handle` has checked the type");
@@ -40,13 +42,13 @@ impl<R: Send + 'static> ClosureQuery<R> {
             // The closure can't change the state, so its panic need not stop the server.
             let result = catch_unwind(AssertUnwindSafe(|| closure(machine.state())));
             if let Some(result) = result.transpose() {
-                *found.lock().unwrap_or_else(PoisonError::into_inner) = Some(result);
+                *shared_outcome.lock().unwrap_or_else(PoisonError::into_inner) = Some(result);
                 *unfinished = None;
             }
             unfinished.is_none()
         };
         Self {
-            closure: Arc::new(ask),
+            closure: Arc::new(attempt),
             outcome,
         }
     }

@@ -13,7 +13,7 @@ use crate::node::ClientAnswer;
 pub enum AskError {
     /// The server is not the leader, and did not forward the request. No effect. Try again at the
     /// leader.
-    #[error("{}", no_leader(*leader))]
+    #[error("{}", not_leader_message(*leader))]
     NotLeader {
         /// The leader, if the server knows it.
         leader: Option<NodeId>,
@@ -67,7 +67,7 @@ pub enum AskError {
     Stopped,
 }
 
-fn no_leader(leader: Option<NodeId>) -> String {
+fn not_leader_message(leader: Option<NodeId>) -> String {
     match leader {
         Some(leader) => format!("this server is not the leader; ask {leader}"),
         None => "this server knows no leader with a working majority; try again later".to_owned(),
@@ -113,9 +113,9 @@ impl AskError {
         }
     }
 
-    /// Returns an error if the result is a failure, and the result itself otherwise.
-    pub(crate) fn of(end: ClientAnswer) -> Result<ClientAnswer, Self> {
-        match end {
+    /// Returns an error if the answer is a failure, and the answer itself otherwise.
+    pub(crate) fn check_answer(answer: ClientAnswer) -> Result<ClientAnswer, Self> {
+        match answer {
             ClientAnswer::Refused(ProposalRefusal::NotLeader { leader }) => Err(Self::NotLeader { leader }),
             ClientAnswer::Refused(ProposalRefusal::NotAMember) => Err(Self::NotAMember),
             ClientAnswer::Refused(ProposalRefusal::Transferring { target }) => {
@@ -137,7 +137,7 @@ impl AskError {
             | ClientAnswer::SessionClosed(_)
             | ClientAnswer::Read { .. }
             | ClientAnswer::Joined(_)
-            | ClientAnswer::TransferStarted => Ok(end),
+            | ClientAnswer::TransferStarted => Ok(answer),
         }
     }
 }

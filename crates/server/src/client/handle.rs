@@ -12,7 +12,7 @@ use super::Client;
 use super::call::Call;
 use super::closure_query::ClosureQuery;
 use super::error::AskError;
-use super::requester::{RetryingRequester, USUAL_TIMEOUT};
+use super::requester::{DEFAULT_TIMEOUT, RetryingRequester};
 use super::typed::TypedError;
 use crate::machine::{Machine, Typed};
 use crate::node::StateQuery;
@@ -60,7 +60,7 @@ pub struct Handle<T> {
 
 impl<T> Clone for Handle<T> {
     fn clone(&self) -> Self {
-        Self::of(self.requester.clone())
+        Self::from_requester(self.requester.clone())
     }
 }
 
@@ -94,9 +94,9 @@ impl Client {
                 asked: type_name::<T>(),
             });
         }
-        Ok(Handle::of(RetryingRequester::new(
+        Ok(Handle::from_requester(RetryingRequester::new(
             vec![self.clone()],
-            USUAL_TIMEOUT,
+            DEFAULT_TIMEOUT,
         )))
     }
 }
@@ -116,7 +116,7 @@ impl<T: Machine> Handle<T> {
         let handle = self.clone();
         Call::new(async move {
             let done = handle
-                .explained(handle.requester.propose(command?, Client::propose_verified))
+                .explain_failure(handle.requester.propose(command?, Client::propose_verified))
                 .await?;
             Ok(Typed::<T>::decode(&done.answer)?)
         })
@@ -134,23 +134,25 @@ impl<T: Machine> Handle<T> {
 
     /// Waits until a closure returns `Some` for the state, and returns that value.
     ///
-    /// It begins like [`read`](Self::read), and asks again when this server has applied further entries. So
-    /// it can miss a state that later entries have replaced at once. Only the first read has a timeout.
-    /// Like all waits, it fails if the server stops, or learns that it was removed. A server that is cut off
-    /// during its removal never learns of it, so stop it yourself.
+    /// It begins like [`read`](Self::read), and runs the closure again when this server has applied further
+    /// entries. So it can miss a state that later entries have replaced at once.
+    ///
+    /// Only the first read has a timeout. Like all waits, the call fails if the server stops, or learns
+    /// that it was removed. A server that is cut off during its removal never learns of it, so stop it
+    /// yourself.
     ///
     /// If many calls wait, their closures run less often. With 10,000 calls, each runs up to 20 times a
     /// second.
     pub fn until<R: Send + 'static>(&self, find: impl FnMut(&T) -> Option<R> + Send + 'static) -> Call<R> {
         let query = ClosureQuery::new(find);
         let handle = self.clone();
-        Call::new(async move { handle.explained(handle.find(query)).await })
+        Call::new(async move { handle.explain_failure(handle.run_query(query)).await })
     }
 
     /// Waits until this server is the leader, and returns its term.
     ///
-    /// Use it for work that usually needs only one server. It is no lock: a leader that is cut off steps down
-    /// only after an election timeout, and another one may already exist.
+    /// Use it for work that usually needs only one server. It is not a lock: a leader that is cut off steps
+    /// down only after an election timeout, and another one may already exist.
     pub fn until_leader(&self) -> Call<Term> {
         self.until_role(|status| (status.role == RoleName::Leader).then_some(status.term))
     }
@@ -163,8 +165,8 @@ impl<T: Machine> Handle<T> {
     fn until_role<R: 'static>(&self, find: impl Fn(&Status) -> Option<R> + Send + Sync + 'static) -> Call<R> {
         let handle = self.clone();
         Call::new(async move {
-            let found = handle.client().watch.until_role(find).await;
-            found.map_err(|error| handle.requester.explained(error))
+            let result = handle.client().watch.until_role(find).await;
+            result.map_err(|error| handle.requester.explained(error))
         })
     }
 }
@@ -173,35 +175,41 @@ impl<T> Handle<T> {
     /// Returns a clone that repeats each request for up to this time. The default is ten seconds.
     #[must_use]
     pub fn with_timeout(&self, timeout: Duration) -> Self {
-        Self::of(self.requester.with_patience(timeout))
+        Self::from_requester(self.requester.with_timeout(timeout))
     }
 
-    /// Returns the client of the server, for its status and for changes of the members.
+    /// Returns the client of the server, for its status and for membership changes.
     pub fn client(&self) -> &Client {
         &self.requester.servers()[0]
     }
 
-    fn of(requester: RetryingRequester) -> Self {
+    fn from_requester(requester: RetryingRequester) -> Self {
         Self {
             requester,
             machine: PhantomData,
         }
     }
 
-    async fn find<R: Send + 'static>(&self, query: ClosureQuery<R>) -> Result<R, AskError> {
+    /// Runs the closure of `query` on an up-to-date state, and then on later states until it has a result.
+    async fn run_query<R: Send + 'static>(&self, query: ClosureQuery<R>) -> Result<R, AskError> {
         // After this read, the server has applied every acknowledged command. Its state never goes back, so
-        // each later look at it is linearizable, too.
-        self.requester.ask(|server| server.read(Bytes::new())).await?;
+        // each later local read is linearizable, too.
+        self.requester
+            .send_idempotent(|server| server.read(Bytes::new()))
+            .await?;
 
-        let look = |server: &Client| server.ask_local(StateQuery::Closure(query.closure()));
-        let seen = self.requester.ask(look).await?;
+        let read_local = |server: &Client| server.query_local_state(StateQuery::Closure(query.closure()));
+        let first_read = self.requester.send_idempotent(read_local).await?;
         if let Some(result) = query.take_result() {
             return Ok(result);
         }
 
-        let waited = self.client().await_condition(query.closure(), seen.applied).await;
+        let waited = self
+            .client()
+            .await_condition(query.closure(), first_read.applied)
+            .await;
         if waited == Err(AskError::Stopped) {
-            // A server drops its requests before it records why it has stopped.
+            // A server drops its requests before it records why it has stopped. Wait for that record.
             self.client().watch.until(|_| false).await;
         }
         query
@@ -210,7 +218,7 @@ impl<T> Handle<T> {
     }
 
     /// Runs a request. If it fails, names the cause as far as this server knows it.
-    async fn explained<R>(
+    async fn explain_failure<R>(
         &self,
         request: impl Future<Output = Result<R, AskError>>,
     ) -> Result<R, TypedError> {
@@ -221,19 +229,22 @@ impl<T> Handle<T> {
         };
 
         let has_no_leader = error == AskError::NotLeader { leader: None };
-        match self.stranger_since(link_errors) {
+        match self.foreign_server_since(link_errors) {
             Some(server) if has_no_leader => Err(TypedError::OtherCluster { server }),
             _ => Err(self.requester.explained(error)),
         }
     }
 
-    /// Returns the server of another cluster that was refused last, unless that was among the earlier errors.
-    fn stranger_since(&self, earlier_errors: u64) -> Option<NodeId> {
+    /// Returns the sender of the last refused link, if it belongs to another cluster. Ignores the first
+    /// `earlier_errors` link errors.
+    fn foreign_server_since(&self, earlier_errors: u64) -> Option<NodeId> {
         let status = self.client().status().ok()?;
-        let link = status
-            .last_link_error
-            .filter(|_| status.link_errors > earlier_errors)?;
-        link.from
-            .filter(|_| matches!(link.error.fault, Fault::Hello(HelloFault::Cluster { .. })))
+        if status.link_errors <= earlier_errors {
+            return None;
+        }
+
+        let link = status.last_link_error?;
+        let is_other_cluster = matches!(link.error.fault, Fault::Hello(HelloFault::Cluster { .. }));
+        if is_other_cluster { link.from } else { None }
     }
 }

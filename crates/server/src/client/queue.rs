@@ -1,7 +1,8 @@
-//! The way from clients to the main thread of a server.
+//! The channel from clients to the main thread of a server.
 //!
-//! A message for each command is a large part of a busy leader's work. So commands of a stream share
-//! a message until the server takes it, or until any client sends another one. This keeps the order.
+//! One message per command would be a large part of a busy leader's work. So a stream adds commands to its
+//! last message until the server takes that message. It also stops when any client sends another message, so
+//! that no command overtakes an earlier one.
 
 #![expect(
     clippy::disallowed_types,
@@ -23,6 +24,7 @@ const SHARED_MAX: usize = 1024;
 #[derive(Clone, Debug)]
 pub(crate) struct ClientMessageSender {
     messages: Sender<MailboxMessage>,
+    /// Number of the latest message.
     last: Arc<AtomicU64>,
 }
 
@@ -34,15 +36,15 @@ impl ClientMessageSender {
         }
     }
 
-    /// Returns the number of the message. It is dropped if the server has stopped.
+    /// Sends a message, and returns its number. The message is dropped if the server has stopped.
     pub(crate) fn send(&self, message: MailboxMessage) -> u64 {
         let number = self.last.fetch_add(1, Ordering::Relaxed) + 1;
         drop(self.messages.send(message));
         number
     }
 
-    /// True if no message has been sent after this one.
-    pub(crate) fn ends_with(&self, number: u64) -> bool {
+    /// True if no message has been sent after the one with this number.
+    pub(crate) fn is_latest(&self, number: u64) -> bool {
         self.last.load(Ordering::Relaxed) == number
     }
 }
@@ -57,9 +59,10 @@ impl SharedCommandBatch {
     }
 
     /// Adds a command, or returns it if it needs a new message.
-    pub(crate) fn add(&self, command: Bytes) -> Result<(), Bytes> {
+    pub(crate) fn try_add(&self, command: Bytes) -> Result<(), Bytes> {
         let mut commands = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if !(1..SHARED_MAX).contains(&commands.len()) {
+        let is_taken = commands.is_empty();
+        if is_taken || commands.len() >= SHARED_MAX {
             return Err(command);
         }
         commands.push(command);

@@ -13,17 +13,17 @@ use super::error::AskError;
 use super::session_pool::{SessionAcquireStep, SessionPool, SessionSlot};
 use super::ticket::{Done, Ticket};
 use super::typed::TypedError;
-use super::waiting::{LONGEST_WAIT, within};
+use super::waiting::{LONGEST_WAIT, with_timeout};
 use crate::machine::SessionRefusal;
 
 /// The servers delete a session that was unused for this long.
 const SESSION_TIMEOUT: Duration = Duration::from_secs(3600);
 
-/// Enough for several elections with the usual options.
-pub(super) const USUAL_TIMEOUT: Duration = Duration::from_secs(10);
+/// Enough for several elections with the default options.
+pub(super) const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Pause between two attempts.
-const PAUSE: Duration = Duration::from_millis(20);
+const RETRY_PAUSE: Duration = Duration::from_millis(20);
 
 /// Sends requests to the servers of one cluster. Clones share their sessions.
 #[derive(Clone, Debug)]
@@ -61,9 +61,10 @@ impl RetryingRequester {
         }
     }
 
-    pub(super) fn with_patience(&self, patience: Duration) -> Self {
+    /// Returns a clone that shares the sessions, but retries each request for up to `timeout`.
+    pub(super) fn with_timeout(&self, timeout: Duration) -> Self {
         Self {
-            patience,
+            patience: timeout,
             ..self.clone()
         }
     }
@@ -78,11 +79,11 @@ impl RetryingRequester {
         command: Bytes,
         send: fn(&Client, SessionCommand) -> Ticket<Done>,
     ) -> Result<Done, AskError> {
-        let end = self.deadline();
+        let deadline = self.deadline();
         loop {
-            let slot = self.take_slot(end).await?;
-            let propose = |server: &Client| send(server, slot.guard(command.clone()));
-            let RetriesExhaustedError { error, is_uncertain } = match self.repeat(end, propose).await {
+            let slot = self.acquire_slot(deadline).await?;
+            let propose = |server: &Client| send(server, slot.wrap_command(command.clone()));
+            let RetriesExhaustedError { error, is_uncertain } = match self.retry(deadline, propose).await {
                 Ok(done) => return Ok(done),
                 Err(failure) => failure,
             };
@@ -99,38 +100,44 @@ impl RetryingRequester {
     }
 
     /// Sends a request that does no harm if it is repeated.
-    pub(super) async fn ask<T>(&self, ask: impl Fn(&Client) -> Ticket<T>) -> Result<T, AskError> {
-        let answer = self.repeat(self.deadline(), ask).await;
+    pub(super) async fn send_idempotent<T>(
+        &self,
+        send: impl Fn(&Client) -> Ticket<T>,
+    ) -> Result<T, AskError> {
+        let answer = self.retry(self.deadline(), send).await;
         answer.map_err(|failure| failure.error)
     }
 
-    /// Names the cause of an error, if a server has stopped for a lasting reason.
+    /// Converts an error to a [`TypedError`]. If a server has stopped for a lasting reason, and that can have
+    /// caused the error, the result names the reason.
     pub(crate) fn explained(&self, error: AskError) -> TypedError {
-        let may_be_caused = error.is_temporary() || error == AskError::Unknown;
+        let may_be_caused_by_stop = error.is_temporary() || error == AskError::Unknown;
         let mut servers = self.servers().iter();
         let failure = servers.find_map(|server| server.watch.lasting_failure());
-        failure
-            .filter(|_| may_be_caused)
-            .map_or(error.into(), TypedError::Stopped)
+        match failure {
+            Some(failure) if may_be_caused_by_stop => TypedError::Stopped(failure),
+            Some(_) | None => error.into(),
+        }
     }
 
     fn deadline(&self) -> Instant {
         Instant::now() + self.patience.min(LONGEST_WAIT)
     }
 
-    async fn take_slot(&self, end: Instant) -> Result<SessionSlot<'_>, AskError> {
+    /// Reserves a serial number in a session. Opens a session, or waits for one, if all are full.
+    async fn acquire_slot(&self, deadline: Instant) -> Result<SessionSlot<'_>, AskError> {
         loop {
-            match self.shared.sessions.next_turn() {
+            match self.shared.sessions.try_acquire_slot() {
                 SessionAcquireStep::Send(slot) => return Ok(slot),
                 SessionAcquireStep::Open(opening) => {
                     // If an answer is lost, an unused session stays until it expires.
-                    let opened = self.repeat(end, |server| server.open_session(SESSION_TIMEOUT));
+                    let opened = self.retry(deadline, |server| server.open_session(SESSION_TIMEOUT));
                     opening.finish(opened.await.map_err(|failure| failure.error)?);
                 }
                 SessionAcquireStep::Wait(opened) => {
-                    let left = end.saturating_duration_since(Instant::now());
-                    let is_in_time = within(left, opened).await.is_some();
-                    if !is_in_time || Instant::now() >= end {
+                    let left = deadline.saturating_duration_since(Instant::now());
+                    let is_in_time = with_timeout(left, opened).await.is_some();
+                    if !is_in_time || Instant::now() >= deadline {
                         // No leader has opened a session in all that time. The command was never sent.
                         return Err(AskError::NotLeader { leader: None });
                     }
@@ -140,21 +147,23 @@ impl RetryingRequester {
     }
 
     /// Repeats a request at one server after the other, until it is answered or can't succeed.
-    async fn repeat<T>(
+    async fn retry<T>(
         &self,
-        end: Instant,
-        ask: impl Fn(&Client) -> Ticket<T>,
+        deadline: Instant,
+        send: impl Fn(&Client) -> Ticket<T>,
     ) -> Result<T, RetriesExhaustedError> {
         let SharedRequesterState { servers, current, .. } = &*self.shared;
-        let count = u32::try_from(servers.len()).unwrap_or(u32::MAX).max(1);
+        let server_count = u32::try_from(servers.len()).unwrap_or(u32::MAX).max(1);
         let mut is_uncertain = false;
         loop {
             // If a server hangs, there must be time left for the others.
-            let left = end.saturating_duration_since(Instant::now());
-            let left = left.min(self.patience / count);
-            let place = current.load(Ordering::Relaxed);
-            let answer = match servers.get(place).map(&ask) {
-                Some(ticket) => within(left, ticket).await.unwrap_or(Err(AskError::Unknown)),
+            let left = deadline.saturating_duration_since(Instant::now());
+            let attempt_timeout = left.min(self.patience / server_count);
+            let position = current.load(Ordering::Relaxed);
+            let answer = match servers.get(position).map(&send) {
+                Some(ticket) => with_timeout(attempt_timeout, ticket)
+                    .await
+                    .unwrap_or(Err(AskError::Unknown)),
                 None => Err(AskError::Stopped),
             };
             let error = match answer {
@@ -162,11 +171,12 @@ impl RetryingRequester {
                 Err(error) => error,
             };
 
-            let can_succeed = error.is_temporary() || error == AskError::Unknown;
-            if !can_succeed || Instant::now() + PAUSE >= end {
+            let may_succeed_later = error.is_temporary() || error == AskError::Unknown;
+            if !may_succeed_later || Instant::now() + RETRY_PAUSE >= deadline {
                 return Err(RetriesExhaustedError { error, is_uncertain });
             }
             is_uncertain |= !error.had_no_effect();
+
             // A server that starts again gets a new client, and a removed one never returns.
             let is_gone = |server: &Client| {
                 server.ended().is_some() || (error == AskError::NotAMember && server.watch.is_removed())
@@ -175,8 +185,8 @@ impl RetryingRequester {
                 return Err(RetriesExhaustedError { error, is_uncertain });
             }
 
-            current.store((place + 1) % servers.len(), Ordering::Relaxed);
-            Delay::new(PAUSE).await;
+            current.store((position + 1) % servers.len(), Ordering::Relaxed);
+            Delay::new(RETRY_PAUSE).await;
         }
     }
 }
@@ -185,7 +195,7 @@ impl Drop for SharedRequesterState {
     /// Closes the sessions, without waiting for it.
     fn drop(&mut self) {
         if let Some(server) = self.servers.get(*self.current.get_mut()) {
-            for session in self.sessions.sessions() {
+            for session in self.sessions.open_sessions() {
                 drop(server.close_session(session));
             }
         }
@@ -231,11 +241,11 @@ mod tests {
         };
 
         propose("append x a");
-        let expired = requester.shared.sessions.sessions();
+        let expired = requester.shared.sessions.open_sessions();
         server.close_session(expired[0]).wait().unwrap();
 
         assert_eq!(propose("append x b"), "ab");
-        assert!(!requester.shared.sessions.sessions().contains(&expired[0]));
+        assert!(!requester.shared.sessions.open_sessions().contains(&expired[0]));
         assert_eq!(server.read("x").wait().unwrap().answer, "ab");
     }
 }

@@ -12,7 +12,7 @@ use super::waiting::block_on;
 
 /// Sends commands that take effect exactly once, even if an answer is lost.
 ///
-/// It opens a session, numbers its commands, and repeats each at one server after the other until
+/// It opens a session, numbers its commands, and retries each at one server after the other until
 /// it gets an answer. It sends one command at a time. Use several of these clients to send commands
 /// concurrently. Each method blocks, and has a version that any runtime can await.
 ///
@@ -38,11 +38,11 @@ pub struct SessionClient {
 }
 
 impl SessionClient {
-    /// Creates a client of these servers, which must belong to one cluster. Requests are repeated
-    /// for up to `patience`.
-    pub fn new(servers: Vec<Client>, patience: Duration) -> Self {
+    /// Creates a client of these servers, which must belong to one cluster. Each request is retried
+    /// for up to `timeout`.
+    pub fn new(servers: Vec<Client>, timeout: Duration) -> Self {
         Self {
-            requester: RetryingRequester::new(servers, patience),
+            requester: RetryingRequester::new(servers, timeout),
         }
     }
 
@@ -50,9 +50,10 @@ impl SessionClient {
     ///
     /// # Errors
     ///
-    /// Returns an error if no server has answered in time, or if repeating the command is useless.
+    /// Returns an error if no server has answered in time, or if a retry can't succeed.
+    ///
     /// If [`AskError::had_no_effect`] is false, the command may have taken effect, or may still do
-    /// so until the next command is answered. Never twice.
+    /// so until the next command is answered. It never takes effect twice.
     pub fn propose(&mut self, command: impl Into<Bytes>) -> Result<Done, AskError> {
         block_on(self.propose_async(command))
     }
@@ -83,7 +84,9 @@ impl SessionClient {
     /// The same as for [`read`](Self::read).
     pub async fn read_async(&mut self, query: impl Into<Bytes>) -> Result<ReadDone, AskError> {
         let query = query.into();
-        self.requester.ask(|server| server.read(query.clone())).await
+        self.requester
+            .send_idempotent(|server| server.read(query.clone()))
+            .await
     }
 }
 

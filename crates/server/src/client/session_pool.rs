@@ -1,7 +1,8 @@
 //! The sessions that concurrent commands share (thesis §6.3).
 //!
 //! A session costs log entries, and has room for [`WINDOW`] commands at a time. So a new one is opened only
-//! when all others are full. Callers can give up at any point, so guards return what they have taken.
+//! when all others are full. Callers can give up at any point, so a slot and an opening are released when
+//! they are dropped.
 
 #![expect(
     clippy::disallowed_types,
@@ -37,9 +38,10 @@ struct SessionSerials {
 }
 
 impl SessionSerials {
+    /// Records that no caller waits for this command any more, and advances `oldest` as far as possible.
     fn release(&mut self, serial: SerialNumber) {
-        let place = usize::try_from(serial.number() - self.oldest).expect("it is within the window");
-        self.awaited[place] = false;
+        let position = usize::try_from(serial.number() - self.oldest).expect("it is within the window");
+        self.awaited[position] = false;
         while self.awaited.front() == Some(&false) {
             self.awaited.pop_front();
             self.oldest += 1;
@@ -49,15 +51,16 @@ impl SessionSerials {
 
 /// The next step of a caller that has a command.
 pub(super) enum SessionAcquireStep<'a> {
-    /// It sends its command.
+    /// The caller sends its command.
     Send(SessionSlot<'a>),
-    /// It opens a session, and then asks again.
+    /// The caller opens a session, and then asks again.
     Open(SessionOpeningGuard<'a>),
-    /// It waits for another caller's session, and then asks again.
+    /// The caller waits for another caller's session, and then asks again.
     Wait(oneshot::Receiver<()>),
 }
 
-/// The place of a command in a session.
+/// A serial number that a command has reserved in a session. Dropping the slot lets later commands
+/// acknowledge it.
 pub(super) struct SessionSlot<'a> {
     pool: &'a SessionPool,
     session: SessionId,
@@ -72,7 +75,8 @@ pub(super) struct SessionOpeningGuard<'a> {
 }
 
 impl SessionPool {
-    pub(super) fn next_turn(&self) -> SessionAcquireStep<'_> {
+    /// Reserves a slot in an open session. If all are full, the caller must open a session, or wait for one.
+    pub(super) fn try_acquire_slot(&self) -> SessionAcquireStep<'_> {
         let mut pool = self.lock();
         for (&session, serials) in &mut pool.open {
             // The servers keep every answer from the oldest awaited one on.
@@ -89,7 +93,7 @@ impl SessionPool {
             }
         }
 
-        // The caller that opens a session needs one of its places.
+        // The caller that opens a session needs one of its slots.
         let mut openings = pool.openings.values_mut();
         if let Some(waiting) = openings.find(|waiting| waiting.len() + 1 < WINDOW) {
             let (sender, receiver) = oneshot::channel();
@@ -103,7 +107,7 @@ impl SessionPool {
         SessionAcquireStep::Open(SessionOpeningGuard { pool: self, number })
     }
 
-    pub(super) fn sessions(&self) -> Vec<SessionId> {
+    pub(super) fn open_sessions(&self) -> Vec<SessionId> {
         self.lock().open.keys().copied().collect()
     }
 
@@ -113,7 +117,7 @@ impl SessionPool {
 }
 
 impl SessionSlot<'_> {
-    pub(super) fn guard(&self, command: Bytes) -> SessionCommand {
+    pub(super) fn wrap_command(&self, command: Bytes) -> SessionCommand {
         SessionCommand {
             session: self.session,
             serial: self.serial,
@@ -122,7 +126,7 @@ impl SessionSlot<'_> {
         }
     }
 
-    /// Call this if the servers no longer know the session.
+    /// Removes the session from the pool. Call this if the servers no longer know the session.
     pub(super) fn forget_session(self) {
         self.pool.lock().open.remove(&self.session);
     }
@@ -137,6 +141,7 @@ impl Drop for SessionSlot<'_> {
 }
 
 impl SessionOpeningGuard<'_> {
+    /// Adds the opened session to the pool, and wakes the callers that wait for it.
     pub(super) fn finish(self, session: SessionId) {
         let serials = SessionSerials {
             oldest: 1,
@@ -160,7 +165,7 @@ mod tests {
 
     fn pool_with_session() -> SessionPool {
         let pool = SessionPool::default();
-        let SessionAcquireStep::Open(opening) = pool.next_turn() else {
+        let SessionAcquireStep::Open(opening) = pool.try_acquire_slot() else {
             panic!("a new pool has no session");
         };
         opening.finish(SessionId::new(7));
@@ -168,7 +173,7 @@ mod tests {
     }
 
     fn slot(pool: &SessionPool) -> Option<SessionSlot<'_>> {
-        match pool.next_turn() {
+        match pool.try_acquire_slot() {
             SessionAcquireStep::Send(slot) => Some(slot),
             SessionAcquireStep::Open(_) | SessionAcquireStep::Wait(_) => None,
         }
@@ -191,7 +196,7 @@ mod tests {
     #[test]
     fn callers_wait_for_a_session_until_its_opener_gives_up() {
         let pool = SessionPool::default();
-        let mut steps: Vec<_> = (0..2 * WINDOW).map(|_| pool.next_turn()).collect();
+        let mut steps: Vec<_> = (0..2 * WINDOW).map(|_| pool.try_acquire_slot()).collect();
         let openers = steps
             .iter()
             .filter(|step| matches!(step, SessionAcquireStep::Open(_)));

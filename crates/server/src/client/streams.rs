@@ -20,6 +20,7 @@ use crate::engine::yielding;
 pub struct Stream {
     id: StreamId,
     mailbox: ClientMessageSender,
+    /// Token of the next request.
     next: u64,
     /// The last message with single commands, and its number.
     shared: Option<(SharedCommandBatch, u64)>,
@@ -28,7 +29,8 @@ pub struct Stream {
 
 impl Stream {
     pub(crate) fn open(mailbox: ClientMessageSender) -> Self {
-        let (id, (sender, receiver)) = (StreamId::unique(), unbounded());
+        let id = StreamId::unique();
+        let (sender, receiver) = unbounded();
         mailbox.send(MailboxMessage::StreamOpened(id, sender));
         Self {
             id,
@@ -46,10 +48,13 @@ impl Stream {
 
     /// Replicates a command. Returns its token. Tokens count up from 0. Does not block.
     pub fn propose(&mut self, command: impl Into<Bytes>) -> u64 {
-        let (command, token) = (command.into(), self.next);
+        let command = command.into();
+        let token = self.next;
         self.next += 1;
+
+        // Add the command to the last message if possible. Otherwise it begins a new one.
         let added = match &self.shared {
-            Some((shared, number)) if self.mailbox.ends_with(*number) => shared.add(command),
+            Some((shared, number)) if self.mailbox.is_latest(*number) => shared.try_add(command),
             Some(_) | None => Err(command),
         };
         if let Err(command) = added {
@@ -61,26 +66,23 @@ impl Stream {
     }
 
     /// Replicates a command of a session, which takes effect at most once. Returns its token.
-    pub fn propose_in(&mut self, guarded: SessionCommand) -> u64 {
-        self.send(|reply| {
-            MailboxMessage::Request(
-                Box::new(EngineRequest::Client(ClientRequest::ProposeIn(guarded))),
-                reply,
-            )
-        })
+    pub fn propose_in(&mut self, command: SessionCommand) -> u64 {
+        self.send_request(EngineRequest::Client(ClientRequest::ProposeIn(command)))
     }
 
     /// Sends a query to the state machine. Returns its token. The read sees all writes that were
     /// acknowledged before, but not necessarily the commands that the stream still waits for.
     pub fn read_by(&mut self, way: ReadWay, query: impl Into<Bytes>) -> u64 {
-        let request = Box::new(EngineRequest::Read(way, query.into()));
-        self.send(|reply| MailboxMessage::Request(request, reply))
+        self.send_request(EngineRequest::Read(way, query.into()))
     }
 
-    fn send(&mut self, message: impl FnOnce(ReplyChannel) -> MailboxMessage) -> u64 {
+    /// Sends a request under the next token, and returns that token.
+    fn send_request(&mut self, request: EngineRequest) -> u64 {
         let token = self.next;
         self.next += 1;
-        self.mailbox.send(message(ReplyChannel::Stream(self.id, token)));
+        let reply = ReplyChannel::Stream(self.id, token);
+        self.mailbox
+            .send(MailboxMessage::Request(Box::new(request), reply));
         token
     }
 
@@ -113,7 +115,7 @@ impl Drop for Stream {
     }
 }
 
-/// Answers to all streams of a server.
+/// The server's side of all streams. It collects their answers, and delivers them in batches.
 #[derive(Default)]
 pub(crate) struct OpenStreams {
     open: BTreeMap<StreamId, OpenStream>,
@@ -126,12 +128,12 @@ struct OpenStream {
 }
 
 impl OpenStreams {
-    pub(crate) fn begin(&mut self, id: StreamId, sender: Sender<Vec<StreamAnswer>>) {
+    pub(crate) fn open(&mut self, id: StreamId, sender: Sender<Vec<StreamAnswer>>) {
         let answers = Vec::new();
         self.open.insert(id, OpenStream { sender, answers });
     }
 
-    pub(crate) fn end(&mut self, id: StreamId) {
+    pub(crate) fn close(&mut self, id: StreamId) {
         self.open.remove(&id);
     }
 
@@ -147,8 +149,8 @@ impl OpenStreams {
     pub(crate) fn flush(&mut self) {
         for stream in self.open.values_mut() {
             if !stream.answers.is_empty() {
-                let next = Vec::with_capacity(stream.answers.len());
-                let answers = std::mem::replace(&mut stream.answers, next);
+                let next_batch = Vec::with_capacity(stream.answers.len());
+                let answers = std::mem::replace(&mut stream.answers, next_batch);
                 drop(stream.sender.send(answers));
             }
         }

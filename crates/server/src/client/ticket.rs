@@ -17,11 +17,13 @@ use crate::node::ClientAnswer;
 ///
 /// A request normally ends within four election timeouts, even without a majority. A slow link, a slow state
 /// machine or full memory can delay it, so use [`wait_timeout`](Self::wait_timeout) to limit the wait.
-/// `examples/awaiting.rs` awaits tickets, which works with any runtime.
+///
+/// Any runtime can await a ticket. See `examples/awaiting.rs`.
 #[derive(Debug)]
 #[must_use = "the request can fail, and only the ticket reports it"]
 pub struct Ticket<T> {
     receiver: oneshot::Receiver<ClientAnswer>,
+    /// Extracts the result from the answer. Returns `None` for a failure, or an answer of another kind.
     read: fn(&ClientAnswer) -> Option<T>,
 }
 
@@ -73,19 +75,19 @@ impl<T> Ticket<T> {
     /// Returns an error if the request failed or the server has stopped. See [`AskError`] for what
     /// to do.
     pub fn wait(self) -> Result<T, AskError> {
-        let end = self.receiver.recv().map_err(|_| AskError::Stopped)?;
-        answer_of(end, self.read)
+        let reply = self.receiver.recv().map_err(|_| AskError::Stopped)?;
+        to_result(reply, self.read)
     }
 
-    /// Blocks until the answer arrives, up to `most`. After that, returns the ticket again in
-    /// `Err`.
+    /// Blocks until the answer arrives, for up to `timeout`. After that, returns the ticket in `Err`, so that
+    /// you can wait again.
     ///
     /// # Errors
     ///
-    /// The inner error is that of [`wait`](Self::wait).
-    pub fn wait_timeout(self, most: Duration) -> Result<Result<T, AskError>, Self> {
-        match self.receiver.recv_timeout(most) {
-            Ok(end) => Ok(answer_of(end, self.read)),
+    /// The inner error is the same as for [`wait`](Self::wait).
+    pub fn wait_timeout(self, timeout: Duration) -> Result<Result<T, AskError>, Self> {
+        match self.receiver.recv_timeout(timeout) {
+            Ok(reply) => Ok(to_result(reply, self.read)),
             Err(oneshot::RecvTimeoutError::Disconnected) => Ok(Err(AskError::Stopped)),
             Err(oneshot::RecvTimeoutError::Timeout) => Err(self),
         }
@@ -100,23 +102,25 @@ impl<T> Future for Ticket<T> {
         Pin::new(&mut self.receiver)
             .poll(context)
             .map(|received| match received {
-                Ok(end) => answer_of(end, read),
+                Ok(reply) => to_result(reply, read),
                 Err(oneshot::RecvError) => Err(AskError::Stopped),
             })
     }
 }
 
-fn answer_of<T>(end: ClientAnswer, read: fn(&ClientAnswer) -> Option<T>) -> Result<T, AskError> {
-    if let Some(answer) = read(&end) {
+/// Converts the answer of a server to the result of a ticket.
+fn to_result<T>(reply: ClientAnswer, extract: fn(&ClientAnswer) -> Option<T>) -> Result<T, AskError> {
+    if let Some(answer) = extract(&reply) {
         return Ok(answer);
     }
-    AskError::of(end)?;
+    AskError::check_answer(reply)?;
+
     // A result of the wrong kind says nothing about the request.
     Err(AskError::Unknown)
 }
 
-pub(crate) fn done(end: &ClientAnswer) -> Option<Done> {
-    let ClientAnswer::Done { index, answer } = end else {
+pub(crate) fn as_done(reply: &ClientAnswer) -> Option<Done> {
+    let ClientAnswer::Done { index, answer } = reply else {
         return None;
     };
     Some(Done {
@@ -125,19 +129,19 @@ pub(crate) fn done(end: &ClientAnswer) -> Option<Done> {
     })
 }
 
-pub(crate) fn opened(end: &ClientAnswer) -> Option<SessionId> {
-    let ClientAnswer::SessionOpened(session) = end else {
+pub(crate) fn as_opened_session(reply: &ClientAnswer) -> Option<SessionId> {
+    let ClientAnswer::SessionOpened(session) = reply else {
         return None;
     };
     Some(*session)
 }
 
-pub(crate) fn closed(end: &ClientAnswer) -> Option<()> {
-    matches!(end, ClientAnswer::SessionClosed(_)).then_some(())
+pub(crate) fn as_closed_session(reply: &ClientAnswer) -> Option<()> {
+    matches!(reply, ClientAnswer::SessionClosed(_)).then_some(())
 }
 
-pub(crate) fn read(end: &ClientAnswer) -> Option<ReadDone> {
-    let ClientAnswer::Read { applied, answer } = end else {
+pub(crate) fn as_read_done(reply: &ClientAnswer) -> Option<ReadDone> {
+    let ClientAnswer::Read { applied, answer } = reply else {
         return None;
     };
     Some(ReadDone {
@@ -146,14 +150,14 @@ pub(crate) fn read(end: &ClientAnswer) -> Option<ReadDone> {
     })
 }
 
-pub(crate) fn changed(end: &ClientAnswer) -> Option<Changed> {
-    match end {
+pub(crate) fn as_changed(reply: &ClientAnswer) -> Option<Changed> {
+    match reply {
         ClientAnswer::Joined(node) => Some(Changed::JoinedBefore(*node)),
         ClientAnswer::ChangeRefused(ChangeRefusal::NothingToChange) => Some(Changed::Before),
-        end => done(end).map(|done| Changed::Committed { index: done.index }),
+        reply => as_done(reply).map(|done| Changed::Committed { index: done.index }),
     }
 }
 
-pub(crate) fn transfer_started(end: &ClientAnswer) -> Option<()> {
-    (*end == ClientAnswer::TransferStarted).then_some(())
+pub(crate) fn as_transfer_started(reply: &ClientAnswer) -> Option<()> {
+    (*reply == ClientAnswer::TransferStarted).then_some(())
 }

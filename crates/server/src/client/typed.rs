@@ -6,7 +6,7 @@ use super::error::AskError;
 use crate::machine::EncodingError;
 use crate::server::ServerFailure;
 
-/// Why a caller has no typed answer.
+/// Reason why a request with the types of a [`Machine`](crate::Machine) failed.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum TypedError {
@@ -16,8 +16,8 @@ pub enum TypedError {
     /// The command or the answer does not have the types of the state machine.
     #[error(transparent)]
     Encoding(#[from] EncodingError),
-    /// The request has failed, and a server of this client has stopped: after a panic, without its folder, or
-    /// at data that its state machine does not understand. A command may still take effect.
+    /// The request has failed, and a server of this client has stopped. The server has panicked, has lost its
+    /// folder, or has met data that its state machine does not understand. A command may still take effect.
     #[error("a server has stopped: {0}")]
     Stopped(ServerFailure),
     /// The server runs another state machine than the one that the handle is for.
@@ -48,7 +48,7 @@ impl TypedError {
         match self {
             Self::Ask(error) => error.had_no_effect(),
             Self::OtherMachine { .. } | Self::OtherCluster { .. } => true,
-            // The value that does not fit can be the answer.
+            // If the answer could not be decoded, the command has taken effect.
             Self::Encoding(error) => error.is_unsent(),
             Self::Stopped(_) => false,
         }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use event_listener::Event;
 
 use crate::client::error::AskError;
-use crate::client::waiting::waker_of_thread;
+use crate::client::waiting::current_thread_waker;
 use crate::reporting::status::{Health, Status};
 use crate::server::{Ended, ServerFailure};
 
@@ -41,6 +41,7 @@ pub struct Watch {
 
 #[derive(Debug, Default)]
 struct StatusChangeSignals {
+    /// The server has published a status, or has stopped.
     any: Event,
     /// The role or the term has changed, or the server was removed or has stopped.
     of_role: Event,
@@ -96,7 +97,7 @@ impl Watch {
     /// or if the server has stopped.
     pub fn wait_for(&self, mut condition: impl FnMut(&Status) -> bool, timeout: Duration) -> Option<Status> {
         let begun = Instant::now();
-        let waker = waker_of_thread();
+        let waker = current_thread_waker();
         let mut until = pin!(self.until(&mut condition));
         loop {
             if let Poll::Ready(status) = until.as_mut().poll(&mut Context::from_waker(&waker)) {
@@ -113,21 +114,28 @@ impl Watch {
     /// Waits until the status meets a condition, and returns it. Returns `None` if the server has
     /// stopped. Your runtime can limit the time.
     pub async fn until(&self, mut condition: impl FnMut(&Status) -> bool) -> Option<Status> {
-        let look = || match self.status() {
+        // `Some` ends the wait, and its content is the result.
+        let check = || match self.status() {
             Ok(status) => condition(&status).then_some(Some(status)),
             Err(_) => Some(None),
         };
-        look_after_each(&self.changes.any, look).await
+        check_after_each_event(&self.changes.any, check).await
     }
 
     /// Waits for a condition on the role and the term. Heartbeats and entries do not wake it.
+    ///
+    /// Fails if the server stops or is removed first.
     pub(super) async fn until_role<R>(&self, find: impl Fn(&Status) -> Option<R>) -> Result<R, AskError> {
-        let look = move || {
+        let check = move || {
             let is_removed = self.is_removed();
-            let found = self.status().map(|status| find(&status)).transpose();
-            found.or(is_removed.then_some(Err(AskError::NotAMember)))
+            match self.status().map(|status| find(&status)) {
+                Ok(Some(value)) => Some(Ok(value)),
+                Ok(None) if is_removed => Some(Err(AskError::NotAMember)),
+                Ok(None) => None,
+                Err(error) => Some(Err(error)),
+            }
         };
-        look_after_each(&self.changes.of_role, look).await
+        check_after_each_event(&self.changes.of_role, check).await
     }
 
     pub(crate) fn health(&self) -> Health {
@@ -142,16 +150,17 @@ impl Watch {
         self.lock().status.link_errors
     }
 
+    /// Replaces the status, and wakes the callers that wait for a change.
     pub(crate) fn publish(&self, status: Status, health: Health, is_removed: bool) {
-        self.change(|watched| {
+        self.update(|watched| {
             watched.status = status;
             watched.health = health;
             watched.is_removed = is_removed;
         });
     }
 
-    /// Call this before [`end`](Self::end).
-    pub(crate) fn note_lasting_failure(&self) {
+    /// Records that a restart would not cure the failure. Call this before [`record_end`](Self::record_end).
+    pub(crate) fn mark_failure_as_lasting(&self) {
         self.lock().is_failure_lasting = true;
     }
 
@@ -163,24 +172,25 @@ impl Watch {
     }
 
     /// Records the end of the server. Later calls change nothing.
-    pub(crate) fn end(&self, ended: Ended) {
-        self.change(|watched| watched.ended = watched.ended.take().or(Some(ended)));
+    pub(crate) fn record_end(&self, ended: Ended) {
+        self.update(|watched| watched.ended = watched.ended.take().or(Some(ended)));
     }
 
-    fn change(&self, change: impl FnOnce(&mut WatchedStatus)) {
-        let role = |own: &WatchedStatus| {
+    /// Changes the watched state, and notifies its listeners after the lock is released.
+    fn update(&self, change: impl FnOnce(&mut WatchedStatus)) {
+        let role_key = |watched: &WatchedStatus| {
             (
-                own.status.role,
-                own.status.term,
-                own.is_removed,
-                own.ended.is_some(),
+                watched.status.role,
+                watched.status.term,
+                watched.is_removed,
+                watched.ended.is_some(),
             )
         };
         let has_new_role = {
             let mut watched = self.lock();
-            let before = role(&watched);
+            let before = role_key(&watched);
             change(&mut watched);
-            role(&watched) != before
+            role_key(&watched) != before
         };
 
         self.changes.any.notify(usize::MAX);
@@ -194,15 +204,16 @@ impl Watch {
     }
 }
 
-/// Looks now and after each event, until it finds something. It looks once in a poll, so that a busy server
-/// can't keep the caller from its timeout.
-async fn look_after_each<R>(event: &Event, mut look: impl FnMut() -> Option<R>) -> R {
-    let mut next = event.listen();
+/// Calls `check` now and after each event, until it returns `Some`.
+///
+/// It checks only once per poll, so that a busy server can't keep the caller from its timeout.
+async fn check_after_each_event<R>(event: &Event, mut check: impl FnMut() -> Option<R>) -> R {
+    let mut listener = event.listen();
     std::future::poll_fn(|context| {
-        while Pin::new(&mut next).poll(context).is_ready() {
-            next = event.listen();
+        while Pin::new(&mut listener).poll(context).is_ready() {
+            listener = event.listen();
         }
-        look().map_or(Poll::Pending, Poll::Ready)
+        check().map_or(Poll::Pending, Poll::Ready)
     })
     .await
 }
@@ -210,9 +221,16 @@ async fn look_after_each<R>(event: &Event, mut look: impl FnMut() -> Option<R>) 
 /// Reports a failure if the main thread ends without a result.
 pub(crate) struct ThreadExitGuard(pub(crate) Watch);
 
+impl ThreadExitGuard {
+    /// Records the result of the main thread, so that dropping the guard changes nothing.
+    pub(crate) fn record_end(&self, ended: Ended) {
+        self.0.record_end(ended);
+    }
+}
+
 impl Drop for ThreadExitGuard {
     fn drop(&mut self) {
         let reason = "the files of the server could not be closed".to_owned();
-        self.0.end(Err(ServerFailure::Panicked(reason)));
+        self.0.record_end(Err(ServerFailure::Panicked(reason)));
     }
 }

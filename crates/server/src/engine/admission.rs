@@ -1,4 +1,4 @@
-//! Writers that wait for room in the log, or on the way to the leader.
+//! Backpressure: queues writes until there is room in the log, or on the link to the leader.
 //!
 //! A request fits as long as any room is left. So a long command never starves, and each share of the
 //! [limit](crate::node::budget) can be exceeded by one command.
@@ -16,30 +16,33 @@ use crate::node::budget::{MemoryBudgetShare, OVERHEAD};
 use crate::node::{Node, NodeInput};
 
 /// The number of election timeouts that a writer waits. A forwarding server gives up after four.
-const PATIENCE: u32 = 3;
+const WAIT_LIMIT_TIMEOUTS: u32 = 3;
 
 /// The number of election timeouts before a full leader steps down again. The others may be full, too.
-const STEP_DOWN_PAUSE: u32 = 30;
+const STEP_DOWN_PAUSE_TIMEOUTS: u32 = 30;
 
 /// The most bytes on their way to the leader. With the longest command, they fit into the queue of a link.
 const FORWARDED_MAX: u64 = 16 << 20;
 
-/// From this number of bytes on, a writer waits for commits. A few of them would reach the leader's limit.
-const LONG: u64 = 1 << 20;
+/// From this number of queued bytes on, writers wait for commits. A few such writes would reach the leader's
+/// limit.
+const LONG_QUEUE_BYTES: u64 = 1 << 20;
 
+/// The queue of writes that the node has not received yet.
 pub(crate) struct WriteAdmission<S: Store> {
     election_timeout: Duration,
     /// Oldest first.
     waiting: VecDeque<WaitingWrite<S>>,
-    /// The sum over `waiting`.
-    bytes: u64,
+    /// The sum of the bytes in `waiting`.
+    waiting_bytes: u64,
     /// True from the first wait or long request until the queue is empty again.
     is_backed_up: bool,
-    /// The bytes on their way to the leader. They are summed up at most once for each batch of inputs.
-    forwarded: Option<u64>,
-    /// True if a writer has waited in vain for this server's own room. It is a reason to step down.
+    /// The bytes on their way to the leader. The sum is cached until the end of a batch of inputs.
+    forwarded_bytes: Option<u64>,
+    /// True if a writer has timed out because this server's disk or memory is full. That is a reason to step
+    /// down.
     was_full: bool,
-    stepped_down: Option<LocalTime>,
+    last_step_down: Option<LocalTime>,
 }
 
 /// One request, or several commands.
@@ -49,16 +52,16 @@ struct WaitingWrite<S: Store> {
     since: LocalTime,
 }
 
-/// The end of a wait.
+/// How the wait of a write ends.
 pub(crate) enum AdmissionVerdict {
     Admitted,
     /// Too many writers wait, or this one has waited too long.
     Refused(ProposalRefusal),
 }
 
-/// Returns what a request adds to the log, in bytes. `None` if it never waits. Changes of the members
-/// do not wait, because they can be the remedy.
-pub(crate) fn bytes_of<S: Store>(input: &NodeInput<S>) -> Option<u64> {
+/// Returns what a request adds to the log, in bytes. `None` if it never waits. Membership changes
+/// do not wait, because they can be the remedy for a full log.
+pub(crate) fn log_bytes_of<S: Store>(input: &NodeInput<S>) -> Option<u64> {
     let request = match input {
         NodeInput::ProposeMany { commands, .. } => return Some(commands.iter().map(with_overhead).sum()),
         NodeInput::Read {
@@ -73,6 +76,7 @@ pub(crate) fn bytes_of<S: Store>(input: &NodeInput<S>) -> Option<u64> {
         },
         _ => return None,
     };
+
     match request {
         ClientRequest::Propose(_)
         | ClientRequest::ProposeIn(_)
@@ -97,25 +101,25 @@ impl<S: Store> WaitingWrite<S> {
             return None;
         }
 
-        let mut count = 0;
-        let mut kept = 0;
-        while kept < room {
-            kept += with_overhead(&commands[count]);
-            count += 1;
+        let mut kept_count = 0;
+        let mut kept_bytes = 0;
+        while kept_bytes < room {
+            kept_bytes += with_overhead(&commands[kept_count]);
+            kept_count += 1;
         }
-        if count == commands.len() {
+        if kept_count == commands.len() {
             return None;
         }
 
         let rest = Self {
             request: NodeInput::ProposeMany {
-                first: ProposalId::new(first.number() + count as u64),
-                commands: commands.split_off(count),
+                first: ProposalId::new(first.number() + kept_count as u64),
+                commands: commands.split_off(kept_count),
             },
-            bytes: self.bytes - kept,
+            bytes: self.bytes - kept_bytes,
             since: self.since,
         };
-        self.bytes = kept;
+        self.bytes = kept_bytes;
         Some(rest)
     }
 }
@@ -125,11 +129,11 @@ impl<S: Store> WriteAdmission<S> {
         Self {
             election_timeout,
             waiting: VecDeque::new(),
-            bytes: 0,
+            waiting_bytes: 0,
             is_backed_up: false,
-            forwarded: None,
+            forwarded_bytes: None,
             was_full: false,
-            stepped_down: None,
+            last_step_down: None,
         }
     }
 
@@ -138,7 +142,7 @@ impl<S: Store> WriteAdmission<S> {
     }
 
     pub(crate) fn add(&mut self, request: NodeInput<S>, bytes: u64, since: LocalTime) {
-        self.bytes += bytes;
+        self.waiting_bytes += bytes;
         self.waiting.push_back(WaitingWrite {
             request,
             bytes,
@@ -146,40 +150,50 @@ impl<S: Store> WriteAdmission<S> {
         });
     }
 
-    /// Call this after a batch of inputs, which can contain answers of the leader.
+    /// Drops the cached `forwarded_bytes`. Call this after a batch of inputs, which can contain answers of
+    /// the leader.
     pub(crate) fn end_batch(&mut self) {
-        self.forwarded = None;
+        self.forwarded_bytes = None;
     }
 
-    /// Returns the next request whose wait is over. While `is_closed`, none is admitted.
-    pub(crate) fn next<M: StateMachine>(
+    /// Returns the next request whose wait is over. While `is_paused`, none is admitted.
+    pub(crate) fn next_verdict<M: StateMachine>(
         &mut self,
         node: &Node<M, S>,
         now: LocalTime,
-        is_closed: bool,
+        is_paused: bool,
     ) -> Option<(NodeInput<S>, AdmissionVerdict)> {
         let first = self.waiting.front()?;
         let waited = now.since(first.since);
+
         // Unlike the memory, the disk can't be exceeded by one command.
-        let fits = node.has_disk_room(first.bytes);
-        self.is_backed_up |= self.bytes >= LONG;
-        let room = if is_closed || !fits { 0 } else { self.room(node) };
+        let fits_on_disk = node.has_disk_room(first.bytes);
+        self.is_backed_up |= self.waiting_bytes >= LONG_QUEUE_BYTES;
+        let room = if is_paused || !fits_on_disk {
+            0
+        } else {
+            self.room(node)
+        };
         self.is_backed_up |= room == 0;
 
         let (write, verdict) = if room > 0 {
             (self.take_first(room)?, AdmissionVerdict::Admitted)
-        } else if waited >= self.election_timeout * PATIENCE {
-            self.was_full |= !fits || node.room_in_memory() == 0;
+        } else if waited >= self.election_timeout * WAIT_LIMIT_TIMEOUTS {
+            self.was_full |= !fits_on_disk || node.room_in_memory() == 0;
             (
                 self.waiting.pop_front()?,
-                AdmissionVerdict::Refused(self.refusal(node, fits)),
+                AdmissionVerdict::Refused(self.overload_refusal(node, fits_on_disk)),
             )
         } else {
+            // The oldest write keeps waiting. Refuse the newest ones if the queue is over its limit.
             let excess = self.take_excess(node.room_for_waiting_writes())?;
-            (excess, AdmissionVerdict::Refused(self.refusal(node, fits)))
+            (
+                excess,
+                AdmissionVerdict::Refused(self.overload_refusal(node, fits_on_disk)),
+            )
         };
 
-        self.bytes -= write.bytes;
+        self.waiting_bytes -= write.bytes;
         self.is_backed_up &= !self.waiting.is_empty();
         Some((write.request, verdict))
     }
@@ -188,61 +202,71 @@ impl<S: Store> WriteAdmission<S> {
     /// from serving. A disk that hangs also withholds the old entries that a follower may need.
     pub(crate) fn take_step_down<M: StateMachine>(&mut self, node: &Node<M, S>, now: LocalTime) -> bool {
         let is_full = std::mem::take(&mut self.was_full);
-        let is_recent = |last| now.since(last) < self.election_timeout * STEP_DOWN_PAUSE;
-        let must_step_down = matches!(node.state().role, Role::Leader(_))
-            && (is_full || node.is_disk_stalled(now, self.election_timeout * PATIENCE))
-            && !self.stepped_down.is_some_and(is_recent);
+        let is_recent = |last| now.since(last) < self.election_timeout * STEP_DOWN_PAUSE_TIMEOUTS;
+        let is_leader = matches!(node.state().role, Role::Leader(_));
+        let is_disk_stalled = || node.is_disk_stalled(now, self.election_timeout * WAIT_LIMIT_TIMEOUTS);
+        let must_step_down =
+            is_leader && (is_full || is_disk_stalled()) && !self.last_step_down.is_some_and(is_recent);
 
         if must_step_down {
-            self.stepped_down = Some(now);
+            self.last_step_down = Some(now);
         }
         must_step_down
     }
 
+    /// Returns how many bytes may be admitted now.
     fn room<M: StateMachine>(&mut self, node: &Node<M, S>) -> u64 {
-        let on_the_way = match &node.state().role {
+        let room_in_flight = match &node.state().role {
             // If all waiting writers came at once, the leader would refuse them as uncommitted.
             Role::Leader(leader) if self.is_backed_up => {
-                uncommitted_max(node).saturating_sub(leader.uncommitted)
+                uncommitted_limit(node).saturating_sub(leader.uncommitted)
             }
             Role::Leader(_) => u64::MAX,
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => {
                 let requests = node.state().volatile.passed_on.iter();
-                let sum = || requests.map(|own| OVERHEAD + own.request.command_bytes()).sum();
-                forwarded_max(node).saturating_sub(*self.forwarded.get_or_insert_with(sum))
+                let sum = || {
+                    requests
+                        .map(|forwarded| OVERHEAD + forwarded.request.command_bytes())
+                        .sum()
+                };
+                forwarded_limit(node).saturating_sub(*self.forwarded_bytes.get_or_insert_with(sum))
             }
         };
-        on_the_way.min(node.room_in_memory())
+        room_in_flight.min(node.room_in_memory())
     }
 
-    /// Names the share that is full.
-    fn refusal<M: StateMachine>(&self, node: &Node<M, S>, fits_on_disk: bool) -> ProposalRefusal {
+    /// Returns a refusal with the numbers of the limit that was reached.
+    fn overload_refusal<M: StateMachine>(&self, node: &Node<M, S>, fits_on_disk: bool) -> ProposalRefusal {
         if !fits_on_disk {
             return node.refusal_of_disk();
         }
 
         let (weight, limit) = match &node.state().role {
-            Role::Leader(leader) => (leader.uncommitted, uncommitted_max(node)),
-            _ => (self.forwarded.unwrap_or(self.bytes), forwarded_max(node)),
+            Role::Leader(leader) => (leader.uncommitted, uncommitted_limit(node)),
+            _ => (
+                self.forwarded_bytes.unwrap_or(self.waiting_bytes),
+                forwarded_limit(node),
+            ),
         };
         node.refusal_of_log()
             .unwrap_or(ProposalRefusal::TooMuchUncommitted { weight, limit })
     }
 
+    /// Removes the oldest write. Its commands that begin beyond `room` bytes stay in the queue.
     fn take_first(&mut self, room: u64) -> Option<WaitingWrite<S>> {
         let mut first = self.waiting.pop_front()?;
         if let Some(rest) = first.split_off(room) {
             self.waiting.push_front(rest);
         }
 
-        self.forwarded = self.forwarded.map(|bytes| bytes + first.bytes);
+        self.forwarded_bytes = self.forwarded_bytes.map(|bytes| bytes + first.bytes);
         Some(first)
     }
 
     /// Removes the newest requests, if they begin beyond `limit` bytes of the queue.
     fn take_excess(&mut self, limit: u64) -> Option<WaitingWrite<S>> {
         let last = self.waiting.back_mut()?;
-        match limit.saturating_sub(self.bytes - last.bytes) {
+        match limit.saturating_sub(self.waiting_bytes - last.bytes) {
             0 => self.waiting.pop_back(),
             room => last.split_off(room),
         }
@@ -250,10 +274,10 @@ impl<S: Store> WriteAdmission<S> {
 }
 
 /// Half of the leader's limit leaves room for the longest command.
-fn uncommitted_max<M: StateMachine, S: Store>(node: &Node<M, S>) -> u64 {
+fn uncommitted_limit<M: StateMachine, S: Store>(node: &Node<M, S>) -> u64 {
     (node.settings().raft.limits.uncommitted_weight / 2).max(1)
 }
 
-fn forwarded_max<M: StateMachine, S: Store>(node: &Node<M, S>) -> u64 {
+fn forwarded_limit<M: StateMachine, S: Store>(node: &Node<M, S>) -> u64 {
     node.share(MemoryBudgetShare::WINDOW).min(FORWARDED_MAX)
 }

@@ -3,7 +3,6 @@
 
 use std::io;
 use std::thread::{self, JoinHandle};
-
 use std::time::{Duration, Instant};
 
 use crossbeam_channel::{Receiver, RecvError, Sender, unbounded};
@@ -18,7 +17,7 @@ pub(super) const TURN: Duration = Duration::from_millis(2);
 /// Handle of the apply thread.
 pub(crate) struct ApplyThread<M> {
     work: Sender<Work<M>>,
-    /// Returns the state machine with its results.
+    /// Brings the state machine back, with its results.
     pub(crate) worked: Receiver<Worked<M>>,
     /// True while the thread has the state machine.
     is_busy: bool,
@@ -27,12 +26,12 @@ pub(crate) struct ApplyThread<M> {
 impl<M: StateMachine> ApplyThread<M> {
     /// Starts the thread.
     pub(crate) fn start(name: String) -> io::Result<(Self, JoinHandle<()>)> {
-        let (work, received) = unbounded::<Work<M>>();
-        let (done, worked) = unbounded();
+        let (work, work_receiver) = unbounded::<Work<M>>();
+        let (result_sender, worked) = unbounded();
         let apply_all = move || {
-            for work in yielding::messages(&received) {
+            for work in yielding::messages(&work_receiver) {
                 let begun = Instant::now();
-                drop(done.send(work.run_while(|| begun.elapsed() < TURN)));
+                drop(result_sender.send(work.run_while(|| begun.elapsed() < TURN)));
             }
         };
         let thread = thread::Builder::new().name(name).spawn(apply_all)?;
@@ -50,14 +49,14 @@ impl<M: StateMachine> ApplyThread<M> {
     }
 
     /// Sends the state machine with a task to the thread.
-    pub(crate) fn begin(&mut self, work: Work<M>) {
+    pub(crate) fn start_task(&mut self, work: Work<M>) {
         self.is_busy = true;
         // If the thread has panicked, its result channel is closed. So the server notices it there.
         drop(self.work.send(work));
     }
 
     /// Call this when the state machine is back.
-    pub(crate) fn end(&mut self) {
+    pub(crate) fn mark_idle(&mut self) {
         self.is_busy = false;
     }
 

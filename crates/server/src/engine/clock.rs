@@ -1,13 +1,14 @@
 //! A clock that also runs while the computer sleeps.
 //!
-//! A lease is a promise of the other servers, and their clocks run on. On Linux and macOS,
-//! [`Instant`](std::time::Instant) stands still during sleep, so a lease would outlast that promise.
+//! A lease relies on the other servers to refuse votes for a while, and their clocks keep running. On Linux
+//! and macOS, [`Instant`](std::time::Instant) stands still during sleep, so a lease would outlast that time.
 
 use std::time::Duration;
 
 /// Returns the time since a fixed moment.
 pub(crate) type MonotonicClock = fn() -> Duration;
 
+/// Reads a clock of the operating system that counts sleep.
 #[cfg(unix)]
 pub(crate) fn system() -> Duration {
     use rustix::time::{ClockId, clock_gettime};
@@ -40,16 +41,16 @@ mod tests {
     use crate::{Cluster, LocalNetwork, Server};
 
     static WILL_SLEEP: AtomicBool = AtomicBool::new(false);
-    static MEETING: Barrier = Barrier::new(2);
-    static SLEPT: AtomicU64 = AtomicU64::new(0);
+    static SLEEP_BARRIER: Barrier = Barrier::new(2);
+    static SECONDS_SLEPT: AtomicU64 = AtomicU64::new(0);
 
     /// Can sleep for an hour between reading the time and returning it.
-    fn sleepy() -> Duration {
-        let time = system() + Duration::from_secs(SLEPT.load(SeqCst));
+    fn sleepy_clock() -> Duration {
+        let time = system() + Duration::from_secs(SECONDS_SLEPT.load(SeqCst));
         if WILL_SLEEP.swap(false, SeqCst) {
-            MEETING.wait();
-            SLEPT.fetch_add(3600, SeqCst);
-            MEETING.wait();
+            SLEEP_BARRIER.wait();
+            SECONDS_SLEPT.fetch_add(3600, SeqCst);
+            SLEEP_BARRIER.wait();
         }
         time
     }
@@ -60,7 +61,7 @@ mod tests {
         let cluster = Cluster::start(2, |mut options, begin| {
             options.protections.lease = true;
             if options.id.number() == 1 {
-                options.clock = sleepy;
+                options.clock = sleepy_clock;
             } else {
                 options.election_timeout *= 1000;
                 options.protections = raft_consensus::Protections::default();
@@ -77,9 +78,9 @@ mod tests {
         WILL_SLEEP.store(true, SeqCst);
         // This input begins a batch, and the read becomes a part of it.
         drop(leader.read_local("x"));
-        MEETING.wait();
+        SLEEP_BARRIER.wait();
         let read = leader.read_by(ReadWay::Lease, "x");
-        MEETING.wait();
+        SLEEP_BARRIER.wait();
         read.wait()
             .expect_err("another leader could have acknowledged a write");
     }

@@ -1,7 +1,8 @@
 //! The log of a real server. It leaves its slow writes to the sync thread, and other threads can read it.
 //!
 //! A new segment needs several syncs before its first batch. On the main thread, they would delay the
-//! heartbeats until the leader is replaced. Other writes stay there, so that they overlap with a sync.
+//! heartbeats until the leader is replaced. So such writes are *deferred* to the sync thread. Other writes
+//! stay on the main thread, so that they overlap with a sync.
 
 #![expect(
     clippy::disallowed_types,
@@ -26,40 +27,45 @@ use crate::storage::wal::{OpenError, StoredEntriesReader, TornTail, Wal, WalErro
 /// The heaviest write of the main thread, in bytes.
 const QUICK_BYTES: u64 = 1 << 20;
 
+/// A [`Store`] that writes on the main thread only if that is quick and the log is not locked.
 pub(crate) struct DeferringWal<D: Disk> {
     shared: Arc<SharedWal<D>>,
     deferred: Sender<Write>,
-    /// The last finished sync, if another thread had the log at that moment.
+    /// The last finished sync, if another thread held the lock when it was reported.
     unsettled: Option<WalSync<D::Synced>>,
 }
 
+/// The part of a [`DeferringWal`] that the sync, snapshot and read threads also use.
 pub(crate) struct SharedWal<D> {
     wal: Mutex<Wal<D>>,
     /// Only the holder of the lock takes these writes. So all writes reach the log in their order.
     deferred: Receiver<Write>,
-    /// The weight of their entries, and of those that are being written.
+    /// The weight of the entries in `deferred`, and of the deferred entries that are being written.
     deferred_bytes: AtomicU64,
     volume: DiskSpaceProbe,
 }
 
 /// The work that makes a write durable, with all earlier ones.
 pub(crate) enum RemainingSyncWork<D: Disk> {
+    /// The main thread has done the write.
     Sync(WalSync<D::Sync>),
+    /// The write is deferred.
     WriteAndSync(Arc<SharedWal<D>>),
 }
 
 impl<D: Disk> DeferringWal<D> {
-    /// Opens a log. Of its entries, only the newest `cached` bytes stay in memory.
+    /// Opens a log. Of its entries, only the newest `cached_bytes` stay in memory.
     pub(crate) fn open(
         disk: D,
         volume: DiskSpaceProbe,
         settings: &NodeSettings,
-        cached: u64,
+        cached_bytes: u64,
     ) -> Result<(Self, Persistent, Option<TornTail>), OpenError> {
         let (wal, mut recovered) = Wal::open_without_entries(disk, settings.identity(), settings.wal)?;
-        let cut = recovered.cut.take();
+        let torn_tail = recovered.cut.take();
         let mut content = recovered_state(settings, recovered);
 
+        // Load the entries piece by piece, and evict old ones on the way.
         let log = &mut content.log;
         while log.last_index() < wal.last_index() {
             let stored = wal.entries_from(log.last_index().next());
@@ -70,11 +76,11 @@ impl<D: Disk> DeferringWal<D> {
                     source,
                 })?;
             log.extend(entries);
-            if let Some(through) = last_to_evict(log, cached, log.last_index()) {
+            if let Some(through) = last_to_evict(log, cached_bytes, log.last_index()) {
                 log.evict_through(through);
             }
         }
-        Ok((Self::new(wal, volume), content, cut))
+        Ok((Self::new(wal, volume), content, torn_tail))
     }
 
     fn new(wal: Wal<D>, volume: DiskSpaceProbe) -> Self {
@@ -108,6 +114,7 @@ impl<D: Disk> DeferringWal<D> {
         work(self.shared.wal.lock().unwrap().disk_mut())
     }
 
+    /// Reports the last finished sync to the log, unless another thread holds the lock.
     fn try_to_settle(&mut self) {
         let Ok(mut wal) = self.shared.wal.try_lock() else {
             return;
@@ -119,22 +126,24 @@ impl<D: Disk> DeferringWal<D> {
 }
 
 impl<D: Disk> SharedWal<D> {
-    /// Begins the deferred writes, and returns the sync of the last. `None` if an earlier call had them all.
-    fn begin_deferred(&self) -> Result<Option<WalSync<D::Sync>>, WalError> {
+    /// Does the deferred writes, and returns the sync of the last. `None` if an earlier call has done them
+    /// all.
+    fn write_deferred(&self) -> Result<Option<WalSync<D::Sync>>, WalError> {
         let mut wal = self.wal.lock().map_err(|_| WalError::Failed)?;
-        let mut last = None;
+        let mut last_sync = None;
         for write in self.deferred.try_iter() {
-            last = Some(wal.begin(&write)?);
+            last_sync = Some(wal.begin(&write)?);
             self.deferred_bytes
                 .fetch_sub(write.append.weight(), Ordering::Relaxed);
             if replaces_files(&write) {
                 wal.free_replaced_files(self.volume.space())?;
             }
         }
-        Ok(last)
+        Ok(last_sync)
     }
 }
 
+/// True if the write makes older snapshot files or segments obsolete.
 fn replaces_files(write: &Write) -> bool {
     write.snapshot.is_some() || write.compact.is_some()
 }
@@ -150,6 +159,8 @@ impl<D: Disk + 'static> Store for DeferringWal<D> {
     fn begin(&mut self, write: &Write) -> Result<RemainingSyncWork<D>, WalError> {
         let is_quick =
             |wal: &Wal<D>| wal.is_ready() && write.append.weight() <= QUICK_BYTES && !replaces_files(write);
+
+        // A write must not overtake a deferred one.
         match self.shared.wal.try_lock() {
             Ok(mut wal) if self.deferred.is_empty() && is_quick(&wal) => {
                 wal.begin(write).map(RemainingSyncWork::Sync)
@@ -185,7 +196,7 @@ impl<D: Disk + 'static> Store for DeferringWal<D> {
     fn sync(work: RemainingSyncWork<D>) -> Result<Self::Synced, WalError> {
         let sync = match work {
             RemainingSyncWork::Sync(sync) => Some(sync),
-            RemainingSyncWork::WriteAndSync(shared) => shared.begin_deferred()?,
+            RemainingSyncWork::WriteAndSync(shared) => shared.write_deferred()?,
         };
         sync.map(Wal::<D>::sync).transpose()
     }
@@ -196,6 +207,7 @@ impl<D: Disk + 'static> Store for DeferringWal<D> {
     }
 }
 
+/// Reads evicted entries on the read thread.
 struct WalEntryReader<D>(Arc<SharedWal<D>>);
 
 impl<D: Disk> LogReader for WalEntryReader<D> {
@@ -218,11 +230,12 @@ struct LazySnapshotWriter<D> {
     last: LogPosition,
     configuration: Configuration,
     file: Option<Box<dyn SnapshotWriter>>,
+    /// Bytes of the snapshot so far.
     length: u64,
 }
 
 impl<D: Disk> LazySnapshotWriter<D> {
-    fn take_file(&mut self) -> io::Result<Box<dyn SnapshotWriter>> {
+    fn take_or_create_file(&mut self) -> io::Result<Box<dyn SnapshotWriter>> {
         self.file.take().map_or_else(|| self.create_file(), Ok)
     }
 
@@ -241,9 +254,9 @@ impl<D: Disk> SnapshotWriter for LazySnapshotWriter<D> {
         self.length += data.len() as u64;
 
         // If the snapshot took the last bytes of the volume, the next write to the log would stop the server.
-        let promised = self.shared.deferred_bytes.load(Ordering::Relaxed);
+        let deferred_bytes = self.shared.deferred_bytes.load(Ordering::Relaxed);
         let mut space = self.shared.volume.space();
-        space.free = space.free.saturating_sub(promised);
+        space.free = space.free.saturating_sub(deferred_bytes);
         if !space.has_room_in_snapshot(self.length) {
             let reason = format!(
                 "the disk has room for only {} MiB of the snapshot",
@@ -252,12 +265,12 @@ impl<D: Disk> SnapshotWriter for LazySnapshotWriter<D> {
             return Err(io::Error::new(io::ErrorKind::StorageFull, reason));
         }
 
-        let file = self.take_file()?;
+        let file = self.take_or_create_file()?;
         self.file.insert(file).write(data)
     }
 
     fn finish(mut self: Box<Self>) -> io::Result<SnapshotData> {
-        self.take_file()?.finish()
+        self.take_or_create_file()?.finish()
     }
 }
 
@@ -284,7 +297,7 @@ mod tests {
         let shared = Arc::clone(&store.shared);
         let segment = || shared.wal.lock().unwrap().segment();
         let mut random = fastrand::Rng::with_seed(1);
-        let mut open = Vec::new();
+        let mut unsynced = Vec::new();
 
         for number in 1..=300 {
             let write = Write {
@@ -297,12 +310,12 @@ mod tests {
             };
             let before = segment();
             let other_thread = (random.u8(..5) == 0).then(|| shared.wal.lock());
-            open.push((number, store.begin(&write).unwrap()));
+            unsynced.push((number, store.begin(&write).unwrap()));
             drop(other_thread);
             assert_eq!(segment(), before);
 
             // The sync thread runs only the last sync of a group.
-            if let Some((through, work)) = open.drain(..random.usize(..=open.len())).next_back() {
+            if let Some((through, work)) = unsynced.drain(..random.usize(..=unsynced.len())).next_back() {
                 store.settle(DeferringWal::sync(work).unwrap());
                 let mut disk = shared.wal.lock().unwrap().disk().clone();
                 disk.power_cut_losing_everything();

@@ -6,8 +6,9 @@ use raft_consensus::types::LocalTime;
 
 use crate::storage::space::{DiskSpace, DiskSpaceProbe};
 
-/// Other programs can fill the volume, too.
+/// The time between measurements. It applies without writes, too, because other programs can fill the volume.
 const INTERVAL: Duration = Duration::from_millis(100);
+/// A snapshot can take much of the free space in a moment.
 const INTERVAL_IN_SNAPSHOT: Duration = Duration::from_millis(1);
 
 /// The server's own writes between two measurements, in bytes.
@@ -15,35 +16,38 @@ const WRITTEN_MAX: u64 = 1 << 20;
 
 pub(crate) struct FreeSpaceGauge {
     volume: DiskSpaceProbe,
-    measured: Option<LocalTime>,
-    written: u64,
+    last_measured: Option<LocalTime>,
+    /// Counted since the last measurement.
+    bytes_written: u64,
 }
 
 impl FreeSpaceGauge {
     pub(crate) fn new(volume: DiskSpaceProbe) -> Self {
         Self {
             volume,
-            measured: None,
-            written: 0,
+            last_measured: None,
+            bytes_written: 0,
         }
     }
 
-    pub(crate) fn note_write(&mut self, bytes: u64) {
-        self.written += bytes;
+    pub(crate) fn record_write(&mut self, bytes: u64) {
+        self.bytes_written += bytes;
     }
 
-    /// Returns the free space, if it is time to measure it. A snapshot can take much of it in a moment.
-    pub(crate) fn measure(&mut self, now: LocalTime, is_taking_snapshot: bool) -> Option<DiskSpace> {
-        let due = if is_taking_snapshot {
+    /// Returns the free space, if it is time to measure it.
+    pub(crate) fn measure_if_due(&mut self, now: LocalTime, is_taking_snapshot: bool) -> Option<DiskSpace> {
+        let interval = if is_taking_snapshot {
             INTERVAL_IN_SNAPSHOT
         } else {
             INTERVAL
         };
-        if self.measured.is_some_and(|last| now.since(last) < due) && self.written < WRITTEN_MAX {
+        let is_recent = self.last_measured.is_some_and(|last| now.since(last) < interval);
+        if is_recent && self.bytes_written < WRITTEN_MAX {
             return None;
         }
-        self.measured = Some(now);
-        self.written = 0;
+
+        self.last_measured = Some(now);
+        self.bytes_written = 0;
         Some(self.volume.space())
     }
 }

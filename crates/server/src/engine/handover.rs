@@ -1,4 +1,4 @@
-//! Holds client requests while the leadership is being transferred. Nobody can accept them for a few
+//! Holds client requests while the leadership is being transferred. No server can accept them for a few
 //! milliseconds, and clients should not notice that.
 
 use std::collections::VecDeque;
@@ -10,32 +10,40 @@ use raft_consensus::{Role, State};
 
 use crate::node::NodeInput;
 
+/// The requests that wait for the end of a leadership transfer.
 pub(crate) struct HandoverRequestBuffer<S: Store> {
     election_timeout: Duration,
-    /// The last term in which this server knew a leader, and when it last heard of that leader.
-    led: Option<(Term, LocalTime)>,
+    last_leader_contact: Option<LeaderContact>,
     /// Oldest first.
     held: VecDeque<NodeInput<S>>,
+}
+
+/// When a server last heard from a leader, or was the leader itself.
+#[derive(Clone, Copy)]
+struct LeaderContact {
+    term: Term,
+    time: LocalTime,
 }
 
 impl<S: Store> HandoverRequestBuffer<S> {
     pub(crate) fn new(election_timeout: Duration) -> Self {
         Self {
             election_timeout,
-            led: None,
+            last_leader_contact: None,
             held: VecDeque::new(),
         }
     }
 
-    /// Call this after each step.
-    pub(crate) fn note(&mut self, state: &State, now: LocalTime) {
-        let heard = match &state.role {
+    /// Records the latest contact with a leader. Call this after each step.
+    pub(crate) fn track_leader(&mut self, state: &State, now: LocalTime) {
+        let contact_time = match &state.role {
             Role::Leader(_) => Some(now),
             role => role.leader().and(state.volatile.heard),
         };
-        self.led = heard
-            .map(|heard| (state.persistent.metadata.term, heard))
-            .or(self.led);
+        if let Some(time) = contact_time {
+            let term = state.persistent.metadata.term;
+            self.last_leader_contact = Some(LeaderContact { term, time });
+        }
     }
 
     /// Returns how long requests may still wait, or `None` if no transfer is under way.
@@ -43,16 +51,19 @@ impl<S: Store> HandoverRequestBuffer<S> {
     /// Only a transfer ends a term so soon after its leader was heard. After a crash of the leader,
     /// requests are refused at once, so that clients can ask another server.
     pub(crate) fn time_left(&self, state: &State, now: LocalTime) -> Option<Duration> {
-        let since = match &state.role {
+        let transfer_started = match &state.role {
             Role::Leader(leader) => leader.transfer.as_ref()?.since,
             role if role.leader().is_some() => return None,
             _ => {
-                self.led
-                    .filter(|(term, _)| *term < state.persistent.metadata.term)?
-                    .1
+                let contact = self.last_leader_contact?;
+                if contact.term >= state.persistent.metadata.term {
+                    return None;
+                }
+                contact.time
             }
         };
-        let left = self.election_timeout.saturating_sub(now.since(since));
+
+        let left = self.election_timeout.saturating_sub(now.since(transfer_started));
         (!left.is_zero()).then_some(left)
     }
 
@@ -64,7 +75,7 @@ impl<S: Store> HandoverRequestBuffer<S> {
         self.held.push_back(request);
     }
 
-    pub(crate) fn release(&mut self) -> Option<NodeInput<S>> {
+    pub(crate) fn take_oldest(&mut self) -> Option<NodeInput<S>> {
         self.held.pop_front()
     }
 }

@@ -20,19 +20,21 @@ impl LogReadThread {
         mut reader: Box<dyn LogReader>,
         messages: Sender<MailboxMessage>,
     ) -> io::Result<(Self, JoinHandle<()>)> {
-        let (sender, wanted) = unbounded();
+        let (sender, requests) = unbounded();
         let work = move || {
-            for first in wanted {
+            for first in requests {
                 // The reader can be code of the application.
-                let read = catch_unwind(AssertUnwindSafe(|| reader.read(first)));
-                let read = read.unwrap_or_else(|_| Err(io::Error::other("the reader of the store panicked")));
-                drop(messages.send(MailboxMessage::EntriesRead(first, Box::new(read))));
+                let outcome = catch_unwind(AssertUnwindSafe(|| reader.read(first)));
+                let entries =
+                    outcome.unwrap_or_else(|_| Err(io::Error::other("the reader of the store panicked")));
+                drop(messages.send(MailboxMessage::EntriesRead(first, Box::new(entries))));
             }
         };
         let thread = thread::Builder::new().name(name).spawn(work)?;
         Ok((Self(sender), thread))
     }
 
+    /// Requests the entries from `first` on. They arrive as [`MailboxMessage::EntriesRead`].
     pub(crate) fn read(&self, first: LogIndex) {
         self.0
             .send(first)

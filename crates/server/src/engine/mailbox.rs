@@ -25,13 +25,13 @@ use crate::wire::{Hello, WireError, may_be_one_cluster};
 pub(crate) enum MailboxMessage {
     /// A decoded message from another server, with the cluster of the sender.
     PeerMessage(ClusterId, Box<Envelope>),
-    /// This computer opened a link.
+    /// The computer with this address has opened a link.
     LinkOpened(LinkId, IpAddr),
     /// The next bytes of a link.
     Bytes(LinkId, Vec<Bytes>),
     /// A link was closed.
     LinkClosed(LinkId),
-    /// A connection from this computer could not be secured, for this reason.
+    /// A connection from this address could not be secured, for this reason.
     Insecure(IpAddr, String),
     /// The link to another server failed for this reason, or works again.
     LinkReport(NodeId, Option<String>),
@@ -44,13 +44,13 @@ pub(crate) enum MailboxMessage {
     /// A stream proposes several commands. The number is the token of the first. The others have
     /// the following tokens.
     Commands(StreamId, u64, Vec<Bytes>),
-    /// The same, but the stream can still add commands.
+    /// Like `Commands`, but the stream can add commands until the server takes them.
     SharedCommands(StreamId, u64, SharedCommandBatch),
     /// A client closes its stream.
     StreamClosed(StreamId),
     /// Query to the state machine of this server.
     ReadLocal(StateQuery, oneshot::Sender<ClientAnswer>),
-    /// A client waits until a closure finds its result in a state after this entry.
+    /// A client waits until a closure has a result. The closure has already run at this applied index.
     Await(Arc<QueryClosure>, LogIndex, oneshot::Sender<ClientAnswer>),
     /// An observer reads the journal after this position.
     ReadJournal(u64, oneshot::Sender<JournalPage>),
@@ -98,7 +98,7 @@ pub struct StreamAnswer {
 }
 
 /// Declares an ID type whose values are unique in the process.
-macro_rules! unique {
+macro_rules! unique_id_type {
     ($(#[$doc:meta])* $visibility:vis $name:ident) => {
         $(#[$doc])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -114,16 +114,17 @@ macro_rules! unique {
     };
 }
 
-unique! {
+unique_id_type! {
     /// ID of a link that delivers bytes to a server. Unique in the process.
     pub LinkId
 }
-unique! {
+unique_id_type! {
     /// ID of a stream. Unique in the process.
     pub(crate) StreamId
 }
 
-/// Takes incoming messages for one server, until it stops. Clones belong to the same server.
+/// The inbox of one server. A [`Transport`](crate::Transport) delivers incoming messages to it, until the
+/// server stops. Clones belong to the same server.
 #[derive(Clone, Debug)]
 pub struct Mailbox {
     pub(crate) messages: Sender<MailboxMessage>,
@@ -140,14 +141,15 @@ pub struct Mailbox {
 }
 
 impl Mailbox {
-    /// True if both belong to the same start of the same server.
+    /// True if both mailboxes belong to the same start of the same server.
     pub fn is_same(&self, other: &Self) -> bool {
         self.messages.same_channel(&other.messages)
     }
 
-    /// Returns the first frame of a link from this server to another one. When the other server
-    /// supports another version of the protocol than before, the version changes. Then open a new
-    /// link.
+    /// Returns the first frame of a link from this server to the server `to`.
+    ///
+    /// Its version changes when that server supports another version of the protocol than before. The
+    /// transport must then open a new link.
     pub fn hello(&self, to: NodeId) -> Hello {
         Hello {
             version: self.versions.choose(to),
@@ -177,6 +179,7 @@ impl Mailbox {
         if let Some(error) = self.link_error(link) {
             return Err(error);
         }
+
         let length = chunks.iter().map(Bytes::len).sum();
         self.unread.fetch_add(length, Ordering::Relaxed);
         drop(self.messages.send(MailboxMessage::Bytes(link, chunks)));
@@ -214,8 +217,10 @@ impl Mailbox {
     /// Delivers a message without encoding it. The message is lost if the server has stopped.
     pub fn deliver(&self, cluster: ClusterId, message: Outbound<Envelope>) {
         let cluster = match message.stamp() {
-            Some(Stamp::InHello(drawn) | Stamp::InFrame(drawn)) if may_be_one_cluster(drawn, cluster) => {
-                drawn
+            Some(Stamp::InHello(stamped) | Stamp::InFrame(stamped))
+                if may_be_one_cluster(stamped, cluster) =>
+            {
+                stamped
             }
             Some(_) | None => cluster,
         };

@@ -17,14 +17,17 @@ pub(crate) struct OpenRequests {
     /// Requests that wait much longer than later ones.
     late: BTreeMap<ProposalId, ReplyChannel>,
     /// ID of the first request in `replies`.
-    first: u64,
+    first_id: u64,
+    /// One slot for each ID from `first_id` on. The slot of an answered request is `None`.
     replies: VecDeque<Option<ReplyChannel>>,
+    /// Number of waiting requests, in `late` and `replies` together.
     count: usize,
 }
 
 impl OpenRequests {
+    /// Adds a request, and returns its new ID.
     pub(crate) fn add(&mut self, reply: ReplyChannel) -> ProposalId {
-        let id = ProposalId::new(self.first + self.replies.len() as u64);
+        let id = ProposalId::new(self.first_id + self.replies.len() as u64);
         self.replies.push_back(Some(reply));
         self.count += 1;
         id
@@ -38,32 +41,34 @@ impl OpenRequests {
     }
 
     /// Returns the first of the last `count` IDs.
-    pub(crate) fn last_of(&self, count: usize) -> ProposalId {
-        ProposalId::new(self.first + (self.replies.len() - count) as u64)
+    pub(crate) fn first_of_newest(&self, count: usize) -> ProposalId {
+        ProposalId::new(self.first_id + (self.replies.len() - count) as u64)
     }
 
+    /// Removes a request, and returns its reply channel. `None` if it was answered before.
     #[inline]
     pub(crate) fn take(&mut self, id: ProposalId) -> Option<ReplyChannel> {
         // Usually the oldest request is answered, and the next one still waits.
-        let waits = |place| self.replies.get(place).is_some_and(Option::is_some);
-        if id.number() == self.first && waits(0) && waits(1) {
+        let is_waiting = |slot| self.replies.get(slot).is_some_and(Option::is_some);
+        if id.number() == self.first_id && is_waiting(0) && is_waiting(1) {
             self.count -= 1;
-            return self.drop_first();
+            return self.pop_first_slot();
         }
-        self.take_any(id)
+        self.take_from_any_slot(id)
     }
 
-    fn take_any(&mut self, id: ProposalId) -> Option<ReplyChannel> {
-        let reply = match id.number().checked_sub(self.first) {
+    fn take_from_any_slot(&mut self, id: ProposalId) -> Option<ReplyChannel> {
+        let reply = match id.number().checked_sub(self.first_id) {
             None => self.late.remove(&id),
-            Some(place) => {
-                let place = usize::try_from(place).ok()?;
-                self.replies.get_mut(place)?.take()
+            Some(slot) => {
+                let slot = usize::try_from(slot).ok()?;
+                self.replies.get_mut(slot)?.take()
             }
         };
         self.count -= usize::from(reply.is_some());
+
         while self.replies.front().is_some_and(Option::is_none) {
-            self.drop_first();
+            self.pop_first_slot();
         }
         self.move_late_requests();
         reply
@@ -83,17 +88,22 @@ impl OpenRequests {
     /// Keeps the queue short if a request is never answered. If most slots are empty, the oldest
     /// requests move to `late`.
     fn move_late_requests(&mut self) {
-        while self.replies.len() > MAX_SPARSE_LEN && self.replies.len() / 2 > self.count - self.late.len() {
-            let id = ProposalId::new(self.first);
-            if let Some(reply) = self.drop_first() {
+        while self.is_long_and_sparse() {
+            let id = ProposalId::new(self.first_id);
+            if let Some(reply) = self.pop_first_slot() {
                 self.late.insert(id, reply);
             }
         }
     }
 
+    fn is_long_and_sparse(&self) -> bool {
+        let slots = self.replies.len();
+        slots > MAX_SPARSE_LEN && slots / 2 > self.count - self.late.len()
+    }
+
     #[inline]
-    fn drop_first(&mut self) -> Option<ReplyChannel> {
-        self.first += 1;
+    fn pop_first_slot(&mut self) -> Option<ReplyChannel> {
+        self.first_id += 1;
         self.replies.pop_front().flatten()
     }
 }
@@ -115,7 +125,7 @@ mod tests {
         let mut waiting = Vec::new();
         for number in 0..rounds {
             let id = open.add(ReplyChannel::Stream(stream, number));
-            assert_eq!(open.last_of(1), id);
+            assert_eq!(open.first_of_newest(1), id);
             if number % 5_000 == 3 {
                 waiting.push((id, number));
             } else {

@@ -19,59 +19,69 @@ use crate::node::{Applying, ClientAnswer, Node, StateQuery, Work};
 /// The most queries in a task. A task can end early, so it must be cheap to make.
 const TASK_MAX: usize = 256;
 
-/// The bytes that each waiting read counts. A longer query also counts its length.
+/// Each waiting read counts as this number of bytes. A longer query also counts its length.
 const READ_BYTES: usize = 256;
 
-/// A long query. It counts until it is dropped, wherever it waits.
-struct CountedQueryBytes(Bytes, Arc<AtomicU64>);
+/// A long query. Its length is part of `total_bytes` until it is dropped, wherever it waits.
+struct CountedQueryBytes {
+    query: Bytes,
+    total_bytes: Arc<AtomicU64>,
+}
 
 impl AsRef<[u8]> for CountedQueryBytes {
     fn as_ref(&self) -> &[u8] {
-        &self.0
+        &self.query
     }
 }
 
 impl Drop for CountedQueryBytes {
     fn drop(&mut self) {
-        self.1.fetch_sub(self.0.len() as u64, Ordering::Relaxed);
+        self.total_bytes
+            .fetch_sub(self.query.len() as u64, Ordering::Relaxed);
     }
 }
 
-/// Queries that the current state may answer, in the order in which they became due.
+/// The queries that the apply thread is answering. They stay at the front of the [`ReadQueue`] meanwhile.
+struct RunningQueryTask {
+    /// The applied index of the state that answers them.
+    applied: LogIndex,
+    begun: Instant,
+}
+
+/// Queries that the current state may answer, in the order in which they became ready.
 pub(crate) struct ReadQueue {
     waiting: VecDeque<(StateQuery, ReplyChannel)>,
     pub(crate) conditions: ConditionalReads,
     /// The bytes of all [`CountedQueryBytes`] queries.
-    counted: Arc<AtomicU64>,
+    long_query_bytes: Arc<AtomicU64>,
     /// The answers that must be sent.
     pub(crate) answered: Vec<(ReplyChannel, ClientAnswer)>,
     applying: Applying,
     /// When a query was last slow.
-    slow: Option<Instant>,
-    /// While the apply thread has queries: the index of its state, and when it got them.
-    lent: Option<(LogIndex, Instant)>,
-    /// True if the last task was queries. They take turns with entries, so that neither starves.
-    were_last: bool,
+    last_slow: Option<Instant>,
+    running_task: Option<RunningQueryTask>,
+    /// Queries take turns with entries on the apply thread, so that neither starves.
+    was_last_task_queries: bool,
 }
 
 impl ReadQueue {
-    /// The main thread answers again when no query was slow for this many turns.
-    const CALM_TURNS: u32 = 5_000;
+    /// The main thread answers queries again when none was slow for this number of [`TURN`]s.
+    const TURNS_UNTIL_QUICK: u32 = 5_000;
 
     pub(crate) fn new(applying: Applying) -> Self {
         Self {
             waiting: VecDeque::new(),
             conditions: ConditionalReads::default(),
-            counted: Arc::default(),
+            long_query_bytes: Arc::default(),
             answered: Vec::new(),
             applying,
-            slow: None,
-            lent: None,
-            were_last: false,
+            last_slow: None,
+            running_task: None,
+            was_last_task_queries: false,
         }
     }
 
-    /// Returns the query of a new read, or a refusal if too many reads wait.
+    /// Checks that there is room for a new read. Returns its query, wrapped so that a long one is counted.
     pub(crate) fn admit<M: StateMachine, S: Store>(
         &self,
         query: Bytes,
@@ -82,11 +92,10 @@ impl ReadQueue {
             return Ok(query);
         }
 
-        self.counted.fetch_add(query.len() as u64, Ordering::Relaxed);
-        Ok(Bytes::from_owner(CountedQueryBytes(
-            query,
-            Arc::clone(&self.counted),
-        )))
+        self.long_query_bytes
+            .fetch_add(query.len() as u64, Ordering::Relaxed);
+        let total_bytes = Arc::clone(&self.long_query_bytes);
+        Ok(Bytes::from_owner(CountedQueryBytes { query, total_bytes }))
     }
 
     /// Returns a refusal if too many reads wait.
@@ -95,7 +104,7 @@ impl ReadQueue {
         node: &Node<M, S>,
     ) -> Result<(), ProposalRefusal> {
         let count = self.waiting.len() + node.open_reads();
-        let weight = (count * READ_BYTES) as u64 + self.counted.load(Ordering::Relaxed);
+        let weight = (count * READ_BYTES) as u64 + self.long_query_bytes.load(Ordering::Relaxed);
         let limit = node.share(MemoryBudgetShare::WAITING_READS);
         if weight >= limit {
             return Err(ProposalRefusal::TooMuchUncommitted { weight, limit });
@@ -107,21 +116,22 @@ impl ReadQueue {
         self.waiting.push_back((query, reply));
     }
 
-    /// Lets the parked conditions see a new state. Returns the time after which to call this again.
-    pub(crate) fn resume_conditions<M: StateMachine, S: Store>(
+    /// Queues the parked closures if the state has changed. If their next round must wait, returns the time
+    /// after which to call this again.
+    pub(crate) fn poll_conditional_reads<M: StateMachine, S: Store>(
         &mut self,
         node: &Node<M, S>,
         now: LocalTime,
     ) -> Option<Duration> {
         let volatile = &node.state().volatile;
-        match self.conditions.pause_left(volatile.applied, now) {
+        match self.conditions.time_to_next_round(volatile.applied, now) {
             Some(Duration::ZERO) => {
                 for (closure, caller) in self.conditions.begin_round(now) {
                     self.add(StateQuery::Condition(closure), ReplyChannel::Once(caller));
                 }
             }
             Some(pause) => return Some(pause),
-            // They have seen the last state that this server will ever have.
+            // The closures have seen the last state that this server will ever have.
             None if node.is_removed() && volatile.applied == volatile.commit => {
                 for (_, caller) in self.conditions.begin_round(now) {
                     self.answered.push((
@@ -135,7 +145,8 @@ impl ReadQueue {
         None
     }
 
-    fn settle(&mut self, query: StateQuery, reply: ReplyChannel, applied: LogIndex, answer: Bytes) {
+    /// Queues the answer for its caller. If a condition is not met yet, parks its closure instead.
+    fn answer_or_park(&mut self, query: StateQuery, reply: ReplyChannel, applied: LogIndex, answer: Bytes) {
         match (query, reply) {
             (StateQuery::Condition(closure), ReplyChannel::Once(caller)) if answer == StateQuery::NOT_YET => {
                 self.conditions.park(closure, applied, caller);
@@ -146,8 +157,8 @@ impl ReadQueue {
         }
     }
 
-    /// Gives up all queries, when the server stops.
-    pub(crate) fn abandon(&mut self) -> impl Iterator<Item = ReplyChannel> {
+    /// Removes the waiting queries when the server stops, and returns their reply channels.
+    pub(crate) fn abandon_all(&mut self) -> impl Iterator<Item = ReplyChannel> {
         self.waiting.drain(..).map(|(_, reply)| reply)
     }
 
@@ -156,54 +167,69 @@ impl ReadQueue {
         if node.is_machine_away() {
             return None;
         }
+
         let applied = node.state().volatile.applied;
         if !self.waiting.is_empty() && self.applying == Applying::Here {
-            self.answer_here(node.machine(), applied);
+            self.answer_on_main_thread(node.machine(), applied);
         }
-        if (std::mem::take(&mut self.were_last) || self.waiting.is_empty())
-            && let Some(work) = node.take_work()
-        {
+
+        let was_last_task_queries = std::mem::take(&mut self.was_last_task_queries);
+        let is_turn_of_entries = was_last_task_queries || self.waiting.is_empty();
+        if is_turn_of_entries && let Some(work) = node.take_work() {
             return Some(work);
         }
-        self.waiting.front()?;
-        (self.lent, self.were_last) = (Some((applied, Instant::now())), true);
+        if self.waiting.is_empty() {
+            return None;
+        }
+
+        self.running_task = Some(RunningQueryTask {
+            applied,
+            begun: Instant::now(),
+        });
+        self.was_last_task_queries = true;
         let queries = self.waiting.iter().take(TASK_MAX);
         node.take_queries(queries.map(|(query, _)| query.clone()).collect())
     }
 
-    fn answer_here(&mut self, machine: &impl StateMachine, applied: LogIndex) {
+    /// Answers queries for up to one [`TURN`], unless a query was slow recently.
+    fn answer_on_main_thread(&mut self, machine: &impl StateMachine, applied: LogIndex) {
         let begun = Instant::now();
-        self.slow.take_if(|slow| begun - *slow > TURN * Self::CALM_TURNS);
+        self.last_slow
+            .take_if(|time| begun - *time > TURN * Self::TURNS_UNTIL_QUICK);
+
         let mut count = 0;
-        while self.slow.is_none()
+        while self.last_slow.is_none()
             && let Some((query, reply)) = self.waiting.pop_front()
         {
             let answer = query.ask(machine);
-            self.settle(query, reply, applied, answer);
+            self.answer_or_park(query, reply, applied, answer);
             count += 1;
             if begun.elapsed() > TURN {
-                return self.note_time(begun, count);
+                return self.record_if_slow(begun, count);
             }
         }
     }
 
     /// Takes the answers of the apply thread.
-    pub(crate) fn finish(&mut self, answers: Vec<Bytes>) {
-        let Some((applied, begun)) = self.lent.take() else {
+    pub(crate) fn finish_task(&mut self, answers: Vec<Bytes>) {
+        let Some(RunningQueryTask { applied, begun }) = self.running_task.take() else {
             return;
         };
-        self.note_time(begun, answers.len());
+        self.record_if_slow(begun, answers.len());
         for answer in answers {
             if let Some((query, reply)) = self.waiting.pop_front() {
-                self.settle(query, reply, applied, answer);
+                self.answer_or_park(query, reply, applied, answer);
             }
         }
     }
 
+    /// Records slowness if `count` queries since `begun` took more than five turns each, on average.
+    ///
     /// Many quick queries can fill a turn, and a busy computer can delay any. Neither makes them slow.
-    fn note_time(&mut self, begun: Instant, count: usize) {
-        if begun.elapsed() / u32::try_from(count.max(1)).unwrap_or(u32::MAX) > TURN * 5 {
-            self.slow = Some(Instant::now());
+    fn record_if_slow(&mut self, begun: Instant, count: usize) {
+        let time_per_query = begun.elapsed() / u32::try_from(count.max(1)).unwrap_or(u32::MAX);
+        if time_per_query > TURN * 5 {
+            self.last_slow = Some(Instant::now());
         }
     }
 }

@@ -1,4 +1,8 @@
 //! The main thread of a server.
+//!
+//! Each round of `Engine::serve` passes a batch of inputs to the node, and then executes the node's effects:
+//! messages, timers, answers and a write. `peers` handles the messages of other servers, and `requests`
+//! handles those of clients.
 
 pub(crate) mod peers;
 mod requests;
@@ -12,7 +16,7 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use crossbeam_channel::{Receiver, RecvTimeoutError, Sender, TryRecvError, select};
 use raft_consensus::durable::{Finished, GroupSync, Inbound, Stamp, Write};
-use raft_consensus::types::{ClientRequest, Configuration, LocalTime, LogIndex, MembershipChange, NodeId};
+use raft_consensus::types::{Configuration, LocalTime, LogIndex, MembershipChange, NodeId};
 use raft_consensus::{ChangeRefusal, Role};
 
 use self::peers::PeerIdentityChecks;
@@ -23,7 +27,7 @@ use crate::engine::apply::ApplyThread;
 use crate::engine::gauge::FreeSpaceGauge;
 use crate::engine::handover::HandoverRequestBuffer;
 use crate::engine::log_reads::LogReadThread;
-use crate::engine::mailbox::{EngineRequest, LinkId, Mailbox, MailboxMessage, ReplyChannel, StreamAnswer};
+use crate::engine::mailbox::{LinkId, Mailbox, MailboxMessage, ReplyChannel, StreamAnswer};
 use crate::engine::open_requests::OpenRequests;
 use crate::engine::reads::ReadQueue;
 use crate::engine::snapshots::SnapshotThread;
@@ -43,11 +47,11 @@ use crate::reporting::journal::{JournalPage, ServerJournal};
 use crate::reporting::report::StatusChangeReporter;
 use crate::reporting::status::{Health, Status};
 
-/// Maximum number of inputs in a batch. This number of commands ends it, too.
+/// Maximum number of inputs in a batch. This number of commands also ends a batch.
 const MAX_BATCH_LEN: usize = 4096;
 
 /// The number of new entries that ends the batch of a follower without a disk.
-const LONG_RUN: u64 = 64;
+const FOLLOWER_BATCH_ENTRIES: u64 = 64;
 
 /// The largest write that a follower syncs on its main thread.
 const SYNC_HERE_BYTES: u64 = 256 << 10;
@@ -58,6 +62,7 @@ type EngineError = Box<dyn std::error::Error>;
 /// The main thread of a server, with everything that it owns.
 pub(crate) struct Engine<M, S: GroupSync, T> {
     pub(crate) node: Node<M, S>,
+    /// What the node has asked for, and the engine has not done yet.
     pub(crate) effects: Effects<S>,
     pub(crate) transport: T,
     pub(crate) mailbox: Mailbox,
@@ -112,6 +117,7 @@ pub(crate) enum RemovedPeerLinkState {
 enum EngineEvent<M, S: GroupSync> {
     Message(MailboxMessage),
     Synced(Finished<S>),
+    /// The apply thread returns the state machine.
     Worked(Box<Worked<M>>),
     /// All senders of a channel are gone, so the server must stop.
     Disconnected,
@@ -137,41 +143,45 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Runs until the server is shut down or fails. Returns the node, so that the caller can close
     /// the store last.
     pub(crate) fn run(mut self) -> Result<Node<M, S>, EngineError> {
-        let ended = self.serve();
-        if let Err(error) = &ended
-            && (matches!(error.downcast_ref(), Some(NodeError::<S::Error>::Machine(_)))
-                || error.is::<LostFolderEvidence>())
-        {
-            self.watch.note_lasting_failure();
+        let result = self.serve();
+        if let Err(error) = &result {
+            let is_machine_error = matches!(error.downcast_ref(), Some(NodeError::<S::Error>::Machine(_)));
+            if is_machine_error || error.is::<LostFolderEvidence>() {
+                self.watch.mark_failure_as_lasting();
+            }
         }
-        self.answer_rest();
-        ended.map(|()| self.node)
+
+        self.answer_open_streams();
+        result.map(|()| self.node)
     }
 
+    /// Runs the main loop.
     fn serve(&mut self) -> Result<(), EngineError> {
         self.addresses.update(&self.node)?;
         // The first step must not wait for an input, because it greets the peers.
-        self.timers.await_end_of_waits(Duration::ZERO);
+        self.timers.wake_within(Duration::ZERO);
         self.collect_due_reads();
         self.execute_effects()?;
+
         loop {
-            let run_state = self.receive_inputs()?;
+            let after_inputs = self.receive_inputs()?;
             self.receive_held_messages()?;
             self.handle_expired_timers()?;
-            self.release_held()?;
-            let acted = self.act()?;
+            self.release_waiting_requests()?;
+            let after_effects = self.act()?;
+
             let transfer = self.transfer.as_ref();
             let is_transfer_over =
                 transfer.is_some_and(|transfer| transfer.is_over(self.node.state(), self.now));
-            if run_state == RunState::Stopping || acted == RunState::Stopping || is_transfer_over {
-                return self.finish();
+            if after_inputs == RunState::Stopping || after_effects == RunState::Stopping || is_transfer_over {
+                return self.finish_pending_work();
             }
         }
     }
 
     /// Waits for the syncs and for the apply thread, so that their clients get results. The server
     /// joins these threads anyway, so this does not delay the shutdown.
-    fn finish(&mut self) -> Result<(), EngineError> {
+    fn finish_pending_work(&mut self) -> Result<(), EngineError> {
         self.is_finishing = true;
         loop {
             let event = if self.node.has_writes_under_way() {
@@ -183,9 +193,15 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             } else {
                 return Ok(());
             };
+
             // If the thread has panicked, there are no more results.
-            let run_state = event.map_or(Ok(RunState::Stopping), |event| self.handle_event(event))?;
-            if run_state == RunState::Stopping || self.act()? == RunState::Stopping {
+            let Ok(event) = event else {
+                return Ok(());
+            };
+            if self.handle_event(event)? == RunState::Stopping {
+                return Ok(());
+            }
+            if self.act()? == RunState::Stopping {
                 return Ok(());
             }
         }
@@ -194,9 +210,9 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Answers the requests whose result is still unknown when the server stops. A
     /// [`Ticket`](crate::Ticket) notices the closed channel, but a stream needs an answer to each
     /// of its commands.
-    fn answer_rest(&mut self) {
-        let open = std::mem::take(&mut self.open_requests).into_replies();
-        for reply in open.chain(self.reads.abandon()) {
+    fn answer_open_streams(&mut self) {
+        let replies = std::mem::take(&mut self.open_requests).into_replies();
+        for reply in replies.chain(self.reads.abandon_all()) {
             if let ReplyChannel::Stream(stream, token) = reply {
                 let end = ClientAnswer::Unknown;
                 self.streams.add_answer(stream, StreamAnswer { token, end });
@@ -207,51 +223,58 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Waits for an input. Then passes all available inputs to the node, up to [`MAX_BATCH_LEN`].
     fn receive_inputs(&mut self) -> Result<RunState, EngineError> {
-        let first = self.next().or_else(|| yielding::poll(|| self.next()));
-        let first = first.or_else(|| {
+        let available = self
+            .try_next_event()
+            .or_else(|| yielding::poll(|| self.try_next_event()));
+        let mut next_event = available.or_else(|| {
+            // The server is idle.
             self.transport.rest();
             self.publish_status();
-            self.wait()
+            self.wait_for_event()
         });
+
         self.now = self.timers.now();
-        if let Some(space) = self.gauge.measure(self.now, self.node.taking().is_some()) {
+        if let Some(space) = self.gauge.measure_if_due(self.now, self.node.taking().is_some()) {
             self.node.set_space(space);
         }
 
         let last_before = self.node.state().persistent.log.last_index();
-        let mut next = first;
         let mut room = MAX_BATCH_LEN;
         let mut run_state = RunState::Running;
-        while let Some(event) = next {
+        while let Some(event) = next_event {
             run_state = self.handle_event(event)?;
             room -= 1;
+
             // An input that was taken from its channel must be processed. So a full batch takes no
             // further ones.
-            let is_full = room == 0 || self.commands.len() >= MAX_BATCH_LEN || self.has_long_run(last_before);
-            next = if run_state == RunState::Running && !is_full {
-                self.next()
+            let is_full =
+                room == 0 || self.commands.len() >= MAX_BATCH_LEN || self.is_follower_batch_full(last_before);
+            next_event = if run_state == RunState::Running && !is_full {
+                self.try_next_event()
             } else {
                 None
             };
         }
-        self.absorb_commands()?;
+
+        self.propose_collected_commands()?;
         Ok(run_state)
     }
 
-    /// True if a follower without a disk has received many entries after `last_before`. One write for the entries
-    /// of several messages must copy them, which pays only if it saves a sync.
-    fn has_long_run(&self, last_before: LogIndex) -> bool {
+    /// True if a follower without a disk has received many entries after `last_before`.
+    ///
+    /// One write for the entries of several messages must copy them, which pays only if it saves a sync.
+    fn is_follower_batch_full(&self, last_before: LogIndex) -> bool {
         let state = self.node.state();
         !self.syncer.has_thread()
             && matches!(state.role, Role::Follower(_))
-            && state.persistent.log.last_index().since(last_before) >= LONG_RUN
+            && state.persistent.log.last_index().since(last_before) >= FOLLOWER_BATCH_ENTRIES
     }
 
     fn handle_event(&mut self, event: EngineEvent<M, S>) -> Result<RunState, EngineError> {
         match event {
             EngineEvent::Message(message) => return self.handle_message(message),
             EngineEvent::Synced(finished) => self.absorb(NodeInput::Synced(finished))?,
-            EngineEvent::Worked(worked) => self.take_back(*worked)?,
+            EngineEvent::Worked(worked) => self.take_back_machine(*worked)?,
             EngineEvent::Disconnected => return Ok(RunState::Stopping),
         }
         Ok(RunState::Running)
@@ -259,13 +282,14 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Returns an available input, or `None`. Finished syncs come first, because messages and
     /// clients wait for them.
-    fn next(&self) -> Option<EngineEvent<M, S>> {
-        // `try_recv` on an empty channel costs a memory fence, which is much for each command.
+    fn try_next_event(&self) -> Option<EngineEvent<M, S>> {
+        // `try_recv` on an empty channel costs a memory fence, which is too slow to pay for each command.
         if !self.synced.is_empty()
             && let Ok(finished) = self.synced.try_recv()
         {
             return Some(EngineEvent::Synced(finished));
         }
+
         if self.applier.is_busy() {
             match self.applier.worked.try_recv() {
                 Ok(worked) => return Some(EngineEvent::Worked(Box::new(worked))),
@@ -273,6 +297,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 Err(TryRecvError::Empty) => {}
             }
         }
+
         match self.messages.try_recv() {
             Ok(message) => Some(EngineEvent::Message(message)),
             Err(TryRecvError::Disconnected) => Some(EngineEvent::Disconnected),
@@ -281,15 +306,20 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     /// Waits for an input. Returns `None` when a timer expires.
-    fn wait(&self) -> Option<EngineEvent<M, S>> {
-        let timeout = self.timers.next().saturating_duration_since(Instant::now());
-        if !self.syncer.has_thread() && !self.applier.is_busy() {
+    fn wait_for_event(&self) -> Option<EngineEvent<M, S>> {
+        let timeout = self
+            .timers
+            .next_deadline()
+            .saturating_duration_since(Instant::now());
+        let can_only_get_messages = !self.syncer.has_thread() && !self.applier.is_busy();
+        if can_only_get_messages {
             return match yielding::receive(&self.messages, timeout) {
                 Ok(message) => Some(EngineEvent::Message(message)),
                 Err(RecvTimeoutError::Timeout) => None,
                 Err(RecvTimeoutError::Disconnected) => Some(EngineEvent::Disconnected),
             };
         }
+
         select! {
             recv(self.synced) -> finished => Some(finished.map_or(EngineEvent::Disconnected, EngineEvent::Synced)),
             recv(self.applier.worked) -> worked => Some(worked.map_or(EngineEvent::Disconnected, |worked| EngineEvent::Worked(Box::new(worked)))),
@@ -299,66 +329,81 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     fn handle_message(&mut self, message: MailboxMessage) -> Result<RunState, EngineError> {
-        // The thread can pause at any point. An earlier time would let a read use a lease that has ended,
-        // or end a follower's promise to its leader too soon.
+        // Read the clock again, because the thread can pause at any point. An earlier time would let a read
+        // use a lease that has ended, or let a follower vote too soon after it has heard from its leader.
         if matches!(
             message,
             MailboxMessage::Request(..) | MailboxMessage::PeerMessage(..) | MailboxMessage::Bytes(..)
         ) {
             self.now = self.timers.now();
         }
+
         match message {
             MailboxMessage::Command(command, reply) => self.collect_command(command, reply),
-            MailboxMessage::Commands(stream, first, commands) => {
-                self.collect_commands(stream, first, commands);
+            MailboxMessage::Commands(stream, first_token, commands) => {
+                self.collect_commands(stream, first_token, commands);
             }
-            MailboxMessage::SharedCommands(stream, first, shared) => {
-                self.collect_commands(stream, first, shared.take());
+            MailboxMessage::SharedCommands(stream, first_token, shared) => {
+                self.collect_commands(stream, first_token, shared.take());
             }
             MailboxMessage::PeerMessage(cluster, envelope) => {
-                self.receive_or_report(cluster, Inbound::received(*envelope))?;
+                self.receive_without_link(cluster, Inbound::received(*envelope))?;
             }
             MailboxMessage::LinkOpened(link, host) => self.links.begin(link, host),
             MailboxMessage::Bytes(link, chunks) => self.on_link_bytes(link, chunks)?,
-            MailboxMessage::LinkClosed(link) => {
-                if let Some(from) = self.links.sender_of_last(link) {
-                    self.absorb(NodeInput::Disconnected(from))?;
-                }
-                if let Err(error) = self.links.end(link) {
-                    self.reporter.link_closed(error, self.observer);
-                }
-            }
+            MailboxMessage::LinkClosed(link) => self.on_link_closed(link)?,
             MailboxMessage::Insecure(host, reason) => {
                 let error = self.links.note_insecure(host, reason);
                 self.reporter.link_closed(error, self.observer);
             }
-            MailboxMessage::LinkReport(to, failure) => {
-                // New servers hear of removed ones by gossip, but need not reach them.
-                if !self.node.has_removed(to) && self.links.note_outgoing(to, failure.as_deref()) {
-                    self.observer.link_changed(to, failure.as_deref());
-                }
-            }
+            MailboxMessage::LinkReport(to, failure) => self.on_link_report(to, failure.as_deref()),
             MailboxMessage::ReadJournal(after, sender) => self.journal_reads.push((after, sender)),
             MailboxMessage::ReadLocal(query, sender) => self.on_local_read(query, sender),
-            MailboxMessage::Await(closure, seen, sender) => self.reads.conditions.park(closure, seen, sender),
+            MailboxMessage::Await(closure, checked_at, sender) => {
+                self.reads.conditions.park(closure, checked_at, sender);
+            }
             MailboxMessage::TakeSnapshot => self.absorb(NodeInput::TakeSnapshot)?,
             MailboxMessage::Request(request, reply) => self.on_request(*request, reply)?,
-            MailboxMessage::StreamOpened(stream, sender) => self.streams.begin(stream, sender),
-            MailboxMessage::StreamClosed(stream) => self.streams.end(stream),
+            MailboxMessage::StreamOpened(stream, sender) => self.streams.open(stream, sender),
+            MailboxMessage::StreamClosed(stream) => self.streams.close(stream),
+            // This only wakes the thread. `write_snapshot_if_made` runs after each batch.
             MailboxMessage::SnapshotMade => {}
             MailboxMessage::SnapshotWritten(written) => self.absorb(NodeInput::SnapshotWritten(*written))?,
             MailboxMessage::SnapshotReceived(received) => {
                 self.absorb(NodeInput::SnapshotReceived(*received))?;
             }
-            MailboxMessage::EntriesRead(first, read) => self.node.on_entries_read(first, *read)?,
-            MailboxMessage::Shutdown => return self.shut_down(),
+            MailboxMessage::EntriesRead(first, entries) => self.node.on_entries_read(first, *entries)?,
+            MailboxMessage::Shutdown => return self.begin_shutdown(),
         }
         Ok(RunState::Running)
     }
 
+    fn on_link_closed(&mut self, link: LinkId) -> Result<(), EngineError> {
+        if let Some(from) = self.links.sender_of_last(link) {
+            self.absorb(NodeInput::Disconnected(from))?;
+        }
+        if let Err(error) = self.links.end(link) {
+            self.reporter.link_closed(error, self.observer);
+        }
+        Ok(())
+    }
+
+    /// Records that an outgoing link has failed or works again, and logs it if that is a change.
+    fn on_link_report(&mut self, to: NodeId, failure: Option<&str>) {
+        // New servers hear of removed ones by gossip, but need not reach them.
+        if self.node.has_removed(to) {
+            return;
+        }
+
+        let has_changed = self.links.note_outgoing(to, failure);
+        if has_changed {
+            self.observer.link_changed(to, failure);
+        }
+    }
+
     /// Stops at once, or starts a leadership transfer. After a transfer was started, the server
     /// runs until it has ended.
-    fn shut_down(&mut self) -> Result<RunState, EngineError> {
+    fn begin_shutdown(&mut self) -> Result<RunState, EngineError> {
         let election_timeout = self.node.settings().raft.election_timeout;
         let heartbeat_interval = self.timers.heartbeat_interval;
         self.transfer =
@@ -366,12 +411,9 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         let Some(target) = self.transfer.as_ref().map(|transfer| transfer.target) else {
             return Ok(RunState::Stopping);
         };
+
         // If another transfer is running, this one is refused, and the server waits for the other.
-        let (unused, _) = oneshot::channel();
-        self.on_request(
-            EngineRequest::Client(ClientRequest::Transfer(target)),
-            ReplyChannel::Once(unused),
-        )?;
+        self.request_transfer(target)?;
         Ok(RunState::Running)
     }
 
@@ -383,15 +425,18 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         let Some(mut incoming) = self.links.take(link, chunks) else {
             return Ok(());
         };
-        let closed = loop {
-            let refusal = match (
-                incoming.decoder.next_message(),
-                incoming.decoder.senders_cluster(),
-            ) {
+
+        // `Ok(Some(sender))` means that a long message from that server is still arriving.
+        let link_result = loop {
+            let decoded = incoming.decoder.next_message();
+            let senders_cluster = incoming.decoder.senders_cluster();
+            let refusal = match (decoded, senders_cluster) {
                 (Ok(Some(message)), Some(cluster)) => self.receive(cluster, message)?,
-                (Ok(_), cluster) => {
-                    let kept = self.links.keep(link, incoming, self.now);
-                    break kept.map(|arriving| arriving.filter(|_| cluster == Some(self.health.cluster)));
+                (Ok(_), _) => {
+                    // No complete message is left, so the link waits for more bytes.
+                    let arriving = self.links.keep(link, incoming, self.now);
+                    let is_same_cluster = senders_cluster == Some(self.health.cluster);
+                    break arriving.map(|sender| if is_same_cluster { sender } else { None });
                 }
                 (Err(error), _) => Some(error),
             };
@@ -399,8 +444,9 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 break Err(self.links.refuse(link, &incoming, error));
             }
         };
-        match closed {
-            Ok(Some(arriving)) => self.node.note_arriving(self.now, arriving),
+
+        match link_result {
+            Ok(Some(sender)) => self.node.note_arriving(self.now, sender),
             Ok(None) => {}
             Err(error) => self.reporter.link_closed(error, self.observer),
         }
@@ -422,16 +468,16 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 },
             })?;
         }
-        self.write_snapshot();
+        self.write_snapshot_if_made();
         Ok(())
     }
 
     /// Closes the connections with servers that were removed before the last call.
     fn disconnect_removed(&mut self) {
-        let before = std::mem::take(&mut self.removed);
-        let known = self.node.routes().known().keys();
-        for &node in known.filter(|node| self.node.has_removed(**node)) {
-            let connections = match before.get(&node) {
+        let previous_states = std::mem::take(&mut self.removed);
+        let known_servers = self.node.routes().known().keys();
+        for &node in known_servers.filter(|node| self.node.has_removed(**node)) {
+            let link_state = match previous_states.get(&node) {
                 None => RemovedPeerLinkState::Open,
                 Some(RemovedPeerLinkState::Open) => {
                     self.transport.disconnect(node);
@@ -439,12 +485,17 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
                 }
                 Some(RemovedPeerLinkState::Closed) => RemovedPeerLinkState::Closed,
             };
-            if connections == RemovedPeerLinkState::Closed && self.links.close_removed(node) {
-                self.observer.removed_disconnected(node);
+            if link_state == RemovedPeerLinkState::Closed {
+                let had_incoming_links = self.links.close_removed(node);
+                if had_incoming_links {
+                    self.observer.removed_disconnected(node);
+                }
             }
-            self.removed.insert(node, connections);
+            self.removed.insert(node, link_state);
         }
-        // Over the months, removed servers would fill the table and keep new ones out.
+
+        // Forget all but the newest removed servers. Over the months, they would fill the table of routes and
+        // keep new ones out.
         for &oldest in self.removed.keys().rev().skip(ROUTES_MOST / 4) {
             self.transport.disconnect(oldest);
             self.node.routes_mut().forget(oldest);
@@ -454,30 +505,34 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Passes a finished snapshot of the state machine to the snapshot thread. If the state machine
     /// is still busy, it wakes the main thread later.
-    fn write_snapshot(&mut self) {
+    fn write_snapshot_if_made(&mut self) {
         if self.node.taking().is_none() {
             return;
         }
+
         let waker = Waker::from(Arc::new(SnapshotDoneWaker(self.mailbox.messages.clone())));
         if self.node.is_snapshot_made(&mut Context::from_waker(&waker)) {
             let job = self.node.write_snapshot(&mut self.effects);
             if let Some(job) = job {
-                self.snapshots.write(job);
+                self.snapshots.write_snapshot(job);
             }
         }
     }
 
+    /// Passes an input to the node. Its commands must be [substituted](Node::substitute_commands) already.
     fn absorb(&mut self, input: NodeInput<S>) -> Result<(), EngineError> {
         Ok(self
             .node
             .absorb_substituted(self.now, input, &mut self.effects, &mut self.journal)?)
     }
 
-    fn take_back(&mut self, mut worked: Worked<M>) -> Result<(), EngineError> {
-        self.applier.end();
-        self.reads.finish(worked.take_answers());
-        let (effects, observer) = (&mut self.effects, &mut self.journal);
-        Ok(self.node.take_back(self.now, worked, effects, observer)?)
+    /// Returns the state machine from the apply thread to the node, with the results of its task.
+    fn take_back_machine(&mut self, mut worked: Worked<M>) -> Result<(), EngineError> {
+        self.applier.mark_idle();
+        self.reads.finish_task(worked.take_answers());
+        Ok(self
+            .node
+            .take_back(self.now, worked, &mut self.effects, &mut self.journal)?)
     }
 
     /// Acts on all inputs, until no immediate work is left.
@@ -487,35 +542,14 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             self.health.cluster = self.cluster();
             self.greet_peers();
             self.node.act(self.now, &mut self.effects, &mut self.journal)?;
-            let write = self.effects.write.as_ref().map(|(write, _)| write);
-            self.journal.add_step(self.node.state(), write);
-            if let Some(write) = write.filter(|_| self.syncer.has_thread()) {
-                yielding::note_write(write.append.len());
-                self.gauge.note_write(write.append.weight());
-            }
-            // Between two steps, the state does not contain parts of the next one.
-            for (after, sender) in self.journal_reads.drain(..) {
-                drop(sender.send(self.journal.read(after, &self.node)));
-            }
-            self.handover.note(self.node.state(), self.now);
+            self.record_step();
+            self.handover.track_leader(self.node.state(), self.now);
             self.collect_due_reads();
+
             // A client that gets an answer must see its effect in the status.
             self.publish_status();
             let has_more_work = self.execute_effects()?;
-            let work = if self.is_finishing {
-                self.node.take_work()
-            } else {
-                self.reads.next_work(&mut self.node)
-            };
-            if let Some(work) = work {
-                self.applier.begin(work);
-            }
-            if let Some(thread) = &self.log_reads {
-                self.node
-                    .take_reads()
-                    .into_iter()
-                    .for_each(|first| thread.read(first));
-            }
+            self.start_background_work();
             self.send_read_answers();
             if !has_more_work {
                 return Ok(RunState::Running);
@@ -523,14 +557,50 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
     }
 
+    /// Adds the node's last step to the journal, counts its write, and answers the readers of the journal.
+    fn record_step(&mut self) {
+        let write = self.effects.write.as_ref().map(|(write, _)| write);
+        self.journal.add_step(self.node.state(), write);
+        if let Some(write) = write
+            && self.syncer.has_thread()
+        {
+            yielding::record_write(write.append.len());
+            self.gauge.record_write(write.append.weight());
+        }
+
+        // Readers are answered here, between two steps, so that their state has no part of the next step.
+        for (after, sender) in self.journal_reads.drain(..) {
+            drop(sender.send(self.journal.read(after, &self.node)));
+        }
+    }
+
+    /// Gives the apply thread and the read thread their next tasks.
+    fn start_background_work(&mut self) {
+        let work = if self.is_finishing {
+            self.node.take_work()
+        } else {
+            self.reads.next_work(&mut self.node)
+        };
+        if let Some(work) = work {
+            self.applier.start_task(work);
+        }
+
+        if let Some(read_thread) = &self.log_reads {
+            for first_index in self.node.take_reads() {
+                read_thread.read(first_index);
+            }
+        }
+    }
+
+    /// Queues the reads and the parked closures that the current state may answer.
     fn collect_due_reads(&mut self) {
         for (id, query) in self.node.take_due_reads() {
             if let Some(reply) = self.open_requests.take(id) {
                 self.reads.add(StateQuery::Bytes(query), reply);
             }
         }
-        if let Some(pause) = self.reads.resume_conditions(&self.node, self.now) {
-            self.timers.await_end_of_waits(pause);
+        if let Some(pause) = self.reads.poll_conditional_reads(&self.node, self.now) {
+            self.timers.wake_within(pause);
         }
     }
 
@@ -538,6 +608,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         if self.reads.answered.is_empty() {
             return;
         }
+
         for (reply, end) in self.reads.answered.drain(..) {
             match reply {
                 ReplyChannel::Once(sender) | ReplyChannel::Change(_, sender) => drop(sender.send(end)),
@@ -550,13 +621,15 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 
     fn publish_status(&mut self) {
-        let open = self.open_requests.count();
-        let mut status = Status::of(&self.node, open, &self.links, self.now);
+        let open_count = self.open_requests.count();
+        let mut status = Status::of(&self.node, open_count, &self.links, self.now);
         self.mark_emptied_peers(&mut status);
+
         self.health.shortage = self.node.shortage(self.now);
         self.reporter.update(&status, self.now, self.observer);
         self.reporter
             .note_shortage(self.health.shortage, self.now, self.observer);
+
         if !self.node.is_machine_away() {
             self.health.sessions = self.node.sessions().len();
         }
@@ -567,7 +640,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// True if the main thread should sync this write itself, which saves two switches between threads.
     /// It must not delay other work: the server is a follower, the write is small, no other write is
     /// running, no input waits, and the disk is quick.
-    fn should_sync_here(&self, write: &Write) -> bool {
+    fn should_sync_on_main_thread(&self, write: &Write) -> bool {
         let is_follower = matches!(self.node.state().role, Role::Follower(_));
         let is_small =
             !write.append.is_empty() && write.append.weight() <= SYNC_HERE_BYTES && write.snapshot.is_none();
@@ -581,25 +654,49 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Executes the effects of the node. Returns true if a write is already durable, so that there
     /// is more to do.
     fn execute_effects(&mut self) -> Result<bool, EngineError> {
+        self.send_messages();
+        self.update_timers();
+        self.send_answers();
+        self.execute_snapshot_effects();
+
+        let changed_routes = std::mem::take(&mut self.effects.routes);
+        if !changed_routes.is_empty() {
+            self.addresses.update(&self.node)?;
+        }
+
+        // The engine has no use for these effects.
+        self.effects.applied.clear();
+        self.effects.commit = None;
+
+        self.sync_write()
+    }
+
+    fn send_messages(&mut self) {
         let cluster = self.health.cluster;
         let stamp = if self.transport.follows_cluster() || cluster == self.mailbox.cluster {
             Stamp::InHello(cluster)
         } else {
             Stamp::InFrame(cluster)
         };
+
         for mut sent in self.effects.sent.drain(..) {
             sent.message.set_stamp(stamp);
             let to = sent.message.get().to;
             if self.removed.get(&to) == Some(&RemovedPeerLinkState::Closed) {
                 continue;
             }
-            if self.links.note_address(to, sent.address.is_some()) {
+
+            let has_changed = self.links.note_address(to, sent.address.is_some());
+            if has_changed {
                 let reason = self.links.unreachable.get(&to).map(String::as_str);
                 self.observer.link_changed(to, reason);
             }
             self.transport.send(cluster, sent);
         }
         self.transport.flush();
+    }
+
+    fn update_timers(&mut self) {
         if let Some(change) = self.effects.election.take() {
             self.timers.change_election(change);
         }
@@ -607,17 +704,25 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             self.timers.change_heartbeat(change);
         }
         if let Some(due) = self.effects.waits_due.take() {
-            self.timers.await_end_of_waits(due.since(self.now));
+            self.timers.wake_within(due.since(self.now));
         }
+    }
+
+    fn send_answers(&mut self) {
         for (id, end) in self.effects.answers.drain(..) {
             match self.open_requests.take(id) {
                 Some(ReplyChannel::Once(sender)) => drop(sender.send(end)),
                 Some(ReplyChannel::Change(change, sender)) => {
                     let configuration = self.node.state().persistent.log.configuration();
-                    let is_done = matches!(end, ClientAnswer::ChangeRefused(ChangeRefusal::NoSuchServer(_)))
-                        && is_in(configuration, &change);
-                    let done = ClientAnswer::ChangeRefused(ChangeRefusal::NothingToChange);
-                    drop(sender.send(if is_done { done } else { end }));
+                    let is_no_such_server =
+                        matches!(end, ClientAnswer::ChangeRefused(ChangeRefusal::NoSuchServer(_)));
+                    let answer = if is_no_such_server && is_change_in_effect(configuration, &change) {
+                        // The client may have repeated its request after a lost answer.
+                        ClientAnswer::ChangeRefused(ChangeRefusal::NothingToChange)
+                    } else {
+                        end
+                    };
+                    drop(sender.send(answer));
                 }
                 Some(ReplyChannel::Stream(stream, token)) => {
                     self.streams.add_answer(stream, StreamAnswer { token, end });
@@ -626,6 +731,10 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             }
         }
         self.streams.flush();
+    }
+
+    /// Passes received pieces to the snapshot thread, and reports a failed snapshot.
+    fn execute_snapshot_effects(&mut self) {
         for piece in self.effects.pieces.drain(..) {
             self.snapshots.write_piece(piece);
         }
@@ -634,20 +743,21 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             self.health.snapshot_failures += 1;
             self.health.last_snapshot_failure = Some(reason.into());
         }
-        if !std::mem::take(&mut self.effects.routes).is_empty() {
-            self.addresses.update(&self.node)?;
-        }
-        self.effects.applied.clear();
-        self.effects.commit = None;
+    }
+
+    /// Syncs the node's write, or passes it to the sync thread. Returns true if the sync has already
+    /// finished.
+    fn sync_write(&mut self) -> Result<bool, EngineError> {
         let Some((write, pending)) = self.effects.write.take() else {
             return Ok(false);
         };
-        let finished = if self.should_sync_here(&write) {
+
+        let finished = if self.should_sync_on_main_thread(&write) {
             let begun = Instant::now();
             let finished = pending.sync();
             let time = begun.elapsed();
             self.reporter.sync_time().record(time);
-            self.syncer.note_time(time);
+            self.syncer.record_main_thread_sync(time);
             finished
         } else if let Some(finished) = self.syncer.sync(pending) {
             finished
@@ -659,13 +769,13 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     }
 }
 
-/// True if the leader refused a change with [`ChangeRefusal::NoSuchServer`] because the members
-/// already are as requested.
-fn is_in(configuration: &Configuration, change: &MembershipChange) -> bool {
+/// True if the members already are as `change` requests. The leader then refuses it with
+/// [`ChangeRefusal::NoSuchServer`].
+fn is_change_in_effect(configuration: &Configuration, change: &MembershipChange) -> bool {
     match change {
         MembershipChange::Promote(id) | MembershipChange::ForcePromote(id) => configuration.is_voter(*id),
         MembershipChange::Demote(id) => configuration.learners.contains(id),
-        // The server is no member, but it was one if its ID was assigned.
+        // The server is not a member, but it was one if its ID was assigned.
         MembershipChange::Remove(id) => (NodeId::new(1)..=configuration.last_id).contains(id),
         MembershipChange::Join(_)
         | MembershipChange::Replace { .. }

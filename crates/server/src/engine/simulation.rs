@@ -35,15 +35,15 @@ use self::host::{InjectedHostFault, SimulatedHost, SimulatedHostProperties};
 use crate::node::{ClientAnswer, NodeInput};
 
 /// The election timeout. All times are in ticks of a millisecond.
-const TIMEOUT: u64 = 50;
+const ELECTION_TIMEOUT: u64 = 50;
 
-/// The time in which a demand must be met.
-const PATIENCE: u64 = 200 * TIMEOUT;
+/// The cluster must make each expected progress within this time.
+const PROGRESS_DEADLINE: u64 = 200 * ELECTION_TIMEOUT;
 
 /// The time of a command in a session can be this far behind the leader's clock.
-const TIME_LAG: u64 = 100 + TIMEOUT / 5;
+const TIME_LAG: u64 = 100 + ELECTION_TIMEOUT / 5;
 
-const PASSING_FAULTS: [InjectedHostFault; 8] = [
+const TRANSIENT_FAULTS: [InjectedHostFault; 8] = [
     InjectedHostFault::Down,
     InjectedHostFault::CutOff,
     InjectedHostFault::SlowDisk,
@@ -94,14 +94,16 @@ struct EngineSimulation {
     /// The messages on their way, by the time of their arrival.
     network: BTreeMap<u64, Vec<Envelope>>,
     clients: SimulatedClients,
-    callers: BTreeMap<NodeId, SimulatedSessionClient>,
-    /// The newest term, and when it began.
-    newest_term: (Option<Term>, u64),
+    session_clients: BTreeMap<NodeId, SimulatedSessionClient>,
+    /// The highest term of any running server.
+    newest_term: Option<Term>,
+    /// Since when that term has been the newest, with exactly one leader.
+    stable_since: u64,
     /// The first command of a session that was sent in this term.
-    first_of_term: Option<CommandTimestampSample>,
+    first_sample_of_term: Option<CommandTimestampSample>,
     has_cache: bool,
     /// Clients do not write while one of these servers reports a short disk, as the manual asks.
-    heeded: BTreeSet<NodeId>,
+    watched_disks: BTreeSet<NodeId>,
 }
 
 impl EngineSimulation {
@@ -117,7 +119,13 @@ impl EngineSimulation {
                 has_cache,
                 applies_apart: random.bool(),
                 // Without a cache, the writes during a restore must fit into memory.
-                restore_time: random.u64(1..=if has_cache { 12 * TIMEOUT } else { TIMEOUT / 2 }),
+                restore_time: random.u64(
+                    1..=if has_cache {
+                        12 * ELECTION_TIMEOUT
+                    } else {
+                        ELECTION_TIMEOUT / 2
+                    },
+                ),
             };
             (id, SimulatedHost::new(id, count, properties, random.fork()))
         });
@@ -127,56 +135,62 @@ impl EngineSimulation {
             now: 0,
             network: BTreeMap::new(),
             clients: SimulatedClients::default(),
-            callers: BTreeMap::new(),
-            newest_term: (None, 0),
-            first_of_term: None,
+            session_clients: BTreeMap::new(),
+            newest_term: None,
+            stable_since: 0,
+            first_sample_of_term: None,
             has_cache,
-            heeded: BTreeSet::new(),
+            watched_disks: BTreeSet::new(),
         }
     }
 
+    /// Advances the time by one tick: delivers messages, sends one client request, and runs all servers.
     fn tick(&mut self) -> Result<(), SimulationViolation> {
         self.now += 1;
         for envelope in self.network.remove(&self.now).unwrap_or_default() {
             self.hosts.get_mut(&envelope.to).unwrap().receive(envelope);
         }
 
-        let server = self.any_server();
+        let server = self.random_server();
         let is_write = self.random.u8(..4) > 0 && self.short_disks().is_empty();
-        self.host(server).enter();
-        let caller = self.callers.entry(server).or_default();
-        let in_session = is_write.then(|| caller.request(&mut self.clients, self.now, &mut self.random));
-        let request = in_session
-            .flatten()
-            .unwrap_or_else(|| self.clients.request(server, self.now, is_write));
+        self.host(server).activate_version();
+        let session_client = self.session_clients.entry(server).or_default();
+        let in_session = if is_write {
+            session_client.next_request(&mut self.clients, self.now, &mut self.random)
+        } else {
+            None
+        };
+        let request = in_session.unwrap_or_else(|| self.clients.new_request(server, self.now, is_write));
         self.host(server).submit(request);
 
         for host in self.hosts.values_mut() {
             let (sent, answers) = host.tick(self.now)?;
             self.network.entry(self.now + 2).or_default().extend(sent);
-            self.clients.check(answers, self.now)?;
+            self.clients.check_answers(answers, self.now)?;
         }
-        self.check_callers()
+        self.check_session_clients()
     }
 
-    fn check_callers(&mut self) -> Result<(), SimulationViolation> {
+    /// Checks the answers within sessions, and that the cluster's time keeps pace under a single leader.
+    fn check_session_clients(&mut self) -> Result<(), SimulationViolation> {
         // While a deposed leader runs, it can still give commands their times.
-        let leads = |host: &&SimulatedHost| {
+        let is_leader = |host: &&SimulatedHost| {
             host.state()
                 .is_some_and(|state| matches!(state.role, Role::Leader(_)))
         };
-        if self.newest_term.0 != self.term() || self.hosts.values().filter(leads).count() != 1 {
-            self.newest_term = (self.term(), self.now);
-            self.first_of_term = None;
+        if self.newest_term != self.highest_term() || self.hosts.values().filter(is_leader).count() != 1 {
+            self.newest_term = self.highest_term();
+            self.stable_since = self.now;
+            self.first_sample_of_term = None;
         }
 
-        for caller in self.callers.values_mut() {
-            let timed = caller.check(&self.clients, self.now, &mut self.random)?;
-            let Some(last) = timed.filter(|timed| timed.sent > self.newest_term.1) else {
+        for session_client in self.session_clients.values_mut() {
+            let sample = session_client.check_answer(&self.clients, self.now, &mut self.random)?;
+            let Some(last) = sample.filter(|sample| sample.sent > self.stable_since) else {
                 continue;
             };
 
-            let first = *self.first_of_term.get_or_insert(last);
+            let first = *self.first_sample_of_term.get_or_insert(last);
             let shortest = Duration::from_millis(last.sent.saturating_sub(first.answered + TIME_LAG));
             let longest = Duration::from_millis(last.answered - first.sent + TIME_LAG);
             let advance = last.time.saturating_sub(first.time);
@@ -192,14 +206,14 @@ impl EngineSimulation {
 
     fn short_disks(&self) -> Vec<NodeId> {
         let is_short = |id: &&NodeId| self.hosts[id].is_disk_short(self.now);
-        self.heeded.iter().filter(is_short).copied().collect()
+        self.watched_disks.iter().filter(is_short).copied().collect()
     }
 
     fn run_for(&mut self, ticks: u64) -> Result<(), SimulationViolation> {
         (0..ticks).try_for_each(|_| self.tick())
     }
 
-    fn any_server(&mut self) -> NodeId {
+    fn random_server(&mut self) -> NodeId {
         *self.random.choice(self.hosts.keys()).unwrap()
     }
 
@@ -213,7 +227,7 @@ impl EngineSimulation {
         newest.map(|(id, _)| id)
     }
 
-    fn term(&self) -> Option<Term> {
+    fn highest_term(&self) -> Option<Term> {
         let states = self.hosts.values().filter_map(SimulatedHost::state);
         states.map(|state| state.persistent.metadata.term).max()
     }
@@ -222,34 +236,40 @@ impl EngineSimulation {
         self.hosts.get_mut(&id).unwrap()
     }
 
-    fn pass_through_faults(&mut self) -> Result<(), SimulationViolation> {
+    /// Phase 1: injects and repairs random faults, often at the leader.
+    fn run_with_transient_faults(&mut self) -> Result<(), SimulationViolation> {
         for _ in 0..self.random.u8(2..8) {
-            let pause = self.random.u64(..6 * TIMEOUT);
+            let pause = self.random.u64(..6 * ELECTION_TIMEOUT);
             self.run_for(pause)?;
 
-            let server = self.leader().filter(|_| self.random.bool());
-            let server = server.unwrap_or_else(|| self.any_server());
-            match self
-                .random
-                .choice(PASSING_FAULTS)
-                .filter(|_| self.random.u8(..4) > 0)
-            {
-                Some(fault) => self.host(server).cause(fault),
-                None => self.host(server).mend(),
+            let server = match self.leader() {
+                Some(leader) if self.random.bool() => leader,
+                Some(_) | None => self.random_server(),
+            };
+            let fault = self.random.choice(TRANSIENT_FAULTS).unwrap();
+            if self.random.u8(..4) > 0 {
+                self.host(server).inject(fault);
+            } else {
+                self.host(server).repair();
             }
         }
-        self.run_for(6 * TIMEOUT)
+        self.run_for(6 * ELECTION_TIMEOUT)
     }
 
+    /// Phase 2: repairs all servers, and runs until each of them serves.
     fn catch_up(&mut self) -> Result<(), SimulationViolation> {
-        self.hosts.values_mut().for_each(SimulatedHost::mend);
-        let before: Vec<u64> = self.hosts.values().map(SimulatedHost::restores).collect();
-        let term = self.term();
+        self.hosts.values_mut().for_each(SimulatedHost::repair);
+        let restores_before: Vec<u64> = self.hosts.values().map(SimulatedHost::restores).collect();
+        let term = self.highest_term();
         let served = self.await_service(&self.hosts.keys().copied().collect());
 
         // Only the leader keeps its log for followers, so each new one can cost a further restore.
-        let is_bounded = self.has_cache && self.term() == term;
-        let mut hosts = self.hosts.iter().zip(before).filter(|_| is_bounded);
+        let is_bounded = self.has_cache && self.highest_term() == term;
+        if !is_bounded {
+            return served;
+        }
+
+        let mut hosts = self.hosts.iter().zip(restores_before);
         match hosts.find(|((_, host), before)| host.restores() > before + 2) {
             Some(((id, _), _)) => Err(SimulationViolation::Restores(*id)),
             None => served,
@@ -265,10 +285,10 @@ impl EngineSimulation {
             if waiting.is_empty() {
                 return Ok(());
             }
-            if self.now > since + PATIENCE {
+            if self.now > since + PROGRESS_DEADLINE {
                 return Err(SimulationViolation::NoProgress(waiting));
             }
-            self.run_for(TIMEOUT)?;
+            self.run_for(ELECTION_TIMEOUT)?;
         }
     }
 
@@ -282,34 +302,36 @@ impl EngineSimulation {
             .collect();
         for (id, snapshot) in before {
             while self.hosts[&id].snapshot() == snapshot {
-                if self.now > since + PATIENCE {
+                if self.now > since + PROGRESS_DEADLINE {
                     return Err(SimulationViolation::NoSnapshot(id));
                 }
-                self.run_for(TIMEOUT)?;
+                self.run_for(ELECTION_TIMEOUT)?;
             }
         }
         Ok(())
     }
 
-    /// The servers' own logs fill their disks. A follower with a fault can make the leader keep its entries.
+    /// Phase 3: the servers' own logs fill their disks. A follower with a fault can make the leader keep
+    /// its entries.
     fn fill_disks(&mut self) -> Result<(), SimulationViolation> {
         self.hosts.values_mut().for_each(SimulatedHost::tighten_disk);
         let mut healthy: BTreeSet<NodeId> = self.hosts.keys().copied().collect();
-        let server = self.any_server();
+        let server = self.random_server();
         if self.leader() != Some(server) {
             let fault = self.random.choice([
                 InjectedHostFault::HangingDisk,
                 InjectedHostFault::HangingSnapshots,
                 InjectedHostFault::FullDisk,
             ]);
-            self.host(server).cause(fault.unwrap());
+            self.host(server).inject(fault.unwrap());
             healthy.remove(&server);
         }
 
         self.await_room(&healthy)
     }
 
-    /// No server finishes a snapshot, while clients that heed no warning fill the logs.
+    /// Phase 3, alternative: no server finishes a snapshot, while clients ignore all warnings and fill the
+    /// logs.
     fn outlast_snapshots(&mut self) -> Result<(), SimulationViolation> {
         let fault = self
             .random
@@ -320,63 +342,66 @@ impl EngineSimulation {
             .unwrap();
         for host in self.hosts.values_mut() {
             host.tighten_disk();
-            host.cause(fault);
+            host.inject(fault);
         }
-        self.run_for(120 * TIMEOUT)?;
+        self.run_for(120 * ELECTION_TIMEOUT)?;
 
         // After a power failure, the next leader has a long log to replay.
         let is_power_cut = self.random.bool();
         for host in self.hosts.values_mut() {
             if is_power_cut {
-                host.cause(InjectedHostFault::Down);
+                host.inject(InjectedHostFault::Down);
             }
             host.end_faults();
         }
         self.await_room(&self.hosts.keys().copied().collect())
     }
 
+    /// Runs until the healthy servers serve, with clients that stop writing while a disk is short.
     fn await_room(&mut self, healthy: &BTreeSet<NodeId>) -> Result<(), SimulationViolation> {
-        self.heeded.clone_from(healthy);
-        self.run_for(40 * TIMEOUT)?;
+        self.watched_disks.clone_from(healthy);
+        self.run_for(40 * ELECTION_TIMEOUT)?;
         self.await_service(healthy)
             .map_err(|violation| match self.short_disks() {
                 short if short.is_empty() => violation,
                 short => SimulationViolation::DiskStaysShort(short),
             })?;
 
-        self.heeded.clear();
+        self.watched_disks.clear();
         self.catch_up()
     }
 
-    /// A minority has faults for ever, and an operator tries to remove any server.
+    /// Phase 4: a minority has faults forever, and an operator tries to remove any server.
     fn lose_minority(&mut self) -> Result<(), SimulationViolation> {
         let mut healthy: BTreeSet<NodeId> = self.hosts.keys().copied().collect();
         for _ in 0..self.hosts.len() / 2 {
-            let (server, fault) = (self.any_server(), self.random.choice(PASSING_FAULTS).unwrap());
-            self.host(server).cause(fault);
+            let server = self.random_server();
+            let fault = self.random.choice(TRANSIENT_FAULTS).unwrap();
+            self.host(server).inject(fault);
             healthy.remove(&server);
         }
-        self.run_for(12 * TIMEOUT)?;
+        self.run_for(12 * ELECTION_TIMEOUT)?;
 
-        // No guard can know that a server which still stores entries will stop.
-        let stored = |own: &Self| -> Vec<_> {
-            let faulty = own.hosts.iter().filter(|(id, _)| !healthy.contains(id));
+        // No safeguard can know that a server which still stores entries will stop. So the operator acts only
+        // if the faulty servers store none.
+        let durable_indices = |simulation: &Self| -> Vec<_> {
+            let faulty = simulation.hosts.iter().filter(|(id, _)| !healthy.contains(id));
             faulty
                 .map(|(_, host)| host.state().map(|state| state.volatile.durability.through))
                 .collect()
         };
-        let before = stored(self);
-        self.run_for(4 * TIMEOUT)?;
-        let is_trouble_visible = stored(self) == before;
+        let before = durable_indices(self);
+        self.run_for(4 * ELECTION_TIMEOUT)?;
+        let is_trouble_visible = durable_indices(self) == before;
 
-        let removed = self.any_server();
-        if let Some(leader) = self.leader().filter(|_| is_trouble_visible) {
+        let removed = self.random_server();
+        if is_trouble_visible && let Some(leader) = self.leader() {
             let id = self.clients.next_id();
             let request = ClientRequest::Reconfigure(MembershipChange::Remove(removed));
             self.host(leader).submit(NodeInput::Request { id, request });
-            self.run_for(4 * TIMEOUT)?;
+            self.run_for(4 * ELECTION_TIMEOUT)?;
             if !matches!(
-                self.clients.other_answer(id),
+                self.clients.untracked_answer(id),
                 Some(ClientAnswer::ChangeRefused(_))
             ) {
                 healthy.remove(&removed);
@@ -385,7 +410,7 @@ impl EngineSimulation {
         self.await_service(&healthy)
     }
 
-    /// The logs of all followers fill, and then the leader dies.
+    /// Phase 4, alternative: the logs of all followers fill, and then the leader dies.
     fn fill_followers(&mut self) -> Result<(), SimulationViolation> {
         let Some(leader) = self.leader() else {
             return Ok(());
@@ -393,26 +418,27 @@ impl EngineSimulation {
         let followers: BTreeSet<NodeId> = self.hosts.keys().copied().filter(|id| *id != leader).collect();
         let fault = self.random.choice(FILLING_FAULTS).unwrap();
         for &id in &followers {
-            self.host(id).cause(fault);
+            self.host(id).inject(fault);
         }
-        self.run_for(10 * TIMEOUT)?;
-        self.host(leader).cause(InjectedHostFault::Down);
+        self.run_for(10 * ELECTION_TIMEOUT)?;
+        self.host(leader).inject(InjectedHostFault::Down);
 
         if self.has_cache && fault != InjectedHostFault::FullDisk {
             return self.await_service(&followers);
         }
+
         let since = self.now;
         while !followers.iter().any(|id| self.clients.has_read(*id, since)) {
-            if self.now > since + PATIENCE {
+            if self.now > since + PROGRESS_DEADLINE {
                 return Err(SimulationViolation::NoReads);
             }
-            self.run_for(TIMEOUT)?;
+            self.run_for(ELECTION_TIMEOUT)?;
         }
         Ok(())
     }
 
     fn run(&mut self) -> Result<(), SimulationViolation> {
-        self.pass_through_faults()?;
+        self.run_with_transient_faults()?;
         self.catch_up()?;
         self.await_snapshots()?;
         if self.random.u8(..3) == 0 {
@@ -462,12 +488,12 @@ fn a_leader_pauses_a_snapshot_that_a_follower_cannot_store_and_warns_once() {
     simulation.catch_up().unwrap();
     let leader = simulation.leader().unwrap();
     let follower = *simulation.hosts.keys().find(|id| **id != leader).unwrap();
-    simulation.host(follower).cause(InjectedHostFault::Down);
-    simulation.run_for(20 * TIMEOUT).unwrap();
+    simulation.host(follower).inject(InjectedHostFault::Down);
+    simulation.run_for(20 * ELECTION_TIMEOUT).unwrap();
 
-    simulation.host(follower).mend();
-    simulation.host(follower).cause(InjectedHostFault::FullDisk);
-    simulation.run_for(60 * TIMEOUT).unwrap();
+    simulation.host(follower).repair();
+    simulation.host(follower).inject(InjectedHostFault::FullDisk);
+    simulation.run_for(60 * ELECTION_TIMEOUT).unwrap();
 
     let attempts = simulation.host(follower).snapshot_failures().len();
     assert!((3..=8).contains(&attempts), "{attempts} attempts");

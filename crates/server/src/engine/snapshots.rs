@@ -38,17 +38,17 @@ impl SnapshotThread {
         name: String,
         messages: Sender<MailboxMessage>,
     ) -> io::Result<(Self, JoinHandle<()>)> {
-        let (jobs, received) = unbounded();
+        let (jobs, job_receiver) = unbounded();
         let is_stopping = Arc::new(AtomicBool::new(false));
-        let stop = Arc::clone(&is_stopping);
-        let work = move || work(&received, &messages, &stop);
+        let stop_flag = Arc::clone(&is_stopping);
+        let work = move || run_jobs(&job_receiver, &messages, &stop_flag);
         let thread = thread::Builder::new().name(name).spawn(work)?;
         Ok((Self { jobs, is_stopping }, thread))
     }
 
     /// Writes a snapshot of the state machine. If the thread has panicked, the job is dropped. The
     /// server reports the panic when it stops.
-    pub(crate) fn write(&self, job: SnapshotJob) {
+    pub(crate) fn write_snapshot(&self, job: SnapshotJob) {
         drop(self.jobs.send(SnapshotThreadJob::WriteSnapshot(job)));
     }
 
@@ -67,34 +67,42 @@ impl Drop for SnapshotThread {
 /// Limits the load on the disk: after [`PACE_BYTES`], the thread sleeps as long as they took.
 struct DiskPacer<'a> {
     is_stopping: &'a AtomicBool,
-    since: Instant,
-    bytes: usize,
+    /// When the last pause ended, or the job began.
+    last_pause: Instant,
+    bytes_since_pause: usize,
 }
 
 impl DiskPacer<'_> {
-    /// Counts the bytes of a part, and sleeps if it is time. Returns true if the thread must stop.
-    fn pause(&mut self, bytes: usize) -> bool {
-        self.bytes += bytes;
-        if self.bytes >= PACE_BYTES {
-            thread::sleep(self.since.elapsed().min(MAX_PAUSE));
-            (self.since, self.bytes) = (Instant::now(), 0);
+    /// Counts written bytes, and sleeps if a pause is due. Returns true if the thread must stop.
+    fn pace(&mut self, bytes: usize) -> bool {
+        self.bytes_since_pause += bytes;
+        if self.bytes_since_pause >= PACE_BYTES {
+            thread::sleep(self.last_pause.elapsed().min(MAX_PAUSE));
+            self.last_pause = Instant::now();
+            self.bytes_since_pause = 0;
         }
         self.is_stopping.load(Ordering::Relaxed)
     }
 }
 
-fn work(jobs: &Receiver<SnapshotThreadJob>, messages: &Sender<MailboxMessage>, is_stopping: &AtomicBool) {
+/// Runs jobs until the [`SnapshotThread`] is dropped, and sends their results to `messages`.
+fn run_jobs(jobs: &Receiver<SnapshotThreadJob>, messages: &Sender<MailboxMessage>, is_stopping: &AtomicBool) {
     let mut keeper = PieceKeeper::default();
-    for job in jobs.iter().take_while(|_| !is_stopping.load(Ordering::Relaxed)) {
+    for job in jobs {
+        if is_stopping.load(Ordering::Relaxed) {
+            return;
+        }
+
         let mut pacer = DiskPacer {
             is_stopping,
-            since: Instant::now(),
-            bytes: 0,
+            last_pause: Instant::now(),
+            bytes_since_pause: 0,
         };
         let result = match job {
-            SnapshotThreadJob::WriteSnapshot(job) => Some(MailboxMessage::SnapshotWritten(Box::new(
-                job.run_counting(|bytes| pacer.pause(bytes)),
-            ))),
+            SnapshotThreadJob::WriteSnapshot(job) => {
+                let written = job.run_counting(|bytes| pacer.pace(bytes));
+                Some(MailboxMessage::SnapshotWritten(Box::new(written)))
+            }
             SnapshotThreadJob::WritePiece(piece) => keeper
                 .keep(piece)
                 .map(|received| MailboxMessage::SnapshotReceived(Box::new(received))),

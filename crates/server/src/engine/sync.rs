@@ -13,11 +13,11 @@ use crate::engine::yielding;
 use crate::reporting::report::SyncTimeHistogram;
 
 /// A longer sync on the main thread would delay reads and answers to heartbeats.
-const QUICK: Duration = Duration::from_millis(20);
+const QUICK_SYNC: Duration = Duration::from_millis(20);
 /// The disk counts as quick after this number of quick syncs in a row.
-const STREAK: u32 = 32;
+const QUICK_STREAK: u32 = 32;
 
-/// The number of quick syncs in a row, up to [`STREAK`]. Only one thread syncs at a time.
+/// The number of quick syncs in a row, up to [`QUICK_STREAK`]. Only one thread syncs at a time.
 #[derive(Clone, Default)]
 pub(crate) struct QuickSyncStreak(Arc<AtomicU32>);
 
@@ -26,9 +26,10 @@ impl QuickSyncStreak {
         self.0.load(Ordering::Relaxed)
     }
 
-    fn note(&self, time: Duration) {
-        let length = if time < QUICK { self.length() + 1 } else { 0 };
-        self.0.store(length.min(STREAK), Ordering::Relaxed);
+    /// Extends the streak after a quick sync, and resets it after a slow one.
+    fn record_sync(&self, time: Duration) {
+        let length = if time < QUICK_SYNC { self.length() + 1 } else { 0 };
+        self.0.store(length.min(QUICK_STREAK), Ordering::Relaxed);
     }
 }
 
@@ -49,17 +50,17 @@ pub(crate) struct FinishedSyncReceiver<S: GroupSync> {
 impl<S: GroupSync + 'static> WalSyncer<S> {
     /// Creates a syncer without a thread.
     pub(crate) fn without_thread() -> (Self, FinishedSyncReceiver<S>) {
-        let finished_sync_receiver = FinishedSyncReceiver {
+        let finished_syncs = FinishedSyncReceiver {
             receiver: crossbeam_channel::never(),
             thread: None,
         };
-        (Self::MainThread, finished_sync_receiver)
+        (Self::MainThread, finished_syncs)
     }
 
     /// Creates a syncer with a thread.
     pub(crate) fn with_thread(
         name: String,
-        time: SyncTimeHistogram,
+        sync_times: SyncTimeHistogram,
     ) -> io::Result<(Self, FinishedSyncReceiver<S>)> {
         let (writes, pending) = unbounded();
         let (finished, receiver) = unbounded();
@@ -67,7 +68,7 @@ impl<S: GroupSync + 'static> WalSyncer<S> {
         let syncer = Self::SyncThread(writes, streak.clone());
         let thread = thread::Builder::new()
             .name(name)
-            .spawn(move || sync_all(&pending, &finished, &time, &streak))?;
+            .spawn(move || run_syncs(&pending, &finished, &sync_times, &streak))?;
         let thread = Some(thread);
         Ok((syncer, FinishedSyncReceiver { receiver, thread }))
     }
@@ -81,18 +82,19 @@ impl<S: GroupSync + 'static> WalSyncer<S> {
     pub(crate) fn is_quick(&self) -> bool {
         match self {
             Self::MainThread => true,
-            Self::SyncThread(_, streak) => streak.length() == STREAK,
+            Self::SyncThread(_, streak) => streak.length() == QUICK_STREAK,
         }
     }
 
-    /// Takes note of a sync that the main thread has made itself.
-    pub(crate) fn note_time(&self, time: Duration) {
+    /// Counts a sync on the main thread towards [`is_quick`](Self::is_quick).
+    pub(crate) fn record_main_thread_sync(&self, time: Duration) {
         if let Self::SyncThread(_, streak) = self {
-            streak.note(time);
+            streak.record_sync(time);
         }
     }
 
-    /// Syncs a write. Returns the result if it is known at once.
+    /// Syncs a write. Without a sync thread, returns the result. Otherwise it arrives in the
+    /// [`FinishedSyncReceiver`].
     pub(crate) fn sync(&self, pending: Pending<S>) -> Option<Finished<S>> {
         match self {
             Self::MainThread => Some(pending.sync()),
@@ -108,21 +110,22 @@ impl<S: GroupSync + 'static> WalSyncer<S> {
 
 /// Syncs writes until the channel is closed. A server that is stopping waits for all syncs, but not
 /// for their results.
-fn sync_all<S: GroupSync>(
+fn run_syncs<S: GroupSync>(
     pending: &Receiver<Pending<S>>,
     finished: &Sender<Finished<S>>,
-    time: &SyncTimeHistogram,
+    sync_times: &SyncTimeHistogram,
     streak: &QuickSyncStreak,
 ) {
     for first in yielding::messages(pending) {
         let group: Vec<_> = std::iter::once(first).chain(pending.try_iter()).collect();
         let begun = Instant::now();
-        let done = Pending::sync_all(group);
+        let result = Pending::sync_all(group);
         let elapsed = begun.elapsed();
-        time.record(elapsed);
-        streak.note(elapsed);
-        if let Some(done) = done {
-            drop(finished.send(done));
+
+        sync_times.record(elapsed);
+        streak.record_sync(elapsed);
+        if let Some(result) = result {
+            drop(finished.send(result));
         }
     }
 }

@@ -8,7 +8,7 @@ use raft_consensus::types::LocalTime;
 use crate::engine::clock::MonotonicClock;
 use crate::options::ServerOptions;
 
-/// Difference between the longest and the shortest election timeout, as a part of the shortest. It
+/// Difference between the longest and the shortest election timeout, as a fraction of the shortest. It
 /// must be much longer than a round trip, so that one server usually times out first. But a larger
 /// difference means that a cluster is longer without a leader after a crash.
 const TIMEOUT_SPREAD: f64 = 0.4;
@@ -16,10 +16,12 @@ const TIMEOUT_SPREAD: f64 = 0.4;
 /// The clock and the timers of a server.
 pub(crate) struct ServerTimers {
     clock: MonotonicClock,
+    /// The reading of `clock` at the start of the server.
     started: Duration,
     election_timeout: Duration,
     pub(crate) heartbeat_interval: Duration,
     gossip_interval: Duration,
+    /// This and the following fields are deadlines. `None` means that the timer is stopped.
     election: Option<Instant>,
     heartbeat: Option<Instant>,
     gossip: Instant,
@@ -33,6 +35,7 @@ pub(crate) enum ExpiredTimer {
     Election,
     Heartbeat,
     Gossip,
+    /// Set by [`ServerTimers::wake_within`].
     Waits,
 }
 
@@ -77,12 +80,13 @@ impl ServerTimers {
         };
     }
 
-    /// Sets when the node must check its waiting requests. An earlier time stays set, because the
-    /// node names the next one when it expires.
-    pub(crate) fn await_end_of_waits(&mut self, left: Duration) {
-        let due = Instant::now() + left;
-        if self.waits.is_none_or(|waits| due < waits) {
-            self.waits = Some(due);
+    /// Makes the main thread check its waiting requests after `delay` at the latest.
+    ///
+    /// An earlier deadline stays set, because the node names the next one when it expires.
+    pub(crate) fn wake_within(&mut self, delay: Duration) {
+        let deadline = Instant::now() + delay;
+        if self.waits.is_none_or(|waits| deadline < waits) {
+            self.waits = Some(deadline);
         }
     }
 
@@ -93,9 +97,9 @@ impl ServerTimers {
     }
 
     /// Returns when the next timer expires.
-    pub(crate) fn next(&self) -> Instant {
-        let running = self.election.into_iter().chain(self.heartbeat).chain(self.waits);
-        running.fold(self.gossip, Instant::min)
+    pub(crate) fn next_deadline(&self) -> Instant {
+        let deadlines = self.election.into_iter().chain(self.heartbeat).chain(self.waits);
+        deadlines.fold(self.gossip, Instant::min)
     }
 
     /// Returns a timer that has expired, and stops it. The gossip timer starts again.

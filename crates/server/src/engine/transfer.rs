@@ -20,40 +20,58 @@ pub(crate) struct LeaderSuccessor {
 impl LeaderSuccessor {
     /// Selects the most up-to-date voter, and prefers voters that answer. Returns `None` if there
     /// is no other voter, or if this server is not the leader.
-    pub(crate) fn of(state: &State, now: LocalTime, heartbeat_interval: Duration) -> Option<Self> {
-        Self::ranked(state, now, heartbeat_interval, |_, progress| progress.heard)
-    }
-
-    /// The same for a leader that can't serve. Of equal voters, the one after `own` has its turn. Otherwise
-    /// two full servers could pass the leadership back and forth, and never to a healthy one.
-    pub(crate) fn in_turn(
-        own: NodeId,
+    pub(crate) fn most_up_to_date(
         state: &State,
         now: LocalTime,
         heartbeat_interval: Duration,
     ) -> Option<Self> {
-        Self::ranked(state, now, heartbeat_interval, |id, _| (id > own, Reverse(id)))
+        Self::select(state, now, heartbeat_interval, |_, progress| progress.heard)
     }
 
-    fn ranked<R: Ord>(
+    /// Like [`most_up_to_date`](Self::most_up_to_date), for a leader that can't serve.
+    ///
+    /// Among equal voters, it selects the next ID after `leader_id`, in a circle. Otherwise two full servers
+    /// could pass the leadership back and forth, and never to a healthy one.
+    pub(crate) fn next_in_rotation(
+        leader_id: NodeId,
         state: &State,
         now: LocalTime,
         heartbeat_interval: Duration,
-        rank: impl Fn(NodeId, &Progress) -> R,
+    ) -> Option<Self> {
+        Self::select(state, now, heartbeat_interval, |id, _| {
+            (id > leader_id, Reverse(id))
+        })
+    }
+
+    /// Selects a voter by reachability, then by match index, then by the highest `tie_breaker`.
+    fn select<R: Ord>(
+        state: &State,
+        now: LocalTime,
+        heartbeat_interval: Duration,
+        tie_breaker: impl Fn(NodeId, &Progress) -> R,
     ) -> Option<Self> {
         let Role::Leader(leader) = &state.role else {
             return None;
         };
+
         let is_reachable = |progress: &Progress| {
             // `heard` is also set when the leadership begins. Only a match proves that the voter
             // has answered.
             let limit = heartbeat_interval * MISSED_HEARTBEATS;
             progress.matched > LogIndex::GENESIS && now.since(progress.heard) <= limit
         };
-        let voters = leader.peers.iter();
-        let voters = voters.filter(|(id, _)| state.configuration().is_voter(**id));
-        let (&id, best) = voters
-            .max_by_key(|(id, progress)| (is_reachable(progress), progress.matched, rank(**id, progress)))?;
+
+        let voters = leader
+            .peers
+            .iter()
+            .filter(|(id, _)| state.configuration().is_voter(**id));
+        let (&id, best) = voters.max_by_key(|(id, progress)| {
+            (
+                is_reachable(progress),
+                progress.matched,
+                tie_breaker(**id, progress),
+            )
+        })?;
         let is_reachable = is_reachable(best);
         Some(Self { id, is_reachable })
     }
@@ -78,11 +96,14 @@ impl ShutdownTransfer {
         heartbeat_interval: Duration,
         election_timeout: Duration,
     ) -> Option<Self> {
-        let successor = LeaderSuccessor::of(state, now, heartbeat_interval)?;
-        let target = successor.is_reachable.then_some(successor.id)?;
+        let successor = LeaderSuccessor::most_up_to_date(state, now, heartbeat_interval)?;
+        if !successor.is_reachable {
+            return None;
+        }
+
         let answer_timeout = heartbeat_interval * MISSED_HEARTBEATS;
         Some(Self {
-            target,
+            target: successor.id,
             begun: now,
             answer_timeout,
             election_timeout,
@@ -94,6 +115,7 @@ impl ShutdownTransfer {
         let Role::Leader(leader) = &state.role else {
             return true;
         };
+
         let waited = now.since(self.begun);
         let target = leader.peers.get(&self.target);
         let is_silent = target.is_none_or(|target| target.heard <= self.begun);

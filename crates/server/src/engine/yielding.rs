@@ -1,8 +1,8 @@
-//! Waiting for another thread.
+//! Waits for another thread by spinning, then yielding, then sleeping.
 //!
 //! The next input often comes within microseconds, and waking a thread costs more than a step. So a
-//! thread lets others run before it sleeps. But beside a busy program, each yield gives a whole time
-//! slice away, while a sleeping thread is woken at once. So a thread stops yielding when that is slow.
+//! thread yields before it sleeps. But beside a busy program, each yield gives a whole time slice away,
+//! while a sleeping thread is woken at once. So after a slow yield, a thread pauses its yielding.
 
 use std::cell::RefCell;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -12,18 +12,18 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, never, select};
 
 /// How often a thread yields before it sleeps.
 const YIELDS: usize = 4;
-/// Before that, it spins for 1, 2, 4 and more rounds, this number of times.
+/// How often a thread spins before it yields. The spins last 1, 2, 4 and more rounds.
 const SPINS: u32 = 7;
 /// A yield of this length has given away a time slice.
-const SLOW: Duration = Duration::from_millis(1);
-/// After this number of quick yields, a slow one is taken for an accident.
-const CALM: u32 = 64;
-/// The first pause. Each further slow yield multiplies it by [`GROWTH`].
+const SLOW_YIELD: Duration = Duration::from_millis(1);
+/// After this number of quick yields, a slow one counts as an outlier, and gets the shortest pause.
+const QUICK_YIELDS_TO_RESET: u32 = 64;
+/// The first pause in yielding. Each further slow yield multiplies it by [`PAUSE_GROWTH`].
 const PAUSE_MIN: Duration = Duration::from_millis(2);
 const PAUSE_MAX: Duration = Duration::from_secs(1);
-const GROWTH: u32 = 8;
+const PAUSE_GROWTH: u32 = 8;
 /// The number of entries from which a write is large.
-const MANY: usize = 8;
+const LARGE_WRITE_ENTRIES: usize = 8;
 
 /// The number of large writes in this process, whose threads share the cores.
 static LARGE_WRITES: AtomicU32 = AtomicU32::new(0);
@@ -32,11 +32,12 @@ thread_local! {
     static HISTORY: RefCell<ThreadYieldHistory> = RefCell::default();
 }
 
-/// How the yields of a thread have gone.
+/// The recent yields of a thread. They decide whether it keeps yielding.
 #[derive(Default)]
 struct ThreadYieldHistory {
     /// The number of yields since the last slow one.
-    quick: u32,
+    quick_yields: u32,
+    /// Length of the last pause.
     pause: Duration,
     paused_until: Option<Instant>,
     /// [`LARGE_WRITES`] when this history began.
@@ -48,24 +49,25 @@ impl ThreadYieldHistory {
         self.paused_until.is_some_and(|until| now < until)
     }
 
-    fn note_yield(&mut self, begun: Instant, ended: Instant) {
-        if ended - begun < SLOW {
-            self.quick = self.quick.saturating_add(1);
+    /// Counts a quick yield, or begins a pause after a slow one.
+    fn record_yield(&mut self, begun: Instant, ended: Instant) {
+        if ended - begun < SLOW_YIELD {
+            self.quick_yields = self.quick_yields.saturating_add(1);
             return;
         }
 
-        self.pause = if self.quick < CALM {
-            (self.pause * GROWTH).clamp(PAUSE_MIN, PAUSE_MAX)
+        self.pause = if self.quick_yields < QUICK_YIELDS_TO_RESET {
+            (self.pause * PAUSE_GROWTH).clamp(PAUSE_MIN, PAUSE_MAX)
         } else {
             PAUSE_MIN
         };
         self.paused_until = Some(ended + self.pause);
-        self.quick = 0;
+        self.quick_yields = 0;
     }
 }
 
-/// Yields a few times, until `look` finds something. Does nothing while yields are slow.
-pub(crate) fn poll<T>(mut look: impl FnMut() -> Option<T>) -> Option<T> {
+/// Yields a few times, until `try_take` returns a value. Returns `None` at once during a pause.
+pub(crate) fn poll<T>(mut try_take: impl FnMut() -> Option<T>) -> Option<T> {
     let large_writes = LARGE_WRITES.load(Ordering::Relaxed);
     if HISTORY.with_borrow(|history| history.large_writes != large_writes) {
         HISTORY.set(ThreadYieldHistory {
@@ -82,32 +84,37 @@ pub(crate) fn poll<T>(mut look: impl FnMut() -> Option<T>) -> Option<T> {
 
         std::thread::yield_now();
         let begun = std::mem::replace(&mut now, Instant::now());
-        HISTORY.with_borrow_mut(|history| history.note_yield(begun, now));
-        if let Some(found) = look() {
-            return Some(found);
+        HISTORY.with_borrow_mut(|history| history.record_yield(begun, now));
+        if let Some(value) = try_take() {
+            return Some(value);
         }
     }
     None
 }
 
-/// Call this for each write to a disk. If it has many entries, the time of slow yields went to the server's
-/// own clients. All threads then try again, because being woken for each input would make the batches small.
-pub(crate) fn note_write(entries: usize) {
-    if entries >= MANY {
+/// Records a write to a disk. A large write ends the pauses of all threads.
+///
+/// It shows that the time of slow yields went to the server's own clients. Yielding is then worth it, because
+/// being woken for each input would make the batches small.
+pub(crate) fn record_write(entries: usize) {
+    if entries >= LARGE_WRITE_ENTRIES {
         LARGE_WRITES.fetch_add(1, Ordering::Relaxed);
     }
 }
 
-/// Like [`Receiver::recv_timeout`], which yields however slow that is.
+/// Replaces [`Receiver::recv_timeout`], which yields even while yields are slow.
 pub(crate) fn receive<T>(channel: &Receiver<T>, timeout: Duration) -> Result<T, RecvTimeoutError> {
-    let look = || channel.try_recv().ok();
+    let try_take = || channel.try_recv().ok();
     for spin in 0..SPINS {
-        if let Some(message) = look() {
+        if let Some(message) = try_take() {
             return Ok(message);
         }
-        (0..1 << spin).for_each(|_| std::hint::spin_loop());
+        for _ in 0..1 << spin {
+            std::hint::spin_loop();
+        }
     }
-    if let Some(message) = poll(look) {
+
+    if let Some(message) = poll(try_take) {
         return Ok(message);
     }
 
@@ -130,13 +137,14 @@ mod tests {
 
     const SLICE: Duration = Duration::from_millis(4);
 
-    /// Wants to yield every 10 µs. Returns the share of the time in slow yields, and that in pauses.
-    fn shares(is_slow: impl Fn(u32) -> bool) -> (f64, f64) {
+    /// Simulates a thread that tries to yield every 10 µs. Returns its shares of time in slow yields and in
+    /// pauses.
+    fn slow_and_paused_shares(is_slow: impl Fn(u32) -> bool) -> (f64, f64) {
         let step = Duration::from_micros(10);
         let begun = Instant::now();
         let mut now = begun;
         let mut history = ThreadYieldHistory::default();
-        let mut lost = Duration::ZERO;
+        let mut slow_time = Duration::ZERO;
         let mut paused = Duration::ZERO;
 
         for round in 0..1_000_000 {
@@ -146,23 +154,23 @@ mod tests {
                 continue;
             }
             let length = if is_slow(round) { SLICE } else { Duration::ZERO };
-            history.note_yield(now, now + length);
+            history.record_yield(now, now + length);
             now += length;
-            lost += length;
+            slow_time += length;
         }
         (
-            lost.div_duration_f64(now - begun),
+            slow_time.div_duration_f64(now - begun),
             paused.div_duration_f64(now - begun),
         )
     }
 
     #[test]
-    fn busy_cores_cost_little_time_and_accidents_few_yields() {
-        assert!(shares(|_| true).0 < 0.01);
-        assert!(shares(|round| round % 10 == 0).0 < 0.01);
-        assert!(shares(|round| round % 10_000 == 0).1 < 0.03);
+    fn yielding_pauses_on_busy_cores_but_hardly_after_rare_slow_yields() {
+        assert!(slow_and_paused_shares(|_| true).0 < 0.01);
+        assert!(slow_and_paused_shares(|round| round % 10 == 0).0 < 0.01);
+        assert!(slow_and_paused_shares(|round| round % 10_000 == 0).1 < 0.03);
         assert!(
-            shares(|round| round < 100_000).1 < 0.2,
+            slow_and_paused_shares(|round| round < 100_000).1 < 0.2,
             "the cores are free again"
         );
     }

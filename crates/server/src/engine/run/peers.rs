@@ -1,4 +1,7 @@
-//! The way of other servers' messages into the node. Their senders must be who they claim to be.
+//! Checks the identity of other servers before their messages reach the node.
+//!
+//! A sender may belong to another cluster, or have lost its folder and with it its votes and entries. This
+//! server may have lost its own folder, too. [`crate::identity`] explains how each case is detected.
 
 use std::collections::BTreeSet;
 
@@ -18,14 +21,14 @@ use crate::reporting::status::Status;
 use crate::storage::real::RealDisk;
 use crate::wire::{HelloFault, WireError};
 
-/// A server's knowledge of the others. A restart loses all of it but an [alarm].
+/// The state of the checks. A restart loses all of it, except for a stored [alarm].
 pub(crate) struct PeerIdentityChecks {
     pub(super) newcomers: ClusterIdMismatchFilter,
     inquiry: LostFolderInquiry,
-    /// The voters that have taken part, but whose last message was blank.
-    emptied: BTreeSet<NodeId>,
+    /// The voters that have taken part, but whose last message was [blank](lost_folder::is_blank).
+    emptied_voters: BTreeSet<NodeId>,
     /// The index of the configuration whose voters have been greeted.
-    greeted: Option<LogIndex>,
+    greeted_configuration: Option<LogIndex>,
     needs_distinct_addresses: bool,
     /// The directory for an alarm. `None` for a server in memory, and once an alarm is stored.
     alarm_disk: Option<RealDisk>,
@@ -44,8 +47,8 @@ impl PeerIdentityChecks {
                 node.state().configuration(),
                 options.election_timeout,
             ),
-            emptied: BTreeSet::new(),
-            greeted: None,
+            emptied_voters: BTreeSet::new(),
+            greeted_configuration: None,
             needs_distinct_addresses: options.needs_distinct_addresses,
             alarm_disk: disk,
         }
@@ -53,14 +56,16 @@ impl PeerIdentityChecks {
 }
 
 impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
-    /// Passes a message to the node. Returns the reason if it is of another founding.
+    /// Passes a message to the node, unless a check drops or holds it.
+    ///
+    /// Returns `Some` if the sender belongs to another cluster. The caller then closes the link.
     pub(super) fn receive(
         &mut self,
-        found: ClusterId,
+        senders_cluster: ClusterId,
         message: Inbound<Envelope>,
     ) -> Result<Option<WireError>, EngineError> {
-        // This comes first, because the next step can store the sender's number.
-        let Some(mut message) = self.check_own_folder(found, message)? else {
+        // This comes first, because the next step can store the sender's cluster ID.
+        let Some(mut message) = self.filter_for_lost_folder(senders_cluster, message)? else {
             return Ok(None);
         };
 
@@ -71,48 +76,66 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
 
         let log = &self.node.state().persistent.log;
-        if !self.founding.admit(found, &message.get().message, log)? {
+        let is_admitted = self
+            .founding
+            .admit(senders_cluster, &message.get().message, log)?;
+        if !is_admitted {
             let expected = self.cluster();
+            let fault = HelloFault::Cluster {
+                found: senders_cluster,
+                expected,
+            };
             return Ok(Some(WireError {
                 offset: 0,
-                fault: HelloFault::Cluster { found, expected }.into(),
+                fault: fault.into(),
             }));
         }
-        if !self.check_senders_folder(found, message.get())? || !self.check_senders_address(message.get()) {
+
+        if !self.admit_senders_folder(senders_cluster, message.get())? {
+            return Ok(None);
+        }
+        if !self.admit_senders_address(message.get()) {
             return Ok(None);
         }
 
+        // A new member does not know the cluster ID until it has entry 1. It may only send what it needs to
+        // get that entry.
         let receiver = (self.node.state(), self.node.routes());
         if self.founding.is_settled() {
-            if found == self.cluster() {
+            if senders_cluster == self.cluster() {
                 self.peers.newcomers.note_settled(message.get().from, self.now);
-            } else if !self.peers.newcomers.screen(message.get_mut(), receiver, self.now) {
-                return Ok(None);
+            } else {
+                let is_allowed = self.peers.newcomers.screen(message.get_mut(), receiver, self.now);
+                if !is_allowed {
+                    return Ok(None);
+                }
             }
         }
+
         let cluster = self.node.settings().cluster;
         self.on_peer_message(NodeInput::Receive { cluster, message })?;
         self.check_for_contradiction();
         Ok(None)
     }
 
-    /// The same for a message without a link that could be closed.
-    pub(super) fn receive_or_report(
+    /// Like [`receive`](Self::receive), but only reports a refusal, because there is no link to close.
+    pub(super) fn receive_without_link(
         &mut self,
-        found: ClusterId,
+        senders_cluster: ClusterId,
         message: Inbound<Envelope>,
     ) -> Result<(), EngineError> {
         let from = Some(message.get().from);
-        if let Some(error) = self.receive(found, message)? {
+        if let Some(error) = self.receive(senders_cluster, message)? {
             self.reporter
                 .link_closed(self.links.note(None, from, error), self.observer);
         }
         Ok(())
     }
 
+    /// Receives the messages that have waited for the [`LostFolderInquiry`], once it is over.
     pub(super) fn receive_held_messages(&mut self) -> Result<(), EngineError> {
-        for (found, message) in self.peers.inquiry.release(self.now) {
-            self.receive_or_report(found, message)?;
+        for (senders_cluster, message) in self.peers.inquiry.release(self.now) {
+            self.receive_without_link(senders_cluster, message)?;
         }
         Ok(())
     }
@@ -130,6 +153,8 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             .alert(OperatorAlert::Contradiction(leader), self.now, self.observer);
     }
 
+    /// Writes an alarm to the directory, unless one is stored already.
+    ///
     /// A failure must not stop the server, because a restart would then erase the alarm. The leader's next
     /// message causes another attempt.
     fn store_alarm(&mut self, alarm: DataLossAlarm) {
@@ -145,6 +170,7 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
     }
 
+    /// Returns the cluster ID, as far as this server knows it.
     pub(super) fn cluster(&self) -> ClusterId {
         self.founding.cluster(&self.node.state().persistent.log)
     }
@@ -153,72 +179,87 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         self.node.state().persistent.metadata.term
     }
 
-    /// Returns the message, unless it is a notice or must wait for the end of the inquiry.
-    fn check_own_folder(
+    /// Fails if the message proves that this server has lost its folder.
+    ///
+    /// Otherwise returns the message, unless it is a [notice](lost_folder::notice) or must wait for the end
+    /// of the inquiry.
+    fn filter_for_lost_folder(
         &mut self,
-        found: ClusterId,
+        senders_cluster: ClusterId,
         message: Inbound<Envelope>,
     ) -> Result<Option<Inbound<Envelope>>, LostFolderEvidence> {
-        let (own, envelope) = (self.mailbox.node, message.get());
-        let is_foreign = self.founding.is_settled() && found != self.cluster();
-        if is_foreign || envelope.to != own {
+        let own_id = self.mailbox.node;
+        let envelope = message.get();
+        let is_foreign = self.founding.is_settled() && senders_cluster != self.cluster();
+        if is_foreign || envelope.to != own_id {
             return Ok(Some(message));
         }
 
         if lost_folder::is_notice(envelope) {
-            if lost_folder::is_blank(self.term(), self.cluster(), found) {
+            if lost_folder::is_blank(self.term(), self.cluster(), senders_cluster) {
                 let witness = envelope.from;
-                let failure = LostFolderEvidence { own, witness };
-                self.store_alarm(failure.alarm());
-                return Err(failure);
+                let evidence = LostFolderEvidence { own: own_id, witness };
+                self.store_alarm(evidence.alarm());
+                return Err(evidence);
             }
             return Ok(None);
         }
 
+        // A server without a term first asks its peers whether it has taken part before.
         if self.term() > Term::default() || self.peers.inquiry.admit(envelope, self.now) {
             return Ok(Some(message));
         }
-        self.peers.inquiry.hold(found, message, self.now);
+        self.peers.inquiry.hold(senders_cluster, message, self.now);
         Ok(None)
     }
 
-    /// Returns false if the message must be dropped. So does the next function.
-    fn check_senders_folder(&mut self, found: ClusterId, envelope: &Envelope) -> Result<bool, EngineError> {
-        let (from, cluster) = (envelope.from, self.cluster());
-        // Without a number, the sender can be a founder of any cluster.
-        let has_number = self.founding.is_settled() || cluster != ClusterId::default();
-        if !has_number || !self.node.state().configuration().is_voter(from) {
+    /// Returns false if the sender is a voter that has lost its folder. Its message must be dropped, and it
+    /// gets a notice. Also records which voters have taken part in this cluster.
+    fn admit_senders_folder(
+        &mut self,
+        senders_cluster: ClusterId,
+        envelope: &Envelope,
+    ) -> Result<bool, EngineError> {
+        let from = envelope.from;
+        let cluster = self.cluster();
+
+        // Without a cluster ID, the sender can be a founder of any cluster.
+        let has_cluster_id = self.founding.is_settled() || cluster != ClusterId::default();
+        if !has_cluster_id || !self.node.state().configuration().is_voter(from) {
             return Ok(true);
         }
 
-        if lost_folder::is_blank(envelope.term, found, cluster) {
+        if lost_folder::is_blank(envelope.term, senders_cluster, cluster) {
             if self.addresses.has_taken_part(from) {
                 self.node.send_gossip(self.now, from, lost_folder::notice(from));
-                self.peers.emptied.insert(from);
+                self.peers.emptied_voters.insert(from);
                 self.reporter
                     .alert(OperatorAlert::EmptyVoter(from), self.now, self.observer);
                 return Ok(false);
             }
-        } else if found == cluster {
-            self.peers.emptied.remove(&from);
+        } else if senders_cluster == cluster {
+            self.peers.emptied_voters.remove(&from);
             self.addresses
                 .note_taking_part(from, self.timers.heartbeat_interval)?;
         }
         Ok(true)
     }
 
+    /// Returns false if the message must be dropped because its sender shares an address with a voter.
+    ///
     /// A learner at the address of an older voter must not catch up, and so become a voter. Only one of the
     /// two could ever run.
-    fn check_senders_address(&mut self, envelope: &Envelope) -> bool {
-        let (learner, members) = (envelope.from, self.node.state().configuration());
+    fn admit_senders_address(&mut self, envelope: &Envelope) -> bool {
+        let learner = envelope.from;
+        let members = self.node.state().configuration();
         if !self.peers.needs_distinct_addresses || !members.learners.contains(&learner) {
             return true;
         }
 
         let address_of = |id| self.node.routes().address_of(id);
-        let is_twin =
+        let has_same_address =
             |voter: &&NodeId| address_of(learner).is_some() && address_of(**voter) == address_of(learner);
-        let Some(&voter) = members.voters.range(..learner).find(is_twin) else {
+        let Some(&voter) = members.voters.range(..learner).find(has_same_address) else {
             return true;
         };
         self.reporter.alert(
@@ -226,26 +267,32 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
             self.now,
             self.observer,
         );
-        // It can still say that it has moved.
+
+        // The learner can still say that it has moved.
         matches!(envelope.message, Message::Gossip(_))
     }
 
-    /// Asks the peers if they know this server, or lets them know it. Followers hardly talk to each other.
+    /// Sends the gossip by which servers detect a lost folder.
+    ///
+    /// A server without a term asks its peers whether they know it. Any other server introduces itself to the
+    /// voters of each new configuration, because followers hardly talk to each other.
     pub(super) fn greet_peers(&mut self) {
         if self.term() == Term::default() {
             for peer in self.peers.inquiry.take_questions(self.now) {
                 self.node.greet(self.now, peer);
             }
             if let Some(left) = self.peers.inquiry.time_to_next_question(self.now) {
-                self.timers.await_end_of_waits(left);
+                self.timers.wake_within(left);
             }
             return;
         }
 
         let (index, members) = self.node.state().persistent.log.latest_configuration();
-        if !self.founding.is_settled() || self.peers.greeted.replace(*index) == Some(*index) {
+        if !self.founding.is_settled() || self.peers.greeted_configuration == Some(*index) {
             return;
         }
+        self.peers.greeted_configuration = Some(*index);
+
         for voter in members.voters_beside(self.mailbox.node) {
             if !self.addresses.has_taken_part(voter) && self.node.routes().address_of(voter).is_some() {
                 self.node.greet(self.now, voter);
@@ -253,10 +300,13 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         }
     }
 
-    /// A stranger can have the ID of a healthy follower. So only a silent one counts as emptied.
+    /// Marks the voters that have lost their folders in `status`.
+    ///
+    /// A server of another cluster can have the ID of a healthy follower. So only a silent follower is
+    /// marked.
     pub(super) fn mark_emptied_peers(&self, status: &mut Status) {
         for peer in &mut status.peers {
-            if self.peers.emptied.contains(&peer.id)
+            if self.peers.emptied_voters.contains(&peer.id)
                 && peer.heard >= self.node.settings().raft.election_timeout
             {
                 peer.lost_data.get_or_insert(peer.matched);

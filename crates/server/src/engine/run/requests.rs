@@ -1,4 +1,7 @@
-//! The way of client requests into the node.
+//! Passes client requests to the node.
+//!
+//! Commands are collected, and proposed together. A write may wait for room ([`admission`]), and any request
+//! but a transfer may wait for the end of a leadership transfer.
 
 use std::time::Duration;
 
@@ -16,7 +19,7 @@ use crate::network::transport::Transport;
 use crate::node::{ClientAnswer, NodeInput, StateQuery};
 
 /// While writers wait, the thread looks for room at least this often.
-const RETRY: Duration = Duration::from_millis(5);
+const ADMISSION_RETRY_INTERVAL: Duration = Duration::from_millis(5);
 
 impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Collects a command, so that commands that arrive together are proposed together.
@@ -25,8 +28,9 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         self.commands.push(command);
     }
 
-    pub(super) fn collect_commands(&mut self, stream: StreamId, first: u64, mut commands: Vec<Bytes>) {
-        let tokens = first..first + commands.len() as u64;
+    /// Collects commands of a stream. Their tokens count up from `first_token`.
+    pub(super) fn collect_commands(&mut self, stream: StreamId, first_token: u64, mut commands: Vec<Bytes>) {
+        let tokens = first_token..first_token + commands.len() as u64;
         self.open_requests
             .add_all(tokens.map(|token| ReplyChannel::Stream(stream, token)));
         if self.commands.is_empty() {
@@ -38,50 +42,64 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Proposes the collected commands. No other request came after the first of them, so their IDs
     /// are consecutive.
-    pub(super) fn absorb_commands(&mut self) -> Result<(), EngineError> {
+    pub(super) fn propose_collected_commands(&mut self) -> Result<(), EngineError> {
         if self.commands.is_empty() {
             return Ok(());
         }
         let commands = std::mem::take(&mut self.commands);
-        let first = self.open_requests.last_of(commands.len());
+        let first = self.open_requests.first_of_newest(commands.len());
         self.submit(NodeInput::ProposeMany { first, commands })
     }
 
+    /// Handles a client request other than a plain command.
     pub(super) fn on_request(
         &mut self,
         request: EngineRequest,
         reply: ReplyChannel,
     ) -> Result<(), EngineError> {
-        self.absorb_commands()?;
+        // The collected commands came earlier, and must have the newest IDs when they are proposed.
+        self.propose_collected_commands()?;
+
         let id = self.open_requests.add(reply);
-        self.absorb(match request {
-            EngineRequest::Client(request @ ClientRequest::Transfer(_)) => NodeInput::Request { id, request },
-            EngineRequest::Client(request) => return self.submit(NodeInput::Request { id, request }),
+        match request {
+            EngineRequest::Client(request @ ClientRequest::Transfer(_)) => {
+                self.absorb(NodeInput::Request { id, request })
+            }
+            EngineRequest::Client(request) => self.submit(NodeInput::Request { id, request }),
             EngineRequest::Verified(command) => {
                 let request = ClientRequest::ProposeIn(command);
-                return self.submit_substituted(NodeInput::Request { id, request });
+                self.submit_substituted(NodeInput::Request { id, request })
             }
             EngineRequest::Read(way, query) => match self.reads.admit(query, &self.node) {
-                Ok(query) => return self.submit(NodeInput::Read { id, way, query }),
+                Ok(query) => self.submit(NodeInput::Read { id, way, query }),
                 Err(refusal) => {
                     self.effects.answers.push((id, ClientAnswer::Refused(refusal)));
-                    return Ok(());
+                    Ok(())
                 }
             },
-            EngineRequest::StepDown => match self.successor() {
-                Ok(target) => NodeInput::Request {
-                    id,
-                    request: ClientRequest::Transfer(target),
-                },
+            EngineRequest::StepDown => match self.choose_successor() {
+                Ok(target) => {
+                    let request = ClientRequest::Transfer(target);
+                    self.absorb(NodeInput::Request { id, request })
+                }
                 Err(refusal) => {
-                    let answer = (id, ClientAnswer::TransferRefused(refusal));
-                    self.effects.answers.push(answer);
-                    return Ok(());
+                    self.effects
+                        .answers
+                        .push((id, ClientAnswer::TransferRefused(refusal)));
+                    Ok(())
                 }
             },
-        })
+        }
     }
 
+    /// Starts a leadership transfer that no client has asked for. The answer is discarded.
+    pub(super) fn request_transfer(&mut self, target: NodeId) -> Result<(), EngineError> {
+        let (unused_sender, _) = oneshot::channel();
+        let transfer = EngineRequest::Client(ClientRequest::Transfer(target));
+        self.on_request(transfer, ReplyChannel::Once(unused_sender))
+    }
+
+    /// Queues a query to this server's state machine, or refuses it if too many reads wait.
     pub(super) fn on_local_read(&mut self, query: StateQuery, sender: oneshot::Sender<ClientAnswer>) {
         let admitted = match query {
             StateQuery::Bytes(bytes) => self.reads.admit(bytes, &self.node).map(StateQuery::Bytes),
@@ -98,9 +116,10 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
     /// Passes a message to the node. At a leader, a forwarded write waits for room like any other.
     pub(super) fn on_peer_message(&mut self, mut message: NodeInput<S>) -> Result<(), EngineError> {
         self.node.substitute_commands(&mut message);
-        let accepts = matches!(&self.node.state().role, Role::Leader(leader) if leader.transfer.is_none());
-        match admission::bytes_of(&message) {
-            Some(bytes) if accepts => self.queue_writer(message, bytes),
+        let accepts_writes =
+            matches!(&self.node.state().role, Role::Leader(leader) if leader.transfer.is_none());
+        match admission::log_bytes_of(&message) {
+            Some(bytes) if accepts_writes => self.queue_writer(message, bytes),
             Some(_) | None => self.absorb(message),
         }
     }
@@ -112,8 +131,8 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
 
     /// Passes on the writers for which there is room, and refuses those that can't wait.
     fn admit_writers(&mut self) -> Result<(), EngineError> {
-        let is_closed = self.handover_time_left().is_some();
-        while let Some((request, verdict)) = self.admission.next(&self.node, self.now, is_closed) {
+        let is_paused = self.handover_time_left().is_some();
+        while let Some((request, verdict)) = self.admission.next_verdict(&self.node, self.now, is_paused) {
             match verdict {
                 AdmissionVerdict::Admitted => self.absorb(request)?,
                 AdmissionVerdict::Refused(reason) => {
@@ -131,10 +150,13 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         self.submit_substituted(request)
     }
 
+    /// Like [`submit`](Self::submit), for a request whose commands need no further substitution.
     fn submit_substituted(&mut self, request: NodeInput<S>) -> Result<(), EngineError> {
-        if let Some(bytes) = admission::bytes_of(&request) {
+        if let Some(bytes) = admission::log_bytes_of(&request) {
             return self.queue_writer(request, bytes);
         }
+
+        // A new request must not overtake the held ones.
         if self.handover.is_holding() || self.handover_time_left().is_some() {
             self.handover.hold(request);
             return Ok(());
@@ -142,52 +164,66 @@ impl<M: StateMachine, S: GroupSync + 'static, T: Transport> Engine<M, S, T> {
         self.absorb(request)
     }
 
+    /// Returns how long requests may wait for a leadership transfer, or `None` if they must not wait.
+    ///
     /// A server that stops, or that does not forward, could only refuse the requests later.
     fn handover_time_left(&self) -> Option<Duration> {
         let can_forward = self.node.settings().raft.reroute && self.transfer.is_none();
-        self.handover
-            .time_left(self.node.state(), self.now)
-            .filter(|_| can_forward)
+        if !can_forward {
+            return None;
+        }
+        self.handover.time_left(self.node.state(), self.now)
     }
 
-    pub(super) fn release_held(&mut self) -> Result<(), EngineError> {
+    /// Passes on the writes that have room now, and the requests that waited for a transfer that is over.
+    pub(super) fn release_waiting_requests(&mut self) -> Result<(), EngineError> {
         self.admission.end_batch();
         if !self.admission.is_empty() {
             self.admit_writers()?;
-            self.timers.await_end_of_waits(RETRY);
+            self.timers.wake_within(ADMISSION_RETRY_INTERVAL);
         }
-        if self.admission.take_step_down(&self.node, self.now)
-            && let Some(successor) = LeaderSuccessor::in_turn(
-                self.mailbox.node,
-                self.node.state(),
-                self.now,
-                self.timers.heartbeat_interval,
-            )
-        {
-            let (unused, _) = oneshot::channel();
-            let transfer = EngineRequest::Client(ClientRequest::Transfer(successor.id));
-            self.on_request(transfer, ReplyChannel::Once(unused))?;
-        }
+        self.step_down_if_unable_to_serve()?;
 
         if let Some(left) = self.handover_time_left() {
-            self.timers.await_end_of_waits(left);
+            self.timers.wake_within(left);
             return Ok(());
         }
-        while let Some(request) = self.handover.release() {
+        while let Some(request) = self.handover.take_oldest() {
             self.absorb(request)?;
         }
         Ok(())
     }
 
+    /// Transfers the leadership if this leader's own disk or memory keeps the cluster from serving.
+    fn step_down_if_unable_to_serve(&mut self) -> Result<(), EngineError> {
+        let must_step_down = self.admission.take_step_down(&self.node, self.now);
+        if !must_step_down {
+            return Ok(());
+        }
+
+        let successor = LeaderSuccessor::next_in_rotation(
+            self.mailbox.node,
+            self.node.state(),
+            self.now,
+            self.timers.heartbeat_interval,
+        );
+        match successor {
+            Some(successor) => self.request_transfer(successor.id),
+            None => Ok(()),
+        }
+    }
+
     /// Returns the next leader if this server steps down. A follower must not forward such a
     /// request, because another server would step down.
-    fn successor(&self) -> Result<NodeId, TransferRefusal> {
+    fn choose_successor(&self) -> Result<NodeId, TransferRefusal> {
         let role = &self.node.state().role;
         if !matches!(role, Role::Leader(_)) {
             let leader = role.leader();
             return Err(TransferRefusal::NotLeader { leader });
         }
-        let successor = LeaderSuccessor::of(self.node.state(), self.now, self.timers.heartbeat_interval);
+
+        let successor =
+            LeaderSuccessor::most_up_to_date(self.node.state(), self.now, self.timers.heartbeat_interval);
         let successor = successor.ok_or(TransferRefusal::NoSuchTarget)?;
         Ok(successor.id)
     }

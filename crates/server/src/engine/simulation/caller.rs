@@ -9,12 +9,12 @@ use raft_consensus::types::{ClientRequest, ProposalId, SerialNumber, SessionComm
 
 use super::clients::SimulatedClients;
 use super::host::SimulatedNodeInput;
-use super::machine::{command_of, count_in};
-use super::{SimulationViolation, TIMEOUT};
+use super::machine::{decode_count, encode_command};
+use super::{ELECTION_TIMEOUT, SimulationViolation};
 use crate::machine::SessionRefusal;
 use crate::node::{ClientAnswer, NodeInput};
 
-const SESSION_TIMEOUT: Duration = Duration::from_millis(20 * TIMEOUT);
+const SESSION_TIMEOUT: Duration = Duration::from_millis(20 * ELECTION_TIMEOUT);
 
 #[derive(Default)]
 pub(super) struct SimulatedSessionClient {
@@ -22,9 +22,15 @@ pub(super) struct SimulatedSessionClient {
     /// The command that has no answer yet. Its serial number is the number of its request.
     command: Option<SessionCommand>,
     /// When that command was first sent.
-    since: u64,
-    /// The last attempt, and its time.
-    attempt: Option<(ProposalId, u64)>,
+    first_sent: u64,
+    /// The attempt that waits for its answer.
+    attempt: Option<Attempt>,
+}
+
+#[derive(Clone, Copy)]
+struct Attempt {
+    id: ProposalId,
+    sent: u64,
 }
 
 /// The leader has given a command this time, at some moment from `sent` to `answered`.
@@ -37,7 +43,7 @@ pub(super) struct CommandTimestampSample {
 
 impl SimulatedSessionClient {
     /// Returns the next request, unless an attempt is under way.
-    pub(super) fn request(
+    pub(super) fn next_request(
         &mut self,
         clients: &mut SimulatedClients,
         now: u64,
@@ -60,25 +66,29 @@ impl SimulatedSessionClient {
                     session,
                     serial,
                     acknowledged: serial,
-                    command: command_of(id.number())?,
+                    command: encode_command(id.number())?,
                 };
-                self.since = now;
+                self.first_sent = now;
                 ClientRequest::ProposeIn(self.command.insert(command).clone())
             }
         };
-        self.attempt = Some((id, now));
+        self.attempt = Some(Attempt { id, sent: now });
         Some(NodeInput::Request { id, request })
     }
 
     /// Takes the answer to the last attempt. A repeated command must get the answer of its first execution.
-    pub(super) fn check(
+    pub(super) fn check_answer(
         &mut self,
         clients: &SimulatedClients,
         now: u64,
         random: &mut Rng,
     ) -> Result<Option<CommandTimestampSample>, SimulationViolation> {
-        self.attempt.take_if(|(_, sent)| now > *sent + 4 * TIMEOUT);
-        let Some(answer) = self.attempt.and_then(|(id, _)| clients.other_answer(id)) else {
+        self.attempt
+            .take_if(|attempt| now > attempt.sent + 4 * ELECTION_TIMEOUT);
+        let Some(answer) = self
+            .attempt
+            .and_then(|attempt| clients.untracked_answer(attempt.id))
+        else {
             return Ok(None);
         };
         self.attempt = None;
@@ -93,10 +103,10 @@ impl SimulatedSessionClient {
             } => *self = Self::default(),
             ClientAnswer::Done { answer, .. } => {
                 let request = self.command.take().unwrap().serial.number();
-                let execution = count_in(answer).and_then(|count| clients.execution(count, request));
+                let execution = decode_count(answer).and_then(|count| clients.execution(count, request));
                 return Ok(Some(CommandTimestampSample {
                     time: execution.ok_or(SimulationViolation::WrongResult(request))?.time,
-                    sent: self.since,
+                    sent: self.first_sent,
                     answered: now,
                 }));
             }

@@ -6,16 +6,16 @@ use raft_consensus::ReadWay;
 use raft_consensus::types::{NodeId, ProposalId};
 
 use super::host::SimulatedNodeInput;
-use super::machine::{CommandExecution, EXECUTIONS, command_of, count_in};
-use super::{SimulationViolation, TIMEOUT};
+use super::machine::{CommandExecution, EXECUTIONS, decode_count, encode_command};
+use super::{ELECTION_TIMEOUT, SimulationViolation};
 use crate::node::{ClientAnswer, NodeInput};
 
 struct PendingOperation {
     server: NodeId,
     since: u64,
     is_write: bool,
-    /// The number of commands that an earlier answer has shown.
-    seen: u64,
+    /// The highest count in any answer before this operation began. A lower answer would be stale.
+    min_count: u64,
 }
 
 #[derive(Default)]
@@ -24,12 +24,13 @@ pub(super) struct SimulatedClients {
     history: BTreeMap<u64, CommandExecution>,
     executed: BTreeSet<u64>,
     refused: BTreeSet<u64>,
-    seen: u64,
+    /// The highest count of commands in any answer so far.
+    highest_count: u64,
     last_id: u64,
     open: BTreeMap<ProposalId, PendingOperation>,
-    /// For a server and a kind of request, when the last one began that succeeded in good time.
+    /// By server and `is_write`: the start of the last operation that succeeded in good time.
     successes: BTreeMap<(NodeId, bool), u64>,
-    other_answers: BTreeMap<ProposalId, ClientAnswer>,
+    untracked_answers: BTreeMap<ProposalId, ClientAnswer>,
 }
 
 impl SimulatedClients {
@@ -38,14 +39,18 @@ impl SimulatedClients {
         ProposalId::new(self.last_id)
     }
 
-    pub(super) fn request(&mut self, server: NodeId, now: u64, is_write: bool) -> SimulatedNodeInput {
+    pub(super) fn new_request(&mut self, server: NodeId, now: u64, is_write: bool) -> SimulatedNodeInput {
         let id = self.next_id();
-        let command = if is_write { command_of(id.number()) } else { None };
+        let command = if is_write {
+            encode_command(id.number())
+        } else {
+            None
+        };
         let operation = PendingOperation {
             server,
             since: now,
             is_write: command.is_some(),
-            seen: self.seen,
+            min_count: self.highest_count,
         };
         self.open.insert(id, operation);
 
@@ -60,8 +65,9 @@ impl SimulatedClients {
         }
     }
 
-    /// Demands one order of the commands on all servers, no stale answer, and no effect of a refused write.
-    pub(super) fn check(
+    /// Checks for one order of the commands on all servers, no stale answer, and no effect of a refused
+    /// write.
+    pub(super) fn check_answers(
         &mut self,
         answers: Vec<(ProposalId, ClientAnswer)>,
         now: u64,
@@ -72,19 +78,19 @@ impl SimulatedClients {
 
         for (id, answer) in answers {
             let Some(operation) = self.open.remove(&id) else {
-                self.other_answers.insert(id, answer);
+                self.untracked_answers.insert(id, answer);
                 continue;
             };
             let request = id.number();
             let is_right = match answer {
                 ClientAnswer::Done { answer, .. } | ClientAnswer::Read { answer, .. } => {
-                    let count = count_in(&answer).ok_or(SimulationViolation::WrongResult(request))?;
-                    self.seen = self.seen.max(count);
-                    if now - operation.since <= 2 * TIMEOUT {
+                    let count = decode_count(&answer).ok_or(SimulationViolation::WrongResult(request))?;
+                    self.highest_count = self.highest_count.max(count);
+                    if now - operation.since <= 2 * ELECTION_TIMEOUT {
                         self.successes
                             .insert((operation.server, operation.is_write), operation.since);
                     }
-                    count >= operation.seen
+                    count >= operation.min_count
                         && (!operation.is_write || self.execution(count, request).is_some())
                 }
                 ClientAnswer::Unknown => true,
@@ -116,12 +122,13 @@ impl SimulatedClients {
         }
 
         let is_right = match self.history.insert(count, execution) {
-            Some(elsewhere) => elsewhere == execution,
+            Some(earlier) => earlier == execution,
             None => self.executed.insert(request) && !self.refused.contains(&request),
         };
-        is_right
-            .then_some(())
-            .ok_or(SimulationViolation::WrongResult(request))
+        if !is_right {
+            return Err(SimulationViolation::WrongResult(request));
+        }
+        Ok(())
     }
 
     /// Returns command number `count`, if it came from this request.
@@ -131,15 +138,17 @@ impl SimulatedClients {
             .filter(|execution| execution.request == request)
     }
 
-    /// Returns the answer to a request that did not come from [`request`](Self::request).
-    pub(super) fn other_answer(&self, id: ProposalId) -> Option<&ClientAnswer> {
-        self.other_answers.get(&id)
+    /// Returns the answer to a request that did not come from [`new_request`](Self::new_request).
+    pub(super) fn untracked_answer(&self, id: ProposalId) -> Option<&ClientAnswer> {
+        self.untracked_answers.get(&id)
     }
 
+    /// True if a read at `server` that began after `since` has succeeded in good time.
     pub(super) fn has_read(&self, server: NodeId, since: u64) -> bool {
         self.successes.get(&(server, false)) > Some(&since)
     }
 
+    /// True if both a read and a write have succeeded in that way.
     pub(super) fn has_served(&self, server: NodeId, since: u64) -> bool {
         self.has_read(server, since) && self.successes.get(&(server, true)) > Some(&since)
     }

@@ -16,7 +16,7 @@ use raft_consensus::types::{
 use raft_consensus::{Compaction, NoopObserver, Role, State, TimerChange};
 
 use super::machine::{IS_UPGRADED, UpgradableCounter};
-use super::{SimulationViolation, TIMEOUT};
+use super::{ELECTION_TIMEOUT, SimulationViolation};
 use crate::engine::admission::{self, AdmissionVerdict, WriteAdmission};
 use crate::engine::deferring::DeferringWal;
 use crate::engine::transfer::LeaderSuccessor;
@@ -32,7 +32,7 @@ use crate::{ServerOptions, Typed};
 const MEMORY_LIMIT: u64 = 64 << 10;
 const KEPT_FOR_FOLLOWERS: u64 = 256 << 10;
 const VOLUME_BYTES: u64 = 8 << 20;
-const HEARTBEAT: u64 = TIMEOUT / 10;
+const HEARTBEAT: u64 = ELECTION_TIMEOUT / 10;
 
 type SimulatedHostWal = DeferringWal<SimulatedDisk>;
 pub(super) type SimulatedNodeInput = NodeInput<SimulatedHostWal>;
@@ -52,7 +52,7 @@ pub(super) enum InjectedHostFault {
     HangingSnapshots,
 }
 
-/// Properties of a server that are no faults.
+/// Properties of a server that are not faults.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct SimulatedHostProperties {
     pub(super) has_cache: bool,
@@ -89,22 +89,22 @@ struct SimulatedProcess {
     inputs: Vec<SimulatedNodeInput>,
     election: Option<u64>,
     heartbeat: Option<u64>,
-    syncs: Vec<Pending<SimulatedHostWal>>,
-    syncing: Option<(u64, Vec<Pending<SimulatedHostWal>>)>,
-    working: Option<(u64, Worked<Typed<UpgradableCounter>>)>,
-    jobs: VecDeque<SimulatedSnapshotJob>,
+    queued_syncs: Vec<Pending<SimulatedHostWal>>,
+    running_sync: Option<(u64, Vec<Pending<SimulatedHostWal>>)>,
+    running_work: Option<(u64, Worked<Typed<UpgradableCounter>>)>,
+    snapshot_jobs: VecDeque<SimulatedSnapshotJob>,
     keeper: PieceKeeper,
     reads: VecDeque<LogIndex>,
 }
 
-fn local(ticks: u64) -> LocalTime {
+fn local_time(ticks: u64) -> LocalTime {
     LocalTime::default().after(Duration::from_millis(ticks))
 }
 
 impl SimulatedHost {
     pub(super) fn new(id: NodeId, count: u64, properties: SimulatedHostProperties, random: Rng) -> Self {
         let mut options = ServerOptions::new(id, Address::new("unused").unwrap());
-        options.election_timeout = Duration::from_millis(TIMEOUT);
+        options.election_timeout = Duration::from_millis(ELECTION_TIMEOUT);
         options.heartbeat_interval = Duration::from_millis(HEARTBEAT);
         options.memory_limit = Some(MEMORY_LIMIT);
         options.limits.compaction = Compaction::of(None, Some(MEMORY_LIMIT / 4), 16);
@@ -156,16 +156,16 @@ impl SimulatedHost {
         let shortage = self
             .process
             .as_ref()
-            .and_then(|process| process.node.shortage(local(now)));
+            .and_then(|process| process.node.shortage(local_time(now)));
         shortage == Some(Shortage::Disk)
     }
 
     /// Runs the application's code in this server's version from now on.
-    pub(super) fn enter(&self) {
+    pub(super) fn activate_version(&self) {
         IS_UPGRADED.set(self.is_upgraded);
     }
 
-    fn has(&self, fault: InjectedHostFault) -> bool {
+    fn has_fault(&self, fault: InjectedHostFault) -> bool {
         self.faults.contains(&fault)
     }
 
@@ -176,7 +176,7 @@ impl SimulatedHost {
         }
     }
 
-    pub(super) fn cause(&mut self, fault: InjectedHostFault) {
+    pub(super) fn inject(&mut self, fault: InjectedHostFault) {
         self.faults.insert(fault);
         if fault == InjectedHostFault::Down {
             self.disk = self.with_disk(|disk| disk.clone());
@@ -201,14 +201,16 @@ impl SimulatedHost {
         self.faults.clear();
     }
 
-    pub(super) fn mend(&mut self) {
+    /// Ends the faults, and removes the limit of the disk.
+    pub(super) fn repair(&mut self) {
         self.end_faults();
         self.with_disk(|disk| disk.set_capacity(None));
     }
 
     pub(super) fn receive(&mut self, envelope: Envelope) {
-        if !self.has(InjectedHostFault::CutOff) {
-            let (cluster, message) = (self.options.cluster, Inbound::received(envelope));
+        if !self.has_fault(InjectedHostFault::CutOff) {
+            let cluster = self.options.cluster;
+            let message = Inbound::received(envelope);
             self.submit(NodeInput::Receive { cluster, message });
         }
     }
@@ -221,9 +223,10 @@ impl SimulatedHost {
 
     /// Returns the messages that leave the server, and its answers to clients.
     pub(super) fn tick(&mut self, now: u64) -> Result<(Vec<Envelope>, HostAnswers), SimulationViolation> {
-        if self.has(InjectedHostFault::Down) {
+        if self.has_fault(InjectedHostFault::Down) {
             return Ok((Vec::new(), Vec::new()));
         }
+
         let free = self.with_disk(|disk| {
             disk.capacity()
                 .unwrap_or(VOLUME_BYTES)
@@ -231,7 +234,7 @@ impl SimulatedHost {
         });
         self.free_bytes.store(free, Ordering::Relaxed);
 
-        self.enter();
+        self.activate_version();
         let id = self.options.id;
         let stopped = |error: Box<dyn Error>| SimulationViolation::Stopped(id, error.to_string());
         let mut process = self
@@ -245,11 +248,10 @@ impl SimulatedHost {
         });
         self.step(&mut process, now).map_err(stopped)?;
 
-        let sent = process
-            .effects
-            .sent
-            .drain(..)
-            .filter(|_| !self.has(InjectedHostFault::CutOff));
+        if self.has_fault(InjectedHostFault::CutOff) {
+            process.effects.sent.clear();
+        }
+        let sent = process.effects.sent.drain(..);
         let sent = sent.map(|sent| sent.message.into_inner()).collect();
         let answers = std::mem::take(&mut process.effects.answers);
         let bytes = bytes_in_memory(&process.node.state().persistent.log);
@@ -277,12 +279,14 @@ impl SimulatedHost {
             .properties
             .has_cache
             .then(|| EntryCache::keeping(KEPT_FOR_FOLLOWERS));
-        let cached = cache
-            .as_ref()
-            .map_or(u64::MAX, |_| self.options.budget().cached(&self.options.limits));
+        let cached = if cache.is_some() {
+            self.options.budget().cached(&self.options.limits)
+        } else {
+            u64::MAX
+        };
         let (store, content, _) = DeferringWal::open(self.disk.clone(), volume, &settings, cached)?;
         let (mut node, effects) = Node::with_store(settings, store, content, Typed::default())?;
-        node.host(&self.options, cache);
+        node.configure_as_real_server(&self.options, cache);
 
         let mut process = SimulatedProcess {
             node,
@@ -291,10 +295,10 @@ impl SimulatedHost {
             inputs: Vec::new(),
             election: None,
             heartbeat: None,
-            syncs: Vec::new(),
-            syncing: None,
-            working: None,
-            jobs: VecDeque::new(),
+            queued_syncs: Vec::new(),
+            running_sync: None,
+            running_work: None,
+            snapshot_jobs: VecDeque::new(),
             keeper: PieceKeeper::default(),
             reads: VecDeque::new(),
         };
@@ -303,28 +307,28 @@ impl SimulatedHost {
     }
 
     fn step(&mut self, process: &mut SimulatedProcess, now: u64) -> Result<(), Box<dyn Error>> {
-        if !self.has(InjectedHostFault::HangingDisk) {
-            self.use_disk(process, now)?;
+        if !self.has_fault(InjectedHostFault::HangingDisk) {
+            self.run_disk_threads(process, now)?;
         }
-        if let Some((_, worked)) = process.working.take_if(|(due, _)| *due <= now) {
+        if let Some((_, worked)) = process.running_work.take_if(|(due, _)| *due <= now) {
             let effects = &mut process.effects;
             process
                 .node
-                .take_back(local(now), worked, effects, &mut NoopObserver)?;
+                .take_back(local_time(now), worked, effects, &mut NoopObserver)?;
         }
         process.expire_timers(now);
-        process.admit_inputs(local(now))?;
+        process.admit_inputs(local_time(now))?;
         process
             .node
-            .act(local(now), &mut process.effects, &mut NoopObserver)?;
+            .act(local_time(now), &mut process.effects, &mut NoopObserver)?;
 
-        self.begin_work(process, now);
+        self.run_apply_thread(process, now);
         let effects = &mut process.effects;
         process
-            .syncs
+            .queued_syncs
             .extend(effects.write.take().map(|(_, pending)| pending));
         process
-            .jobs
+            .snapshot_jobs
             .extend(effects.pieces.drain(..).map(SimulatedSnapshotJob::Piece));
         process.reads.extend(process.node.take_reads());
         self.snapshot_failures.extend(effects.snapshot_failure.take());
@@ -336,7 +340,7 @@ impl SimulatedHost {
 
     fn set_timers(&mut self, process: &mut SimulatedProcess, now: u64) {
         let effects = &mut process.effects;
-        let timeout = TIMEOUT + self.random.u64(..TIMEOUT * 4 / 10);
+        let timeout = ELECTION_TIMEOUT + self.random.u64(..ELECTION_TIMEOUT * 4 / 10);
         let timers = [
             (effects.election.take(), &mut process.election, timeout),
             (effects.heartbeat.take(), &mut process.heartbeat, HEARTBEAT),
@@ -349,64 +353,66 @@ impl SimulatedHost {
     }
 
     /// Does the work of the threads for syncs, snapshots and reads.
-    fn use_disk(&mut self, process: &mut SimulatedProcess, now: u64) -> Result<(), Box<dyn Error>> {
-        if let Some((_, group)) = process.syncing.take_if(|(due, _)| *due <= now) {
+    fn run_disk_threads(&mut self, process: &mut SimulatedProcess, now: u64) -> Result<(), Box<dyn Error>> {
+        if let Some((_, group)) = process.running_sync.take_if(|(due, _)| *due <= now) {
             process
                 .inputs
                 .extend(Pending::sync_all(group).map(NodeInput::Synced));
         }
-        let time = if self.has(InjectedHostFault::SlowDisk) {
-            TIMEOUT / 4
+        let disk_delay = if self.has_fault(InjectedHostFault::SlowDisk) {
+            ELECTION_TIMEOUT / 4
         } else {
             1
         };
-        if process.syncing.is_none() && !process.syncs.is_empty() {
-            process.syncing = Some((now + time, std::mem::take(&mut process.syncs)));
+        if process.running_sync.is_none() && !process.queued_syncs.is_empty() {
+            process.running_sync = Some((now + disk_delay, std::mem::take(&mut process.queued_syncs)));
         }
 
-        if !now.is_multiple_of(time) {
+        if !now.is_multiple_of(disk_delay) {
             return Ok(());
         }
         if let Some(first) = process.reads.pop_front() {
             let read = process.node.store().log_reader().unwrap().read(first);
             process.node.on_entries_read(first, read)?;
         }
-        if !self.has(InjectedHostFault::HangingSnapshots) && self.random.bool() {
-            process
-                .inputs
-                .extend(process.jobs.pop_front().and_then(|job| match job {
-                    SimulatedSnapshotJob::Snapshot(job) => Some(NodeInput::SnapshotWritten(
-                        job.run(|| self.has(InjectedHostFault::FailingSnapshots)),
-                    )),
-                    SimulatedSnapshotJob::Piece(job) => {
-                        process.keeper.keep(job).map(NodeInput::SnapshotReceived)
-                    }
-                }));
+
+        let runs_snapshot_job = !self.has_fault(InjectedHostFault::HangingSnapshots) && self.random.bool();
+        if runs_snapshot_job && let Some(job) = process.snapshot_jobs.pop_front() {
+            let result = match job {
+                SimulatedSnapshotJob::Snapshot(job) => {
+                    let written = job.run(|| self.has_fault(InjectedHostFault::FailingSnapshots));
+                    Some(NodeInput::SnapshotWritten(written))
+                }
+                SimulatedSnapshotJob::Piece(job) => process.keeper.keep(job).map(NodeInput::SnapshotReceived),
+            };
+            process.inputs.extend(result);
         }
         Ok(())
     }
 
     /// Does the work of the apply thread. The node gets the result later.
-    fn begin_work(&mut self, process: &mut SimulatedProcess, now: u64) {
+    fn run_apply_thread(&mut self, process: &mut SimulatedProcess, now: u64) {
         if process
             .node
             .is_snapshot_made(&mut Context::from_waker(Waker::noop()))
         {
             let job = process.node.write_snapshot(&mut process.effects);
-            process.jobs.extend(job.map(SimulatedSnapshotJob::Snapshot));
+            process
+                .snapshot_jobs
+                .extend(job.map(SimulatedSnapshotJob::Snapshot));
         }
 
         let Some(work) = process.node.take_work() else {
             return;
         };
-        let is_slow = self.has(InjectedHostFault::SlowMachine);
+        let is_slow = self.has_fault(InjectedHostFault::SlowMachine);
         let worked = work.run_while(|| !is_slow);
-        let mut time = if is_slow { TIMEOUT / 10 } else { 1 };
+        let mut time = if is_slow { ELECTION_TIMEOUT / 10 } else { 1 };
         if worked.is_restore() {
             self.restores += 1;
             time = self.properties.restore_time;
         }
-        process.working = Some((now + time, worked));
+        process.running_work = Some((now + time, worked));
     }
 }
 
@@ -418,7 +424,12 @@ impl SimulatedProcess {
         if self.heartbeat.take_if(|due| *due <= now).is_some() {
             self.inputs.push(NodeInput::HeartbeatTimeout);
         }
-        if self.effects.waits_due.take_if(|due| *due <= local(now)).is_some() {
+        if self
+            .effects
+            .waits_due
+            .take_if(|due| *due <= local_time(now))
+            .is_some()
+        {
             self.inputs.push(NodeInput::EndWaits);
         }
     }
@@ -429,20 +440,20 @@ impl SimulatedProcess {
             .absorb(now, input, &mut self.effects, &mut NoopObserver)?)
     }
 
-    /// Follows `Engine::submit`, `Engine::on_peer_message` and `Engine::release_held`.
+    /// Follows `Engine::submit`, `Engine::on_peer_message` and `Engine::release_waiting_requests`.
     fn admit_inputs(&mut self, now: LocalTime) -> Result<(), Box<dyn Error>> {
         for input in std::mem::take(&mut self.inputs) {
-            let accepts =
+            let accepts_writes =
                 matches!(&self.node.state().role, Role::Leader(leader) if leader.transfer.is_none());
             let is_message = matches!(input, NodeInput::Receive { .. });
-            match admission::bytes_of(&input).filter(|_| accepts || !is_message) {
-                Some(bytes) => self.admission.add(input, bytes, now),
-                None => self.absorb(now, input)?,
+            match admission::log_bytes_of(&input) {
+                Some(bytes) if accepts_writes || !is_message => self.admission.add(input, bytes, now),
+                Some(_) | None => self.absorb(now, input)?,
             }
         }
 
         self.admission.end_batch();
-        while let Some((request, verdict)) = self.admission.next(&self.node, now, false) {
+        while let Some((request, verdict)) = self.admission.next_verdict(&self.node, now, false) {
             match verdict {
                 AdmissionVerdict::Admitted => self.absorb(now, request)?,
                 AdmissionVerdict::Refused(reason) => {
@@ -453,14 +464,15 @@ impl SimulatedProcess {
         }
 
         if self.admission.take_step_down(&self.node, now)
-            && let Some(successor) = LeaderSuccessor::in_turn(
+            && let Some(successor) = LeaderSuccessor::next_in_rotation(
                 self.node.settings().raft.id,
                 self.node.state(),
                 now,
                 Duration::from_millis(HEARTBEAT),
             )
         {
-            let (id, request) = (ProposalId::new(0), ClientRequest::Transfer(successor.id));
+            let id = ProposalId::new(0);
+            let request = ClientRequest::Transfer(successor.id);
             self.absorb(now, NodeInput::Request { id, request })?;
         }
         Ok(())

@@ -122,8 +122,8 @@ impl Machine for UpgradableCounter {
     }
 }
 
-/// Returns `None` if the command is refused.
-pub(super) fn command_of(request: u64) -> Option<Bytes> {
+/// Returns the command of a request, or `None` if the encoder refuses it.
+pub(super) fn encode_command(request: u64) -> Option<Bytes> {
     let command = UpgradableCounter(CounterFields(
         request,
         UntaggedTestNumber::of(request),
@@ -133,6 +133,6 @@ pub(super) fn command_of(request: u64) -> Option<Bytes> {
 }
 
 /// Reads the answer to a command, or to the query `count`.
-pub(super) fn count_in(answer: &[u8]) -> Option<u64> {
+pub(super) fn decode_count(answer: &[u8]) -> Option<u64> {
     Typed::<UpgradableCounter>::decode(answer.strip_prefix(b"count=").unwrap_or(answer)).ok()
 }
