@@ -17,7 +17,7 @@ use crate::server::{Server, ServerError, ServerFailure};
 use crate::storage::real::RealDisk;
 
 /// File that marks a cluster directory, and records the founders.
-const CLUSTER: &str = "cluster";
+const CLUSTER_FILE: &str = "cluster";
 
 /// Interval between checks for a leader.
 const LEADER_CHECK_INTERVAL: Duration = Duration::from_millis(5);
@@ -76,20 +76,28 @@ impl Cluster {
         directory: &Path,
         machine: impl Fn() -> M,
     ) -> Result<Self, ClusterError> {
-        found(servers, directory).map_err(ClusterError::Directory)?;
+        found_in_directory(servers, directory).map_err(ClusterError::Directory)?;
         let network = LocalNetwork::new();
         Self::start(servers, |options, _| {
             let address = options.address.clone();
-            let own = directory.join(address.text());
-            Server::start(&options, Begin::Continue, &own, machine(), |mailbox| {
-                network.connect(address, mailbox);
-                network.clone()
-            })
+            let server_directory = directory.join(address.text());
+            Server::start(
+                &options,
+                Begin::Continue,
+                &server_directory,
+                machine(),
+                |mailbox| {
+                    network.connect(address, mailbox);
+                    network.clone()
+                },
+            )
         })
     }
 
-    /// Starts `servers` servers with the function `start`. It gets the options of each server, and
-    /// the [`Begin`] value that founds the cluster.
+    /// Starts `servers` servers with your own function, for example to change their options.
+    ///
+    /// `start` is called once for each server, with its options and the [`Begin`] value that founds the
+    /// cluster.
     ///
     /// # Errors
     ///
@@ -100,14 +108,14 @@ impl Cluster {
     ) -> Result<Self, ClusterError> {
         let started = first_nodes(servers).map(|node| {
             let begin = Begin::Found(Configuration::of_voters(first_nodes(servers)));
-            start(options_of(node, servers), begin).map_err(|source| ClusterError::Server { node, source })
+            start(local_options(node, servers), begin).map_err(|source| ClusterError::Server { node, source })
         });
         Ok(Self {
             servers: started.collect::<Result<_, _>>()?,
         })
     }
 
-    /// Returns the servers.
+    /// Returns the servers in the order of their IDs, so S1 has position 0.
     pub fn servers(&self) -> &[Server] {
         &self.servers
     }
@@ -119,12 +127,12 @@ impl Cluster {
     /// If too few servers are left to elect a leader. The message says why the others have failed.
     pub fn wait_for_leader(&self) -> &Server {
         loop {
-            let leads = |server: &&Server| {
+            let is_leader = |server: &&Server| {
                 server
                     .status()
                     .is_ok_and(|status| status.role == RoleName::Leader)
             };
-            if let Some(leader) = self.servers.iter().find(leads) {
+            if let Some(leader) = self.servers.iter().find(is_leader) {
                 return leader;
             }
             if let Some(failure) = self.fatal_failure() {
@@ -138,13 +146,20 @@ impl Cluster {
     fn fatal_failure(&self) -> Option<ServerFailure> {
         let failure = self.servers.iter().find_map(|server| server.ended()?.err())?;
 
-        let has_stopped = |id: NodeId| self.servers.iter().any(|own| own.id() == id && !own.is_running());
+        let has_stopped = |id: NodeId| {
+            self.servers
+                .iter()
+                .any(|server| server.id() == id && !server.is_running())
+        };
         let can_win = |status: Status| {
             let running = status.configuration.voters.iter().filter(|id| !has_stopped(**id));
             running.count() >= status.configuration.majority()
         };
         let mut statuses = self.servers.iter().filter_map(|server| server.status().ok());
-        (!statuses.any(can_win)).then_some(failure)
+        if statuses.any(can_win) {
+            return None;
+        }
+        Some(failure)
     }
 
     /// Stops all servers, and blocks until they have stopped.
@@ -155,62 +170,67 @@ impl Cluster {
 
 /// Founds a cluster in a directory, unless this was done before. No server runs until the file
 /// `cluster` is written, so founding can be repeated after a crash.
-fn found(servers: u64, directory: &Path) -> Result<(), ServerError> {
-    let failed = |source| ServerError::begin(directory, source);
+fn found_in_directory(servers: u64, directory: &Path) -> Result<(), ServerError> {
+    let begin_error = |source| ServerError::begin(directory, source);
     let mut disk = RealDisk::open(directory)?;
     let founders = Configuration::of_voters(first_nodes(servers));
-    let asked = Origin::Founded(founders.clone());
-    let stored = side_file::read(&disk, CLUSTER).map_err(|error| failed(error.into()))?;
+    let requested = Origin::Founded(founders.clone());
+    let stored = side_file::read(&disk, CLUSTER_FILE).map_err(|error| begin_error(error.into()))?;
     if let Some(stored) = stored {
-        return asked.check(NodeId::new(1), stored).map_err(failed);
+        return requested.check(NodeId::new(1), stored).map_err(begin_error);
     }
+
     let mut directories = Vec::new();
     for node in first_nodes(servers) {
-        let options = options_of(node, servers);
-        let own_directory = directory.join(options.address.text());
-        directories.push((options, RealDisk::open(&own_directory)?, own_directory));
+        let options = local_options(node, servers);
+        let server_directory = directory.join(options.address.text());
+        directories.push((options, RealDisk::open(&server_directory)?, server_directory));
     }
+
     // If servers have run here, the file `cluster` was lost. Then no server may be founded again.
     let has_run = directories.iter().any(|(_, disk, _)| starts::has_run(disk));
+
     // The first release recorded no founders, so only the number of directories can confirm them.
-    let is_used = |id: &u64| {
+    let has_started = |id: &u64| {
         directory
-            .join(address_of(NodeId::new(*id)).text())
+            .join(local_address(NodeId::new(*id)).text())
             .join(starts::FILE)
             .exists()
     };
-    let stored = (1..=u64::MAX).take_while(is_used).last().unwrap_or_default();
-    for (options, disk, own_directory) in directories {
-        let is_old = crate::identity::adoption::is_needed(&disk).map_err(|error| failed(error.into()))?;
-        if is_old {
-            asked
-                .check(
-                    options.id,
-                    Origin::Founded(Configuration::of_voters(first_nodes(stored))),
-                )
-                .map_err(failed)?;
+    let started_servers = (1..=u64::MAX).take_while(has_started).last().unwrap_or_default();
+
+    for (options, disk, server_directory) in directories {
+        let is_from_first_release =
+            crate::identity::adoption::is_needed(&disk).map_err(|error| begin_error(error.into()))?;
+        if is_from_first_release {
+            let old_founders = Configuration::of_voters(first_nodes(started_servers));
+            requested
+                .check(options.id, Origin::Founded(old_founders))
+                .map_err(begin_error)?;
         }
-        let begin = if has_run && !is_old {
+
+        let begin = if has_run && !is_from_first_release {
             Begin::Continue
         } else {
             Begin::Found(founders.clone())
         };
         let prepared = begin.prepare(disk, options.identity(), options.wal);
-        let checked = prepared.and_then(|(_, genesis)| asked.check(options.id, Origin::Founded(genesis)));
-        checked.map_err(|source| ServerError::begin(&own_directory, source))?;
+        let checked = prepared.and_then(|(_, genesis)| requested.check(options.id, Origin::Founded(genesis)));
+        checked.map_err(|source| ServerError::begin(&server_directory, source))?;
     }
-    side_file::write(&mut disk, CLUSTER, &asked).map_err(|error| failed(error.into()))
+
+    side_file::write(&mut disk, CLUSTER_FILE, &requested).map_err(|error| begin_error(error.into()))
 }
 
 /// Returns the options of a server in a local cluster.
-fn options_of(node: NodeId, servers: u64) -> ServerOptions {
-    let mut options = ServerOptions::new(node, address_of(node));
-    let others = first_nodes(servers).filter(|other| *other != node);
-    options.peers = others.map(|other| (other, address_of(other))).collect();
+fn local_options(node: NodeId, servers: u64) -> ServerOptions {
+    let mut options = ServerOptions::new(node, local_address(node));
+    let peers = first_nodes(servers).filter(|peer| *peer != node);
+    options.peers = peers.map(|peer| (peer, local_address(peer))).collect();
     options
 }
 
 /// Returns the address of a server in a local cluster, for example `s1`.
-fn address_of(node: NodeId) -> Address {
+fn local_address(node: NodeId) -> Address {
     Address::new(&format!("s{}", node.number())).expect("letters and digits are valid in an address")
 }

@@ -1,4 +1,4 @@
-//! Raft servers for your own state machine. Begin with [`Machine`]: it is a struct and one function.
+//! Raft servers for your own state machine. Start with [`Machine`]: you write a struct and one function.
 //!
 //! ```
 //! use raft_server::{Cluster, Machine, Typed};
@@ -44,9 +44,9 @@
 //! - A sync thread. Writes that arrive during a sync share the next one (group commit). Servers
 //!   without a disk have no such thread.
 //! - An apply thread. It restores the state machine from snapshots. If [`ServerOptions::applying`]
-//!   says so, it also applies commands and answers queries. It takes slow queries in any case.
+//!   says so, it also applies commands and answers queries. It always answers slow queries.
 //! - A snapshot thread. It writes snapshot files.
-//! - A read thread. It fetches entries that have left memory, for example for a follower that lags.
+//! - A read thread. It fetches entries that are only on the disk, for example for a follower that lags.
 
 #[doc(hidden)]
 pub mod __private;

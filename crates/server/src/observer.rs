@@ -23,7 +23,7 @@ impl TracingObserver {
         Self { node }
     }
 
-    /// Logs that the server knows a new leader, or that it knows none any more.
+    /// Logs that the server knows a new leader, or that it no longer knows one.
     pub(super) fn leader_changed(self, leader: Option<NodeId>, term: Term) {
         let node = self.node;
         match leader {
@@ -33,13 +33,13 @@ impl TracingObserver {
         }
     }
 
-    /// Logs that a follower has lost entries that it had acknowledged, up to this one.
+    /// Logs that a follower has lost entries that it had acknowledged, up to the index `acknowledged`.
     pub(super) fn data_lost(self, follower: NodeId, acknowledged: LogIndex) {
         let advice = "remove it from the cluster, and add a new server under a new id";
         tracing::error!(node = %self.node, %follower, %acknowledged, advice, "a follower lost data that it had acknowledged");
     }
 
-    /// Logs trouble that only an operator can end.
+    /// Logs trouble that only an operator can fix.
     pub(super) fn alert(self, alert: OperatorAlert) {
         tracing::error!(node = %self.node, "{alert}");
     }
@@ -50,7 +50,7 @@ impl TracingObserver {
         tracing::warn!(node = %self.node, %follower, lag, advice, "a follower can't catch up");
     }
 
-    /// Logs what keeps the server from taking writes, or that this has ended.
+    /// Logs why the server has no room for writes, or with `None` that it has room again.
     pub(super) fn shortage(self, shortage: Option<Shortage>) {
         let node = self.node;
         if let Some(reason) = shortage {
@@ -92,7 +92,7 @@ impl TracingObserver {
         tracing::warn!(node = %self.node, "the file `addresses` is damaged; the server learns them again");
     }
 
-    /// Logs the end of a server.
+    /// Logs that the server has stopped. `reason` is its failure, if any.
     pub(super) fn server_ended(self, reason: Option<&str>) {
         let node = self.node;
         match reason {
@@ -102,7 +102,7 @@ impl TracingObserver {
     }
 }
 
-/// The events of the algorithm are many, so they are created only if level debug is on.
+/// The algorithm has many events, so they are created only if level debug is on.
 #[cfg(feature = "tracing")]
 impl Observer for TracingObserver {
     fn is_enabled(&self) -> bool {
