@@ -9,7 +9,7 @@ use super::search::{Call, Limits, OrderSearchOutcome, Refutation, Stuck, decide}
 use super::window::OrderedAnswers;
 
 /// Returns the first answer that can't be explained, and the orders of the operations before it.
-pub(super) fn locate<M: Model>(
+pub(super) fn locate_violation<M: Model>(
     model: &mut M,
     calls: &[Call<M::Step>],
     limits: Limits,
@@ -18,35 +18,48 @@ pub(super) fn locate<M: Model>(
 where
     M::Step: Clone,
 {
-    let answers = OrderedAnswers::of(calls);
-    // Invariant: an order exists for the first `ordered` answers, and none for the first
-    // `unordered`.
-    let (mut ordered, mut orders) = (refutation.placed, refutation.orders);
+    let answers = OrderedAnswers::from_calls(calls);
+
+    // Invariant: an order exists for the first `ordered` answers, and none for the first `unordered`.
+    let mut ordered = refutation.explained_answers;
+    let mut orders = refutation.orders;
     let mut unordered = refutation.contradiction.unwrap_or(answers.count());
-    let mut step = refutation.contradiction.map_or(1, |count| count - 1 - ordered);
+
+    // With a known contradiction, first try the prefix that ends just before it.
+    let mut stride = refutation.contradiction.map_or(1, |count| count - 1 - ordered);
     while ordered + 1 < unordered {
-        let tried = (ordered + step).min(unordered - 1);
-        let (places, calls) = answers.first(tried).of(calls);
-        let back = |order: Vec<usize>| order.into_iter().map(|at| places[at]).collect();
-        match decide(model, &calls, limits) {
+        let prefix_len = (ordered + stride).min(unordered - 1);
+        let (positions, prefix_calls) = answers.first(prefix_len).select_calls(calls);
+        let to_original_positions =
+            |order: Vec<usize>| order.into_iter().map(|index| positions[index]).collect();
+
+        match decide(model, &prefix_calls, limits) {
             OrderSearchOutcome::Order(order) => {
-                (ordered, orders) = (tried, vec![back(order)]);
-                step *= 2;
+                ordered = prefix_len;
+                orders = vec![to_original_positions(order)];
+                stride *= 2;
             }
-            OrderSearchOutcome::None(other) => {
-                if other.placed > ordered {
-                    (ordered, orders) = (other.placed, other.orders.into_iter().map(back).collect());
+            OrderSearchOutcome::None(prefix_refutation) => {
+                if prefix_refutation.explained_answers > ordered {
+                    ordered = prefix_refutation.explained_answers;
+                    orders = prefix_refutation
+                        .orders
+                        .into_iter()
+                        .map(to_original_positions)
+                        .collect();
                 }
-                unordered = other.contradiction.unwrap_or(tried);
-                step = 1;
+                unordered = prefix_refutation.contradiction.unwrap_or(prefix_len);
+                stride = 1;
             }
             OrderSearchOutcome::OutOfMemory | OrderSearchOutcome::OutOfSteps => {
-                (unordered, step) = (tried, 1);
+                unordered = prefix_len;
+                stride = 1;
             }
         }
     }
+
     Stuck {
-        blamed: answers.call(ordered),
+        blamed: answers.call_position(ordered),
         orders,
     }
 }

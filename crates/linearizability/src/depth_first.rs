@@ -22,10 +22,12 @@
 //!   first.
 
 use super::history::Moment;
-use super::list::{EventList, call_of};
-use super::memo::{LastOperation, SearchState, VisitNumber, VisitedStates};
+use super::list::{EventList, operation_called_at};
+use super::memo::{LastOperation, SearchState, Transition, VisitNumber, VisitedStates};
 use super::model::{Certainty, Model};
-use super::outlook::{EqualUnknownOperations, StateDependentAnswer, classes, goals};
+use super::outlook::{
+    EqualUnknownOperations, KnownOperation, StateDependentAnswer, find_goals, group_equal_operations,
+};
 use super::search::{Call, Limits};
 use super::unknown_sets::{OperationSetId, OperationSetInterner};
 
@@ -48,12 +50,14 @@ pub(super) enum DepthFirstOutcome {
 /// heuristic it can miss an order, but usually finds one much sooner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SearchPruningMode {
-    Yes,
-    No,
+    /// Skips the steps for which [`Model::wastes`] is true.
+    AvoidWaste,
+    /// Tries every step, so a search without a result proves that no order exists.
+    Exhaustive,
 }
 
 /// Maximum number of partial orders to return if no order was found.
-const ORDERS: usize = 8;
+const PARTIAL_ORDER_LIMIT: usize = 8;
 
 /// State of a search.
 pub(super) struct DepthFirstSearch<'a, M: Model> {
@@ -61,35 +65,40 @@ pub(super) struct DepthFirstSearch<'a, M: Model> {
     limits: Limits,
     /// Number of next answers for which the search checks if they are still reachable.
     lookahead: usize,
-    search_pruning_mode: SearchPruningMode,
+    pruning: SearchPruningMode,
     steps: u64,
     /// Number of steps when the search last made progress.
-    steps_to_best: u64,
-    /// Operations with an answer, ordered by the time of the answer.
-    known: Vec<(usize, &'a M::Step)>,
+    steps_at_last_progress: u64,
+    /// Operations with an answer, ordered by the time of the answer. An `operation: u32` is an index
+    /// into this vector.
+    known: Vec<KnownOperation<'a, M::Step>>,
     /// Position of each of these operations in a set of open operations.
     slots: Vec<u32>,
+    /// Operations with an unknown outcome. A class is a group of equal operations.
     classes: Vec<EqualUnknownOperations<'a, M::Step>>,
     /// For each answer, the next one from there that depends on the value.
     goals: Vec<Option<StateDependentAnswer>>,
     /// For each answer, the number of earlier answers of operations that reset the value.
-    resets: Vec<usize>,
+    resets_before: Vec<usize>,
     list: EventList,
     memo: VisitedStates<M::State>,
-    sets: OperationSetInterner,
+    unknown_sets: OperationSetInterner,
     /// For each operation in `known`, whether it was selected.
     is_placed: Vec<bool>,
     /// Set of selected operations that were answered after the first one that was not selected.
     open: Vec<u64>,
-    now: SearchState<M::State>,
+    current: SearchState<M::State>,
+    /// Number of the current state in `memo`.
     visit: VisitNumber,
-    taken: Vec<StackFrame<M::State>>,
+    /// The selections that led to the current state, oldest first.
+    stack: Vec<StackFrame<M::State>>,
+    /// The first visited state that explains the most answers.
     best: VisitNumber,
 }
 
 /// A selected operation, with the state to restore when it is undone.
 struct StackFrame<S> {
-    taken: LastOperation,
+    selected: LastOperation,
     before: SearchState<S>,
     visit: VisitNumber,
     /// Next candidate after undoing it, or `None` if nothing else is necessary.
@@ -114,56 +123,68 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
         state: M::State,
         calls: &'a [Call<M::Step>],
         lookahead: usize,
-        search_pruning_mode: SearchPruningMode,
+        pruning: SearchPruningMode,
         limits: Limits,
     ) -> Self {
-        let mut known: Vec<(Moment, usize)> = Vec::new();
+        // Separate the answered calls, in the order of their answers, from those with an unknown outcome.
+        let mut answered_calls: Vec<(Moment, usize)> = Vec::new();
         let mut unknown: Vec<usize> = Vec::new();
-        for (at, call) in calls.iter().enumerate() {
+        for (position, call) in calls.iter().enumerate() {
             match call.answered {
-                Some(answered) => known.push((answered, at)),
-                None => unknown.push(at),
+                Some(answered) => answered_calls.push((answered, position)),
+                None => unknown.push(position),
             }
         }
-        known.sort_unstable();
-        let answers: Vec<Moment> = known.iter().map(|(answered, _)| *answered).collect();
-        let (list, slots, open) = EventList::of(&known, calls);
-        let known: Vec<_> = known.into_iter().map(|(_, at)| (at, &calls[at].step)).collect();
-        let (goals, resets) = goals(model, &known, calls, &unknown, &answers);
-        let steps: Vec<_> = known.iter().map(|(_, step)| *step).collect();
-        let spare_steps: Vec<_> = unknown.iter().map(|at| &calls[*at].step).collect();
-        model.expect(&steps, &spare_steps);
-        let is_of_use = |at: &usize| model.is_of_use(&calls[*at].step);
-        let unknown: Vec<usize> = unknown.into_iter().filter(is_of_use).collect();
-        let classes = classes(&unknown, calls, &answers);
-        for step in steps.iter().take(lookahead) {
+        answered_calls.sort_unstable();
+
+        let answer_times: Vec<Moment> = answered_calls.iter().map(|(answered, _)| *answered).collect();
+        let (list, slots, max_open) = EventList::new(&answered_calls, calls);
+        let known: Vec<_> = answered_calls
+            .into_iter()
+            .map(|(_, position)| KnownOperation {
+                position,
+                step: &calls[position].step,
+            })
+            .collect();
+        let (goals, resets_before) = find_goals(model, &known, calls, &unknown, &answer_times);
+
+        // The model must see all steps before it can say which ones with an unknown outcome are useful.
+        let known_steps: Vec<_> = known.iter().map(|operation| operation.step).collect();
+        let unknown_steps: Vec<_> = unknown.iter().map(|position| &calls[*position].step).collect();
+        model.expect(&known_steps, &unknown_steps);
+        let is_useful = |position: &usize| model.is_of_use(&calls[*position].step);
+        let unknown: Vec<usize> = unknown.into_iter().filter(is_useful).collect();
+        let classes = group_equal_operations(&unknown, calls, &answer_times);
+
+        for step in known_steps.iter().take(lookahead) {
             model.in_sight(step);
         }
-        let memo = VisitedStates::starting_at(state, open);
+
+        let memo = VisitedStates::starting_at(state, max_open);
         Self {
             model,
             limits,
             lookahead,
-            search_pruning_mode,
+            pruning,
             steps: 0,
-            steps_to_best: 0,
+            steps_at_last_progress: 0,
             is_placed: vec![false; known.len()],
-            open: vec![0; memo.words()],
+            open: vec![0; memo.words_per_set()],
             known,
             slots,
             classes,
             goals,
-            resets,
+            resets_before,
             list,
             memo,
-            sets: OperationSetInterner::new(),
-            now: SearchState {
+            unknown_sets: OperationSetInterner::new(),
+            current: SearchState {
                 answered: 0,
                 state,
                 used: OperationSetId::NONE,
             },
             visit: VisitNumber::START,
-            taken: Vec::new(),
+            stack: Vec::new(),
             best: VisitNumber::START,
         }
     }
@@ -172,24 +193,26 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
     pub(super) fn run(&mut self, patience: u64) -> DepthFirstOutcome {
         let mut next = NextCandidateCursor::Promising(self.list.first());
         loop {
-            if self.now.answered as usize == self.known.len() {
+            if self.current.answered as usize == self.known.len() {
                 return DepthFirstOutcome::Order(self.order_to(self.visit));
             }
             if self.steps > self.limits.steps {
                 return DepthFirstOutcome::OutOfSteps;
             }
-            if self.memo.bytes() + self.sets.bytes() > self.limits.bytes {
+            if self.memo.bytes() + self.unknown_sets.bytes() > self.limits.bytes {
                 return DepthFirstOutcome::OutOfMemory;
             }
-            if self.steps - self.steps_to_best > patience {
+            if self.steps - self.steps_at_last_progress > patience {
                 return DepthFirstOutcome::OutOfPatience;
             }
-            if self.advance(next) {
+
+            let has_advanced = self.advance(next);
+            if has_advanced {
                 next = NextCandidateCursor::Promising(self.list.first());
                 continue;
             }
-            match self.undo() {
-                Some(other) => next = other,
+            match self.backtrack() {
+                Some(alternative) => next = alternative,
                 None => return DepthFirstOutcome::Exhausted,
             }
         }
@@ -197,108 +220,118 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
 
     /// Returns the number of first answers that the search could explain. Because the search looks
     /// ahead, an order for one more answer can exist.
-    pub(super) fn answered(&self) -> usize {
+    pub(super) fn explained_answers(&self) -> usize {
         self.memo.answered(self.best) as usize
     }
 
-    /// Returns up to [`ORDERS`] partial orders that explain this number of answers and lead to
+    /// Returns up to [`PARTIAL_ORDER_LIMIT`] partial orders that explain the most answers and lead to
     /// different values.
     pub(super) fn orders(&self) -> Vec<Vec<usize>> {
         let answered = self.memo.answered(self.best);
-        let others = self.memo.places_at(answered, ORDERS);
+        let others = self
+            .memo
+            .visits_with_distinct_values(answered, PARTIAL_ORDER_LIMIT);
         let others = others.into_iter().filter(|visit| *visit != self.best);
-        let visits = std::iter::once(self.best).chain(others).take(ORDERS);
+        let visits = std::iter::once(self.best).chain(others).take(PARTIAL_ORDER_LIMIT);
         visits.map(|visit| self.order_to(visit)).collect()
     }
 
     /// Selects the next possible operation, starting with a candidate. Returns false if there is
     /// none.
     fn advance(&mut self, mut candidate: NextCandidateCursor) -> bool {
+        // An idle operation has no alternative: it can't prevent any later answer.
         if let NextCandidateCursor::Promising(first) = candidate
             && first == self.list.first()
-            && let Some(idle) = self.idle()
+            && let Some(idle) = self.find_idle_operation()
         {
-            let state = self.after_known(idle);
-            return state.is_some_and(|state| self.select(LastOperation::Known(idle), state, None));
+            let Some(state) = self.state_after_known(idle) else {
+                return false;
+            };
+            return self.try_select(LastOperation::Known(idle), state, None);
         }
+
+        // Try the promising calls, then the other calls, then the classes from the last to the first.
         loop {
-            let (taken, state, next) = match candidate {
+            let (selected, state, next) = match candidate {
                 NextCandidateCursor::Unknown(0) => return false,
-                NextCandidateCursor::Unknown(above) => {
-                    let class = above - 1;
+                NextCandidateCursor::Unknown(class_end) => {
+                    let class = class_end - 1;
                     (
                         LastOperation::Unknown(class),
-                        self.after_class(class),
+                        self.state_after_class(class),
                         NextCandidateCursor::Unknown(class),
                     )
                 }
                 NextCandidateCursor::Promising(node) => {
-                    let Some(operation) = call_of(node) else {
+                    let Some(operation) = operation_called_at(node) else {
                         candidate = NextCandidateCursor::Other(self.list.first());
                         continue;
                     };
-                    let state = self.after_known(operation);
+                    let state = self.state_after_known(operation);
                     let state = state.filter(|state| self.is_promising(*state));
                     let next = NextCandidateCursor::Promising(self.list.after(node));
                     (LastOperation::Known(operation), state, next)
                 }
                 NextCandidateCursor::Other(node) => {
-                    let Some(operation) = call_of(node) else {
-                        candidate = NextCandidateCursor::Unknown(self.last_class());
+                    let Some(operation) = operation_called_at(node) else {
+                        candidate = NextCandidateCursor::Unknown(self.class_count());
                         continue;
                     };
-                    let state = self.after_known(operation);
+                    let state = self.state_after_known(operation);
                     let state = state.filter(|state| !self.is_promising(*state));
                     let next = NextCandidateCursor::Other(self.list.after(node));
                     (LastOperation::Known(operation), state, next)
                 }
             };
-            if let Some(state) = state
-                && self.select(taken, state, Some(next))
-            {
-                return true;
+
+            if let Some(state) = state {
+                let is_selected = self.try_select(selected, state, Some(next));
+                if is_selected {
+                    return true;
+                }
             }
             candidate = next;
         }
     }
 
-    fn after_known(&mut self, operation: u32) -> Option<M::State> {
+    /// Returns the value after an answered operation, or `None` if it is impossible or pruned.
+    fn state_after_known(&mut self, operation: u32) -> Option<M::State> {
         self.steps += 1;
-        let step = self.known[operation as usize].1;
-        let state = self.model.after(self.now.state, step)?;
-        let is_spared = self.search_pruning_mode == SearchPruningMode::Yes && self.model.wastes(step, state);
-        (!is_spared).then_some(state)
+        let step = self.known[operation as usize].step;
+        let state = self.model.after(self.current.state, step)?;
+        let is_pruned = self.pruning == SearchPruningMode::AvoidWaste && self.model.wastes(step, state);
+        (!is_pruned).then_some(state)
     }
 
     /// True if the next answer that depends on the value is still reachable from this state without
     /// a reset.
     fn is_promising(&self, state: M::State) -> bool {
         self.next_goal().is_none_or(|goal| {
-            let step = self.known[goal.operation as usize].1;
+            let step = self.known[goal.operation as usize].step;
             self.model.leads_to(state, step)
         })
     }
 
     /// Returns the next unexplained answer that depends on the value.
     fn next_goal(&self) -> Option<StateDependentAnswer> {
-        let mut at = self.now.answered as usize;
-        while let Some(Some(goal)) = self.goals.get(at) {
+        let mut index = self.current.answered as usize;
+        while let Some(Some(goal)) = self.goals.get(index) {
             if !self.is_placed[goal.operation as usize] {
                 return Some(*goal);
             }
-            at = goal.operation as usize + 1;
+            index = goal.operation as usize + 1;
         }
         None
     }
 
     /// Returns an operation that can be selected now without preventing any later answer.
-    fn idle(&mut self) -> Option<u32> {
+    fn find_idle_operation(&mut self) -> Option<u32> {
         let mut node = self.list.first();
-        while let Some(operation) = call_of(node) {
+        while let Some(operation) = operation_called_at(node) {
             self.steps += 1;
             if self
                 .model
-                .is_idle(self.now.state, self.known[operation as usize].1)
+                .is_idle(self.current.state, self.known[operation as usize].step)
             {
                 return Some(operation);
             }
@@ -307,70 +340,89 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
         None
     }
 
-    fn last_class(&self) -> u32 {
+    fn class_count(&self) -> u32 {
         u32::try_from(self.classes.len()).expect("there are fewer classes than calls")
     }
 
     /// Returns the value after one more operation of a class. Returns `None` if none is left that
     /// was already called, or if selecting it is useless.
-    fn after_class(&mut self, class: u32) -> Option<M::State> {
+    fn state_after_class(&mut self, class: u32) -> Option<M::State> {
         let EqualUnknownOperations { step, members } = &self.classes[class as usize];
-        let used = self.sets.count(self.now.used, class) as usize;
-        members
-            .get(used)
-            .filter(|(callable, _)| *callable <= self.now.answered)?;
-        self.steps += 1;
-        let state = self.model.after_unknown(self.now.state, step)?;
-        if state == self.now.state {
+        let used = self.unknown_sets.count(self.current.used, class) as usize;
+        let next_member = members.get(used)?;
+        if next_member.answers_before_call > self.current.answered {
             return None;
         }
-        // If the previous operation has no influence on this one, it was unnecessary.
-        let last = self.taken.last();
-        let before = last.filter(|frame| matches!(frame.taken, LastOperation::Unknown(_)));
-        let is_vain =
-            before.is_some_and(|frame| self.model.after_unknown(frame.before.state, step) == Some(state));
-        (!is_vain).then_some(state)
+
+        self.steps += 1;
+        let state = self.model.after_unknown(self.current.state, step)?;
+        if state == self.current.state {
+            return None;
+        }
+
+        // Suppose the previous operation also had an unknown outcome, and this one reaches the same
+        // value without it. Then the previous one was unnecessary.
+        let is_previous_redundant = self.stack.last().is_some_and(|previous| {
+            matches!(previous.selected, LastOperation::Unknown(_))
+                && self.model.after_unknown(previous.before.state, step) == Some(state)
+        });
+        (!is_previous_redundant).then_some(state)
     }
 
     /// Selects an operation. Returns false if this leads to a search state that was already
     /// visited, or from which a later answer is unreachable.
-    fn select(&mut self, taken: LastOperation, state: M::State, next: Option<NextCandidateCursor>) -> bool {
-        let before = self.now;
-        match taken {
-            LastOperation::Known(operation) => self.lift(operation),
-            LastOperation::Unknown(class) => self.now.used = self.sets.with(self.now.used, class),
+    fn try_select(
+        &mut self,
+        selected: LastOperation,
+        state: M::State,
+        next: Option<NextCandidateCursor>,
+    ) -> bool {
+        let before = self.current;
+        match selected {
+            LastOperation::Known(operation) => self.place(operation),
+            LastOperation::Unknown(class) => {
+                self.current.used = self.unknown_sets.with_one_more(self.current.used, class);
+            }
         }
-        let (step, sure) = step_of(&self.known, &self.classes, taken);
-        self.model.took(step, sure);
-        self.now.state = self.model.settled(state);
-        let is_lost = self.is_lost();
-        let way = (self.visit, taken);
-        let visited = (!is_lost)
-            .then(|| self.memo.visit(&self.sets, self.now, &self.open, way))
-            .flatten();
+        let (step, certainty) = step_and_certainty(&self.known, &self.classes, selected);
+        self.model.took(step, certainty);
+        self.current.state = self.model.settled(state);
+
+        let visited = if self.is_dead_end() {
+            None
+        } else {
+            let transition = Transition {
+                from: self.visit,
+                selected,
+            };
+            self.memo
+                .visit_if_new(&self.unknown_sets, self.current, &self.open, transition)
+        };
         let Some(visit) = visited else {
-            self.restore(taken, before);
+            self.restore(selected, before);
             return false;
         };
-        self.taken.push(StackFrame {
-            taken,
+
+        self.stack.push(StackFrame {
+            selected,
             before,
             visit: self.visit,
             next,
         });
         self.visit = visit;
-        if self.memo.answered(self.best) < self.now.answered {
+
+        if self.memo.answered(self.best) < self.current.answered {
             self.best = visit;
-            self.steps_to_best = self.steps;
+            self.steps_at_last_progress = self.steps;
         }
         true
     }
 
     /// Undoes selections up to the last one with an alternative, and returns the alternative.
-    fn undo(&mut self) -> Option<NextCandidateCursor> {
+    fn backtrack(&mut self) -> Option<NextCandidateCursor> {
         loop {
-            let frame = self.taken.pop()?;
-            self.restore(frame.taken, frame.before);
+            let frame = self.stack.pop()?;
+            self.restore(frame.selected, frame.before);
             self.visit = frame.visit;
             if frame.next.is_some() {
                 return frame.next;
@@ -379,91 +431,98 @@ impl<'a, M: Model> DepthFirstSearch<'a, M> {
     }
 
     /// Removes an operation from the list, and counts the answers that are now explained.
-    fn lift(&mut self, operation: u32) {
-        self.list.lift(operation);
+    fn place(&mut self, operation: u32) {
+        self.list.remove(operation);
         if self.is_in_sight(operation) {
-            self.model.out_of_sight(self.known[operation as usize].1);
+            self.model.out_of_sight(self.known[operation as usize].step);
         }
         self.is_placed[operation as usize] = true;
-        self.flip(operation);
-        while self.is_placed.get(self.now.answered as usize) == Some(&true) {
-            self.flip(self.now.answered);
-            if let Some(step) = self.farthest() {
+        self.toggle_open(operation);
+
+        while self.is_placed.get(self.current.answered as usize) == Some(&true) {
+            self.toggle_open(self.current.answered);
+            if let Some(step) = self.step_entering_lookahead() {
                 self.model.in_sight(step);
             }
-            self.now.answered += 1;
+            self.current.answered += 1;
         }
     }
 
     /// True if the answer of the operation is among the next ones that the search checks.
     fn is_in_sight(&self, operation: u32) -> bool {
-        (operation as usize) < self.lookahead.saturating_add(self.now.answered as usize)
+        (operation as usize) < self.lookahead.saturating_add(self.current.answered as usize)
     }
 
     /// Returns the operation whose answer is the next to enter the checked range.
-    fn farthest(&self) -> Option<&'a M::Step> {
-        let at = self.lookahead.saturating_add(self.now.answered as usize);
-        (self.is_placed.get(at) == Some(&false)).then(|| self.known[at].1)
+    fn step_entering_lookahead(&self) -> Option<&'a M::Step> {
+        let index = self.lookahead.saturating_add(self.current.answered as usize);
+        (self.is_placed.get(index) == Some(&false)).then(|| self.known[index].step)
     }
 
-    fn restore(&mut self, taken: LastOperation, before: SearchState<M::State>) {
-        let (step, sure) = step_of(&self.known, &self.classes, taken);
-        self.model.took_back(step, sure);
-        if let LastOperation::Known(operation) = taken {
-            while self.now.answered > before.answered {
-                self.now.answered -= 1;
-                if let Some(step) = self.farthest() {
+    /// Undoes a selection. For an answered operation, this reverses each step of [`Self::place`].
+    fn restore(&mut self, selected: LastOperation, before: SearchState<M::State>) {
+        let (step, certainty) = step_and_certainty(&self.known, &self.classes, selected);
+        self.model.took_back(step, certainty);
+        if let LastOperation::Known(operation) = selected {
+            while self.current.answered > before.answered {
+                self.current.answered -= 1;
+                if let Some(step) = self.step_entering_lookahead() {
                     self.model.out_of_sight(step);
                 }
-                self.flip(self.now.answered);
+                self.toggle_open(self.current.answered);
             }
-            self.flip(operation);
+            self.toggle_open(operation);
             self.is_placed[operation as usize] = false;
             if self.is_in_sight(operation) {
                 self.model.in_sight(step);
             }
             self.list.put_back(operation);
         }
-        self.now = before;
+        self.current = before;
     }
 
-    fn flip(&mut self, operation: u32) {
+    /// Adds an operation to the set `open`, or removes it.
+    fn toggle_open(&mut self, operation: u32) {
         let slot = self.slots[operation as usize];
         self.open[slot as usize / 64] ^= 1 << (slot % 64);
     }
 
     /// True if a later answer that depends on the value is unreachable.
-    fn is_lost(&self) -> bool {
+    fn is_dead_end(&self) -> bool {
         let is_out_of_reach = |goal: StateDependentAnswer| {
-            let step = self.known[goal.operation as usize].1;
-            let have_come = self.resets[self.now.answered as usize];
-            let is_straight = goal.resets.is_some_and(|may_come| may_come <= have_come);
-            is_straight && !self.model.leads_to(self.now.state, step)
+            let step = self.known[goal.operation as usize].step;
+            // Once all resets that can precede the goal are done, it must be reachable from this value.
+            let resets_done = self.resets_before[self.current.answered as usize];
+            let is_past_all_resets = goal
+                .possible_resets
+                .is_some_and(|possible| possible <= resets_done);
+            is_past_all_resets && !self.model.leads_to(self.current.state, step)
         };
-        self.model.strands(self.now.state) || self.next_goal().is_some_and(is_out_of_reach)
+        self.model.strands(self.current.state) || self.next_goal().is_some_and(is_out_of_reach)
     }
 
+    /// Returns the order that led to a visited state, as positions among the calls.
     fn order_to(&self, visit: VisitNumber) -> Vec<usize> {
         let mut used = vec![0; self.classes.len()];
-        let way = self.memo.way_to(visit).into_iter();
-        let call = |taken| match taken {
-            LastOperation::Known(operation) => self.known[operation as usize].0,
+        let path = self.memo.path_to(visit).into_iter();
+        let call_position = |selected| match selected {
+            LastOperation::Known(operation) => self.known[operation as usize].position,
             LastOperation::Unknown(class) => {
                 used[class as usize] += 1;
-                self.classes[class as usize].members[used[class as usize] - 1].1
+                self.classes[class as usize].members[used[class as usize] - 1].position
             }
         };
-        way.map(call).collect()
+        path.map(call_position).collect()
     }
 }
 
-fn step_of<'a, S>(
-    known: &[(usize, &'a S)],
+fn step_and_certainty<'a, S>(
+    known: &[KnownOperation<'a, S>],
     classes: &[EqualUnknownOperations<'a, S>],
-    taken: LastOperation,
+    selected: LastOperation,
 ) -> (&'a S, Certainty) {
-    match taken {
-        LastOperation::Known(operation) => (known[operation as usize].1, Certainty::Yes),
+    match selected {
+        LastOperation::Known(operation) => (known[operation as usize].step, Certainty::Yes),
         LastOperation::Unknown(class) => (classes[class as usize].step, Certainty::No),
     }
 }

@@ -1,5 +1,6 @@
 //! Counts the future operations that need each relevant text.
 //!
+//! A text is identified by its index among the sorted relevant texts (see [`key_value`](super::key_value)).
 //! The search updates the numbers with every step. They show which values are no longer relevant,
 //! and when a text that is needed soon has become unreachable.
 
@@ -9,9 +10,9 @@ use std::ops::Range;
 use super::key_value::{AbstractKeyValue, AnsweredKeyOperation, CompareAndSetAnswer};
 use super::model::Certainty;
 
-/// Number of texts up to which each one is checked. For more, the answer is "yes", which only costs
-/// time.
-const FEW_TEXTS: usize = 64;
+/// [`FutureValueDemand::may_use`] checks up to this many texts. For more it returns true, which only
+/// slows the search down.
+const CHECKED_TEXTS_LIMIT: usize = 64;
 
 /// Number of future steps that need each relevant text.
 #[derive(Clone, Debug)]
@@ -22,92 +23,103 @@ pub(super) struct FutureValueDemand {
     possible_uses: Vec<u32>,
     /// Steps that need the text soon.
     due: Vec<u32>,
-    /// Steps that can set the value to a beginning of the text, whatever the value was.
-    begins: Vec<u32>,
-    /// Texts that are needed soon and that no future step begins. The current value must be a
-    /// beginning of each of them.
+    /// Steps that can set the value to a prefix of the text, whatever the value was.
+    prefix_writes: Vec<u32>,
+    /// Texts that are needed soon, and of which no future step writes a prefix. The current value must be a
+    /// prefix of each of them.
     orphans: BTreeSet<usize>,
 }
 
 impl FutureValueDemand {
     /// Counts the steps. Returns `None` if this takes too long, or if there are deletes, after
-    /// which a value can begin anew at any time.
-    pub(super) fn of(
-        texts: usize,
+    /// which a value can start again from nothing at any time.
+    pub(super) fn from_steps(
+        text_count: usize,
         known: &[&AnsweredKeyOperation<'_>],
         unknown: &[&AnsweredKeyOperation<'_>],
     ) -> Option<Self> {
-        let all = || known.iter().chain(unknown);
-        let work: usize = all().map(|step| begun_by(step).len()).sum();
-        let has_deletes = all().any(|step| matches!(step, AnsweredKeyOperation::Goes(_)));
+        let all_steps = || known.iter().chain(unknown);
+        let work: usize = all_steps().map(|step| texts_prefixed_by(step).len()).sum();
+        let has_deletes = all_steps().any(|step| matches!(step, AnsweredKeyOperation::Delete(_)));
         if has_deletes || work > 16 * (known.len() + unknown.len()) {
             return None;
         }
-        let nothing = || vec![0; texts];
-        let mut future_value_demand = Self {
-            needs: nothing(),
-            possible_uses: nothing(),
-            due: nothing(),
-            begins: nothing(),
+
+        let zeros = || vec![0; text_count];
+        let mut demand = Self {
+            needs: zeros(),
+            possible_uses: zeros(),
+            due: zeros(),
+            prefix_writes: zeros(),
             orphans: BTreeSet::new(),
         };
         for step in known {
-            future_value_demand.count(step, Certainty::Yes, 1);
+            demand.adjust_counts(step, Certainty::Yes, 1);
         }
         for step in unknown {
-            future_value_demand.count(step, Certainty::No, 1);
+            demand.adjust_counts(step, Certainty::No, 1);
         }
-        Some(future_value_demand)
+        Some(demand)
     }
 
     /// True if a future step could need one of the texts. Always true for a large range.
     pub(super) fn may_use(&self, mut texts: Range<usize>) -> bool {
-        texts.len() > FEW_TEXTS || texts.any(|text| self.needs[text] > 0 || self.possible_uses[text] > 0)
+        texts.len() > CHECKED_TEXTS_LIMIT
+            || texts.any(|text| self.needs[text] > 0 || self.possible_uses[text] > 0)
     }
 
-    /// True if some text is needed, no future step begins it, and the value is not a beginning of
-    /// it.
-    pub(super) fn strands(&self, value: AbstractKeyValue) -> bool {
+    /// True if a text that is needed soon is unreachable: no future step writes a prefix of it, and `value`
+    /// is not a prefix of it either.
+    pub(super) fn has_unreachable_text(&self, value: AbstractKeyValue) -> bool {
         let (Some(lowest), Some(highest)) = (self.orphans.first(), self.orphans.last()) else {
             return false;
         };
         match value {
-            AbstractKeyValue::Begun { first, end, .. } => *lowest < first || *highest >= end,
-            AbstractKeyValue::Nothing | AbstractKeyValue::Anything => false,
-            AbstractKeyValue::Unseen => true,
+            AbstractKeyValue::Prefix { first, end, .. } => *lowest < first || *highest >= end,
+            AbstractKeyValue::Absent | AbstractKeyValue::Anything => false,
+            AbstractKeyValue::Irrelevant => true,
         }
     }
 
-    /// Records that a step was selected (`by` is -1) or undone (`by` is 1).
-    pub(super) fn note(&mut self, step: &AnsweredKeyOperation<'_>, sure: Certainty, by: i32) {
-        self.count(step, sure, by);
-        begun_by(step).for_each(|text| self.update_orphan(text));
-    }
-
-    /// Records that a step entered the range of the next answers (`by` is 1) or left it (`by` is
-    /// -1).
-    pub(super) fn sight(&mut self, step: &AnsweredKeyOperation<'_>, by: i32) {
-        if let Some(text) = needed_by(step) {
-            self.due[text] = self.due[text].wrapping_add_signed(by);
+    /// Records that a step was selected (`delta` is -1) or undone (`delta` is 1).
+    pub(super) fn adjust_remaining(
+        &mut self,
+        step: &AnsweredKeyOperation<'_>,
+        certainty: Certainty,
+        delta: i32,
+    ) {
+        self.adjust_counts(step, certainty, delta);
+        for text in texts_prefixed_by(step) {
             self.update_orphan(text);
         }
     }
 
-    fn count(&mut self, step: &AnsweredKeyOperation<'_>, sure: Certainty, by: i32) {
-        let change = |count: &mut u32| *count = count.wrapping_add_signed(by);
-        let needs = match sure {
+    /// Records that a step entered the range of the next answers (`delta` is 1) or left it (`delta` is
+    /// -1).
+    pub(super) fn adjust_due(&mut self, step: &AnsweredKeyOperation<'_>, delta: i32) {
+        if let Some(text) = text_needed_by(step) {
+            self.due[text] = self.due[text].wrapping_add_signed(delta);
+            self.update_orphan(text);
+        }
+    }
+
+    fn adjust_counts(&mut self, step: &AnsweredKeyOperation<'_>, certainty: Certainty, delta: i32) {
+        let adjust = |count: &mut u32| *count = count.wrapping_add_signed(delta);
+        let needs = match certainty {
             Certainty::Yes => &mut self.needs,
             Certainty::No => &mut self.possible_uses,
         };
-        if let Some(text) = needed_by(step) {
-            change(&mut needs[text]);
+        if let Some(text) = text_needed_by(step) {
+            adjust(&mut needs[text]);
         }
-        self.begins[begun_by(step)].iter_mut().for_each(change);
+        self.prefix_writes[texts_prefixed_by(step)]
+            .iter_mut()
+            .for_each(adjust);
     }
 
     /// Updates whether a text belongs to `orphans`.
     fn update_orphan(&mut self, text: usize) {
-        if self.due[text] > 0 && self.begins[text] == 0 {
+        if self.due[text] > 0 && self.prefix_writes[text] == 0 {
             self.orphans.insert(text);
         } else {
             self.orphans.remove(&text);
@@ -116,40 +128,40 @@ impl FutureValueDemand {
 }
 
 /// Returns the text that the value must equal before or after a step.
-pub(super) fn needed_by(step: &AnsweredKeyOperation<'_>) -> Option<usize> {
+pub(super) fn text_needed_by(step: &AnsweredKeyOperation<'_>) -> Option<usize> {
     let value = match *step {
-        AnsweredKeyOperation::Was(value) | AnsweredKeyOperation::Grows(_, Some(value)) => value,
-        AnsweredKeyOperation::Swaps { expected, told, .. } => match told {
-            CompareAndSetAnswer::Done | CompareAndSetAnswer::Nothing => expected,
-            CompareAndSetAnswer::Was(value) => value,
+        AnsweredKeyOperation::Read(value) | AnsweredKeyOperation::Append(_, Some(value)) => value,
+        AnsweredKeyOperation::CompareAndSet { expected, answer, .. } => match answer {
+            CompareAndSetAnswer::Done | CompareAndSetAnswer::Unknown => expected,
+            CompareAndSetAnswer::Found(value) => value,
             CompareAndSetAnswer::Mismatch => return None,
         },
-        AnsweredKeyOperation::Becomes(_)
-        | AnsweredKeyOperation::Grows(_, None)
-        | AnsweredKeyOperation::Goes(_)
-        | AnsweredKeyOperation::Never => return None,
+        AnsweredKeyOperation::Write(_)
+        | AnsweredKeyOperation::Append(_, None)
+        | AnsweredKeyOperation::Delete(_)
+        | AnsweredKeyOperation::Impossible => return None,
     };
     match value {
-        AbstractKeyValue::Begun { first, .. } => Some(first),
-        AbstractKeyValue::Nothing | AbstractKeyValue::Unseen | AbstractKeyValue::Anything => None,
+        AbstractKeyValue::Prefix { first, .. } => Some(first),
+        AbstractKeyValue::Absent | AbstractKeyValue::Irrelevant | AbstractKeyValue::Anything => None,
     }
 }
 
-/// Returns the texts of which the value is a beginning after a step, whatever it was before.
-fn begun_by(step: &AnsweredKeyOperation<'_>) -> Range<usize> {
+/// Returns the texts of which the value is a prefix after a step, whatever it was before.
+fn texts_prefixed_by(step: &AnsweredKeyOperation<'_>) -> Range<usize> {
     let value = match *step {
-        AnsweredKeyOperation::Becomes(value) => value,
-        AnsweredKeyOperation::Swaps { new, told, .. } => match told {
-            CompareAndSetAnswer::Done | CompareAndSetAnswer::Nothing => new,
-            CompareAndSetAnswer::Mismatch | CompareAndSetAnswer::Was(_) => return 0..0,
+        AnsweredKeyOperation::Write(value) => value,
+        AnsweredKeyOperation::CompareAndSet { new, answer, .. } => match answer {
+            CompareAndSetAnswer::Done | CompareAndSetAnswer::Unknown => new,
+            CompareAndSetAnswer::Mismatch | CompareAndSetAnswer::Found(_) => return 0..0,
         },
-        AnsweredKeyOperation::Was(_)
-        | AnsweredKeyOperation::Grows(..)
-        | AnsweredKeyOperation::Goes(_)
-        | AnsweredKeyOperation::Never => return 0..0,
+        AnsweredKeyOperation::Read(_)
+        | AnsweredKeyOperation::Append(..)
+        | AnsweredKeyOperation::Delete(_)
+        | AnsweredKeyOperation::Impossible => return 0..0,
     };
     match value {
-        AbstractKeyValue::Begun { first, end, .. } => first..end,
-        AbstractKeyValue::Nothing | AbstractKeyValue::Unseen | AbstractKeyValue::Anything => 0..0,
+        AbstractKeyValue::Prefix { first, end, .. } => first..end,
+        AbstractKeyValue::Absent | AbstractKeyValue::Irrelevant | AbstractKeyValue::Anything => 0..0,
     }
 }

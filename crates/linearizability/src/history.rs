@@ -101,7 +101,7 @@ pub enum AnswerMismatch {
 }
 
 impl History {
-    /// Returns the initial value of a key.
+    /// Returns the value of a key before the first operation, or `None` if it has no value.
     pub fn initial_of(&self, key: &str) -> Option<&str> {
         self.initial
             .get(key)
@@ -111,7 +111,9 @@ impl History {
 }
 
 impl Operation {
-    /// Creates an operation that was called at 0, with an unknown outcome.
+    /// Creates an operation that was called at time 0, with an unknown outcome.
+    ///
+    /// Use [`called`](Self::called) and [`answered`](Self::answered) to add the times and the answer.
     pub fn of(process: u64, key: impl Into<String>, action: Action) -> Self {
         Self {
             process,
@@ -156,8 +158,8 @@ impl Operation {
     ///
     /// # Errors
     ///
-    /// Describes the answers that fit. [`judge`](super::judge()) treats an answer that does not fit
-    /// as impossible.
+    /// Fails if the answer is earlier than the call, or if this kind of operation can't have it.
+    /// [`judge`](super::judge()) treats an answer that does not fit as impossible.
     pub fn check(&self) -> Result<(), AnswerMismatch> {
         let Outcome::Answered { at, answer } = &self.outcome else {
             return Ok(());
@@ -165,6 +167,7 @@ impl Operation {
         if *at < self.called {
             return Err(AnswerMismatch::Early);
         }
+
         match (&self.action, answer) {
             (Action::Get, Answer::Value(_))
             | (Action::Set(_), Answer::Done)

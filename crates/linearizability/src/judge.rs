@@ -85,43 +85,70 @@ impl Report {
     }
 }
 
-/// Knowledge of the time before some operations.
+/// Whether the value before some operations is known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum InitialValueKnowledge {
     /// The operations are at the beginning of the history, so the initial value is known.
-    Nothing,
+    FromHistory,
     /// Earlier operations are left out, so the value is unknown.
-    Anything,
+    Unknown,
 }
 
 impl InitialValueKnowledge {
     /// Returns what is known before a stretch. `None` is the beginning of the history.
-    pub(super) fn of(begin: Option<Moment>) -> Self {
-        begin.map_or(Self::Nothing, |_| Self::Anything)
+    pub(super) fn from_stretch_begin(begin: Option<Moment>) -> Self {
+        match begin {
+            None => Self::FromHistory,
+            Some(_) => Self::Unknown,
+        }
     }
 }
 
-/// Checks a history. The limits apply to each key.
+/// An operation of the history that takes part in a check.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct CheckedOperation {
+    /// Position in the history.
+    pub(super) position: usize,
+    /// False if the check ignores the answer, and treats the outcome as unknown.
+    pub(super) uses_answer: bool,
+}
+
+/// Checks whether a history is linearizable. Each key is checked separately, and gets the full `limits`.
+///
+/// [`Report::verdict`] summarizes the result. [`shorten`](crate::shorten) reduces a failure to the few
+/// operations that contradict each other.
 pub fn judge(history: &History, limits: Limits) -> Report {
-    let mut keys: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
-    for (at, operation) in history.operations.iter().enumerate() {
-        keys.entry(&operation.key).or_default().push(at);
+    let mut positions_by_key: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+    for (position, operation) in history.operations.iter().enumerate() {
+        positions_by_key.entry(&operation.key).or_default().push(position);
     }
+
     let mut report = Report {
-        keys: keys.len(),
+        keys: positions_by_key.len(),
         operations: history.operations.len(),
         ..Report::default()
     };
     let is_unknown = |operation: &&Operation| operation.answer().is_none();
     report.unknown = history.operations.iter().filter(is_unknown).count();
-    for (key, places) in keys {
-        let known = places.iter().map(|at| (*at, true)).collect::<Vec<_>>();
-        let before = InitialValueKnowledge::Nothing;
-        match judge_key(history, key, &known, before, limits) {
+
+    for (key, positions) in positions_by_key {
+        let operations: Vec<_> = positions
+            .iter()
+            .map(|&position| CheckedOperation {
+                position,
+                uses_answer: true,
+            })
+            .collect();
+        let initial_knowledge = InitialValueKnowledge::FromHistory;
+        match judge_key(history, key, &operations, initial_knowledge, limits) {
             Finding::Order(_) => {}
-            Finding::None(stuck) => report
-                .failures
-                .push(Failure::of(history, key, &known, before, stuck)),
+            Finding::None(stuck) => report.failures.push(Failure::from_stuck(
+                history,
+                key,
+                &operations,
+                initial_knowledge,
+                stuck,
+            )),
             Finding::OutOfMemory => report.undecided.push(Undecided::Memory {
                 key: key.to_owned(),
                 bytes: limits.bytes,
@@ -135,25 +162,29 @@ pub fn judge(history: &History, limits: Limits) -> Report {
     report
 }
 
-/// Checks some operations of a key. The boolean is false for operations whose answer is ignored.
-/// The result contains positions in the history.
+/// Checks some operations of a key. The result contains positions in the history.
 pub(super) fn judge_key(
     history: &History,
     key: &str,
-    operations: &[(usize, bool)],
-    before: InitialValueKnowledge,
+    operations: &[CheckedOperation],
+    initial_knowledge: InitialValueKnowledge,
     limits: Limits,
 ) -> Finding {
-    let (mut model, calls) = SingleKeyModel::of(history, key, &taken_for(history, operations), before);
-    let place = |at: usize| operations[at].0;
-    let back = |order: Vec<usize>| order.into_iter().map(place).collect();
+    let (mut model, calls) = SingleKeyModel::new(
+        history,
+        key,
+        &look_up_operations(history, operations),
+        initial_knowledge,
+    );
+    let history_position = |index: usize| operations[index].position;
+    let to_history_positions = |order: Vec<usize>| order.into_iter().map(history_position).collect();
     match search(&mut model, &calls, limits) {
-        Finding::Order(order) => Finding::Order(back(order)),
+        Finding::Order(order) => Finding::Order(to_history_positions(order)),
         Finding::None(Stuck { blamed, orders }) => Finding::None(Stuck {
-            blamed: place(blamed),
-            orders: orders.into_iter().map(back).collect(),
+            blamed: history_position(blamed),
+            orders: orders.into_iter().map(to_history_positions).collect(),
         }),
-        gone @ (Finding::OutOfMemory | Finding::OutOfSteps) => gone,
+        limit_reached @ (Finding::OutOfMemory | Finding::OutOfSteps) => limit_reached,
     }
 }
 
@@ -161,11 +192,16 @@ pub(super) fn judge_key(
 pub(super) fn has_order(
     history: &History,
     key: &str,
-    operations: &[(usize, bool)],
-    before: InitialValueKnowledge,
+    operations: &[CheckedOperation],
+    initial_knowledge: InitialValueKnowledge,
     limits: Limits,
 ) -> Option<bool> {
-    let (mut model, calls) = SingleKeyModel::of(history, key, &taken_for(history, operations), before);
+    let (mut model, calls) = SingleKeyModel::new(
+        history,
+        key,
+        &look_up_operations(history, operations),
+        initial_knowledge,
+    );
     match decide(&mut model, &calls, limits) {
         OrderSearchOutcome::Order(_) => Some(true),
         OrderSearchOutcome::None(_) => Some(false),
@@ -173,38 +209,45 @@ pub(super) fn has_order(
     }
 }
 
-fn taken_for<'a>(history: &'a History, operations: &[(usize, bool)]) -> Vec<(&'a Operation, bool)> {
-    let taken = operations.iter();
-    taken
-        .map(|(at, is_known)| (&history.operations[*at], *is_known))
+/// Returns each operation, and whether its answer is used.
+fn look_up_operations<'a>(
+    history: &'a History,
+    operations: &[CheckedOperation],
+) -> Vec<(&'a Operation, bool)> {
+    operations
+        .iter()
+        .map(|checked| (&history.operations[checked.position], checked.uses_answer))
         .collect()
 }
 
 impl Failure {
-    /// Describes why these operations of a key are not linearizable. The boolean is false for
-    /// operations whose answer is ignored.
-    pub(super) fn of(
+    /// Describes why these operations of a key are not linearizable.
+    pub(super) fn from_stuck(
         history: &History,
         key: &str,
-        operations: &[(usize, bool)],
-        before: InitialValueKnowledge,
+        operations: &[CheckedOperation],
+        initial_knowledge: InitialValueKnowledge,
         stuck: Stuck,
     ) -> Self {
         let Stuck { blamed, orders } = stuck;
-        let known: BTreeSet<usize> = operations
+        let with_used_answer: BTreeSet<usize> = operations
             .iter()
-            .filter_map(|(at, is_known)| is_known.then_some(*at))
+            .filter_map(|checked| checked.uses_answer.then_some(checked.position))
             .collect();
         let value_after = |order: &Vec<usize>| {
-            let mut value = KnownValue::at_first(history, key, before);
-            for at in order {
-                value.apply(&history.operations[*at], known.contains(at));
+            let mut value = KnownValue::initial(history, key, initial_knowledge);
+            for position in order {
+                value.apply(
+                    &history.operations[*position],
+                    with_used_answer.contains(position),
+                );
             }
             match value {
                 KnownValue::Is(value) => Some(value),
                 KnownValue::Anything => None,
             }
         };
+
         Self {
             key: key.to_owned(),
             operations: operations.len(),

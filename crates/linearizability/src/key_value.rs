@@ -1,7 +1,7 @@
 //! The [`Model`] of a single key of a key-value store.
 //!
 //! Appends can create very many long values. But only texts that a client saw or compared with are
-//! relevant. Two values that are not the beginning of any such text can't be distinguished. So the
+//! relevant. Two values that are not a prefix of any such text can't be distinguished. So the
 //! relevant texts are sorted, and a value is stored as the range of texts that begin with it, and
 //! its length. These numbers are equal exactly if the values are. An append continues the
 //! comparison at this length.
@@ -9,7 +9,7 @@
 use std::cmp::Ordering;
 use std::ops::Range;
 
-use super::future_needs::{FutureValueDemand, needed_by};
+use super::future_needs::{FutureValueDemand, text_needed_by};
 use super::history::{Action, Answer, History, Operation};
 use super::judge::InitialValueKnowledge;
 use super::model::{Certainty, Model, Part};
@@ -20,9 +20,9 @@ use super::search::Call;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum AbstractKeyValue {
     /// There is no value.
-    Nothing,
-    /// The beginning of a relevant text.
-    Begun {
+    Absent,
+    /// A prefix of at least one relevant text.
+    Prefix {
         /// Position of the first text that begins with the value.
         first: usize,
         /// Position after the last of these texts.
@@ -30,8 +30,8 @@ pub(super) enum AbstractKeyValue {
         /// Length of the value in bytes.
         length: usize,
     },
-    /// A value that is not the beginning of any relevant text.
-    Unseen,
+    /// A value that is not a prefix of any relevant text.
+    Irrelevant,
     /// An unknown value, at the beginning of a stretch.
     Anything,
 }
@@ -40,34 +40,34 @@ pub(super) enum AbstractKeyValue {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum AnsweredKeyOperation<'a> {
     /// A read that saw this value.
-    Was(AbstractKeyValue),
+    Read(AbstractKeyValue),
     /// A write of this value.
-    Becomes(AbstractKeyValue),
+    Write(AbstractKeyValue),
     /// An append of this text, with the new value if the client knows it.
-    Grows(&'a str, Option<AbstractKeyValue>),
+    Append(&'a str, Option<AbstractKeyValue>),
     /// A compare-and-set.
-    Swaps {
+    CompareAndSet {
         expected: AbstractKeyValue,
         new: AbstractKeyValue,
-        told: CompareAndSetAnswer,
+        answer: CompareAndSetAnswer,
     },
     /// A delete, with whether there was a value if the client knows it.
-    Goes(Option<bool>),
+    Delete(Option<bool>),
     /// An operation with an impossible answer.
-    Never,
+    Impossible,
 }
 
 /// Answer to a compare-and-set.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum CompareAndSetAnswer {
     /// The answer is unknown.
-    Nothing,
+    Unknown,
     /// The value was replaced.
     Done,
     /// The value was not the expected one.
     Mismatch,
     /// The value was this one, and not the expected one.
-    Was(AbstractKeyValue),
+    Found(AbstractKeyValue),
 }
 
 /// Model of a single key.
@@ -80,173 +80,190 @@ pub(super) struct SingleKeyModel<'a> {
     initial: AbstractKeyValue,
     /// True if some answer can distinguish an irrelevant value from no value, or from an expected
     /// one.
-    is_unseen_noticed: bool,
+    distinguishes_irrelevant: bool,
     /// Number of future operations that need each text. `None` if counting takes too long, or if
-    /// there are deletes, after which a value can begin anew at any time.
-    future_value_demand: Option<FutureValueDemand>,
+    /// there are deletes, after which a value can start again from nothing at any time.
+    demand: Option<FutureValueDemand>,
 }
 
 impl<'a> SingleKeyModel<'a> {
     /// Creates the model and the calls from the operations of a key. The boolean is false for
     /// operations whose answer is ignored.
-    pub(super) fn of(
+    pub(super) fn new(
         history: &'a History,
-        name: &str,
+        key: &str,
         operations: &[(&'a Operation, bool)],
-        before: InitialValueKnowledge,
+        initial_knowledge: InitialValueKnowledge,
     ) -> (Self, Vec<Call<AnsweredKeyOperation<'a>>>) {
         let mut texts: Vec<&str> = operations
             .iter()
-            .flat_map(|(operation, is_known)| seen(operation, *is_known))
+            .flat_map(|(operation, uses_answer)| relevant_texts(operation, *uses_answer))
             .collect();
         texts.sort_unstable();
         texts.dedup();
-        let mut key = Self {
+
+        let distinguishes_irrelevant = operations.iter().any(|(operation, uses_answer)| {
+            let is_mismatch = operation.answer() == Some(&Answer::Mismatch);
+            let is_deleted = operation.action == Action::Delete && operation.answer() == Some(&Answer::Done);
+            *uses_answer && (is_mismatch || is_deleted)
+        });
+        let mut model = Self {
             texts,
             pieces: SubstringSet::default(),
-            initial: AbstractKeyValue::Nothing,
-            is_unseen_noticed: operations.iter().any(|(operation, is_known)| {
-                let is_mismatch = operation.answer() == Some(&Answer::Mismatch);
-                let is_deleted =
-                    operation.action == Action::Delete && operation.answer() == Some(&Answer::Done);
-                *is_known && (is_mismatch || is_deleted)
-            }),
-            future_value_demand: None,
+            initial: AbstractKeyValue::Absent,
+            distinguishes_irrelevant,
+            demand: None,
         };
-        key.initial = match before {
-            InitialValueKnowledge::Nothing => key.value(history.initial_of(name)),
-            InitialValueKnowledge::Anything => AbstractKeyValue::Anything,
+        model.initial = match initial_knowledge {
+            InitialValueKnowledge::FromHistory => model.abstract_value(history.initial_of(key)),
+            InitialValueKnowledge::Unknown => AbstractKeyValue::Anything,
         };
-        let calls = operations.iter().map(|(operation, is_known)| Call {
+
+        let calls = operations.iter().map(|(operation, uses_answer)| Call {
             called: operation.called,
-            answered: operation.answered_at().filter(|_| *is_known),
-            step: key.step(operation, *is_known),
+            answered: if *uses_answer {
+                operation.answered_at()
+            } else {
+                None
+            },
+            step: model.encode_step(operation, *uses_answer),
         });
         let calls = calls.collect();
-        (key, calls)
+        (model, calls)
     }
 
-    fn value(&self, text: Option<&str>) -> AbstractKeyValue {
-        text.map_or(AbstractKeyValue::Nothing, |text| {
-            self.begun(0..self.texts.len(), 0, text)
+    /// Converts a text to its place among the relevant texts.
+    fn abstract_value(&self, text: Option<&str>) -> AbstractKeyValue {
+        text.map_or(AbstractKeyValue::Absent, |text| {
+            self.find_prefix(0..self.texts.len(), 0, text)
         })
     }
 
-    /// Returns the value that continues with `rest` after `length` bytes that the texts in `among`
-    /// share.
-    fn begun(&self, among: Range<usize>, length: usize, rest: &str) -> AbstractKeyValue {
+    /// Returns the value that consists of a known prefix and `rest`. The prefix has `length` bytes, and
+    /// exactly the texts in `candidates` begin with it.
+    fn find_prefix(&self, candidates: Range<usize>, length: usize, rest: &str) -> AbstractKeyValue {
         let rest = rest.as_bytes();
-        let texts = &self.texts[among.clone()];
-        let tail = |text: &&str| text.as_bytes()[length..].cmp(rest) == Ordering::Less;
-        let skipped = texts.partition_point(tail);
-        let begins = |text: &&str| text.as_bytes()[length..].starts_with(rest);
-        let count = texts[skipped..].partition_point(begins);
+        let texts = &self.texts[candidates.clone()];
+
+        // The texts are sorted, so those that continue with `rest` are adjacent.
+        let sorts_before = |text: &&str| text.as_bytes()[length..].cmp(rest) == Ordering::Less;
+        let skipped = texts.partition_point(sorts_before);
+        let continues_with_rest = |text: &&str| text.as_bytes()[length..].starts_with(rest);
+        let count = texts[skipped..].partition_point(continues_with_rest);
         if count == 0 {
-            return AbstractKeyValue::Unseen;
+            return AbstractKeyValue::Irrelevant;
         }
-        let first = among.start + skipped;
-        AbstractKeyValue::Begun {
+
+        let first = candidates.start + skipped;
+        AbstractKeyValue::Prefix {
             first,
             end: first + count,
             length: length + rest.len(),
         }
     }
 
-    fn grown(&self, value: AbstractKeyValue, piece: &str) -> AbstractKeyValue {
+    /// Returns the value after `piece` is appended to it.
+    fn append_piece(&self, value: AbstractKeyValue, piece: &str) -> AbstractKeyValue {
         match value {
-            AbstractKeyValue::Nothing => self.value(Some(piece)),
-            AbstractKeyValue::Begun { first, end, length } => self.begun(first..end, length, piece),
-            AbstractKeyValue::Unseen => AbstractKeyValue::Unseen,
+            AbstractKeyValue::Absent => self.abstract_value(Some(piece)),
+            AbstractKeyValue::Prefix { first, end, length } => self.find_prefix(first..end, length, piece),
+            AbstractKeyValue::Irrelevant => AbstractKeyValue::Irrelevant,
             AbstractKeyValue::Anything => AbstractKeyValue::Anything,
         }
     }
 
     /// True if the value can end with `piece`. Irrelevant values can end with anything.
-    fn may_end(&self, value: AbstractKeyValue, piece: &str) -> bool {
+    fn may_end_with(&self, value: AbstractKeyValue, piece: &str) -> bool {
         match value {
-            AbstractKeyValue::Begun { first, length, .. } => {
+            AbstractKeyValue::Prefix { first, length, .. } => {
                 self.texts[first].as_bytes()[..length].ends_with(piece.as_bytes())
             }
-            AbstractKeyValue::Nothing => false,
-            AbstractKeyValue::Unseen | AbstractKeyValue::Anything => true,
+            AbstractKeyValue::Absent => false,
+            AbstractKeyValue::Irrelevant | AbstractKeyValue::Anything => true,
         }
     }
 
     /// Returns the value after a step if the value before it is unknown.
     fn after_anything(&self, step: &AnsweredKeyOperation<'a>) -> Option<AbstractKeyValue> {
         match *step {
-            AnsweredKeyOperation::Was(value) | AnsweredKeyOperation::Becomes(value) => Some(value),
-            AnsweredKeyOperation::Grows(_, None) => Some(AbstractKeyValue::Anything),
-            AnsweredKeyOperation::Grows(piece, Some(told)) => self.may_end(told, piece).then_some(told),
-            AnsweredKeyOperation::Swaps { expected, new, told } => match told {
-                CompareAndSetAnswer::Nothing | CompareAndSetAnswer::Mismatch => {
+            AnsweredKeyOperation::Read(value) | AnsweredKeyOperation::Write(value) => Some(value),
+            AnsweredKeyOperation::Append(_, None) => Some(AbstractKeyValue::Anything),
+            AnsweredKeyOperation::Append(piece, Some(answer)) => {
+                self.may_end_with(answer, piece).then_some(answer)
+            }
+            AnsweredKeyOperation::CompareAndSet {
+                expected,
+                new,
+                answer,
+            } => match answer {
+                CompareAndSetAnswer::Unknown | CompareAndSetAnswer::Mismatch => {
                     Some(AbstractKeyValue::Anything)
                 }
                 CompareAndSetAnswer::Done => Some(new),
-                CompareAndSetAnswer::Was(value) => (value != expected).then_some(value),
+                CompareAndSetAnswer::Found(value) => (value != expected).then_some(value),
             },
-            AnsweredKeyOperation::Goes(_) => Some(AbstractKeyValue::Nothing),
-            AnsweredKeyOperation::Never => None,
+            AnsweredKeyOperation::Delete(_) => Some(AbstractKeyValue::Absent),
+            AnsweredKeyOperation::Impossible => None,
         }
     }
 
-    fn step(&self, operation: &'a Operation, is_known: bool) -> AnsweredKeyOperation<'a> {
-        let answer = operation.answer().filter(|_| is_known);
-        let value = |text: &Option<String>| self.value(text.as_deref());
+    fn encode_step(&self, operation: &'a Operation, uses_answer: bool) -> AnsweredKeyOperation<'a> {
+        let answer = if uses_answer { operation.answer() } else { None };
+        let value = |text: &Option<String>| self.abstract_value(text.as_deref());
         match (&operation.action, answer) {
-            (Action::Get, Some(Answer::Value(text))) => AnsweredKeyOperation::Was(value(text)),
+            (Action::Get, Some(Answer::Value(text))) => AnsweredKeyOperation::Read(value(text)),
             (Action::Set(text), Some(Answer::Done) | None) => {
-                AnsweredKeyOperation::Becomes(self.value(Some(text)))
+                AnsweredKeyOperation::Write(self.abstract_value(Some(text)))
             }
-            (Action::Append(piece), Some(Answer::Done) | None) => AnsweredKeyOperation::Grows(piece, None),
+            (Action::Append(piece), Some(Answer::Done) | None) => AnsweredKeyOperation::Append(piece, None),
             (Action::Append(piece), Some(Answer::Value(text @ Some(_)))) => {
-                AnsweredKeyOperation::Grows(piece, Some(value(text)))
+                AnsweredKeyOperation::Append(piece, Some(value(text)))
             }
-            (Action::CompareAndSet { expected, new }, answer) => AnsweredKeyOperation::Swaps {
-                expected: self.value(Some(expected)),
-                new: self.value(Some(new)),
-                told: match answer {
-                    None => CompareAndSetAnswer::Nothing,
+            (Action::CompareAndSet { expected, new }, answer) => AnsweredKeyOperation::CompareAndSet {
+                expected: self.abstract_value(Some(expected)),
+                new: self.abstract_value(Some(new)),
+                answer: match answer {
+                    None => CompareAndSetAnswer::Unknown,
                     Some(Answer::Done) => CompareAndSetAnswer::Done,
                     Some(Answer::Mismatch) => CompareAndSetAnswer::Mismatch,
-                    Some(Answer::Value(text)) => CompareAndSetAnswer::Was(value(text)),
+                    Some(Answer::Value(text)) => CompareAndSetAnswer::Found(value(text)),
                 },
             },
-            (Action::Delete, None) => AnsweredKeyOperation::Goes(None),
-            (Action::Delete, Some(Answer::Done)) => AnsweredKeyOperation::Goes(Some(true)),
-            (Action::Delete, Some(Answer::Value(None))) => AnsweredKeyOperation::Goes(Some(false)),
+            (Action::Delete, None) => AnsweredKeyOperation::Delete(None),
+            (Action::Delete, Some(Answer::Done)) => AnsweredKeyOperation::Delete(Some(true)),
+            (Action::Delete, Some(Answer::Value(None))) => AnsweredKeyOperation::Delete(Some(false)),
             (Action::Get, None | Some(Answer::Done | Answer::Mismatch))
             | (Action::Set(_), Some(Answer::Value(_) | Answer::Mismatch))
             | (Action::Append(_), Some(Answer::Value(None) | Answer::Mismatch))
             | (Action::Delete, Some(Answer::Value(Some(_)) | Answer::Mismatch)) => {
-                AnsweredKeyOperation::Never
+                AnsweredKeyOperation::Impossible
             }
         }
     }
 }
 
 /// Returns the texts that an operation makes relevant.
-fn seen(operation: &Operation, is_known: bool) -> impl Iterator<Item = &str> {
+fn relevant_texts(operation: &Operation, uses_answer: bool) -> impl Iterator<Item = &str> {
     let expected = match &operation.action {
         Action::CompareAndSet { expected, .. } => Some(expected.as_str()),
         Action::Get | Action::Set(_) | Action::Append(_) | Action::Delete => None,
     };
-    let answer = match operation.answer().filter(|_| is_known) {
-        Some(Answer::Value(text)) => text.as_deref(),
-        Some(Answer::Done | Answer::Mismatch) | None => None,
+    let answer = match operation.answer() {
+        Some(Answer::Value(text)) if uses_answer => text.as_deref(),
+        Some(Answer::Value(_) | Answer::Done | Answer::Mismatch) | None => None,
     };
     expected.into_iter().chain(answer)
 }
 
 /// Returns the text that a step appends.
-fn piece_of<'a>(step: &AnsweredKeyOperation<'a>) -> Option<&'a str> {
+fn appended_piece<'a>(step: &AnsweredKeyOperation<'a>) -> Option<&'a str> {
     match *step {
-        AnsweredKeyOperation::Grows(piece, _) => Some(piece),
-        AnsweredKeyOperation::Was(_)
-        | AnsweredKeyOperation::Becomes(_)
-        | AnsweredKeyOperation::Swaps { .. }
-        | AnsweredKeyOperation::Goes(_)
-        | AnsweredKeyOperation::Never => None,
+        AnsweredKeyOperation::Append(piece, _) => Some(piece),
+        AnsweredKeyOperation::Read(_)
+        | AnsweredKeyOperation::Write(_)
+        | AnsweredKeyOperation::CompareAndSet { .. }
+        | AnsweredKeyOperation::Delete(_)
+        | AnsweredKeyOperation::Impossible => None,
     }
 }
 
@@ -267,29 +284,34 @@ impl<'a> Model for SingleKeyModel<'a> {
             return self.after_anything(step);
         }
         match *step {
-            AnsweredKeyOperation::Was(value) => (state == value).then_some(state),
-            AnsweredKeyOperation::Becomes(value) => Some(value),
-            AnsweredKeyOperation::Grows(piece, told) => {
-                let grown = self.grown(state, piece);
-                told.is_none_or(|told| told == grown).then_some(grown)
+            AnsweredKeyOperation::Read(value) => (state == value).then_some(state),
+            AnsweredKeyOperation::Write(value) => Some(value),
+            AnsweredKeyOperation::Append(piece, answer) => {
+                let appended = self.append_piece(state, piece);
+                answer.is_none_or(|answer| answer == appended).then_some(appended)
             }
-            AnsweredKeyOperation::Swaps { expected, new, told } => {
+            AnsweredKeyOperation::CompareAndSet {
+                expected,
+                new,
+                answer,
+            } => {
                 let is_expected = state == expected;
                 let after = if is_expected { new } else { state };
-                let fits = match told {
-                    CompareAndSetAnswer::Nothing => true,
+                let fits = match answer {
+                    CompareAndSetAnswer::Unknown => true,
                     CompareAndSetAnswer::Done => is_expected,
                     CompareAndSetAnswer::Mismatch => !is_expected,
-                    CompareAndSetAnswer::Was(value) => !is_expected && state == value,
+                    CompareAndSetAnswer::Found(value) => !is_expected && state == value,
                 };
                 fits.then_some(after)
             }
-            AnsweredKeyOperation::Goes(told) => {
-                let is_there = state != AbstractKeyValue::Nothing;
-                told.is_none_or(|told| told == is_there)
-                    .then_some(AbstractKeyValue::Nothing)
+            AnsweredKeyOperation::Delete(answer) => {
+                let has_value = state != AbstractKeyValue::Absent;
+                answer
+                    .is_none_or(|answer| answer == has_value)
+                    .then_some(AbstractKeyValue::Absent)
             }
-            AnsweredKeyOperation::Never => None,
+            AnsweredKeyOperation::Impossible => None,
         }
     }
 
@@ -300,65 +322,69 @@ impl<'a> Model for SingleKeyModel<'a> {
         step: &AnsweredKeyOperation<'a>,
     ) -> Option<AbstractKeyValue> {
         let after = self.settled(self.after(state, step)?);
-        (after != AbstractKeyValue::Unseen || self.is_unseen_noticed).then_some(after)
+        (after != AbstractKeyValue::Irrelevant || self.distinguishes_irrelevant).then_some(after)
     }
 
     fn part(&self, step: &AnsweredKeyOperation<'a>) -> Part {
         match step {
-            AnsweredKeyOperation::Was(_) | AnsweredKeyOperation::Never => Part {
+            AnsweredKeyOperation::Read(_) | AnsweredKeyOperation::Impossible => Part {
                 changes: false,
                 depends: true,
                 resets: false,
             },
-            AnsweredKeyOperation::Grows(_, told) => Part {
+            AnsweredKeyOperation::Append(_, answer) => Part {
                 changes: true,
-                depends: told.is_some(),
+                depends: answer.is_some(),
                 resets: false,
             },
-            AnsweredKeyOperation::Swaps { expected, new, told } => {
-                let changes = matches!(told, CompareAndSetAnswer::Done | CompareAndSetAnswer::Nothing)
+            AnsweredKeyOperation::CompareAndSet {
+                expected,
+                new,
+                answer,
+            } => {
+                let changes = matches!(answer, CompareAndSetAnswer::Done | CompareAndSetAnswer::Unknown)
                     && expected != new;
                 Part {
                     changes,
-                    depends: matches!(told, CompareAndSetAnswer::Done | CompareAndSetAnswer::Was(_)),
+                    depends: matches!(answer, CompareAndSetAnswer::Done | CompareAndSetAnswer::Found(_)),
                     resets: changes,
                 }
             }
-            AnsweredKeyOperation::Goes(Some(false)) => Part {
+            AnsweredKeyOperation::Delete(Some(false)) => Part {
                 changes: false,
                 depends: false,
                 resets: false,
             },
-            AnsweredKeyOperation::Becomes(_) | AnsweredKeyOperation::Goes(_) => Part::LEADS_ANYWHERE,
+            AnsweredKeyOperation::Write(_) | AnsweredKeyOperation::Delete(_) => Part::LEADS_ANYWHERE,
         }
     }
 
-    /// Without a reset a value only grows.
+    /// Without a reset, a value only grows. So it must be a prefix of the value that `goal` needs.
     fn leads_to(&self, state: AbstractKeyValue, goal: &AnsweredKeyOperation<'a>) -> bool {
         let wanted = match *goal {
-            AnsweredKeyOperation::Was(value) | AnsweredKeyOperation::Grows(_, Some(value)) => value,
-            AnsweredKeyOperation::Swaps { expected, told, .. } => match told {
-                CompareAndSetAnswer::Was(value) => value,
+            AnsweredKeyOperation::Read(value) | AnsweredKeyOperation::Append(_, Some(value)) => value,
+            AnsweredKeyOperation::CompareAndSet { expected, answer, .. } => match answer {
+                CompareAndSetAnswer::Found(value) => value,
                 CompareAndSetAnswer::Done => expected,
-                CompareAndSetAnswer::Nothing | CompareAndSetAnswer::Mismatch => return true,
+                CompareAndSetAnswer::Unknown | CompareAndSetAnswer::Mismatch => return true,
             },
-            AnsweredKeyOperation::Never => return false,
-            AnsweredKeyOperation::Becomes(_)
-            | AnsweredKeyOperation::Grows(_, None)
-            | AnsweredKeyOperation::Goes(_) => return true,
+            AnsweredKeyOperation::Impossible => return false,
+            AnsweredKeyOperation::Write(_)
+            | AnsweredKeyOperation::Append(_, None)
+            | AnsweredKeyOperation::Delete(_) => return true,
         };
         match (state, wanted) {
-            (AbstractKeyValue::Nothing | AbstractKeyValue::Anything, _)
-            | (AbstractKeyValue::Unseen, AbstractKeyValue::Unseen) => true,
+            (AbstractKeyValue::Absent | AbstractKeyValue::Anything, _)
+            | (AbstractKeyValue::Irrelevant, AbstractKeyValue::Irrelevant) => true,
             (
-                AbstractKeyValue::Begun { first, end, length },
-                AbstractKeyValue::Begun {
+                AbstractKeyValue::Prefix { first, end, length },
+                AbstractKeyValue::Prefix {
                     first: wanted,
                     length: wanted_length,
                     ..
                 },
             ) => (first..end).contains(&wanted) && length <= wanted_length,
-            (AbstractKeyValue::Begun { .. } | AbstractKeyValue::Unseen, _) => false,
+            (AbstractKeyValue::Prefix { .. } | AbstractKeyValue::Irrelevant, _) => false,
         }
     }
 
@@ -369,19 +395,23 @@ impl<'a> Model for SingleKeyModel<'a> {
             return !self.part(step).changes && self.after_anything(step) == Some(state);
         }
         match *step {
-            AnsweredKeyOperation::Becomes(value) => {
-                let is_unseen =
-                    state == AbstractKeyValue::Unseen && self.settled(value) == AbstractKeyValue::Unseen;
-                is_unseen && !self.is_unseen_noticed
+            AnsweredKeyOperation::Write(value) => {
+                let stays_irrelevant = state == AbstractKeyValue::Irrelevant
+                    && self.settled(value) == AbstractKeyValue::Irrelevant;
+                stays_irrelevant && !self.distinguishes_irrelevant
             }
-            AnsweredKeyOperation::Grows(piece, None) => {
-                state == AbstractKeyValue::Unseen && !self.is_unseen_noticed && !self.pieces.may_hold(piece)
+            AnsweredKeyOperation::Append(piece, None) => {
+                state == AbstractKeyValue::Irrelevant
+                    && !self.distinguishes_irrelevant
+                    && !self.pieces.may_contain(piece)
             }
-            AnsweredKeyOperation::Was(_)
-            | AnsweredKeyOperation::Grows(..)
-            | AnsweredKeyOperation::Swaps { .. }
-            | AnsweredKeyOperation::Goes(_)
-            | AnsweredKeyOperation::Never => !self.part(step).changes && self.after(state, step).is_some(),
+            AnsweredKeyOperation::Read(_)
+            | AnsweredKeyOperation::Append(..)
+            | AnsweredKeyOperation::CompareAndSet { .. }
+            | AnsweredKeyOperation::Delete(_)
+            | AnsweredKeyOperation::Impossible => {
+                !self.part(step).changes && self.after(state, step).is_some()
+            }
         }
     }
 
@@ -389,81 +419,81 @@ impl<'a> Model for SingleKeyModel<'a> {
     /// value.
     fn wastes(&self, step: &AnsweredKeyOperation<'a>, after: AbstractKeyValue) -> bool {
         match *step {
-            AnsweredKeyOperation::Grows(piece, _) => {
-                after == AbstractKeyValue::Unseen && self.pieces.may_hold(piece)
+            AnsweredKeyOperation::Append(piece, _) => {
+                after == AbstractKeyValue::Irrelevant && self.pieces.may_contain(piece)
             }
-            AnsweredKeyOperation::Was(_)
-            | AnsweredKeyOperation::Becomes(_)
-            | AnsweredKeyOperation::Swaps { .. }
-            | AnsweredKeyOperation::Goes(_)
-            | AnsweredKeyOperation::Never => false,
+            AnsweredKeyOperation::Read(_)
+            | AnsweredKeyOperation::Write(_)
+            | AnsweredKeyOperation::CompareAndSet { .. }
+            | AnsweredKeyOperation::Delete(_)
+            | AnsweredKeyOperation::Impossible => false,
         }
     }
 
     fn is_of_use(&self, step: &AnsweredKeyOperation<'a>) -> bool {
-        let is_seen = |value: AbstractKeyValue| self.settled(value) != AbstractKeyValue::Unseen;
-        self.is_unseen_noticed
-            || match *step {
-                AnsweredKeyOperation::Was(_) | AnsweredKeyOperation::Never => false,
-                AnsweredKeyOperation::Becomes(value) => is_seen(value),
-                AnsweredKeyOperation::Swaps { new, .. } => is_seen(new),
-                AnsweredKeyOperation::Grows(piece, _) => self.pieces.may_hold(piece),
-                AnsweredKeyOperation::Goes(_) => true,
-            }
+        let is_relevant = |value: AbstractKeyValue| self.settled(value) != AbstractKeyValue::Irrelevant;
+        if self.distinguishes_irrelevant {
+            return true;
+        }
+        match *step {
+            AnsweredKeyOperation::Read(_) | AnsweredKeyOperation::Impossible => false,
+            AnsweredKeyOperation::Write(value) => is_relevant(value),
+            AnsweredKeyOperation::CompareAndSet { new, .. } => is_relevant(new),
+            AnsweredKeyOperation::Append(piece, _) => self.pieces.may_contain(piece),
+            AnsweredKeyOperation::Delete(_) => true,
+        }
     }
 
     /// A value that no future step needs is equivalent to an irrelevant one.
     fn settled(&self, state: AbstractKeyValue) -> AbstractKeyValue {
-        let (Some(future_value_demand), AbstractKeyValue::Begun { first, end, .. }) =
-            (&self.future_value_demand, state)
-        else {
+        let (Some(demand), AbstractKeyValue::Prefix { first, end, .. }) = (&self.demand, state) else {
             return state;
         };
-        if self.is_unseen_noticed || future_value_demand.may_use(first..end) {
+        if self.distinguishes_irrelevant || demand.may_use(first..end) {
             state
         } else {
-            AbstractKeyValue::Unseen
+            AbstractKeyValue::Irrelevant
         }
     }
 
     fn expect(&mut self, known: &[&AnsweredKeyOperation<'a>], unknown: &[&AnsweredKeyOperation<'a>]) {
-        let all = || known.iter().chain(unknown).copied();
-        let mut needed: Vec<usize> = all().filter_map(needed_by).collect();
+        let all_steps = || known.iter().chain(unknown).copied();
+        let mut needed: Vec<usize> = all_steps().filter_map(text_needed_by).collect();
         needed.sort_unstable();
         needed.dedup();
         let needed: Vec<&str> = needed.into_iter().map(|text| self.texts[text]).collect();
-        self.pieces = SubstringSet::of(&needed, all().filter_map(piece_of));
-        self.future_value_demand = FutureValueDemand::of(self.texts.len(), known, unknown);
+        self.pieces = SubstringSet::new(&needed, all_steps().filter_map(appended_piece));
+        self.demand = FutureValueDemand::from_steps(self.texts.len(), known, unknown);
     }
 
     fn in_sight(&mut self, step: &AnsweredKeyOperation<'a>) {
-        if let Some(future_value_demand) = &mut self.future_value_demand {
-            future_value_demand.sight(step, 1);
+        if let Some(demand) = &mut self.demand {
+            demand.adjust_due(step, 1);
         }
     }
 
     fn out_of_sight(&mut self, step: &AnsweredKeyOperation<'a>) {
-        if let Some(future_value_demand) = &mut self.future_value_demand {
-            future_value_demand.sight(step, -1);
+        if let Some(demand) = &mut self.demand {
+            demand.adjust_due(step, -1);
         }
     }
 
-    fn took(&mut self, step: &AnsweredKeyOperation<'a>, sure: Certainty) {
-        if let Some(future_value_demand) = &mut self.future_value_demand {
-            future_value_demand.note(step, sure, -1);
+    fn took(&mut self, step: &AnsweredKeyOperation<'a>, certainty: Certainty) {
+        if let Some(demand) = &mut self.demand {
+            demand.adjust_remaining(step, certainty, -1);
         }
     }
 
-    fn took_back(&mut self, step: &AnsweredKeyOperation<'a>, sure: Certainty) {
-        if let Some(future_value_demand) = &mut self.future_value_demand {
-            future_value_demand.note(step, sure, 1);
+    fn took_back(&mut self, step: &AnsweredKeyOperation<'a>, certainty: Certainty) {
+        if let Some(demand) = &mut self.demand {
+            demand.adjust_remaining(step, certainty, 1);
         }
     }
 
-    /// True if a text is needed soon, no future write begins it, and the current value does not
-    /// either.
+    /// True if a text is needed soon, and neither a future write nor the current value is a prefix of it.
     fn strands(&self, state: AbstractKeyValue) -> bool {
-        let future_value_demand = self.future_value_demand.as_ref();
-        future_value_demand.is_some_and(|future_value_demand| future_value_demand.strands(state))
+        self.demand
+            .as_ref()
+            .is_some_and(|demand| demand.has_unreachable_text(state))
     }
 }

@@ -1,7 +1,7 @@
 //! Linearizability: checks whether the answers that clients got could come from a single copy of
 //! the state that executes one operation after the other.
 //!
-//! This module can be used alone and knows nothing of Raft. The input is a [`History`]: the
+//! This crate can be used alone and knows nothing of Raft. The input is a [`History`]: the
 //! operations of all clients, with the times of calls and answers. The output is a [`Report`]. A
 //! history is linearizable if each operation can be assigned one moment between its call and its
 //! answer, so that a store that executes the operations at these moments gives the same answers

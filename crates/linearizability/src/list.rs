@@ -18,21 +18,26 @@ pub(super) struct EventList {
 const END: u32 = u32::MAX;
 
 /// Returns the operation if the node is a call.
-pub(super) fn call_of(node: u32) -> Option<u32> {
+pub(super) fn operation_called_at(node: u32) -> Option<u32> {
     (node != END && node.is_multiple_of(2)).then_some(node / 2)
 }
 
 impl EventList {
-    /// Creates the list. Also returns each operation's position in a set of open operations, and
-    /// the maximum size of such a set.
-    pub(super) fn of<S>(known: &[(Moment, usize)], calls: &[Call<S>]) -> (Self, Vec<u32>, usize) {
-        let mut events: Vec<(Moment, bool, u32)> = Vec::with_capacity(2 * known.len());
-        for (rank, (answered, at)) in (0..).zip(known) {
-            let called = calls[*at].called.min(*answered);
+    /// Creates the list from the answer time and the call position of each answered operation.
+    ///
+    /// Also returns each operation's *slot*, which is its bit in a set of open operations, and the number
+    /// of slots.
+    pub(super) fn new<S>(answered_calls: &[(Moment, usize)], calls: &[Call<S>]) -> (Self, Vec<u32>, usize) {
+        // An event is `(time, is_answer, node)`. At equal times, calls sort before answers, so that such
+        // operations count as concurrent.
+        let mut events: Vec<(Moment, bool, u32)> = Vec::with_capacity(2 * answered_calls.len());
+        for (rank, (answered, position)) in (0..).zip(answered_calls) {
+            let called = calls[*position].called.min(*answered);
             events.push((called, false, 2 * rank));
             events.push((*answered, true, 2 * rank + 1));
         }
         events.sort_unstable();
+
         let nodes: Vec<u32> = events.into_iter().map(|(_, _, node)| node).collect();
         let mut list = Self {
             next: vec![END; nodes.len()],
@@ -43,20 +48,24 @@ impl EventList {
             list.next[pair[0] as usize] = pair[1];
             list.previous[pair[1] as usize] = pair[0];
         }
-        let (mut free, mut open) = (Vec::new(), 0);
-        let mut slots = vec![0; known.len()];
+
+        // An operation holds a slot from its call to its answer. Later operations reuse the slot.
+        let mut free_slots = Vec::new();
+        let mut slot_count = 0;
+        let mut slots = vec![0; answered_calls.len()];
         for node in nodes {
             let slot = &mut slots[node as usize / 2];
-            if node % 2 == 1 {
-                free.push(*slot);
+            let is_answer = node % 2 == 1;
+            if is_answer {
+                free_slots.push(*slot);
+            } else if let Some(free_slot) = free_slots.pop() {
+                *slot = free_slot;
             } else {
-                *slot = free.pop().unwrap_or_else(|| {
-                    open += 1;
-                    open - 1
-                });
+                *slot = slot_count;
+                slot_count += 1;
             }
         }
-        (list, slots, open as usize)
+        (list, slots, slot_count as usize)
     }
 
     /// Returns the first node.
@@ -69,18 +78,21 @@ impl EventList {
         self.next[node as usize]
     }
 
-    /// Removes the call and the answer of an operation.
-    pub(super) fn lift(&mut self, operation: u32) {
+    /// Removes the call and the answer of an operation. Both nodes keep their own links, which
+    /// [`Self::put_back`] needs.
+    pub(super) fn remove(&mut self, operation: u32) {
         for node in [2 * operation, 2 * operation + 1] {
-            let (previous, next) = (self.previous[node as usize], self.next[node as usize]);
-            self.join(previous, next);
+            let previous = self.previous[node as usize];
+            let next = self.next[node as usize];
+            self.link(previous, next);
         }
     }
 
     /// Puts the last removed operation back.
     pub(super) fn put_back(&mut self, operation: u32) {
         for node in [2 * operation + 1, 2 * operation] {
-            let (previous, next) = (self.previous[node as usize], self.next[node as usize]);
+            let previous = self.previous[node as usize];
+            let next = self.next[node as usize];
             self.set_next(previous, node);
             if next != END {
                 self.previous[next as usize] = node;
@@ -88,7 +100,7 @@ impl EventList {
         }
     }
 
-    fn join(&mut self, previous: u32, next: u32) {
+    fn link(&mut self, previous: u32, next: u32) {
         self.set_next(previous, next);
         if next != END {
             self.previous[next as usize] = previous;

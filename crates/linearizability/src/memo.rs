@@ -1,4 +1,4 @@
-//! Memory of the search states that were visited.
+//! Memoization: the search states that were already visited.
 
 use std::hash::{Hash, Hasher};
 
@@ -22,19 +22,29 @@ pub(super) enum LastOperation {
     Unknown(u32),
 }
 
+/// How the search reached a state.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Transition {
+    /// The previous state.
+    pub(super) from: VisitNumber,
+    /// The operation that was selected in the previous state.
+    pub(super) selected: LastOperation,
+}
+
 /// All visited search states.
 ///
 /// They are stored in a few arrays, so that the memory use is known. States are compared
 /// completely, not only by hash, so the result is exact.
 #[derive(Debug)]
 pub(super) struct VisitedStates<S> {
-    places: Vec<VisitedState<S>>,
-    /// For each state the set of selected open operations, in `words` words.
-    sets: Vec<u64>,
-    words: usize,
+    states: Vec<VisitedState<S>>,
+    /// For each state the set of selected open operations, in `words_per_set` words.
+    open_sets: Vec<u64>,
+    words_per_set: usize,
     /// Hash table of the states. Its length is a power of two, and at most half of it is in use.
     table: Vec<u32>,
-    keys: usize,
+    /// Number of buckets in use. States that differ only in `used` share a bucket.
+    used_buckets: usize,
 }
 
 /// A search state without the set of selected open operations.
@@ -52,169 +62,177 @@ pub(super) struct SearchState<S> {
 struct VisitedState<S> {
     search_state: SearchState<S>,
     from: VisitNumber,
-    taken: LastOperation,
-    /// The previous entry with the same answers, operations and value, or [`NOWHERE`].
-    same: u32,
+    selected: LastOperation,
+    /// The previous entry with the same answers, operations and value, or [`NO_STATE`].
+    previous_in_bucket: u32,
 }
 
-const NOWHERE: u32 = u32::MAX;
-const SMALLEST: usize = 64;
+/// Marks a free bucket, or the end of a chain of states.
+const NO_STATE: u32 = u32::MAX;
+const INITIAL_BUCKETS: usize = 64;
 
 impl<S: Copy + Eq + Hash> VisitedStates<S> {
-    /// Creates a memory that contains only the initial state. At most `open` operations are open at
-    /// the same time.
-    pub(super) fn starting_at(state: S, open: usize) -> Self {
-        let words = open.div_ceil(64);
+    /// Creates a set of states that contains only the initial state. At most `max_open` operations are
+    /// open at the same time.
+    pub(super) fn starting_at(state: S, max_open: usize) -> Self {
+        let words_per_set = max_open.div_ceil(64);
         let mut memo = Self {
-            places: Vec::new(),
-            sets: Vec::new(),
-            words,
-            table: vec![NOWHERE; SMALLEST],
-            keys: 0,
+            states: Vec::new(),
+            open_sets: Vec::new(),
+            words_per_set,
+            table: vec![NO_STATE; INITIAL_BUCKETS],
+            used_buckets: 0,
         };
-        let none = vec![0; words];
+        let empty_set = vec![0; words_per_set];
         let search_state = SearchState {
             answered: 0,
             state,
             used: OperationSetId::NONE,
         };
-        memo.put(
-            memo.find(&search_state, &none),
-            search_state,
-            &none,
-            (VisitNumber::START, LastOperation::Known(0)),
-        );
+
+        // No operation leads to the initial state. `path_to` stops there, and never reads this placeholder.
+        let placeholder = Transition {
+            from: VisitNumber::START,
+            selected: LastOperation::Known(0),
+        };
+        let bucket = memo.find_bucket(&search_state, &empty_set);
+        memo.insert(bucket, search_state, &empty_set, placeholder);
         memo
     }
 
     /// Returns the number of words in a set of operations.
-    pub(super) fn words(&self) -> usize {
-        self.words
+    pub(super) fn words_per_set(&self) -> usize {
+        self.words_per_set
     }
 
     /// Adds a search state. Returns `None` if it was already visited with the same or fewer
     /// operations of unknown outcome.
-    pub(super) fn visit(
+    pub(super) fn visit_if_new(
         &mut self,
-        sets: &OperationSetInterner,
+        unknown_sets: &OperationSetInterner,
         search_state: SearchState<S>,
-        set: &[u64],
-        way: (VisitNumber, LastOperation),
+        open_set: &[u64],
+        transition: Transition,
     ) -> Option<VisitNumber> {
-        let at = self.find(&search_state, set);
-        let mut known = self.table[at];
-        while known != NOWHERE {
-            let place = &self.places[known as usize];
-            if sets.is_within(place.search_state.used, search_state.used) {
+        let bucket = self.find_bucket(&search_state, open_set);
+
+        let mut number = self.table[bucket];
+        while number != NO_STATE {
+            let visited = &self.states[number as usize];
+            if unknown_sets.is_subset(visited.search_state.used, search_state.used) {
                 return None;
             }
-            known = place.same;
+            number = visited.previous_in_bucket;
         }
-        Some(self.put(at, search_state, set, way))
+        Some(self.insert(bucket, search_state, open_set, transition))
     }
 
     /// Returns the number of explained answers in a state.
     pub(super) fn answered(&self, visit: VisitNumber) -> u32 {
-        self.places[visit.0 as usize].search_state.answered
+        self.states[visit.0 as usize].search_state.answered
     }
 
     /// Returns the set of selected open operations in a state.
-    fn set(&self, place: u32) -> &[u64] {
-        &self.sets[place as usize * self.words..][..self.words]
+    fn open_set(&self, number: u32) -> &[u64] {
+        &self.open_sets[number as usize * self.words_per_set..][..self.words_per_set]
     }
 
     /// Returns the operations that were selected before a state, in order.
-    pub(super) fn way_to(&self, visit: VisitNumber) -> Vec<LastOperation> {
-        let mut way = Vec::new();
-        let mut at = visit;
-        while at != VisitNumber::START {
-            let place = &self.places[at.0 as usize];
-            way.push(place.taken);
-            at = place.from;
+    pub(super) fn path_to(&self, visit: VisitNumber) -> Vec<LastOperation> {
+        let mut path = Vec::new();
+        let mut current = visit;
+        while current != VisitNumber::START {
+            let visited = &self.states[current.0 as usize];
+            path.push(visited.selected);
+            current = visited.from;
         }
-        way.reverse();
-        way
+        path.reverse();
+        path
     }
 
-    /// Returns up to `most` states with this number of explained answers and different values.
-    pub(super) fn places_at(&self, answered: u32, most: usize) -> Vec<VisitNumber> {
-        let mut found: Vec<(S, VisitNumber)> = Vec::new();
-        for (at, place) in (0..).zip(&self.places) {
-            if found.len() == most {
+    /// Returns up to `limit` states with this number of explained answers and different values.
+    pub(super) fn visits_with_distinct_values(&self, answered: u32, limit: usize) -> Vec<VisitNumber> {
+        let mut distinct: Vec<(S, VisitNumber)> = Vec::new();
+        for (number, visited) in (0..).zip(&self.states) {
+            if distinct.len() == limit {
                 break;
             }
-            let SearchState { state, .. } = place.search_state;
-            if place.search_state.answered == answered && found.iter().all(|(known, _)| *known != state) {
-                found.push((state, VisitNumber(at)));
+            let SearchState { state, .. } = visited.search_state;
+            if visited.search_state.answered == answered && distinct.iter().all(|(value, _)| *value != state)
+            {
+                distinct.push((state, VisitNumber(number)));
             }
         }
-        found.into_iter().map(|(_, visit)| visit).collect()
+        distinct.into_iter().map(|(_, visit)| visit).collect()
     }
 
     /// Returns the memory use in bytes, including reserved memory.
     pub(super) fn bytes(&self) -> usize {
-        self.places.capacity() * size_of::<VisitedState<S>>()
-            + self.sets.capacity() * size_of::<u64>()
+        self.states.capacity() * size_of::<VisitedState<S>>()
+            + self.open_sets.capacity() * size_of::<u64>()
             + self.table.capacity() * size_of::<u32>()
     }
 
-    /// Returns the position of a key in the table, or the free one for it.
-    fn find(&self, search_state: &SearchState<S>, set: &[u64]) -> usize {
+    /// Returns the bucket that holds this state, or the free one where it belongs (linear probing).
+    fn find_bucket(&self, search_state: &SearchState<S>, open_set: &[u64]) -> usize {
         let mask = self.table.len() - 1;
-        let mut at = hash_of(search_state, set) & mask;
+        let mut bucket = hash_state(search_state, open_set) & mask;
         loop {
-            let known = self.table[at];
-            if known == NOWHERE {
-                return at;
+            let number = self.table[bucket];
+            if number == NO_STATE {
+                return bucket;
             }
-            let there = &self.places[known as usize].search_state;
-            let is_same = there.answered == search_state.answered && there.state == search_state.state;
-            if is_same && self.set(known) == set {
-                return at;
+            let stored = &self.states[number as usize].search_state;
+            let is_same = stored.answered == search_state.answered && stored.state == search_state.state;
+            if is_same && self.open_set(number) == open_set {
+                return bucket;
             }
-            at = (at + 1) & mask;
+            bucket = (bucket + 1) & mask;
         }
     }
 
-    fn put(
+    /// Stores a state at the head of the chain in `bucket`.
+    fn insert(
         &mut self,
-        at: usize,
+        bucket: usize,
         search_state: SearchState<S>,
-        set: &[u64],
-        (from, taken): (VisitNumber, LastOperation),
+        open_set: &[u64],
+        Transition { from, selected }: Transition,
     ) -> VisitNumber {
-        let name = u32::try_from(self.places.len())
+        let number = u32::try_from(self.states.len())
             .expect("the memory limit is reached before the numbers are used up");
-        let same = std::mem::replace(&mut self.table[at], name);
-        self.sets.extend_from_slice(set);
-        self.places.push(VisitedState {
+        let previous_in_bucket = std::mem::replace(&mut self.table[bucket], number);
+        self.open_sets.extend_from_slice(open_set);
+        self.states.push(VisitedState {
             search_state,
             from,
-            taken,
-            same,
+            selected,
+            previous_in_bucket,
         });
-        self.keys += usize::from(same == NOWHERE);
-        if 2 * self.keys > self.table.len() {
+
+        self.used_buckets += usize::from(previous_in_bucket == NO_STATE);
+        if 2 * self.used_buckets > self.table.len() {
             self.grow();
         }
-        VisitNumber(name)
+        VisitNumber(number)
     }
 
+    /// Doubles the size of the hash table.
     fn grow(&mut self) {
-        let larger = vec![NOWHERE; 2 * self.table.len()];
-        let before = std::mem::replace(&mut self.table, larger);
-        for known in before.into_iter().filter(|known| *known != NOWHERE) {
-            let place = self.places[known as usize];
-            let at = self.find(&place.search_state, self.set(known));
-            self.table[at] = known;
+        let larger_table = vec![NO_STATE; 2 * self.table.len()];
+        let old_table = std::mem::replace(&mut self.table, larger_table);
+        for number in old_table.into_iter().filter(|number| *number != NO_STATE) {
+            let visited = self.states[number as usize];
+            let bucket = self.find_bucket(&visited.search_state, self.open_set(number));
+            self.table[bucket] = number;
         }
     }
 }
 
-fn hash_of<S: Hash>(search_state: &SearchState<S>, set: &[u64]) -> usize {
+fn hash_state<S: Hash>(search_state: &SearchState<S>, open_set: &[u64]) -> usize {
     let mut hasher = FastHasher(u64::from(search_state.answered));
     search_state.state.hash(&mut hasher);
-    for word in set {
+    for word in open_set {
         hasher.write_u64(*word);
     }
     usize::try_from(hasher.finish() >> 32).expect("half of a word fits in `usize`")

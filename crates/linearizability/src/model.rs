@@ -45,8 +45,11 @@ pub trait Model {
         !self.part(step).changes && self.after(state, step).is_some()
     }
 
-    /// True if a step with a known outcome probably uses up something that another step needs. Both
-    /// results are always correct.
+    /// True if a step with a known outcome probably uses up something that another step needs. `after` is
+    /// the state after the step.
+    ///
+    /// This is only a hint: the first attempt skips such steps, and later attempts try them. So both results
+    /// are always correct.
     fn wastes(&self, _step: &Self::Step, _after: Self::State) -> bool {
         false
     }
@@ -69,23 +72,24 @@ pub trait Model {
         state
     }
 
-    /// Called at the beginning of a search with all steps. A model can count the future ones.
+    /// Called at the beginning of each search with all steps, separated by whether their outcome is known.
+    /// With [`took`](Self::took) and [`took_back`](Self::took_back), a model can track which steps remain.
     fn expect(&mut self, _known: &[&Self::Step], _unknown: &[&Self::Step]) {}
 
     /// Called when the answer of a step enters the range that the search checks ahead.
     fn in_sight(&mut self, _step: &Self::Step) {}
 
-    /// Called when a step leaves this range, or was selected.
+    /// Called when a step leaves the range that the search checks ahead, or is selected while in it.
     fn out_of_sight(&mut self, _step: &Self::Step) {}
 
-    /// Called when a step was selected.
-    fn took(&mut self, _step: &Self::Step, _sure: Certainty) {}
+    /// Called when the search adds a step to the order.
+    fn took(&mut self, _step: &Self::Step, _certainty: Certainty) {}
 
-    /// Called when a selection was undone.
-    fn took_back(&mut self, _step: &Self::Step, _sure: Certainty) {}
+    /// Called when the search backtracks, and removes a step from the order.
+    fn took_back(&mut self, _step: &Self::Step, _certainty: Certainty) {}
 
-    /// True if some step in the checked range can no longer become possible. Returning false is
-    /// always correct.
+    /// True if `state` is a dead end: some step that is [in sight](Self::in_sight) can no longer become
+    /// possible. Returning false is always correct.
     fn strands(&self, _state: Self::State) -> bool {
         false
     }
@@ -103,7 +107,7 @@ pub struct Part {
 }
 
 impl Part {
-    /// A step about which nothing is known.
+    /// The default, which is correct for any step: it can change the state to any other.
     pub const LEADS_ANYWHERE: Self = Self {
         changes: true,
         depends: false,

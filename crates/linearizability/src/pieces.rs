@@ -6,108 +6,131 @@ use std::collections::BTreeSet;
 /// piece that does not occur, but it never lacks one that does.
 #[derive(Debug, Default)]
 pub(super) struct SubstringSet {
-    /// Hash table: the hash of each piece, and whether it occurs. Its length is a power of two, and
-    /// at most a quarter is in use. Empty if the search would take too long.
-    table: Vec<(u64, bool)>,
+    /// Hash table of the pieces. Its length is a power of two, and at most a quarter is in use. Empty if
+    /// the search would take too long.
+    table: Vec<PieceBucket>,
 }
 
-/// Maximum number of different lengths, and maximum number of bytes to search for all lengths
-/// together.
-const LENGTHS: usize = 16;
-const WORK: usize = 1 << 26;
+#[derive(Clone, Copy, Debug)]
+struct PieceBucket {
+    /// Hash of the piece, or [`FREE`].
+    hash: u64,
+    /// True if a substring of the texts has this hash.
+    occurs: bool,
+}
 
-/// Marks a free entry of the table.
+/// Maximum number of different piece lengths. Each length takes one pass over the texts.
+const LENGTH_COUNT_LIMIT: usize = 16;
+/// Maximum number of bytes to scan in all passes together.
+const SCANNED_BYTES_LIMIT: usize = 1 << 26;
+
+/// Marks a free bucket.
 const FREE: u64 = 0;
 /// Base of the rolling hash.
 const BASE: u64 = 0x9e37_79b9_7f4a_7c15;
 
 impl SubstringSet {
-    /// Searches for pieces in sorted texts.
-    pub(super) fn of<'a>(texts: &[&str], wanted: impl Iterator<Item = &'a str>) -> Self {
+    /// Finds out which of the `wanted` pieces occur in `texts`, which must be sorted.
+    pub(super) fn new<'a>(texts: &[&str], wanted: impl Iterator<Item = &'a str>) -> Self {
         let wanted: Vec<&str> = wanted.filter(|piece| !piece.is_empty()).collect();
         let lengths: BTreeSet<usize> = wanted.iter().map(|piece| piece.len()).collect();
-        // A text that is the beginning of another one contains no further pieces.
-        let is_begun = |at: usize| texts.get(at + 1).is_some_and(|next| next.starts_with(texts[at]));
-        let whole: Vec<&[u8]> = (0..texts.len())
-            .filter(|at| !is_begun(*at))
-            .map(|at| texts[at].as_bytes())
+
+        // A text that is a prefix of another one contains no further pieces.
+        let is_prefix_of_next = |index: usize| {
+            texts
+                .get(index + 1)
+                .is_some_and(|next| next.starts_with(texts[index]))
+        };
+        let maximal_texts: Vec<&[u8]> = (0..texts.len())
+            .filter(|index| !is_prefix_of_next(*index))
+            .map(|index| texts[index].as_bytes())
             .collect();
-        let bytes: usize = whole.iter().map(|text| text.len()).sum();
-        if lengths.len() > LENGTHS || bytes.saturating_mul(lengths.len()) > WORK {
+        let bytes: usize = maximal_texts.iter().map(|text| text.len()).sum();
+        if lengths.len() > LENGTH_COUNT_LIMIT || bytes.saturating_mul(lengths.len()) > SCANNED_BYTES_LIMIT {
             return Self::default();
         }
-        let places = (4 * wanted.len()).next_power_of_two();
+
+        let bucket_count = (4 * wanted.len()).next_power_of_two();
+        let free_bucket = PieceBucket {
+            hash: FREE,
+            occurs: false,
+        };
         let mut pieces = Self {
-            table: vec![(FREE, false); places],
+            table: vec![free_bucket; bucket_count],
         };
         for piece in wanted {
-            let hash = hash_of(piece.as_bytes());
-            let at = pieces.place(hash);
-            pieces.table[at].0 = hash;
+            let hash = hash_piece(piece.as_bytes());
+            let index = pieces.find_bucket(hash);
+            pieces.table[index].hash = hash;
         }
+
         for length in lengths {
-            for text in &whole {
-                pieces.look_in(text, length);
+            for text in &maximal_texts {
+                pieces.mark_substrings(text, length);
             }
         }
         pieces
     }
 
     /// Marks all pieces of one length in a text, with a rolling hash.
-    fn look_in(&mut self, text: &[u8], length: usize) {
-        let Some(first) = text.get(..length) else {
+    fn mark_substrings(&mut self, text: &[u8], length: usize) {
+        let Some(first_window) = text.get(..length) else {
             return;
         };
-        let leaving = (1..length).fold(1_u64, |power, _| power.wrapping_mul(BASE));
-        let mut sum = sum_of(first);
-        self.mark(finished(sum));
-        for (gone, come) in text.iter().zip(&text[length..]) {
-            sum = sum.wrapping_sub(value_of(*gone).wrapping_mul(leaving));
-            sum = sum.wrapping_mul(BASE).wrapping_add(value_of(*come));
-            self.mark(finished(sum));
+        let outgoing_weight = (1..length).fold(1_u64, |power, _| power.wrapping_mul(BASE));
+        let mut sum = polynomial_hash(first_window);
+        self.mark(finalize_hash(sum));
+
+        // Slide the window by one byte at a time.
+        for (outgoing, incoming) in text.iter().zip(&text[length..]) {
+            sum = sum.wrapping_sub(byte_value(*outgoing).wrapping_mul(outgoing_weight));
+            sum = sum.wrapping_mul(BASE).wrapping_add(byte_value(*incoming));
+            self.mark(finalize_hash(sum));
         }
     }
 
     fn mark(&mut self, hash: u64) {
-        let at = self.place(hash);
-        self.table[at].1 |= self.table[at].0 == hash;
+        let index = self.find_bucket(hash);
+        self.table[index].occurs |= self.table[index].hash == hash;
     }
 
     /// True if a piece can occur in the texts.
-    pub(super) fn may_hold(&self, piece: &str) -> bool {
-        piece.is_empty() || self.table.is_empty() || {
-            let hash = hash_of(piece.as_bytes());
-            self.table[self.place(hash)] == (hash, true)
+    pub(super) fn may_contain(&self, piece: &str) -> bool {
+        if piece.is_empty() || self.table.is_empty() {
+            return true;
         }
+        let hash = hash_piece(piece.as_bytes());
+        let bucket = self.table[self.find_bucket(hash)];
+        bucket.hash == hash && bucket.occurs
     }
 
     /// Returns the position of a hash in the table, or the free one for it.
-    fn place(&self, hash: u64) -> usize {
+    fn find_bucket(&self, hash: u64) -> usize {
         let mask = self.table.len() - 1;
-        let mut at = usize::try_from(hash >> 32).expect("half of a word fits in `usize`") & mask;
-        while self.table[at].0 != FREE && self.table[at].0 != hash {
-            at = (at + 1) & mask;
+        let mut index = usize::try_from(hash >> 32).expect("half of a word fits in `usize`") & mask;
+        while self.table[index].hash != FREE && self.table[index].hash != hash {
+            index = (index + 1) & mask;
         }
-        at
+        index
     }
 }
 
 /// Adds 1, so that zero bytes change the hash.
-fn value_of(byte: u8) -> u64 {
+fn byte_value(byte: u8) -> u64 {
     u64::from(byte) + 1
 }
 
-fn sum_of(bytes: &[u8]) -> u64 {
-    let add = |sum: u64, byte: &u8| sum.wrapping_mul(BASE).wrapping_add(value_of(*byte));
+fn polynomial_hash(bytes: &[u8]) -> u64 {
+    let add = |sum: u64, byte: &u8| sum.wrapping_mul(BASE).wrapping_add(byte_value(*byte));
     bytes.iter().fold(0, add)
 }
 
-fn hash_of(bytes: &[u8]) -> u64 {
-    finished(sum_of(bytes))
+fn hash_piece(bytes: &[u8]) -> u64 {
+    finalize_hash(polynomial_hash(bytes))
 }
 
-/// Distributes the differences over all bits.
-fn finished(sum: u64) -> u64 {
+/// Mixes the bits of a polynomial hash. The result is never [`FREE`].
+fn finalize_hash(sum: u64) -> u64 {
     let mixed = (sum ^ (sum >> 29)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
     (mixed ^ (mixed >> 32)).max(1)
 }
@@ -120,7 +143,7 @@ mod tests {
     fn all_pieces_that_occur_are_found() {
         let texts = ["<1>", "<1><22>", "<7>x"];
         let wanted = ["<1>", "<22>", "<7>", "<8>", "1><", "<23>", "x"];
-        let pieces = SubstringSet::of(&texts, wanted.into_iter());
+        let pieces = SubstringSet::new(&texts, wanted.into_iter());
         for (piece, expected) in [
             ("<1>", true),
             ("<22>", true),
@@ -131,7 +154,7 @@ mod tests {
             ("<8>", false),
             ("<23>", false),
         ] {
-            assert_eq!(pieces.may_hold(piece), expected, "{piece}");
+            assert_eq!(pieces.may_contain(piece), expected, "{piece}");
         }
     }
 }

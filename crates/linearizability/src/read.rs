@@ -102,9 +102,10 @@ pub enum ReadError {
     },
 }
 
-/// Reads a history. If no format is given, the beginning of the text selects it. The text can come
-/// from anyone: nesting is limited, and the memory use is proportional to the length. The caller
-/// must limit the length.
+/// Parses a history. If `form` is `None`, the format is detected from the text.
+///
+/// The text can be untrusted: nesting is limited, and the memory use is proportional to the length. The
+/// caller must limit the length.
 ///
 /// # Errors
 ///
@@ -117,17 +118,19 @@ pub fn read(text: &str, form: Option<Form>) -> Result<History, ReadError> {
 ///
 /// # Errors
 ///
-/// Those of [`read`].
+/// The same as for [`read`].
 pub fn read_listing_skipped(
     text: &str,
     form: Option<Form>,
     skipped: &mut Vec<usize>,
 ) -> Result<History, ReadError> {
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-    // Every reader reports an empty text correctly.
-    let form = form
-        .or_else(|| form_of(text))
-        .or(text.trim().is_empty().then_some(Form::Ron));
+    let form = match form.or_else(|| detect_form(text)) {
+        // Every reader reports an empty text correctly.
+        None if text.trim().is_empty() => Some(Form::Ron),
+        form => form,
+    };
+
     match form {
         None => Err(ReadError::Unknown),
         Some(Form::Ron) => native::read_ron(text),
@@ -144,25 +147,26 @@ pub fn read_listing_skipped(
 }
 
 /// Selects the format by the beginning of the text.
-fn form_of(text: &str) -> Option<Form> {
-    let begun = text.trim_start();
+fn detect_form(text: &str) -> Option<Form> {
+    let trimmed = text.trim_start();
     // A value in a history of this project can contain anything, but only after a quotation mark.
-    let is_of_jepsen = |line: &str| {
+    let is_jepsen_line = |line: &str| {
         line.split('"')
             .next()
             .is_some_and(|start| start.contains("{:") || jepsen::is_event(start))
     };
-    if begun.starts_with("{:") && porcupine::is_whole(begun) {
+    let is_comment = |line: &str| line.trim_start().starts_with("//");
+
+    if trimmed.starts_with("{:") && porcupine::matches_every_line(trimmed) {
         Some(Form::Porcupine)
-    } else if begun
+    } else if trimmed
         .lines()
-        .filter(|line| !line.trim_start().starts_with("//"))
-        .any(is_of_jepsen)
+        .any(|line| !is_comment(line) && is_jepsen_line(line))
     {
         Some(Form::Jepsen)
-    } else if begun.starts_with('{') {
+    } else if trimmed.starts_with('{') {
         Some(Form::Json)
-    } else if begun.starts_with(['(', '#']) || begun.starts_with("//") || begun.starts_with("/*") {
+    } else if trimmed.starts_with(['(', '#']) || trimmed.starts_with("//") || trimmed.starts_with("/*") {
         Some(Form::Ron)
     } else {
         None

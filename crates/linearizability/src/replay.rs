@@ -1,4 +1,4 @@
-//! Computes the values after an order of operations, in the simplest way.
+//! Computes the values after an order of operations, on plain strings.
 
 use super::history::{Action, Answer, History, Operation};
 use super::judge::InitialValueKnowledge;
@@ -15,16 +15,16 @@ pub(super) enum KnownValue {
 
 impl KnownValue {
     /// Returns the initial value of a key.
-    pub(super) fn at_first(history: &History, key: &str, before: InitialValueKnowledge) -> Self {
-        match before {
-            InitialValueKnowledge::Nothing => Self::Is(history.initial_of(key).map(str::to_owned)),
-            InitialValueKnowledge::Anything => Self::Anything,
+    pub(super) fn initial(history: &History, key: &str, knowledge: InitialValueKnowledge) -> Self {
+        match knowledge {
+            InitialValueKnowledge::FromHistory => Self::Is(history.initial_of(key).map(str::to_owned)),
+            InitialValueKnowledge::Unknown => Self::Anything,
         }
     }
 
     /// Applies an operation. If the value was unknown, the answer can reveal it.
-    pub(super) fn apply(&mut self, operation: &Operation, is_answered: bool) {
-        let answer = operation.answer().filter(|_| is_answered);
+    pub(super) fn apply(&mut self, operation: &Operation, uses_answer: bool) {
+        let answer = if uses_answer { operation.answer() } else { None };
         match self {
             Self::Is(value) => apply(value, &operation.action),
             Self::Anything => *self = after_anything(&operation.action, answer),
@@ -32,10 +32,10 @@ impl KnownValue {
     }
 
     /// Returns the value as text.
-    pub(super) fn in_words(&self) -> String {
+    pub(super) fn describe(&self) -> String {
         match self {
             Self::Anything => "anything".to_owned(),
-            Self::Is(value) => words::value(value.as_deref()),
+            Self::Is(value) => words::describe_value(value.as_deref()),
         }
     }
 }
@@ -47,8 +47,8 @@ fn after_anything(action: &Action, answer: Option<&Answer>) -> KnownValue {
             KnownValue::Is(Some(new.clone()))
         }
         (Action::Delete, _) => KnownValue::Is(None),
-        (Action::Get | Action::Append(_) | Action::CompareAndSet { .. }, Some(Answer::Value(told))) => {
-            KnownValue::Is(told.clone())
+        (Action::Get | Action::Append(_) | Action::CompareAndSet { .. }, Some(Answer::Value(reported))) => {
+            KnownValue::Is(reported.clone())
         }
         (
             Action::Get | Action::Append(_) | Action::CompareAndSet { .. },

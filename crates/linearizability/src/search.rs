@@ -20,7 +20,7 @@ use super::history::Moment;
 use super::model::Model;
 use super::window::{self, OrderedAnswers};
 
-/// A call of an operation.
+/// One operation of a history, as the input of [`search()`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call<S> {
     /// Time of the call.
@@ -34,7 +34,7 @@ pub struct Call<S> {
 /// Limits of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// Maximum memory for visited search states, in bytes. The search needs some hundred further
+    /// Maximum memory for visited search states, in bytes. The search needs a few hundred more
     /// bytes for each operation. While the memory grows, it temporarily needs twice as much.
     pub bytes: usize,
     /// Maximum number of steps.
@@ -75,7 +75,10 @@ pub struct Stuck {
     pub orders: Vec<Vec<usize>>,
 }
 
-/// Searches for an order that explains all answers.
+/// Searches for a sequential order of `calls` in which `model` gives every recorded answer.
+///
+/// The order respects real time: an operation that was answered before another was called comes first.
+/// If no order exists, the result names the first operation that can't be ordered.
 pub fn search<M: Model>(model: &mut M, calls: &[Call<M::Step>], limits: Limits) -> Finding
 where
     M::Step: Clone,
@@ -83,7 +86,7 @@ where
     match decide(model, calls, limits) {
         OrderSearchOutcome::Order(order) => Finding::Order(order),
         OrderSearchOutcome::None(refutation) => {
-            Finding::None(blame::locate(model, calls, limits, refutation))
+            Finding::None(blame::locate_violation(model, calls, limits, refutation))
         }
         OrderSearchOutcome::OutOfMemory => Finding::OutOfMemory,
         OrderSearchOutcome::OutOfSteps => Finding::OutOfSteps,
@@ -99,11 +102,11 @@ pub(super) enum OrderSearchOutcome {
     OutOfSteps,
 }
 
-/// Knowledge about a history for which no order exists.
+/// What the search found out about a history for which no order exists.
 #[derive(Debug)]
 pub(super) struct Refutation {
     /// Minimum number of first answers that can be explained.
-    pub(super) placed: usize,
+    pub(super) explained_answers: usize,
     /// Orders of the operations with these answers.
     pub(super) orders: Vec<Vec<usize>>,
     /// Number of first answers that are known to contradict each other. `None` if this is only
@@ -115,9 +118,9 @@ pub(super) struct Refutation {
 /// one, the calls around the place where it got stuck are checked for a contradiction. If there is
 /// none, the next search has more patience.
 const ATTEMPTS: [(SearchPruningMode, u64); 3] = [
-    (SearchPruningMode::Yes, 50_000),
-    (SearchPruningMode::No, 2_000_000),
-    (SearchPruningMode::No, u64::MAX),
+    (SearchPruningMode::AvoidWaste, 50_000),
+    (SearchPruningMode::Exhaustive, 2_000_000),
+    (SearchPruningMode::Exhaustive, u64::MAX),
 ];
 
 /// Number of next answers for which the search checks if they are still reachable. A larger number
@@ -129,24 +132,26 @@ pub(super) fn decide<M: Model>(model: &mut M, calls: &[Call<M::Step>], limits: L
 where
     M::Step: Clone,
 {
-    for (search_pruning_mode, patience) in ATTEMPTS {
+    for (pruning, patience) in ATTEMPTS {
         let state = model.initial();
-        let mut search = DepthFirstSearch::new(model, state, calls, LOOKAHEAD, search_pruning_mode, limits);
-        let end = search.run(patience);
-        let (placed, orders) = match end {
+        let mut search = DepthFirstSearch::new(model, state, calls, LOOKAHEAD, pruning, limits);
+        let outcome = search.run(patience);
+        let (explained_answers, orders) = match outcome {
             DepthFirstOutcome::Order(order) => return OrderSearchOutcome::Order(order),
             DepthFirstOutcome::OutOfMemory => return OrderSearchOutcome::OutOfMemory,
             DepthFirstOutcome::OutOfSteps => return OrderSearchOutcome::OutOfSteps,
             DepthFirstOutcome::Exhausted | DepthFirstOutcome::OutOfPatience => {
-                (search.answered(), search.orders())
+                (search.explained_answers(), search.orders())
             }
         };
-        let answers = OrderedAnswers::of(calls);
-        let contradiction = window::contradiction(model, calls, &answers, placed);
-        let is_refuted = search_pruning_mode == SearchPruningMode::No && end == DepthFirstOutcome::Exhausted;
+
+        let answers = OrderedAnswers::from_calls(calls);
+        let contradiction = window::find_contradiction(model, calls, &answers, explained_answers);
+        // A pruned search can miss an order, so only an exhaustive one proves that there is none.
+        let is_refuted = pruning == SearchPruningMode::Exhaustive && outcome == DepthFirstOutcome::Exhausted;
         if contradiction.is_some() || is_refuted {
             return OrderSearchOutcome::None(Refutation {
-                placed,
+                explained_answers,
                 orders,
                 contradiction,
             });

@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use super::history::{Action, Answer, History, Moment};
-use super::judge::{Failure, InitialValueKnowledge, has_order, judge_key};
+use super::judge::{CheckedOperation, Failure, InitialValueKnowledge, has_order, judge_key};
 use super::replay::KnownValue;
 use super::search::{Finding, Limits};
 
@@ -30,25 +30,28 @@ pub struct Stretch {
 
 /// Maximum amount of work: the number of operations in all attempts. An attempt that reaches its
 /// limit counts as its maximum number of steps.
-const WORK: usize = 20_000_000;
+const WORK_LIMIT: usize = 20_000_000;
 
 /// Limits of one attempt.
-const ATTEMPT: Limits = Limits {
+const ATTEMPT_LIMITS: Limits = Limits {
     bytes: 64 << 20,
     steps: 1_000_000,
 };
 
-/// Number of answers in the first attempt, and the maximum before all answers are used.
-const FIRST: usize = 64;
-const MOST: usize = 1 << 14;
+/// Number of answers in the first range that is tried.
+const FIRST_RANGE_ANSWERS: usize = 64;
+/// If no range with fewer answers has a contradiction, all answers are used.
+const RANGE_ANSWERS_LIMIT: usize = 1 << 14;
 
-/// Shortens a failure to a stretch. Equal failures produce equal stretches. If this takes too long,
-/// the stretch is longer than necessary.
+/// Reduces a failure to a few operations that still contradict each other.
+///
+/// Equal failures produce equal stretches. The work is limited, so the stretch of a large failure can be
+/// longer than necessary.
 pub fn shorten(history: &History, failure: &Failure) -> Stretch {
-    let mut shrinker = HistoryShrinker::of(history, failure);
+    let mut shrinker = HistoryShrinker::new(history, failure);
     // With fewer answers, fewer loose operations are useful.
-    shrinker.shorten(ShrinkScope::Unchanging);
-    shrinker.shorten(ShrinkScope::All);
+    shrinker.loosen_all_possible(ShrinkScope::Unchanging);
+    shrinker.loosen_all_possible(ShrinkScope::All);
     shrinker.finish()
 }
 
@@ -67,13 +70,14 @@ struct HistoryShrinker<'a> {
     kept: Vec<usize>,
     loose: Vec<usize>,
     failure: Failure,
+    /// Work done so far, in the unit of [`WORK_LIMIT`].
     work: usize,
 }
 
 impl<'a> HistoryShrinker<'a> {
     /// Begins with the latest operations before the failure, because the contradiction is usually
     /// there. Operations that were called after the impossible answer are irrelevant.
-    fn of(history: &'a History, failure: &Failure) -> Self {
+    fn new(history: &'a History, failure: &Failure) -> Self {
         let end = history.operations[failure.blamed].answered_at();
         let mut shrinker = Self {
             history,
@@ -84,20 +88,25 @@ impl<'a> HistoryShrinker<'a> {
             work: 0,
         };
         shrinker.select_range(None, end);
+
         let moments = shrinker
             .kept
             .iter()
-            .filter_map(|at| history.operations[*at].answered_at());
-        let mut answers: Vec<Moment> = moments.collect();
-        answers.sort_unstable();
-        let mut count = FIRST;
-        while count < answers.len().min(MOST) {
-            shrinker.select_range(Some(answers[answers.len() - 1 - count]), end);
+            .filter_map(|position| history.operations[*position].answered_at());
+        let mut answer_times: Vec<Moment> = moments.collect();
+        answer_times.sort_unstable();
+
+        // Try ever longer ranges that end at the impossible answer.
+        let mut count = FIRST_RANGE_ANSWERS;
+        while count < answer_times.len().min(RANGE_ANSWERS_LIMIT) {
+            shrinker.select_range(Some(answer_times[answer_times.len() - 1 - count]), end);
             if shrinker.has_order(&shrinker.kept, &shrinker.loose) == Some(false) {
                 return shrinker;
             }
             count *= 4;
         }
+
+        // Fall back to everything up to that answer, and then to the whole history of the key.
         shrinker.select_range(None, end);
         if shrinker.has_order(&shrinker.kept, &shrinker.loose) != Some(false) {
             shrinker.select_range(None, None);
@@ -109,91 +118,115 @@ impl<'a> HistoryShrinker<'a> {
     /// ones that can change the value are loose.
     fn select_range(&mut self, begin: Option<Moment>, end: Option<Moment>) {
         let operations = &self.history.operations;
-        let has_begun = |moment: Moment| begin.is_none_or(|begin| moment > begin);
-        let is_in_time = |moment: Moment| end.is_none_or(|end| moment <= end);
-        let is_part = |at: &usize| {
-            let operation = &operations[*at];
+        let is_after_begin = |moment: Moment| begin.is_none_or(|begin| moment > begin);
+        let is_by_end = |moment: Moment| end.is_none_or(|end| moment <= end);
+        let overlaps_range = |position: &usize| {
+            let operation = &operations[*position];
             operation.key == self.failure.key
-                && is_in_time(operation.called)
-                && operation.answered_at().is_none_or(has_begun)
+                && is_by_end(operation.called)
+                && operation.answered_at().is_none_or(is_after_begin)
         };
-        let is_kept = |at: &usize| {
-            has_begun(operations[*at].called) && operations[*at].answered_at().is_some_and(is_in_time)
+        let is_kept = |position: &usize| {
+            is_after_begin(operations[*position].called)
+                && operations[*position].answered_at().is_some_and(is_by_end)
         };
-        let (mut kept, loose): (Vec<_>, Vec<_>) = (0..operations.len()).filter(is_part).partition(is_kept);
-        kept.sort_by_key(|at| operations[*at].called);
+
+        let (mut kept, loose): (Vec<_>, Vec<_>) =
+            (0..operations.len()).filter(overlaps_range).partition(is_kept);
+        kept.sort_by_key(|position| operations[*position].called);
         let loose = loose
             .into_iter()
-            .filter(|at| changes(self.history, *at))
+            .filter(|position| may_change_value(self.history, *position))
             .collect();
-        (self.begin, self.kept, self.loose) = (begin, kept, loose);
+
+        self.begin = begin;
+        self.kept = kept;
+        self.loose = loose;
     }
 
+    /// Returns whether an order exists, or `None` if the attempt reached a limit.
     fn has_order(&self, kept: &[usize], loose: &[usize]) -> Option<bool> {
-        let operations = taken_for(kept, loose);
+        let operations = checked_operations(kept, loose);
         has_order(
             self.history,
             &self.failure.key,
             &operations,
-            InitialValueKnowledge::of(self.begin),
-            ATTEMPT,
+            InitialValueKnowledge::from_stretch_begin(self.begin),
+            ATTEMPT_LIMITS,
         )
     }
 
     /// Makes as many operations loose as possible, in ever smaller groups.
-    fn shorten(&mut self, scope: ShrinkScope) {
-        let mut size = self.kept.len().next_power_of_two();
+    fn loosen_all_possible(&mut self, scope: ShrinkScope) {
+        let mut group_size = self.kept.len().next_power_of_two();
         loop {
-            let before = self.kept.len();
-            self.pass(scope, size);
-            if size > 1 {
-                size /= 2;
-            } else if self.kept.len() == before || self.work > WORK {
+            let kept_before = self.kept.len();
+            self.loosen_in_groups(scope, group_size);
+            if group_size > 1 {
+                group_size /= 2;
+            } else if self.kept.len() == kept_before || self.work > WORK_LIMIT {
                 return;
             }
         }
     }
 
-    /// Tries to make each group of `size` operations loose.
-    fn pass(&mut self, scope: ShrinkScope, size: usize) {
-        let mut tried = 0;
-        while self.work < WORK {
-            let is_meant = |at: &&usize| scope == ShrinkScope::All || !changes(self.history, **at);
-            let meant = self.kept.iter().filter(is_meant).skip(tried).take(size);
-            let run: BTreeSet<usize> = meant.copied().collect();
-            if run.is_empty() {
+    /// Tries to make each group of `group_size` operations loose.
+    fn loosen_in_groups(&mut self, scope: ShrinkScope, group_size: usize) {
+        let mut skipped = 0;
+        while self.work < WORK_LIMIT {
+            let is_in_scope =
+                |position: &&usize| scope == ShrinkScope::All || !may_change_value(self.history, **position);
+            let candidates = self
+                .kept
+                .iter()
+                .filter(is_in_scope)
+                .skip(skipped)
+                .take(group_size);
+            let group: BTreeSet<usize> = candidates.copied().collect();
+            if group.is_empty() {
                 return;
             }
-            if !self.try_to_loosen(&run) {
-                tried += run.len();
+
+            let is_loosened = self.try_to_loosen(&group);
+            if !is_loosened {
+                skipped += group.len();
             }
         }
     }
 
-    fn try_to_loosen(&mut self, run: &BTreeSet<usize>) -> bool {
-        let (gone, kept): (Vec<usize>, Vec<usize>) = self.kept.iter().partition(|at| run.contains(at));
+    /// Makes a group of kept operations loose, if the contradiction remains. Returns true if it did.
+    fn try_to_loosen(&mut self, group: &BTreeSet<usize>) -> bool {
+        let (loosened, kept): (Vec<usize>, Vec<usize>) =
+            self.kept.iter().partition(|position| group.contains(position));
         let mut loose = self.loose.clone();
-        loose.extend(gone.into_iter().filter(|at| changes(self.history, *at)));
+        loose.extend(
+            loosened
+                .into_iter()
+                .filter(|position| may_change_value(self.history, *position)),
+        );
         self.work += kept.len() + loose.len();
         match self.has_order(&kept, &loose) {
             Some(false) => {
-                (self.kept, self.loose) = (kept, loose);
+                self.kept = kept;
+                self.loose = loose;
                 true
             }
             Some(true) => false,
             None => {
-                self.work += usize::try_from(ATTEMPT.steps).unwrap_or(WORK);
+                self.work += usize::try_from(ATTEMPT_LIMITS.steps).unwrap_or(WORK_LIMIT);
                 false
             }
         }
     }
 
     fn finish(mut self) -> Stretch {
-        let (history, key) = (self.history, &self.failure.key);
-        let operations = taken_for(&self.kept, &self.loose);
-        let before = InitialValueKnowledge::of(self.begin);
-        if let Finding::None(stuck) = judge_key(history, key, &operations, before, ATTEMPT) {
-            self.failure = Failure::of(history, key, &operations, before, stuck);
+        let history = self.history;
+        let key = &self.failure.key;
+        let operations = checked_operations(&self.kept, &self.loose);
+        let initial_knowledge = InitialValueKnowledge::from_stretch_begin(self.begin);
+        if let Finding::None(stuck) = judge_key(history, key, &operations, initial_knowledge, ATTEMPT_LIMITS)
+        {
+            self.failure = Failure::from_stuck(history, key, &operations, initial_knowledge, stuck);
         }
         self.loose.sort_unstable();
         Stretch {
@@ -209,10 +242,14 @@ impl Stretch {
     /// Returns the initial value, and the value after each operation of the order.
     pub(super) fn values(&self, history: &History) -> Vec<KnownValue> {
         let failure = &self.failure;
-        let mut value = KnownValue::at_first(history, &failure.key, InitialValueKnowledge::of(self.begin));
+        let mut value = KnownValue::initial(
+            history,
+            &failure.key,
+            InitialValueKnowledge::from_stretch_begin(self.begin),
+        );
         let mut values = vec![value.clone()];
-        for at in &failure.order {
-            value.apply(&history.operations[*at], self.kept.contains(at));
+        for position in &failure.order {
+            value.apply(&history.operations[*position], self.kept.contains(position));
             values.push(value.clone());
         }
         values
@@ -220,14 +257,21 @@ impl Stretch {
 }
 
 /// Combines kept operations with loose ones, whose answers are ignored.
-fn taken_for(kept: &[usize], loose: &[usize]) -> Vec<(usize, bool)> {
-    let known = kept.iter().map(|at| (*at, true));
-    known.chain(loose.iter().map(|at| (*at, false))).collect()
+fn checked_operations(kept: &[usize], loose: &[usize]) -> Vec<CheckedOperation> {
+    let kept = kept.iter().map(|&position| CheckedOperation {
+        position,
+        uses_answer: true,
+    });
+    let loose = loose.iter().map(|&position| CheckedOperation {
+        position,
+        uses_answer: false,
+    });
+    kept.chain(loose).collect()
 }
 
 /// True if the operation can have changed the value. Some answers show that it did not.
-fn changes(history: &History, at: usize) -> bool {
-    let operation = &history.operations[at];
+fn may_change_value(history: &History, position: usize) -> bool {
+    let operation = &history.operations[position];
     match (&operation.action, operation.answer()) {
         (Action::Get, _)
         | (Action::CompareAndSet { .. }, Some(Answer::Mismatch | Answer::Value(_)))

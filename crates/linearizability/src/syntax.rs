@@ -16,28 +16,29 @@ pub struct Problem {
 impl Problem {
     /// Explains an error in a RON text. `example` is the shortest valid text.
     pub fn in_ron(error: &ron::error::SpannedError, text: &str, example: &str) -> Self {
-        Self::of(raft_play_syntax::Problem::in_ron(error, text, example))
+        Self::from_internal(raft_play_syntax::Problem::in_ron(error, text, example))
     }
 
     /// Explains an error in a JSON text.
     #[cfg(feature = "json")]
     pub fn in_json(error: &serde_json::Error, text: &str) -> Self {
-        Self::of(raft_play_syntax::Problem::in_json(error, text))
+        Self::from_internal(raft_play_syntax::Problem::in_json(error, text))
     }
 
-    fn of(raft_play_syntax::Problem { line, column, what }: raft_play_syntax::Problem) -> Self {
+    fn from_internal(raft_play_syntax::Problem { line, column, what }: raft_play_syntax::Problem) -> Self {
         Self { line, column, what }
     }
 }
 
 /// Returns the line and column of a byte offset, from 1.
-pub fn position(text: &str, at: usize) -> (usize, usize) {
-    raft_play_syntax::position(text, at)
+pub fn position(text: &str, offset: usize) -> (usize, usize) {
+    raft_play_syntax::position(text, offset)
 }
 
-/// Returns the rest after a character, or after the quoted text or comment that begins with it.
-pub fn past(rest: &str, letter: char) -> &str {
-    raft_play_syntax::past(rest, letter)
+/// Skips `character`, which is the first of `rest`, and returns what follows. If it begins a quoted text
+/// or a comment, skips all of that.
+pub fn past(rest: &str, character: char) -> &str {
+    raft_play_syntax::past(rest, character)
 }
 
 /// Removes blanks and comments at the beginning.

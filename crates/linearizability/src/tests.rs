@@ -11,7 +11,7 @@ use super::picture::svg;
 use super::replay;
 use super::search::{Call, Finding, Limits, OrderSearchOutcome, Stuck, decide, search};
 use super::shrink::shorten;
-use super::window::{OrderedAnswers, contradiction};
+use super::window::{OrderedAnswers, find_contradiction};
 
 /// A small random number generator for these tests.
 struct Choices(u64);
@@ -101,9 +101,9 @@ fn with_wrong_answer(mut history: History, seed: u64) -> History {
     };
     let changed =
         reads[usize::try_from(choices.below(reads.len() as u64)).expect("a position in a short list")];
-    let told = [*first, *last, reads[reads.len() / 2]]
+    let source_read = [*first, *last, reads[reads.len() / 2]]
         [usize::try_from(choices.below(3)).expect("a position in a short list")];
-    let answer = history.operations[told]
+    let answer = history.operations[source_read]
         .answer()
         .cloned()
         .expect("the list contains only answered reads");
@@ -123,7 +123,7 @@ fn key(history: &History) -> (SingleKeyModel<'_>, Vec<Call<AnsweredKeyOperation<
         .iter()
         .map(|operation| (operation, operation.answer().is_some()))
         .collect();
-    SingleKeyModel::of(history, "x", &operations, InitialValueKnowledge::Nothing)
+    SingleKeyModel::new(history, "x", &operations, InitialValueKnowledge::FromHistory)
 }
 
 /// Decides whether an order exists by trying everything, without looking ahead further than the
@@ -137,7 +137,7 @@ fn try_everything<'a>(
         bytes: 64 << 20,
         steps: 300_000,
     };
-    match DepthFirstSearch::new(key, state, calls, 0, SearchPruningMode::No, limits).run(u64::MAX) {
+    match DepthFirstSearch::new(key, state, calls, 0, SearchPruningMode::Exhaustive, limits).run(u64::MAX) {
         DepthFirstOutcome::Order(_) => Some(true),
         DepthFirstOutcome::Exhausted => Some(false),
         DepthFirstOutcome::OutOfPatience | DepthFirstOutcome::OutOfMemory | DepthFirstOutcome::OutOfSteps => {
@@ -151,22 +151,28 @@ fn a_correct_history_has_no_contradiction_in_any_window() {
     for seed in 0..60 {
         let history = history(seed, 30);
         let (mut key, calls) = key(&history);
-        let answers = OrderedAnswers::of(&calls);
-        for gone in 0..answers.count() {
-            for count in (gone..=answers.count()).step_by(3) {
-                let (_, part) = answers.between(gone, count).of(&calls);
-                let state = if gone == 0 {
+        let answers = OrderedAnswers::from_calls(&calls);
+        for skipped in 0..answers.count() {
+            for count in (skipped..=answers.count()).step_by(3) {
+                let (_, window_calls) = answers.between(skipped, count).select_calls(&calls);
+                let state = if skipped == 0 {
                     key.initial()
                 } else {
                     AbstractKeyValue::Anything
                 };
                 let limits = Limits::default();
-                let mut search =
-                    DepthFirstSearch::new(&mut key, state, &part, usize::MAX, SearchPruningMode::No, limits);
+                let mut search = DepthFirstSearch::new(
+                    &mut key,
+                    state,
+                    &window_calls,
+                    usize::MAX,
+                    SearchPruningMode::Exhaustive,
+                    limits,
+                );
                 let end = search.run(u64::MAX);
                 assert!(
                     matches!(end, DepthFirstOutcome::Order(_)),
-                    "seed {seed}, {gone} to {count}: {part:?}"
+                    "seed {seed}, {skipped} to {count}: {window_calls:?}"
                 );
             }
         }
@@ -177,46 +183,53 @@ fn a_correct_history_has_no_contradiction_in_any_window() {
 /// returned numbers of answers must be correct too.
 #[test]
 fn the_search_agrees_with_trying_everything() {
-    let (mut yes, mut no) = (0, 0);
+    let (mut with_order, mut without_order) = (0, 0);
     for seed in 0..1_200 {
-        let told = history(seed, 40);
-        let told = if seed % 3 == 0 {
-            told
+        let checked_history = history(seed, 40);
+        let checked_history = if seed % 3 == 0 {
+            checked_history
         } else {
-            with_wrong_answer(told, seed)
+            with_wrong_answer(checked_history, seed)
         };
-        let (mut key, calls) = key(&told);
+        let (mut key, calls) = key(&checked_history);
         let initial = key.initial();
         let Some(expected) = try_everything(&mut key, initial, &calls) else {
             continue;
         };
-        let answers = OrderedAnswers::of(&calls);
+        let answers = OrderedAnswers::from_calls(&calls);
         let mut has_order = |count: usize| {
-            let (_, part) = answers.first(count).of(&calls);
-            try_everything(&mut key, initial, &part)
+            let (_, window_calls) = answers.first(count).select_calls(&calls);
+            try_everything(&mut key, initial, &window_calls)
         };
-        let (mut model, _) = self::key(&told);
+        let (mut model, _) = self::key(&checked_history);
         match decide(&mut model, &calls, Limits::default()) {
             OrderSearchOutcome::Order(_) => assert!(expected, "seed {seed}"),
             OrderSearchOutcome::None(refutation) => {
                 assert!(!expected, "seed {seed}: {refutation:?}");
-                assert_ne!(has_order(refutation.placed), Some(false), "seed {seed}");
+                assert_ne!(
+                    has_order(refutation.explained_answers),
+                    Some(false),
+                    "seed {seed}"
+                );
                 let contradiction = refutation.contradiction.unwrap_or(answers.count());
                 assert_ne!(has_order(contradiction), Some(true), "seed {seed}");
             }
             OrderSearchOutcome::OutOfMemory | OrderSearchOutcome::OutOfSteps => panic!("seed {seed}"),
         }
-        (yes, no) = (yes + u32::from(expected), no + u32::from(!expected));
+        (with_order, without_order) = (
+            with_order + u32::from(expected),
+            without_order + u32::from(!expected),
+        );
         if let Finding::None(Stuck { blamed, .. }) = search(&mut model, &calls, Limits::default()) {
-            let rank = (0..answers.count()).find(|rank| answers.call(*rank) == blamed);
+            let rank = (0..answers.count()).find(|rank| answers.call_position(*rank) == blamed);
             let rank = rank.expect("the blamed operation has an answer");
             assert_ne!(has_order(rank), Some(false), "seed {seed}");
             assert_ne!(has_order(rank + 1), Some(true), "seed {seed}");
         }
     }
     assert!(
-        yes > 300 && no > 300,
-        "{yes} histories with an order, {no} without"
+        with_order > 300 && without_order > 300,
+        "{with_order} histories with an order, {without_order} without"
     );
 }
 
@@ -225,27 +238,31 @@ fn the_search_agrees_with_trying_everything() {
 fn a_late_contradiction_is_found_in_a_window() {
     let mut found = 0;
     for seed in 0..40 {
-        let told = with_wrong_answer(history(seed, 200), seed);
-        let (mut key, calls) = key(&told);
-        let answers = OrderedAnswers::of(&calls);
+        let checked_history = with_wrong_answer(history(seed, 200), seed);
+        let (mut key, calls) = key(&checked_history);
+        let answers = OrderedAnswers::from_calls(&calls);
         let state = key.initial();
         let mut search = DepthFirstSearch::new(
             &mut key,
             state,
             &calls,
             64,
-            SearchPruningMode::Yes,
+            SearchPruningMode::AvoidWaste,
             Limits::default(),
         );
         let end = search.run(20_000);
-        let placed = search.answered();
-        if let Some(count) = contradiction(&mut key, &calls, &answers, placed) {
+        let placed = search.explained_answers();
+        if let Some(count) = find_contradiction(&mut key, &calls, &answers, placed) {
             assert!(
                 !matches!(end, DepthFirstOutcome::Order(_)),
                 "seed {seed}: {count}"
             );
-            let (_, part) = answers.first(count).of(&calls);
-            assert_ne!(try_everything(&mut key, state, &part), Some(true), "seed {seed}");
+            let (_, window_calls) = answers.first(count).select_calls(&calls);
+            assert_ne!(
+                try_everything(&mut key, state, &window_calls),
+                Some(true),
+                "seed {seed}"
+            );
             found += u32::from(placed > 32);
         }
     }
@@ -254,7 +271,7 @@ fn a_late_contradiction_is_found_in_a_window() {
 
 /// Returns possible values at the beginning of a stretch: all texts that a client saw or expected,
 /// all their beginnings, another text, and no value.
-fn any_value(history: &History) -> BTreeSet<Option<String>> {
+fn possible_initial_values(history: &History) -> BTreeSet<Option<String>> {
     let texts = history.operations.iter().flat_map(|operation| {
         let answer = match operation.answer() {
             Some(Answer::Value(text)) => text.clone(),
@@ -275,26 +292,26 @@ fn any_value(history: &History) -> BTreeSet<Option<String>> {
 fn a_stretch_from_the_middle_contradicts_itself() {
     let mut checked = 0;
     for seed in (0..400).filter(|seed| seed % 4 == 3) {
-        let told = with_wrong_answer(history(seed, 250), seed);
-        let report = judge(&told, Limits::default());
+        let checked_history = with_wrong_answer(history(seed, 250), seed);
+        let report = judge(&checked_history, Limits::default());
         let Some(failure) = report.failures.first() else {
             continue;
         };
-        let stretch = shorten(&told, failure);
+        let stretch = shorten(&checked_history, failure);
         if stretch.begin.is_none() {
             continue;
         }
-        let operation_at = |at: &usize, is_known| (&told.operations[*at], is_known);
+        let operation_at = |at: &usize, is_known| (&checked_history.operations[*at], is_known);
         let kept = stretch.kept.iter().map(|at| operation_at(at, true));
         let loose = stretch.loose.iter().map(|at| operation_at(at, false));
         let operations: Vec<_> = kept.chain(loose).collect();
-        for value in any_value(&told) {
-            let begun = History {
+        for value in possible_initial_values(&checked_history) {
+            let start = History {
                 unwritten: value.clone(),
                 ..History::default()
             };
             let (mut key, calls) =
-                SingleKeyModel::of(&begun, "x", &operations, InitialValueKnowledge::Nothing);
+                SingleKeyModel::new(&start, "x", &operations, InitialValueKnowledge::FromHistory);
             let initial = key.initial();
             assert_ne!(
                 try_everything(&mut key, initial, &calls),
@@ -303,7 +320,7 @@ fn a_stretch_from_the_middle_contradicts_itself() {
             );
         }
         assert!(
-            svg(&told, &stretch).contains("may have been anything"),
+            svg(&checked_history, &stretch).contains("may have been anything"),
             "seed {seed}"
         );
         checked += 1;

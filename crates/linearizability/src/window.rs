@@ -20,9 +20,9 @@ pub(super) struct OrderedAnswers(Vec<(Moment, usize)>);
 
 impl OrderedAnswers {
     /// Collects the answers of calls.
-    pub(super) fn of<S>(calls: &[Call<S>]) -> Self {
+    pub(super) fn from_calls<S>(calls: &[Call<S>]) -> Self {
         let calls = calls.iter().enumerate();
-        let answers = calls.filter_map(|(at, call)| call.answered.map(|answered| (answered, at)));
+        let answers = calls.filter_map(|(position, call)| call.answered.map(|answered| (answered, position)));
         let mut answers: Vec<_> = answers.collect();
         answers.sort_unstable();
         Self(answers)
@@ -34,7 +34,7 @@ impl OrderedAnswers {
     }
 
     /// Returns the position of the call with the answer `rank`, from 0.
-    pub(super) fn call(&self, rank: usize) -> usize {
+    pub(super) fn call_position(&self, rank: usize) -> usize {
         self.0[rank].1
     }
 
@@ -46,10 +46,10 @@ impl OrderedAnswers {
         }
     }
 
-    /// Returns a window with the first `count` answers, without the first `gone` ones.
-    pub(super) fn between(&self, gone: usize, count: usize) -> TimeWindow {
+    /// Returns a window with the first `count` answers, without the first `skipped` ones.
+    pub(super) fn between(&self, skipped: usize, count: usize) -> TimeWindow {
         TimeWindow {
-            begin: gone.checked_sub(1).map(|rank| self.0[rank].0),
+            begin: skipped.checked_sub(1).map(|rank| self.0[rank].0),
             ..self.first(count)
         }
     }
@@ -66,60 +66,76 @@ pub(super) struct TimeWindow {
 
 impl TimeWindow {
     /// Returns the calls in the window, and the position of each among all calls.
-    pub(super) fn of<S: Clone>(self, calls: &[Call<S>]) -> (Vec<usize>, Vec<Call<S>>) {
-        let Some(last) = self.last else {
+    ///
+    /// A call that isn't completely inside the window loses its answer, so its outcome becomes unknown.
+    pub(super) fn select_calls<S: Clone>(self, calls: &[Call<S>]) -> (Vec<usize>, Vec<Call<S>>) {
+        let Some(last_answer @ (end, _)) = self.last else {
             return (Vec::new(), Vec::new());
         };
-        let is_after = |moment: Moment| self.begin.is_none_or(|begin| moment > begin);
-        let calls = calls.iter().enumerate();
-        let looked_at = calls.filter(|(_, call)| call.called <= last.0 && call.answered.is_none_or(is_after));
-        let taken = looked_at.map(|(at, call)| {
-            let counts = |answered: &Moment| (*answered, at) <= last && is_after(call.called);
-            let taken = Call {
-                called: call.called,
-                answered: call.answered.filter(counts),
-                step: call.step.clone(),
-            };
-            (at, taken)
-        });
-        taken.unzip()
+
+        let is_after_begin = |moment: Moment| self.begin.is_none_or(|begin| moment > begin);
+        let overlaps_window = |call: &Call<S>| call.called <= end && call.answered.is_none_or(is_after_begin);
+        calls
+            .iter()
+            .enumerate()
+            .filter(|(_, call)| overlaps_window(call))
+            .map(|(position, call)| {
+                let is_inside =
+                    |answered: &Moment| (*answered, position) <= last_answer && is_after_begin(call.called);
+                let clipped_call = Call {
+                    called: call.called,
+                    answered: call.answered.filter(is_inside),
+                    step: call.step.clone(),
+                };
+                (position, clipped_call)
+            })
+            .unzip()
     }
 }
 
 /// Minimum and maximum number of answers before and after the place where a search got stuck.
-const NARROW: usize = 16;
-const WIDE: usize = 4_096;
+const FIRST_RADIUS: usize = 16;
+const LAST_RADIUS: usize = 4_096;
 
 /// Limits for checking one window.
-const LIMITS: Limits = Limits {
+const WINDOW_LIMITS: Limits = Limits {
     bytes: 64 << 20,
     steps: 200_000,
 };
 
-/// Looks for a contradiction around the place where a search got stuck, after `placed` explained
-/// answers. Returns the smallest number of first answers that are known to contradict each other.
-pub(super) fn contradiction<M: Model>(
+/// Looks for a contradiction around the place where a search got stuck. It could explain the first
+/// `explained` answers. Returns the smallest number of first answers that are known to contradict each other.
+pub(super) fn find_contradiction<M: Model>(
     model: &mut M,
     calls: &[Call<M::Step>],
     answers: &OrderedAnswers,
-    placed: usize,
+    explained: usize,
 ) -> Option<usize>
 where
     M::Step: Clone,
 {
     let anything = model.anything()?;
-    let mut size = NARROW;
-    while size <= WIDE {
-        let gone = placed.saturating_sub(size);
-        let state = if gone > 0 { anything } else { model.initial() };
+    let mut radius = FIRST_RADIUS;
+    while radius <= LAST_RADIUS {
+        let skipped = explained.saturating_sub(radius);
+        let state = if skipped > 0 { anything } else { model.initial() };
         let mut is_refuted = |count: usize| {
-            let (_, calls) = answers.between(gone, count).of(calls);
-            DepthFirstSearch::new(model, state, &calls, usize::MAX, SearchPruningMode::No, LIMITS)
-                .run(u64::MAX)
-                == DepthFirstOutcome::Exhausted
+            let (_, calls) = answers.between(skipped, count).select_calls(calls);
+            let mut search = DepthFirstSearch::new(
+                model,
+                state,
+                &calls,
+                usize::MAX,
+                SearchPruningMode::Exhaustive,
+                WINDOW_LIMITS,
+            );
+            search.run(u64::MAX) == DepthFirstOutcome::Exhausted
         };
-        let (mut low, mut high) = (placed, (placed + size + 1).min(answers.count()));
+
+        let mut low = explained;
+        let mut high = (explained + radius + 1).min(answers.count());
         if is_refuted(high) {
+            // Bisect for the earliest end of the window that still has the contradiction.
             while low + 1 < high {
                 let middle = low + (high - low) / 2;
                 if is_refuted(middle) {
@@ -130,7 +146,7 @@ where
             }
             return Some(high);
         }
-        size *= 4;
+        radius *= 4;
     }
     None
 }

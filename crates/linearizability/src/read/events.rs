@@ -1,4 +1,4 @@
-//! Combines the events of a log to operations. Each process has at most one pending operation.
+//! Combines the events of a log into operations. Each process has at most one pending operation.
 
 use std::collections::BTreeMap;
 
@@ -32,22 +32,32 @@ pub(super) struct OperationEnd {
 #[derive(Debug, Default)]
 pub(super) struct HistoryBuilder {
     history: History,
-    open: BTreeMap<u64, (&'static str, Operation)>,
+    /// The pending call of each process.
+    pending: BTreeMap<u64, PendingCall>,
+}
+
+/// A call whose end is not yet in the log.
+#[derive(Debug)]
+struct PendingCall {
+    /// Name of the function in the log.
+    function: &'static str,
+    operation: Operation,
 }
 
 impl HistoryBuilder {
-    pub(super) fn reading(unwritten: Option<&str>) -> Self {
+    /// Creates a builder. `unwritten` is the value of keys that were never written.
+    pub(super) fn new(unwritten: Option<&str>) -> Self {
         Self {
             history: History {
                 unwritten: unwritten.map(str::to_owned),
                 ..History::default()
             },
-            open: BTreeMap::new(),
+            pending: BTreeMap::new(),
         }
     }
 
     /// Adds an event, or describes why it is impossible.
-    pub(super) fn take(
+    pub(super) fn add_event(
         &mut self,
         at: Moment,
         process: u64,
@@ -57,17 +67,17 @@ impl HistoryBuilder {
         match event {
             LogEventKind::Invoke(key, action) => {
                 let operation = Operation::of(process, key, action).called(at);
-                match self.open.insert(process, (function, operation)) {
+                match self.pending.insert(process, PendingCall { function, operation }) {
                     None => Ok(()),
                     Some(_) => Err(format!(
                         "process {process} calls again, but what it called before has not ended"
                     )),
                 }
             }
-            LogEventKind::Ok(ended) => {
-                let operation = self.end(process, &ended)?;
+            LogEventKind::Ok(end) => {
+                let operation = self.take_pending(process, &end)?;
                 let answer = match operation.action {
-                    Action::Get => Answer::Value(ended.value),
+                    Action::Get => Answer::Value(end.value),
                     Action::Set(_) | Action::Append(_) | Action::CompareAndSet { .. } | Action::Delete => {
                         Answer::Done
                     }
@@ -75,24 +85,25 @@ impl HistoryBuilder {
                 self.history.operations.push(operation.answered(at, answer));
                 Ok(())
             }
-            LogEventKind::Fail(ended) => self.end(process, &ended).map(drop),
-            LogEventKind::Info(ended) => {
-                let operation = self.end(process, &ended)?;
+            LogEventKind::Fail(end) => self.take_pending(process, &end).map(drop),
+            LogEventKind::Info(end) => {
+                let operation = self.take_pending(process, &end)?;
                 self.history.operations.push(operation);
                 Ok(())
             }
         }
     }
 
-    fn end(&mut self, process: u64, ended: &OperationEnd) -> Result<Operation, String> {
-        let Some((function, operation)) = self.open.remove(&process) else {
+    /// Removes and returns the pending operation of a process. Fails if `end` does not match it.
+    fn take_pending(&mut self, process: u64, end: &OperationEnd) -> Result<Operation, String> {
+        let Some(PendingCall { function, operation }) = self.pending.remove(&process) else {
             return Err(format!("process {process} ends what it has not called"));
         };
-        if function != ended.function || operation.key != ended.key {
+        if function != end.function || operation.key != end.key {
             return Err(format!(
                 "process {process} ends a :{} of {}, but has called a :{function} of {}",
-                ended.function,
-                quoted(&ended.key),
+                end.function,
+                quoted(&end.key),
                 quoted(&operation.key)
             ));
         }
@@ -101,8 +112,8 @@ impl HistoryBuilder {
 
     /// Returns the history. Operations without an end have an unknown outcome.
     pub(super) fn finish(mut self) -> History {
-        let open = self.open.into_values().map(|(_, operation)| operation);
-        self.history.operations.extend(open);
+        let pending = self.pending.into_values().map(|call| call.operation);
+        self.history.operations.extend(pending);
         self.history
     }
 }

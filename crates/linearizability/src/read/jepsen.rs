@@ -10,10 +10,10 @@ use super::ReadError;
 use super::events::{HistoryBuilder, LogEventKind, OperationEnd};
 
 /// Key of the register, which has no name in the log.
-const KEY: &str = "register";
-const KINDS: [&str; 4] = ["invoke", "ok", "fail", "info"];
+const REGISTER_KEY: &str = "register";
+const EVENT_TYPES: [&str; 4] = ["invoke", "ok", "fail", "info"];
 static NIL: Edn<'static> = Edn::Nil;
-const ONE_VALUE: &str =
+const ONE_VALUE_HINT: &str =
     "a register is written and read one value at a time, as in `:write 3`, or `:write [0 3]` for the key 0";
 
 /// An event of a client.
@@ -32,9 +32,9 @@ const NIL_TEXT: &str = "nil";
 #[derive(Default)]
 struct JepsenReader {
     builder: HistoryBuilder,
-    /// The key of each pending operation, and whether its values are pairs of a key and a value.
-    keys: BTreeMap<u64, (String, bool)>,
-    /// Whether the first call had such a pair. All others must be the same.
+    /// The key of each process's pending operation.
+    pending_keys: BTreeMap<u64, PendingKey>,
+    /// Whether the first call's value was a pair of a key and a value. All other calls must be the same.
     has_pairs: Option<bool>,
     /// True if a :cas expects `nil`. It is then a value like any other, and the first one.
     has_nil: bool,
@@ -44,8 +44,16 @@ struct JepsenReader {
     has_empty_get: bool,
 }
 
+/// The key of a pending operation.
+#[derive(Default)]
+struct PendingKey {
+    key: String,
+    /// True if the operation's values are pairs of a key and a value.
+    is_pair: bool,
+}
+
 impl JepsenReader {
-    fn take(&mut self, at: u64, line: &JepsenLine<'_>) -> Result<(), String> {
+    fn add_event(&mut self, at: u64, line: &JepsenLine<'_>) -> Result<(), String> {
         let function = ["read", "write", "cas", "get", "put", "append"]
             .into_iter()
             .find(|name| *name == line.function);
@@ -55,60 +63,74 @@ impl JepsenReader {
                 quoted(&format!(":{}", line.function))
             )
         })?;
+
         let event = if line.kind == "invoke" {
-            self.call(function, line)?
+            self.parse_call(function, line)?
         } else {
-            self.end(function, line)?
+            self.parse_end(function, line)?
         };
-        self.builder.take(at, line.process, function, event)
+        self.builder.add_event(at, line.process, function, event)
     }
 
-    fn call(&mut self, function: &str, line: &JepsenLine<'_>) -> Result<LogEventKind, String> {
-        let keyed = pair(line.value)
-            .filter(|(_, value)| line.key.is_none() && (function != "cas" || pair(value).is_some()));
-        if *self.has_pairs.get_or_insert(keyed.is_some()) != keyed.is_some() {
+    fn parse_call(&mut self, function: &str, line: &JepsenLine<'_>) -> Result<LogEventKind, String> {
+        // A pair is a key and a value, as in `:write [0 3]`. But `:cas [3 0]` has a pair of its own, so
+        // with a key it is `:cas [0 [3 0]]`.
+        let key_and_value = as_pair(line.value)
+            .filter(|(_, value)| line.key.is_none() && (function != "cas" || as_pair(value).is_some()));
+        let is_pair = key_and_value.is_some();
+        let expects_pair = *self.has_pairs.get_or_insert(is_pair);
+        if is_pair != expects_pair {
             return Err(format!(
-                "some calls have a key, and others have none; {ONE_VALUE}"
+                "some calls have a key, and others have none; {ONE_VALUE_HINT}"
             ));
         }
-        let (key, value) = keyed.map_or((line.key, line.value), |(key, value)| (Some(key), value));
-        let key = key.map_or(Ok(KEY.to_owned()), atom)?;
+
+        let (key, value) = key_and_value.map_or((line.key, line.value), |(key, value)| (Some(key), value));
+        let key = key.map_or(Ok(REGISTER_KEY.to_owned()), scalar_text)?;
         let action = match function {
             "read" | "get" => Action::Get,
-            "write" | "put" => Action::Set(self.written(value)?),
-            "append" => Action::Append(atom(value)?),
+            "write" | "put" => Action::Set(self.parse_written_value(value)?),
+            "append" => Action::Append(scalar_text(value)?),
             _cas => {
                 let (expected, new) =
-                    pair(value).ok_or("a :cas has the expected value and the new one, as in `[3 0]`")?;
+                    as_pair(value).ok_or("a :cas has the expected value and the new one, as in `[3 0]`")?;
                 Action::CompareAndSet {
-                    expected: self.expected(expected)?,
-                    new: self.written(new)?,
+                    expected: self.parse_expected_value(expected)?,
+                    new: self.parse_written_value(new)?,
                 }
             }
         };
+
         self.forbids_nil |= function == "append";
         if self.has_nil && self.forbids_nil {
             return Err("a history with nil in a :cas can't have :append or the text \"nil\"".to_owned());
         }
 
-        self.keys.insert(line.process, (key.clone(), keyed.is_some()));
+        self.pending_keys.insert(
+            line.process,
+            PendingKey {
+                key: key.clone(),
+                is_pair,
+            },
+        );
         Ok(LogEventKind::Invoke(key, action))
     }
 
-    fn expected(&mut self, value: &Edn<'_>) -> Result<String, String> {
+    fn parse_expected_value(&mut self, value: &Edn<'_>) -> Result<String, String> {
         if *value == Edn::Nil {
             self.has_nil = true;
             return Ok(NIL_TEXT.to_owned());
         }
-        self.written(value)
+        self.parse_written_value(value)
     }
 
-    fn written(&mut self, value: &Edn<'_>) -> Result<String, String> {
-        let text = atom(value)?;
+    fn parse_written_value(&mut self, value: &Edn<'_>) -> Result<String, String> {
+        let text = scalar_text(value)?;
         self.forbids_nil |= text == NIL_TEXT;
         Ok(text)
     }
 
+    /// Returns the history, after deciding what `nil` and `""` mean in it.
     fn finish(self) -> History {
         let mut history = self.builder.finish();
         if self.has_empty_get {
@@ -138,24 +160,28 @@ impl JepsenReader {
         history
     }
 
-    fn end(&mut self, function: &'static str, line: &JepsenLine<'_>) -> Result<LogEventKind, String> {
+    fn parse_end(&mut self, function: &'static str, line: &JepsenLine<'_>) -> Result<LogEventKind, String> {
         // After a failure, the value can be the error.
-        let (mut key, is_pair) = self.keys.remove(&line.process).unwrap_or_default();
+        let PendingKey { mut key, is_pair } = self.pending_keys.remove(&line.process).unwrap_or_default();
         let mut value = None;
         if line.kind == "ok" && ["read", "get"].contains(&function) {
             let mut read = line.value;
             if is_pair && *read != Edn::Nil {
-                let (named, value) = pair(read).ok_or(ONE_VALUE)?;
-                (key, read) = (atom(named)?, value);
+                let (read_key, read_value) = as_pair(read).ok_or(ONE_VALUE_HINT)?;
+                key = scalar_text(read_key)?;
+                read = read_value;
             }
-            value = (*read != Edn::Nil).then(|| atom(read)).transpose()?;
+            if *read != Edn::Nil {
+                value = Some(scalar_text(read)?);
+            }
             self.has_empty_get |= function == "get" && value.as_deref() == Some("");
         }
-        let ended = OperationEnd { function, key, value };
+
+        let end = OperationEnd { function, key, value };
         Ok(match line.kind {
-            "ok" => LogEventKind::Ok(ended),
-            "fail" => LogEventKind::Fail(ended),
-            _info => LogEventKind::Info(ended),
+            "ok" => LogEventKind::Ok(end),
+            "fail" => LogEventKind::Fail(end),
+            _info => LogEventKind::Info(end),
         })
     }
 }
@@ -195,36 +221,40 @@ fn clear_reads_before_empty_writes(history: &mut History) {
     }
 }
 
-fn pair<'a>(value: &'a Edn<'a>) -> Option<(&'a Edn<'a>, &'a Edn<'a>)> {
+fn as_pair<'a>(value: &'a Edn<'a>) -> Option<(&'a Edn<'a>, &'a Edn<'a>)> {
     match value {
         Edn::Vector(items) | Edn::List(items) if items.len() == 2 => Some((&items[0], &items[1])),
         _ => None,
     }
 }
 
-/// Returns the value if it is a single one.
-fn atom(value: &Edn<'_>) -> Result<String, String> {
+/// Returns a scalar value as text. Fails for `nil` and for collections.
+fn scalar_text(value: &Edn<'_>) -> Result<String, String> {
     match value {
         Edn::Str(text) => Ok(text.to_string()),
-        Edn::Nil | Edn::Vector(_) | Edn::List(_) | Edn::Map(_) | Edn::Set(_) => Err(ONE_VALUE.to_owned()),
-        other => Ok(other.to_string()),
+        Edn::Nil | Edn::Vector(_) | Edn::List(_) | Edn::Map(_) | Edn::Set(_) => {
+            Err(ONE_VALUE_HINT.to_owned())
+        }
+        scalar => Ok(scalar.to_string()),
     }
 }
 
 /// Splits a line of a log into its process, its type, and the rest. A logger can write anything
 /// before them. Returns `None` if the line has no event, or is a comment of EDN.
-fn parts_of(line: &str) -> Option<(&str, &str, &str)> {
+fn split_event_line(line: &str) -> Option<(&str, &str, &str)> {
     if line.trim_start().starts_with(';') {
         return None;
     }
 
-    line.match_indices(':').find_map(|(at, _)| {
-        let (kind, rest) = line[at + 1..]
+    line.match_indices(':').find_map(|(colon, _)| {
+        let (kind, rest) = line[colon + 1..]
             .split_once(char::is_whitespace)
-            .unwrap_or((&line[at + 1..], ""));
-        let before = line[..at]
-            .strip_suffix(char::is_whitespace)
-            .filter(|_| KINDS.contains(&kind))?;
+            .unwrap_or((&line[colon + 1..], ""));
+        if !EVENT_TYPES.contains(&kind) {
+            return None;
+        }
+
+        let before = line[..colon].strip_suffix(char::is_whitespace)?;
         let process = before.split_whitespace().next_back()?;
         (process == ":nemesis" || process.parse::<u64>().is_ok()).then_some((process, kind, rest))
     })
@@ -232,65 +262,59 @@ fn parts_of(line: &str) -> Option<(&str, &str, &str)> {
 
 /// True if the line contains an event.
 pub(super) fn is_event(line: &str) -> bool {
-    parts_of(line).is_some()
+    split_event_line(line).is_some()
 }
 
 /// Reads a log. Adds the numbers of the lines without an event of a client to `skipped`.
 pub(super) fn read_log(text: &str, skipped: &mut Vec<usize>) -> Result<History, ReadError> {
     let mut reader = JepsenReader::default();
-    for (number, whole) in (1..)
-        .zip(text.split_inclusive('\n'))
-        .filter(|(_, line)| !line.trim().is_empty())
-    {
-        let Some((Ok(process), kind, rest)) =
-            parts_of(whole).map(|(process, kind, rest)| (process.parse(), kind, rest))
-        else {
+    for (number, line) in (1..).zip(text.split_inclusive('\n')) {
+        if line.trim().is_empty() {
+            continue;
+        }
+        let Some((process, kind, rest)) = split_event_line(line) else {
             skipped.push(number);
             continue;
         };
+        let Ok(process) = process.parse() else {
+            // An event of the nemesis, which is no client.
+            skipped.push(number);
+            continue;
+        };
+
         // The text of an error can follow the value.
-        let forms = edn::read(rest).and_then(|(function, rest)| {
+        let function_and_value = edn::read(rest).and_then(|(function, rest)| {
             let has_value = !rest.trim().is_empty() && ["invoke", "ok"].contains(&kind);
-            Ok((function, if has_value { Some(edn::read(rest)?.0) } else { None }))
+            let value = if has_value { Some(edn::read(rest)?.0) } else { None };
+            Ok((function, value))
         });
-        let taken = match &forms {
-            Ok((Edn::Key(function), value)) if value.is_some() || whole.ends_with('\n') => {
-                let value = value.as_ref().unwrap_or(&NIL);
-                reader.take(
-                    number as u64,
-                    &JepsenLine {
-                        process,
-                        kind,
-                        function,
-                        key: None,
-                        value,
-                    },
-                )
-            }
-            Ok((Edn::Key(function), None))
-                if ["fail", "info"].contains(&kind) && ["read", "write", "cas"].contains(&&**function) =>
+        let is_complete_line = line.ends_with('\n');
+        let is_unsuccessful_end =
+            |function: &str| ["fail", "info"].contains(&kind) && ["read", "write", "cas"].contains(&function);
+
+        let result = match &function_and_value {
+            Ok((Edn::Key(function), value))
+                if value.is_some() || is_complete_line || is_unsuccessful_end(function) =>
             {
-                reader.take(
-                    number as u64,
-                    &JepsenLine {
-                        process,
-                        kind,
-                        function,
-                        key: None,
-                        value: &NIL,
-                    },
-                )
+                let event = JepsenLine {
+                    process,
+                    kind,
+                    function,
+                    key: None,
+                    value: value.as_ref().unwrap_or(&NIL),
+                };
+                reader.add_event(number as u64, &event)
             }
-            // The last line can be cut.
-            _ if number > 1 && !whole.ends_with('\n') => {
+            // The last line can be truncated.
+            _ if number > 1 && !is_complete_line => {
                 skipped.push(number);
                 Ok(())
             }
             _ => Err("a function and a value follow the type, as in `0 :invoke :write 3`".to_owned()),
         };
-        taken.map_err(|problem| ReadError::At {
+        result.map_err(|problem| ReadError::At {
             line: number,
-            column: whole[..whole.len() - rest.len()].trim_end().chars().count() - kind.len(),
+            column: line[..line.len() - rest.len()].trim_end().chars().count() - kind.len(),
             problem,
         })?;
     }
@@ -299,15 +323,20 @@ pub(super) fn read_log(text: &str, skipped: &mut Vec<usize>) -> Result<History, 
 
 /// Reads `history.edn`: a map for each event, all of which can be in a vector.
 pub(super) fn read_edn(text: &str, skipped: &mut Vec<usize>) -> Result<History, ReadError> {
-    let blank = |letter: char| letter.is_whitespace() || ",[]()".contains(letter);
-    let (mut reader, mut rest, mut line) = (JepsenReader::default(), text, 1);
+    let is_separator = |character: char| character.is_whitespace() || ",[]()".contains(character);
+    let mut reader = JepsenReader::default();
+    let mut rest = text;
+    let mut line = 1;
+
+    // The number of an event serves as its time.
     for at in 1.. {
-        let start = rest.trim_start_matches(blank);
+        let start = rest.trim_start_matches(is_separator);
         line += rest[..rest.len() - start.len()].matches('\n').count();
         if start.is_empty() {
             break;
         }
-        let wrong = |problem: String| ReadError::At {
+
+        let error_here = |problem: String| ReadError::At {
             line,
             column: 1,
             problem,
@@ -317,15 +346,17 @@ pub(super) fn read_edn(text: &str, skipped: &mut Vec<usize>) -> Result<History, 
             rest = start.find('\n').map_or("", |end| &start[end..]);
             continue;
         }
+
         let (form, after) = match edn::read(start) {
             Ok(read) => read,
-            // The last line can be cut.
+            // The last line can be truncated.
             Err(_) if line > 1 && !start.contains('\n') => {
                 skipped.push(line);
                 break;
             }
-            Err(error) => return Err(wrong(format!("this is no map in EDN ({:?})", error.code))),
+            Err(error) => return Err(error_here(format!("this is no map in EDN ({:?})", error.code))),
         };
+
         let map = if let Edn::Tagged(_, map) = &form {
             map
         } else {
@@ -334,30 +365,26 @@ pub(super) fn read_edn(text: &str, skipped: &mut Vec<usize>) -> Result<History, 
         let field = |name: &'static str| map.get(&Edn::Key(name.into()));
         match (field("process"), field("type"), field("f")) {
             (Some(Edn::Int(process @ 0..)), Some(Edn::Key(kind)), Some(Edn::Key(function)))
-                if KINDS.contains(&&**kind) =>
+                if EVENT_TYPES.contains(&&**kind) =>
             {
-                let (process, value) = (process.unsigned_abs(), field("value").unwrap_or(&NIL));
-                reader
-                    .take(
-                        at,
-                        &JepsenLine {
-                            process,
-                            kind,
-                            function,
-                            key: field("key"),
-                            value,
-                        },
-                    )
-                    .map_err(wrong)?;
+                let event = JepsenLine {
+                    process: process.unsigned_abs(),
+                    kind,
+                    function,
+                    key: field("key"),
+                    value: field("value").unwrap_or(&NIL),
+                };
+                reader.add_event(at, &event).map_err(error_here)?;
             }
             (Some(Edn::Key(_nemesis)), ..) => skipped.push(line),
             _ => {
-                return Err(wrong(
+                return Err(error_here(
                     "each map has a number as :process, an :f, and :invoke, :ok, :fail or :info as :type"
                         .to_owned(),
                 ));
             }
         }
+
         line += start[..start.len() - after.len()].matches('\n').count();
         rest = after;
     }

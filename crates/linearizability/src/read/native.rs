@@ -32,7 +32,7 @@ struct StoredHistory {
     history: u64,
     #[serde(default)]
     unwritten: Option<String>,
-    #[serde(default, deserialize_with = "each_once")]
+    #[serde(default, deserialize_with = "deserialize_unique_keys")]
     initial: BTreeMap<String, String>,
     operations: Vec<ValidatedOperation>,
 }
@@ -78,23 +78,25 @@ enum StoredOperationAnswer {
 impl TryFrom<StoredOperation> for ValidatedOperation {
     type Error = String;
 
-    fn try_from(stored_operation: StoredOperation) -> Result<Self, String> {
-        let (key, action) = match stored_operation.action {
+    fn try_from(stored: StoredOperation) -> Result<Self, String> {
+        let (key, action) = match stored.action {
             StoredOperationAction::Get(key) => (key, Action::Get),
             StoredOperationAction::Set(key, value) => (key, Action::Set(value)),
             StoredOperationAction::Append(key, piece) => (key, Action::Append(piece)),
             StoredOperationAction::Cas(key, expected, new) => (key, Action::CompareAndSet { expected, new }),
             StoredOperationAction::Delete(key) => (key, Action::Delete),
         };
-        let operation = Operation::of(stored_operation.client, key, action).called(stored_operation.at);
-        let answer = match stored_operation.answer {
+        let operation = Operation::of(stored.client, key, action).called(stored.at);
+
+        let answer = match stored.answer {
             Some(StoredOperationAnswer::Failed) => return Ok(Self(None)),
             Some(StoredOperationAnswer::Done) => Some(Answer::Done),
             Some(StoredOperationAnswer::Value(value)) => Some(Answer::Value(value)),
             Some(StoredOperationAnswer::Mismatch) => Some(Answer::Mismatch),
             None => None,
         };
-        let operation = match (stored_operation.until, answer) {
+
+        let operation = match (stored.until, answer) {
             (Some(until), Some(answer)) => operation.answered(until, answer),
             (None, None) => operation,
             (Some(_), None) => {
@@ -102,6 +104,7 @@ impl TryFrom<StoredOperation> for ValidatedOperation {
             }
             (None, Some(_)) => return Err("`answer` without `until`. Add the time of the answer".to_owned()),
         };
+
         operation.check().map_err(|error| error.to_string())?;
         Ok(Self(Some(operation)))
     }
@@ -112,15 +115,21 @@ impl From<StoredHistory> for History {
         Self {
             unwritten: file.unwritten,
             initial: file.initial,
-            operations: file.operations.into_iter().filter_map(|line| line.0).collect(),
+            operations: file
+                .operations
+                .into_iter()
+                .filter_map(|validated| validated.0)
+                .collect(),
         }
     }
 }
 
 /// Deserializes a map, and rejects duplicate keys.
-fn each_once<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<String, String>, D::Error> {
-    struct Each;
-    impl<'de> Visitor<'de> for Each {
+fn deserialize_unique_keys<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<BTreeMap<String, String>, D::Error> {
+    struct UniqueKeysVisitor;
+    impl<'de> Visitor<'de> for UniqueKeysVisitor {
         type Value = BTreeMap<String, String>;
 
         fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -128,17 +137,17 @@ fn each_once<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<Stri
         }
 
         fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
-            let mut all = BTreeMap::new();
+            let mut entries = BTreeMap::new();
             while let Some((key, value)) = map.next_entry::<String, String>()? {
-                if all.contains_key(&key) {
+                if entries.contains_key(&key) {
                     return Err(A::Error::custom(format!("the key {} comes twice", quoted(&key))));
                 }
-                all.insert(key, value);
+                entries.insert(key, value);
             }
-            Ok(all)
+            Ok(entries)
         }
     }
-    deserializer.deserialize_map(Each)
+    deserializer.deserialize_map(UniqueKeysVisitor)
 }
 
 fn ron_options() -> ron::Options {
@@ -146,37 +155,41 @@ fn ron_options() -> ron::Options {
 }
 
 pub(super) fn read_ron(text: &str) -> Result<History, ReadError> {
-    let read = ron_options().from_str::<StoredHistory>(text);
-    let head = || ron_options().from_str::<HistoryVersionHeader>(text).ok();
-    checked(
-        read.map_err(|error| at(Problem::in_ron(&error, text, EXAMPLE))),
-        head,
+    let parsed = ron_options().from_str::<StoredHistory>(text);
+    let parse_header = || ron_options().from_str::<HistoryVersionHeader>(text).ok();
+    check_version(
+        parsed.map_err(|error| to_read_error(Problem::in_ron(&error, text, EXAMPLE))),
+        parse_header,
     )
 }
 
 #[cfg(feature = "json")]
 pub(super) fn read_json(text: &str) -> Result<History, ReadError> {
-    let read = serde_json::from_str::<StoredHistory>(text);
-    let head = || serde_json::from_str::<HistoryVersionHeader>(text).ok();
-    checked(read.map_err(|error| at(Problem::in_json(&error, text))), head)
+    let parsed = serde_json::from_str::<StoredHistory>(text);
+    let parse_header = || serde_json::from_str::<HistoryVersionHeader>(text).ok();
+    check_version(
+        parsed.map_err(|error| to_read_error(Problem::in_json(&error, text))),
+        parse_header,
+    )
 }
 
-/// Reports another version instead of the mistakes that result from it.
-fn checked(
-    read: Result<StoredHistory, ReadError>,
-    head: impl FnOnce() -> Option<HistoryVersionHeader>,
+/// Converts a parsed file to a history. If the file has another version, reports that instead of the
+/// parse errors that it causes.
+fn check_version(
+    parsed: Result<StoredHistory, ReadError>,
+    parse_header: impl FnOnce() -> Option<HistoryVersionHeader>,
 ) -> Result<History, ReadError> {
-    let found = match &read {
+    let found = match &parsed {
         Ok(file) => Some(file.history),
-        Err(_) => head().map(|history_version_header| history_version_header.history),
+        Err(_) => parse_header().map(|header| header.history),
     };
     match found {
         Some(found) if found != HISTORY_VERSION => Err(ReadError::Version { found }),
-        Some(_) | None => read.map(History::from),
+        Some(_) | None => parsed.map(History::from),
     }
 }
 
-fn at(Problem { line, column, what }: Problem) -> ReadError {
+fn to_read_error(Problem { line, column, what }: Problem) -> ReadError {
     ReadError::At {
         line,
         column,
@@ -198,7 +211,7 @@ pub fn ron_text(history: &History) -> String {
             pairs.join(",\n        ")
         )
     };
-    let lines: String = history.operations.iter().map(line_of).collect();
+    let lines: String = history.operations.iter().map(ron_line).collect();
     format!("(\n    history: {HISTORY_VERSION},\n{unwritten}{initial}    operations: [\n{lines}    ],\n)\n")
 }
 
@@ -207,18 +220,18 @@ pub fn ron_text(history: &History) -> String {
 pub fn json_text(history: &History) -> String {
     let unwritten = history.unwritten.as_ref();
     let unwritten = unwritten.map_or_else(String::new, |value| {
-        format!("  \"unwritten\": {},\n", json(value))
+        format!("  \"unwritten\": {},\n", json_string(value))
     });
     let pairs = history.initial.iter();
     let pairs: Vec<String> = pairs
-        .map(|(key, value)| format!("{}: {}", json(key), json(value)))
+        .map(|(key, value)| format!("{}: {}", json_string(key), json_string(value)))
         .collect();
     let initial = if pairs.is_empty() {
         String::new()
     } else {
         format!("  \"initial\": {{\n    {}\n  }},\n", pairs.join(",\n    "))
     };
-    let lines: Vec<String> = history.operations.iter().map(json_line_of).collect();
+    let lines: Vec<String> = history.operations.iter().map(json_line).collect();
     let lines = lines.join(",\n");
     format!(
         "{{\n  \"history\": {HISTORY_VERSION},\n{unwritten}{initial}  \"operations\": [\n{lines}\n  ]\n}}\n"
@@ -226,12 +239,12 @@ pub fn json_text(history: &History) -> String {
 }
 
 #[cfg(feature = "json")]
-fn json(text: &str) -> String {
+fn json_string(text: &str) -> String {
     serde_json::Value::from(text).to_string()
 }
 
 #[cfg(feature = "json")]
-fn json_line_of(operation: &Operation) -> String {
+fn json_line(operation: &Operation) -> String {
     let Operation {
         process,
         key,
@@ -239,32 +252,36 @@ fn json_line_of(operation: &Operation) -> String {
         called,
         outcome,
     } = operation;
-    let key = json(key);
+    let key = json_string(key);
     let action = match action {
         Action::Get => format!("{{\"Get\": {key}}}"),
-        Action::Set(value) => format!("{{\"Set\": [{key}, {}]}}", json(value)),
-        Action::Append(piece) => format!("{{\"Append\": [{key}, {}]}}", json(piece)),
+        Action::Set(value) => format!("{{\"Set\": [{key}, {}]}}", json_string(value)),
+        Action::Append(piece) => format!("{{\"Append\": [{key}, {}]}}", json_string(piece)),
         Action::CompareAndSet { expected, new } => {
-            format!("{{\"Cas\": [{key}, {}, {}]}}", json(expected), json(new))
+            format!(
+                "{{\"Cas\": [{key}, {}, {}]}}",
+                json_string(expected),
+                json_string(new)
+            )
         }
         Action::Delete => format!("{{\"Delete\": {key}}}"),
     };
-    let end = match outcome {
+    let outcome_fields = match outcome {
         Outcome::Unknown => String::new(),
         Outcome::Answered { at, answer } => {
             let answer = match answer {
                 Answer::Done => "\"Done\"".to_owned(),
                 Answer::Value(None) => "{\"Value\": null}".to_owned(),
-                Answer::Value(Some(value)) => format!("{{\"Value\": {}}}", json(value)),
+                Answer::Value(Some(value)) => format!("{{\"Value\": {}}}", json_string(value)),
                 Answer::Mismatch => "\"Mismatch\"".to_owned(),
             };
             format!(", \"until\": {at}, \"answer\": {answer}")
         }
     };
-    format!("    {{\"client\": {process}, \"at\": {called}, \"do\": {action}{end}}}")
+    format!("    {{\"client\": {process}, \"at\": {called}, \"do\": {action}{outcome_fields}}}")
 }
 
-fn line_of(operation: &Operation) -> String {
+fn ron_line(operation: &Operation) -> String {
     let Operation {
         process,
         key,
@@ -279,7 +296,7 @@ fn line_of(operation: &Operation) -> String {
         Action::CompareAndSet { expected, new } => format!("Cas({key:?}, {expected:?}, {new:?})"),
         Action::Delete => format!("Delete({key:?})"),
     };
-    let end = match outcome {
+    let outcome_fields = match outcome {
         Outcome::Unknown => String::new(),
         Outcome::Answered { at, answer } => {
             let answer = match answer {
@@ -291,5 +308,5 @@ fn line_of(operation: &Operation) -> String {
             format!(", until: {at}, answer: {answer}")
         }
     };
-    format!("        (client: {process}, at: {called}, do: {action}{end}),\n")
+    format!("        (client: {process}, at: {called}, do: {action}{outcome_fields}),\n")
 }

@@ -14,98 +14,106 @@ enum EdnValue<'a> {
     Text(String),
 }
 
-/// Reader of a line.
+/// Parser for one line.
 struct PorcupineLineParser<'a> {
     line: &'a str,
-    at: usize,
+    /// Byte offset of the next character. After an error, it is the position to report.
+    offset: usize,
 }
 
 impl<'a> PorcupineLineParser<'a> {
     fn rest(&self) -> &'a str {
-        &self.line[self.at..]
+        &self.line[self.offset..]
     }
 
     /// Commas are white space in Clojure.
     fn skip_space(&mut self) {
         let rest = self.rest();
-        self.at = self.line.len() - rest.trim_start_matches([' ', '\t', ',']).len();
+        self.offset = self.line.len() - rest.trim_start_matches([' ', '\t', ',']).len();
     }
 
-    fn takes(&mut self, word: char) -> bool {
+    /// Skips white space, then consumes `expected` if it is next. Returns true if it was.
+    fn consume(&mut self, expected: char) -> bool {
         self.skip_space();
-        let is_next = self.rest().starts_with(word);
-        self.at += if is_next { word.len_utf8() } else { 0 };
+        let is_next = self.rest().starts_with(expected);
+        if is_next {
+            self.offset += expected.len_utf8();
+        }
         is_next
     }
 
-    /// Returns the word up to white space or the end of the map.
-    fn word(&mut self) -> &'a str {
+    /// Consumes and returns the word up to white space or the end of the map.
+    fn take_word(&mut self) -> &'a str {
         let rest = self.rest();
         let word = &rest[..rest.find([' ', '\t', ',', '}', '"']).unwrap_or(rest.len())];
-        self.at += word.len();
+        self.offset += word.len();
         word
     }
 
-    fn value(&mut self) -> Result<EdnValue<'a>, String> {
-        if self.takes('"') {
-            return self.text().map(EdnValue::Text);
+    fn parse_value(&mut self) -> Result<EdnValue<'a>, String> {
+        if self.consume('"') {
+            return self.parse_string().map(EdnValue::Text);
         }
-        if self.takes(':') {
-            return Ok(EdnValue::Keyword(self.word()));
+        if self.consume(':') {
+            return Ok(EdnValue::Keyword(self.take_word()));
         }
-        let from = self.at;
-        let word = self.word();
+
+        let start = self.offset;
+        let word = self.take_word();
         if word == "nil" {
             return Ok(EdnValue::Nil);
         }
         word.parse().map(EdnValue::Number).map_err(|_| {
-            self.at = from;
+            self.offset = start;
             "a value is nil, a number, a :keyword or a \"text\"".to_owned()
         })
     }
 
-    fn text(&mut self) -> Result<String, String> {
+    /// Parses the rest of a string, after its opening quotation mark.
+    fn parse_string(&mut self) -> Result<String, String> {
         let mut text = String::new();
-        let mut letters = self.rest().char_indices();
-        while let Some((at, letter)) = letters.next() {
-            match letter {
+        let mut characters = self.rest().char_indices();
+        while let Some((index, character)) = characters.next() {
+            match character {
                 '"' => {
-                    self.at += at + 1;
+                    self.offset += index + 1;
                     return Ok(text);
                 }
-                '\\' => match letters.next() {
+                '\\' => match characters.next() {
                     Some((_, 'n')) => text.push('\n'),
                     Some((_, 't')) => text.push('\t'),
                     Some((_, 'r')) => text.push('\r'),
                     Some((_, escaped @ ('"' | '\\'))) => text.push(escaped),
                     Some(_) | None => {
-                        self.at += at;
+                        self.offset += index;
                         return Err(r#"after \ stands one of n t r " \"#.to_owned());
                     }
                 },
-                letter => text.push(letter),
+                character => text.push(character),
             }
         }
         Err("the text does not end in this line".to_owned())
     }
 
-    fn line(&mut self) -> Result<PorcupineLine<'a>, String> {
-        if !self.takes('{') {
+    fn parse_line(&mut self) -> Result<PorcupineLine<'a>, String> {
+        if !self.consume('{') {
             return Err(
                 "each line is a map, as in `{:process 0, :type :invoke, :f :get, :key \"x\", :value nil}`"
                     .to_owned(),
             );
         }
+
         let mut line = PorcupineLine::default();
-        while !self.takes('}') {
-            if !self.takes(':') {
+        while !self.consume('}') {
+            if !self.consume(':') {
                 return Err("a map has keys like :process, and ends with }".to_owned());
             }
-            let from = self.at;
-            let key = self.word();
-            let value = self.value()?;
-            line.set(key, value).inspect_err(|_| self.at = from)?;
+            let start = self.offset;
+            let key = self.take_word();
+            let value = self.parse_value()?;
+            line.set_field(key, value).inspect_err(|_| self.offset = start)?;
         }
+
         self.skip_space();
         if self.rest().is_empty() {
             Ok(line)
@@ -126,8 +134,9 @@ struct PorcupineLine<'a> {
 }
 
 impl<'a> PorcupineLine<'a> {
-    fn set(&mut self, key: &str, value: EdnValue<'a>) -> Result<(), String> {
-        let was_there = match (key, value) {
+    /// Stores a field of the map. Fails if it is unknown, has the wrong type, or is a duplicate.
+    fn set_field(&mut self, key: &str, value: EdnValue<'a>) -> Result<(), String> {
+        let is_duplicate = match (key, value) {
             ("process", EdnValue::Number(process)) => self.process.replace(process).is_some(),
             ("type", EdnValue::Keyword(kind)) => self.kind.replace(kind).is_some(),
             ("f", EdnValue::Keyword(function)) => self.function.replace(function).is_some(),
@@ -140,7 +149,7 @@ impl<'a> PorcupineLine<'a> {
                 ));
             }
         };
-        if was_there {
+        if is_duplicate {
             Err(format!(":{key} is given twice"))
         } else {
             Ok(())
@@ -148,40 +157,42 @@ impl<'a> PorcupineLine<'a> {
     }
 
     /// Returns the process, the function and the event.
-    fn event(self) -> Result<(u64, &'static str, LogEventKind), String> {
-        let lacks = |name: &str| format!("the map has no :{name}");
-        let process = self.process.ok_or_else(|| lacks("process"))?;
-        let kind = self.kind.ok_or_else(|| lacks("type"))?;
-        let key = self.key.ok_or_else(|| lacks("key"))?;
-        let function = match self.function.ok_or_else(|| lacks("f"))? {
+    fn into_event(self) -> Result<(u64, &'static str, LogEventKind), String> {
+        let missing_field = |name: &str| format!("the map has no :{name}");
+        let process = self.process.ok_or_else(|| missing_field("process"))?;
+        let kind = self.kind.ok_or_else(|| missing_field("type"))?;
+        let key = self.key.ok_or_else(|| missing_field("key"))?;
+        let function = match self.function.ok_or_else(|| missing_field("f"))? {
             "get" => "get",
             "put" => "put",
             "append" => "append",
-            other => {
+            unknown => {
                 return Err(format!(
                     "`:{}` is no function; there are :get, :put and :append",
-                    quoted(other)
+                    quoted(unknown)
                 ));
             }
         };
+
         let value = match self.value {
             Some(EdnValue::Text(text)) => Some(text),
             Some(EdnValue::Nil | EdnValue::Number(_) | EdnValue::Keyword(_)) | None => None,
         };
-        let text =
+        let require_text =
             |value: Option<String>| value.ok_or_else(|| format!("a :{function} has a \"text\" as :value"));
+
         let event = match kind {
             "invoke" => {
                 let action = match function {
                     "get" => Action::Get,
-                    "put" => Action::Set(text(value)?),
-                    _append => Action::Append(text(value)?),
+                    "put" => Action::Set(require_text(value)?),
+                    _append => Action::Append(require_text(value)?),
                 };
                 LogEventKind::Invoke(key, action)
             }
             "ok" => {
                 let value = if function == "get" {
-                    Some(text(value)?)
+                    Some(require_text(value)?)
                 } else {
                     None
                 };
@@ -189,10 +200,10 @@ impl<'a> PorcupineLine<'a> {
             }
             "fail" => LogEventKind::Fail(OperationEnd { function, key, value }),
             "info" => LogEventKind::Info(OperationEnd { function, key, value }),
-            other => {
+            unknown => {
                 return Err(format!(
                     "`:{}` is no type; there are :invoke, :ok, :fail and :info",
-                    quoted(other)
+                    quoted(unknown)
                 ));
             }
         };
@@ -201,21 +212,21 @@ impl<'a> PorcupineLine<'a> {
 }
 
 pub(super) fn read(text: &str) -> Result<History, ReadError> {
-    let mut builder = HistoryBuilder::reading(Some(""));
+    let mut builder = HistoryBuilder::new(Some(""));
     for (number, line) in (1..).zip(text.lines()) {
         if line.trim().is_empty() {
             continue;
         }
-        let mut reader = PorcupineLineParser {
+        let mut parser = PorcupineLineParser {
             line: line.trim_start_matches('\u{feff}'),
-            at: 0,
+            offset: 0,
         };
-        let event = reader.line().and_then(PorcupineLine::event);
-        let taken =
-            event.and_then(|(process, function, event)| builder.take(number, process, function, event));
-        taken.map_err(|problem| ReadError::At {
+        let event = parser.parse_line().and_then(PorcupineLine::into_event);
+        let result =
+            event.and_then(|(process, function, event)| builder.add_event(number, process, function, event));
+        result.map_err(|problem| ReadError::At {
             line: usize::try_from(number).unwrap_or(usize::MAX),
-            column: reader.line[..reader.at].chars().count() + 1,
+            column: parser.line[..parser.offset].chars().count() + 1,
             problem,
         })?;
     }
@@ -223,12 +234,10 @@ pub(super) fn read(text: &str) -> Result<History, ReadError> {
 }
 
 /// True if each line has only the fields of this format. Jepsen's maps have others.
-pub(super) fn is_whole(text: &str) -> bool {
+pub(super) fn matches_every_line(text: &str) -> bool {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     lines.all(|line| {
-        PorcupineLineParser { line, at: 0 }
-            .line()
-            .and_then(PorcupineLine::event)
-            .is_ok()
+        let mut parser = PorcupineLineParser { line, offset: 0 };
+        parser.parse_line().and_then(PorcupineLine::into_event).is_ok()
     })
 }
