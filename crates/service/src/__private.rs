@@ -1,4 +1,4 @@
-//! Items for the command line of raft-play. This module is no API: it can change in any release.
+//! Items for the command line of raft-play. This module is not a stable API: it can change in any release.
 
 /// Requests to the servers of a cluster.
 #[cfg(feature = "serve")]
@@ -6,7 +6,7 @@ pub mod http_client {
     pub use crate::http_client::*;
 }
 
-/// The HTTP server of the service and of the page.
+/// The HTTP server of the service and of the web page.
 #[cfg(feature = "http-server")]
 pub mod http_server {
     pub use crate::http_server::*;

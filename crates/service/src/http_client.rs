@@ -7,14 +7,15 @@ use raft_play_files::recording::CONNECTION_REFUSED;
 use ureq::http::Request;
 use ureq::http::header::AUTHORIZATION;
 
-/// Returns a client whose requests take at most this long. A response with an error status is no
-/// error of the request, because its body says what is wrong.
-pub fn agent(patience: Duration) -> ureq::Agent {
-    agent_with(patience, None)
+/// Returns an HTTP client whose requests fail after `timeout`.
+///
+/// It returns a response with an error status as `Ok`, so that the caller can read the reason in the body.
+pub fn agent(timeout: Duration) -> ureq::Agent {
+    agent_with(timeout, None)
 }
 
-/// The same client, which sends the secret of the cluster with each request.
-pub fn agent_with(patience: Duration, secret: Option<&str>) -> ureq::Agent {
+/// Like [`agent`], but sends the cluster's secret as a bearer token with each request.
+pub fn agent_with(timeout: Duration, secret: Option<&str>) -> ureq::Agent {
     let header = secret.map(|secret| format!("Bearer {secret}"));
     let authorize = move |mut request: Request<ureq::SendBody>, next: ureq::middleware::MiddlewareNext| {
         if let Some(header) = &header {
@@ -28,13 +29,13 @@ pub fn agent_with(patience: Duration, secret: Option<&str>) -> ureq::Agent {
         // Servers reach each other directly. A proxy from the environment is for the internet.
         .proxy(None)
         .middleware(authorize)
-        .timeout_global(Some(patience))
+        .timeout_global(Some(timeout))
         .http_status_as_error(false)
         .build()
         .into()
 }
 
-/// Returns the address without a slash at the end. Without a protocol, it is HTTP.
+/// Returns the base URL of a server, without a trailing slash. `host:7101/` becomes `http://host:7101`.
 pub fn url_of(server: &str) -> String {
     let server = server.trim_end_matches('/');
     if server.contains("://") {
@@ -49,11 +50,12 @@ pub fn url_of(server: &str) -> String {
 #[error("the port is missing. A server prints its address, such as {0}:7101")]
 pub struct MissingPortError(String);
 
-/// Checks the address of a server on the command line.
+/// Parses a server address from the command line. It must have a port or a protocol.
 pub fn server_address(text: &str) -> Result<String, MissingPortError> {
     let address = text.trim_end_matches('/');
     let port = address.rsplit_once(':').map(|(_, port)| port.parse::<u16>());
-    if address.contains("://") || matches!(port, Some(Ok(_))) {
+    let has_port = matches!(port, Some(Ok(_)));
+    if address.contains("://") || has_port {
         return Ok(address.to_owned());
     }
     Err(MissingPortError(address.to_owned()))
@@ -64,7 +66,7 @@ pub fn reason_of(error: &ureq::Error) -> String {
     match error {
         ureq::Error::Timeout(_) => "no answer".to_owned(),
         ureq::Error::Io(error) => match error.kind() {
-            // A server that is just ending resets its connections.
+            // A server that is shutting down resets its connections.
             ErrorKind::ConnectionRefused | ErrorKind::ConnectionReset => CONNECTION_REFUSED.to_owned(),
             ErrorKind::HostUnreachable
             | ErrorKind::NetworkUnreachable
@@ -74,7 +76,7 @@ pub fn reason_of(error: &ureq::Error) -> String {
         },
         ureq::Error::ConnectionFailed => "connection failed".to_owned(),
         ureq::Error::HostNotFound => "unknown host".to_owned(),
-        // A port for encrypted links answers with an alert of TLS.
+        // A port for encrypted links answers with a TLS alert.
         ureq::Error::Protocol(_) => {
             "use its HTTP address (usually port 8100 + id), because its links are encrypted".to_owned()
         }
@@ -82,13 +84,13 @@ pub fn reason_of(error: &ureq::Error) -> String {
     }
 }
 
-/// Returns the reason in the body of a response with an error status.
+/// Returns the `error` field from the JSON body of a response with an error status.
 pub fn refusal_in(body: &str) -> Option<String> {
     let body: serde_json::Value = serde_json::from_str(body).ok()?;
     Some(body.get("error")?.as_str()?.to_owned())
 }
 
-/// Returns true if the request can have an effect, although the response has an error status.
+/// Returns true if the body of an error response says that the request may still take effect.
 pub fn is_effect_unknown(body: &str) -> bool {
     let body: Option<serde_json::Value> = serde_json::from_str(body).ok();
     body.is_some_and(|body| body["effect"] == "unknown")

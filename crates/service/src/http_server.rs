@@ -1,10 +1,10 @@
-//! The HTTP server of the service and of the page: hyper, with limits for connections and their time.
+//! The HTTP server of the service and of the web page: hyper, with a connection limit and timeouts.
 
 mod socket;
 
 use std::convert::Infallible;
 use std::io::{self, Read, Write};
-use std::net::ToSocketAddrs;
+use std::net::{SocketAddr, ToSocketAddrs};
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,9 +33,9 @@ const STALLED_MAX: Duration = Duration::from_secs(300);
 /// The size of a connection's buffer, and so of the longest head.
 const BUFFER_BYTES: usize = 64 << 10;
 /// Pause after a failed connection, for example because the system has too many open files.
-const PAUSE: Duration = Duration::from_millis(50);
+const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(50);
 
-/// Returns the limit for connections. It leaves open files for the disk and for other servers.
+/// Returns the limit for connections. It leaves file descriptors for the disk and for other servers.
 pub(crate) fn connections_max() -> usize {
     let share = (allow_open_files(2 * u64::from(CONNECTIONS_MAX)) / 8 * 5).saturating_sub(32);
     u16::try_from(share)
@@ -44,49 +44,62 @@ pub(crate) fn connections_max() -> usize {
         .into()
 }
 
-/// Opens a port whose queue has room for a whole lecture hall.
+/// Listens on the first usable address that `address` resolves to. The backlog is large enough for a whole
+/// lecture hall to connect at once.
 pub fn bind(address: impl ToSocketAddrs) -> io::Result<std::net::TcpListener> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_io()
         .build()?;
     let _context = runtime.enter();
-    let mut bound = Err(io::Error::other("the name has no address"));
+
+    let mut result = Err(io::Error::other("the name has no address"));
     for address in address.to_socket_addrs()? {
-        bound = bound.or_else(|_| {
-            let socket = if address.is_ipv4() {
-                TcpSocket::new_v4()
-            } else {
-                TcpSocket::new_v6()
-            }?;
-            // On Windows, this would let two programs have one port.
-            socket.set_reuseaddr(cfg!(unix))?;
-            socket.bind(address)?;
-            socket.listen(CONNECTIONS_MAX.into())?.into_std()
-        });
+        result = listen_on(address);
+        if result.is_ok() {
+            break;
+        }
     }
-    bound
+    result
 }
 
-/// Answers requests until `stop` changes. Each connection keeps a copy of `stop` until its open request
-/// is complete. `passed_on` brings connections from other ports. `answer` also learns if the client runs
-/// on this computer. A request with a query has its `ClientSocket` as an extension.
+/// Must be called inside a Tokio runtime.
+fn listen_on(address: SocketAddr) -> io::Result<std::net::TcpListener> {
+    let socket = if address.is_ipv4() {
+        TcpSocket::new_v4()?
+    } else {
+        TcpSocket::new_v6()?
+    };
+    // On Windows, this would let two programs use the same port.
+    socket.set_reuseaddr(cfg!(unix))?;
+    socket.bind(address)?;
+    socket.listen(CONNECTIONS_MAX.into())?.into_std()
+}
+
+/// Answers requests with `handler` until `stop` changes.
+///
+/// - `passed_on` delivers connections that were accepted on other ports.
+/// - Each connection keeps a clone of `stop` until its open request is complete, so the sender can wait
+///   for all of them.
+/// - The second argument of `handler` is true if the client runs on this computer. A request with a query
+///   string has its `ClientSocket` as an extension.
 pub async fn serve<A, F, B>(
     listener: TcpListener,
     mut passed_on: UnboundedReceiver<std::net::TcpStream>,
     mut stop: watch::Receiver<bool>,
-    answer: A,
+    handler: A,
 ) where
     A: Fn(Request<Incoming>, bool) -> F + Clone + Send + 'static,
     F: Future<Output = Result<Response<B>, Infallible>> + Send + 'static,
     B: Body<Data: Send, Error: std::error::Error + Send + Sync> + Send + 'static,
 {
-    let places = Arc::new(Semaphore::new(connections_max()));
+    let connection_slots = Arc::new(Semaphore::new(connections_max()));
     let mut builder = http1::Builder::new();
     builder
         .timer(TokioTimer::new())
         .header_read_timeout(IDLE_MAX)
         .half_close(true)
         .max_buf_size(BUFFER_BYTES);
+
     loop {
         let accepted = tokio::select! {
             biased;
@@ -95,31 +108,37 @@ pub async fn serve<A, F, B>(
             accepted = listener.accept() => accepted.map(|(stream, _)| stream),
         };
         let Ok(stream) = accepted else {
-            tokio::time::sleep(PAUSE).await;
+            tokio::time::sleep(ACCEPT_RETRY_DELAY).await;
             continue;
         };
-        // Errors of a connection are dropped from here on, because its client sees them.
-        let Ok(place) = Arc::clone(&places).try_acquire_owned() else {
-            drop(refuse(stream));
+
+        // Errors of a connection are ignored from here on, because its client sees them.
+        let Ok(slot) = Arc::clone(&connection_slots).try_acquire_owned() else {
+            drop(refuse_connection(stream));
             continue;
         };
+
         // Otherwise the end of a long answer could wait for an acknowledgement.
         drop(stream.set_nodelay(true));
-        let is_local = is_local(&stream).unwrap_or(false);
-        let (answer, builder, mut stop) = (answer.clone(), builder.clone(), stop.clone());
+        let is_local = is_local_client(&stream).unwrap_or(false);
+
+        let handler = handler.clone();
+        let builder = builder.clone();
+        let mut stop = stop.clone();
         let mut socket = ClientSocket::new(stream);
         tokio::spawn(async move {
             {
-                let mut limited = TimeoutWriter::new(socket.clone());
-                limited.set_timeout(Some(STALLED_MAX));
-                let own = socket.clone();
+                let mut timed_socket = TimeoutWriter::new(socket.clone());
+                timed_socket.set_timeout(Some(STALLED_MAX));
+                let request_socket = socket.clone();
                 let service = service_fn(move |mut request: Request<Incoming>| {
                     if request.uri().query().is_some() {
-                        request.extensions_mut().insert(own.clone());
+                        request.extensions_mut().insert(request_socket.clone());
                     }
-                    answer(request, is_local)
+                    handler(request, is_local)
                 });
-                let mut connection = pin!(builder.serve_connection(TokioIo::new(Box::pin(limited)), service));
+                let mut connection =
+                    pin!(builder.serve_connection(TokioIo::new(Box::pin(timed_socket)), service));
                 tokio::select! {
                     biased;
                     _ = connection.as_mut() => {}
@@ -131,19 +150,21 @@ pub async fn serve<A, F, B>(
             }
             // The port for links can still have a handle of this connection.
             drop(socket.shutdown().await);
-            drop(place);
+            drop(slot);
         });
     }
 }
 
-/// A client that uses the address of this computer in its network has the same address.
-fn is_local(stream: &TcpStream) -> io::Result<bool> {
+/// True if the client runs on this computer. If a local client connects to the computer's network address,
+/// both ends of the connection have that address.
+fn is_local_client(stream: &TcpStream) -> io::Result<bool> {
     let client = stream.peer_addr()?.ip().to_canonical();
     Ok(client.is_loopback() || client == stream.local_addr()?.ip().to_canonical())
 }
 
-/// Does not wait for the request, because that would take the place that is missing.
-fn refuse(stream: TcpStream) -> io::Result<()> {
+/// Answers 503 and closes the connection. Does not wait for the request, because that would need a
+/// connection slot, and none is free.
+fn refuse_connection(stream: TcpStream) -> io::Result<()> {
     const ANSWER: &str = "HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nconnection: close\r\n\r\n\
         {\"effect\":\"none\",\"error\":\"the server has too many connections; try again later\"}";
     let mut stream = stream.into_std()?;

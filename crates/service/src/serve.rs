@@ -27,13 +27,13 @@ pub const LISTEN_PORT: u16 = 7100;
 /// Base port for HTTP. The port of S1 is one higher.
 pub const HTTP_PORT: u16 = 8100;
 
-/// Folder with the log, in the folder of the service.
-const DATA: &str = "raft";
+/// Name of the subfolder with Raft's data, inside the server's folder.
+const DATA_FOLDER: &str = "raft";
 
 /// Maximum time to leave the cluster.
 pub const LEAVE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Parses an address. Other servers must be able to use it.
+/// Parses a `HOST:PORT` address that other servers will connect to.
 pub fn checked_address(text: &str) -> Result<Address, AddressError> {
     let (host, port) = text
         .rsplit_once(':')
@@ -44,18 +44,20 @@ pub fn checked_address(text: &str) -> Result<Address, AddressError> {
     Address::new(text).ok_or(AddressError::Characters)
 }
 
-/// Returns the address, or the same host with another port if a program uses this one.
+/// Returns the address, or the same host with another port if this port is in use.
 pub fn with_free_port(address: String) -> String {
-    let is_used = |error: io::Error| error.kind() == io::ErrorKind::AddrInUse;
-    if !TcpListener::bind(&address).is_err_and(is_used) {
+    let is_in_use = TcpListener::bind(&address).is_err_and(|error| error.kind() == io::ErrorKind::AddrInUse);
+    if !is_in_use {
         return address;
     }
-    let Ok(mut free) = address.parse::<SocketAddr>() else {
+    let Ok(mut any_port) = address.parse::<SocketAddr>() else {
         return address;
     };
-    free.set_port(0);
-    let free = TcpListener::bind(free).and_then(|free| free.local_addr());
-    free.map_or(address, |free| free.to_string())
+
+    // With port 0, the system chooses a free port.
+    any_port.set_port(0);
+    let free_address = TcpListener::bind(any_port).and_then(|listener| listener.local_addr());
+    free_address.map_or(address, |free_address| free_address.to_string())
 }
 
 /// The secret and the certificates of a server.
@@ -64,16 +66,18 @@ pub struct Credentials {
     tls: Option<MutualTls>,
 }
 
-/// Checks everything about the options that does not depend on other servers.
+/// Checks everything about the options that does not depend on other servers, and loads the credentials
+/// that they name.
 pub fn check(stored: &StoredOptions) -> Result<Credentials, SetupError> {
-    let (listen, http) = (
-        stored.listen.as_deref().unwrap_or_default(),
-        stored.http.as_deref().unwrap_or_default(),
-    );
+    let listen = stored.listen.as_deref().unwrap_or_default();
+    let http = stored.http.as_deref().unwrap_or_default();
+
     let token = stored.token_file.as_deref().map(read_token).transpose()?;
     if stored.private_reads && token.is_none() {
         return Err(SetupError::PrivateWithoutToken);
     }
+
+    // Other computers may only reach a port that is protected, or that the user has opened on purpose.
     if !is_loopback(listen)? && !stored.trust_network && stored.tls.is_none() {
         return Err(SetupError::OpenLinks(listen.to_owned()));
     }
@@ -83,19 +87,21 @@ pub fn check(stored: &StoredOptions) -> Result<Credentials, SetupError> {
     if !is_loopback(http)? && token.is_none() {
         return Err(SetupError::OpenHttp(http.to_owned()));
     }
+
     let tls = stored.tls.as_deref().map(read_tls).transpose()?;
     if let (Some(tls), Some(folder)) = (&tls, &stored.tls) {
-        let own = checked_address(stored.address.as_deref().unwrap_or(listen))?;
-        tls.check(&own).map_err(|source| SetupError::Certificate {
-            folder: folder.clone(),
-            source,
-        })?;
+        let announced_address = checked_address(stored.address.as_deref().unwrap_or(listen))?;
+        tls.check(&announced_address)
+            .map_err(|source| SetupError::Certificate {
+                folder: folder.clone(),
+                source,
+            })?;
     }
     Ok(Credentials { token, tls })
 }
 
-/// The error about an address on which the server can't listen.
-fn unusable(option: &'static str, address: &str, source: io::Error) -> ServerRunError {
+/// Returns the error for an address on which the server can't listen.
+fn listen_error(option: &'static str, address: &str, source: io::Error) -> ServerRunError {
     ServerRunError::Listen {
         option,
         address: address.to_owned(),
@@ -103,8 +109,8 @@ fn unusable(option: &'static str, address: &str, source: io::Error) -> ServerRun
     }
 }
 
-/// The error about a file that an option names.
-fn unreadable(path: &Path, source: io::Error) -> SetupError {
+/// Returns the error for a file that an option names.
+fn file_error(path: &Path, source: io::Error) -> SetupError {
     SetupError::File {
         path: path.to_owned(),
         source,
@@ -113,25 +119,28 @@ fn unreadable(path: &Path, source: io::Error) -> SetupError {
 
 /// Returns true if only programs on this computer can reach the address.
 fn is_loopback(address: &str) -> Result<bool, SetupError> {
-    let unknown = |source| SetupError::UnknownHost {
+    let unknown_host = |source| SetupError::UnknownHost {
         address: address.to_owned(),
         source,
     };
-    let mut hosts = address.to_socket_addrs().map_err(unknown)?;
+    let mut hosts = address.to_socket_addrs().map_err(unknown_host)?;
     Ok(hosts.all(|host: SocketAddr| host.ip().is_loopback()))
 }
 
 fn read_tls(folder: &Path) -> Result<MutualTls, SetupError> {
     let read = |name: &str| {
         let path = folder.join(name);
-        std::fs::read(&path).map_err(|error| unreadable(&path, error))
+        std::fs::read(&path).map_err(|error| file_error(&path, error))
     };
-    let (authority, certificate, key) = (read("authority.pem")?, read("server.pem")?, read("server.key")?);
-    MutualTls::new(&authority, &certificate, &key).map_err(|error| unreadable(folder, error))
+    let authority = read("authority.pem")?;
+    let certificate = read("server.pem")?;
+    let key = read("server.key")?;
+    MutualTls::new(&authority, &certificate, &key).map_err(|error| file_error(folder, error))
 }
 
+/// Reads the cluster's secret from a file, without a byte order mark or surrounding white space.
 pub fn read_token(path: &Path) -> Result<String, SetupError> {
-    let text = std::fs::read_to_string(path).map_err(|error| unreadable(path, error))?;
+    let text = std::fs::read_to_string(path).map_err(|error| file_error(path, error))?;
     let token = text.trim_start_matches('\u{feff}').trim();
     if token.len() < 16 {
         return Err(SetupError::ShortSecret(path.to_owned()));
@@ -141,14 +150,14 @@ pub fn read_token(path: &Path) -> Result<String, SetupError> {
 
 /// Repeats a request until it succeeds, the time is up, or the program has to stop.
 fn retry<T>(
-    patience: Duration,
-    is_over: &AtomicBool,
+    timeout: Duration,
+    must_stop: &AtomicBool,
     mut attempt: impl FnMut() -> Result<T, String>,
 ) -> Result<T, String> {
-    let begun = Instant::now();
+    let started = Instant::now();
     loop {
         match attempt() {
-            Err(_) if begun.elapsed() < patience && !is_over.load(Ordering::Acquire) => {
+            Err(_) if started.elapsed() < timeout && !must_stop.load(Ordering::Acquire) => {
                 thread::sleep(Duration::from_millis(100));
             }
             result => return result,

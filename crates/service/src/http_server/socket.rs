@@ -1,7 +1,7 @@
 //! A connection that hyper shares with the handler of its request.
 //!
 //! A client may close its sending half, and still wait for the answer. Hyper allows that only by not
-//! looking at the connection at all. So a handler that waits for long must itself notice a client that
+//! looking at the connection at all. So a handler that waits for a long time must itself notice a client that
 //! has left.
 
 #![expect(clippy::disallowed_types, reason = "all users of this lock run in one task")]
@@ -22,18 +22,19 @@ impl ClientSocket {
         Self(Arc::new(Mutex::new(stream)))
     }
 
-    fn with<T>(&self, work: impl FnOnce(Pin<&mut TcpStream>) -> T) -> T {
+    fn with_stream<T>(&self, operation: impl FnOnce(Pin<&mut TcpStream>) -> T) -> T {
         let mut stream = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        work(Pin::new(&mut stream))
+        operation(Pin::new(&mut stream))
     }
 
     /// Waits until the client has left, or has closed its sending half. TCP does not tell these apart.
     #[cfg(feature = "serve")]
     pub(crate) async fn closed(&self) {
         let peek = |context: &mut Context<'_>| {
-            self.with(|stream| stream.poll_peek(context, &mut ReadBuf::new(&mut [0])))
+            self.with_stream(|stream| stream.poll_peek(context, &mut ReadBuf::new(&mut [0])))
         };
-        // A further request hides the end of the stream.
+        // If the client has sent another request, its bytes hide the end of the stream. Then this
+        // never returns.
         if let Ok(1..) = std::future::poll_fn(peek).await {
             std::future::pending::<()>().await;
         }
@@ -46,13 +47,13 @@ impl AsyncRead for ClientSocket {
         context: &mut Context<'_>,
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
-        self.with(|stream| stream.poll_read(context, buffer))
+        self.with_stream(|stream| stream.poll_read(context, buffer))
     }
 }
 
 impl AsyncWrite for ClientSocket {
     fn poll_write(self: Pin<&mut Self>, context: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        self.with(|stream| stream.poll_write(context, bytes))
+        self.with_stream(|stream| stream.poll_write(context, bytes))
     }
 
     fn poll_write_vectored(
@@ -60,7 +61,7 @@ impl AsyncWrite for ClientSocket {
         context: &mut Context<'_>,
         parts: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        self.with(|stream| stream.poll_write_vectored(context, parts))
+        self.with_stream(|stream| stream.poll_write_vectored(context, parts))
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -68,10 +69,10 @@ impl AsyncWrite for ClientSocket {
     }
 
     fn poll_flush(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.with(|stream| stream.poll_flush(context))
+        self.with_stream(|stream| stream.poll_flush(context))
     }
 
     fn poll_shutdown(self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
-        self.with(|stream| stream.poll_shutdown(context))
+        self.with_stream(|stream| stream.poll_shutdown(context))
     }
 }

@@ -11,10 +11,10 @@ use std::time::Duration;
 use raft_server::storage::real::{DirectoryError, RealDisk};
 use tempfile::TempDir;
 
-use super::{DATA, HTTP_PORT, LISTEN_PORT, ServeError, ServerRunError, retry};
+use super::{DATA_FOLDER, HTTP_PORT, LISTEN_PORT, ServeError, ServerRunError, retry};
 
 /// Maximum time until the servers have elected a leader.
-const PATIENCE: Duration = Duration::from_secs(30);
+const READY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// In Windows PowerShell, `curl` is another command.
 const CURL: &str = if cfg!(windows) { "curl.exe" } else { "curl" };
@@ -32,17 +32,21 @@ struct DemoServer {
     has_ended: bool,
 }
 
+/// Runs a cluster of `servers` processes until `must_stop` is set.
+///
+/// Without a `directory`, their files are in a temporary folder, which is deleted at the end.
 pub fn run(
     servers: u64,
     directory: Option<&Path>,
-    is_over: &AtomicBool,
+    must_stop: &AtomicBool,
     out: &mut impl Write,
 ) -> Result<ExitCode, ServeError> {
     if let Some(directory) = directory {
-        return run_in(directory, servers, is_over, out);
+        return run_in(directory, servers, must_stop, out);
     }
     let temporary = tempfile::Builder::new().prefix("raft-play-").tempdir()?;
-    let result = run_in(temporary.path(), servers, is_over, out);
+
+    let result = run_in(temporary.path(), servers, must_stop, out);
     delete_unless_used(temporary, servers, out)?;
     result
 }
@@ -50,13 +54,15 @@ pub fn run(
 /// Deletes the files of all servers, unless the user has started one of them again.
 fn delete_unless_used(folder: TempDir, servers: u64, out: &mut impl Write) -> Result<(), ServeError> {
     // No server can start while its directory is locked here.
-    let (mut locks, mut running) = (Vec::new(), Vec::new());
+    let mut locks = Vec::new();
+    let mut running = Vec::new();
     for id in 1..=servers {
-        match RealDisk::open(&folder.path().join(format!("s{id}")).join(DATA)) {
+        match RealDisk::open(&folder.path().join(format!("s{id}")).join(DATA_FOLDER)) {
             Err(DirectoryError::InUse { .. }) => running.push(format!("S{id}")),
             lock => locks.push(lock),
         }
     }
+
     if running.is_empty() {
         if cfg!(windows) {
             // An open file can keep its folder from being deleted.
@@ -82,19 +88,25 @@ fn delete_unless_used(folder: TempDir, servers: u64, out: &mut impl Write) -> Re
 fn run_in(
     directory: &Path,
     servers: u64,
-    is_over: &AtomicBool,
+    must_stop: &AtomicBool,
     out: &mut impl Write,
 ) -> Result<ExitCode, ServeError> {
     let ids = 1..=servers;
-    let usual = |base: u64| ids.clone().map(move |id| base + id);
-    // Only one demonstration at a time uses the usual ports, also those of its crashed servers. It
-    // has this port until it ends.
-    let first = TcpListener::bind(("127.0.0.1", LISTEN_PORT));
-    let (link_addresses, http_addresses) = first
-        .as_ref()
-        .ok()
-        .and_then(|_| addresses(usual(LISTEN_PORT.into()), usual(HTTP_PORT.into())).ok())
-        .map_or_else(|| addresses(ids.clone().map(|_| 0), ids.clone().map(|_| 0)), Ok)?;
+    let usual_ports = |base: u64| ids.clone().map(move |id| base + id);
+
+    // Only one demo at a time may use the usual ports, including those of its crashed servers. The base
+    // port serves as the lock, and stays bound until the demo ends.
+    let port_lock = TcpListener::bind(("127.0.0.1", LISTEN_PORT));
+    let usual_addresses = if port_lock.is_ok() {
+        choose_addresses(usual_ports(LISTEN_PORT.into()), usual_ports(HTTP_PORT.into())).ok()
+    } else {
+        None
+    };
+    let (link_addresses, http_addresses) = match usual_addresses {
+        Some(usual_addresses) => usual_addresses,
+        None => choose_addresses(ids.clone().map(|_| 0), ids.clone().map(|_| 0))?,
+    };
+
     let cluster = fastrand::u64(1..).to_string();
     let mut members = Vec::new();
     for ((id, listen), http) in ids.zip(&link_addresses).zip(http_addresses) {
@@ -117,6 +129,7 @@ fn run_in(
         for (peer, address) in (1..).zip(&link_addresses).filter(|(peer, _)| *peer != id) {
             command.arg("--peer").arg(format!("{peer}={address}"));
         }
+
         let process = command.stdin(Stdio::piped()).stdout(Stdio::null()).spawn()?;
         members.push(DemoServer {
             id,
@@ -125,9 +138,10 @@ fn run_in(
             has_ended: false,
         });
     }
-    let begun = begin(&mut members, directory, is_over, out);
-    let result = begun.and_then(|()| supervise(&mut members, directory, is_over, out));
-    stop(&mut members);
+
+    let ready = wait_until_ready(&mut members, directory, must_stop, out);
+    let result = ready.and_then(|()| supervise(&mut members, directory, must_stop, out));
+    stop_servers(&mut members);
     result.map(|()| ExitCode::SUCCESS)
 }
 
@@ -136,23 +150,25 @@ fn run_in(
 /// # Errors
 ///
 /// If one of the ports is not free.
-fn addresses(
+fn choose_addresses(
     links: impl Iterator<Item = u64>,
     http: impl Iterator<Item = u64>,
 ) -> io::Result<(Vec<String>, Vec<String>)> {
-    let open = |port| TcpListener::bind(("127.0.0.1", u16::try_from(port).unwrap_or_default()));
+    let bind_port = |port| TcpListener::bind(("127.0.0.1", u16::try_from(port).unwrap_or_default()));
     // All ports stay open until the last one is chosen, so that all are different.
-    let links: Vec<_> = links.map(open).collect::<io::Result<_>>()?;
-    let http: Vec<_> = http.map(open).collect::<io::Result<_>>()?;
-    let text = |listener: &TcpListener| listener.local_addr().map(|address| address.to_string());
-    let texts = |listeners: &[TcpListener]| listeners.iter().map(text).collect::<io::Result<_>>();
-    Ok((texts(&links)?, texts(&http)?))
+    let links: Vec<_> = links.map(bind_port).collect::<io::Result<_>>()?;
+    let http: Vec<_> = http.map(bind_port).collect::<io::Result<_>>()?;
+    let address_of = |listener: &TcpListener| listener.local_addr().map(|address| address.to_string());
+    let addresses_of =
+        |listeners: &[TcpListener]| listeners.iter().map(address_of).collect::<io::Result<_>>();
+    Ok((addresses_of(&links)?, addresses_of(&http)?))
 }
 
-fn begin(
+/// Waits until each server is ready, and prints its address. Then suggests some commands.
+fn wait_until_ready(
     members: &mut [DemoServer],
     directory: &Path,
-    is_over: &AtomicBool,
+    must_stop: &AtomicBool,
     out: &mut impl Write,
 ) -> Result<(), ServeError> {
     writeln!(
@@ -163,12 +179,12 @@ fn begin(
     )?;
     for member in members.iter_mut() {
         let url = format!("http://{}/ready", member.http);
-        let ready = retry(PATIENCE, is_over, || {
+        let ready = retry(READY_TIMEOUT, must_stop, || {
             if let Ok(Some(status)) = member.process.try_wait() {
-                is_over.store(true, Ordering::Release);
+                must_stop.store(true, Ordering::Release);
                 return Err(format!("its process ended: {status}"));
             }
-            match crate::http_client::agent(PATIENCE).get(&url).call() {
+            match crate::http_client::agent(READY_TIMEOUT).get(&url).call() {
                 Ok(response) if response.status().is_success() => Ok(()),
                 Ok(response) => Err(format!("it answers {}", response.status())),
                 Err(error) => Err(error.to_string()),
@@ -186,7 +202,9 @@ fn begin(
             member.process.id()
         )?;
     }
-    let (first, last) = (&members[0], &members[members.len() - 1]);
+
+    let first = &members[0];
+    let last = &members[members.len() - 1];
     writeln!(out, "\nTry this in another terminal:")?;
     for (command, effect) in [
         (
@@ -219,10 +237,10 @@ fn begin(
 fn supervise(
     members: &mut [DemoServer],
     directory: &Path,
-    is_over: &AtomicBool,
+    must_stop: &AtomicBool,
     out: &mut impl Write,
 ) -> Result<(), ServeError> {
-    while !is_over.load(Ordering::Acquire) {
+    while !must_stop.load(Ordering::Acquire) {
         for member in members.iter_mut().filter(|member| !member.has_ended) {
             if let Some(status) = member.process.try_wait()? {
                 member.has_ended = true;
@@ -243,7 +261,7 @@ fn supervise(
 }
 
 /// Stops the servers. They exit when their standard input is closed.
-fn stop(members: &mut [DemoServer]) {
+fn stop_servers(members: &mut [DemoServer]) {
     for member in members.iter_mut() {
         drop(member.process.stdin.take());
     }

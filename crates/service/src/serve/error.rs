@@ -120,7 +120,7 @@ pub enum SetupError {
 /// A port, the disk or the cluster has failed, although the command may be right.
 #[derive(Debug, thiserror::Error)]
 pub enum ServerRunError {
-    // The start.
+    // Starting.
     #[error("can't listen on {address}: {source}{}", port_advice(option, source))]
     Listen {
         option: &'static str,
@@ -152,7 +152,7 @@ pub enum ServerRunError {
     )]
     NoLink { address: String, source: io::Error },
 
-    // The end.
+    // Stopping.
     #[error(
         "{id} has stopped, because its files in {} were moved or deleted. If a folder was renamed, start it \
          with the new --data-dir. Otherwise it has lost what it acknowledged, so remove it from the cluster, \
@@ -180,7 +180,8 @@ fn port_advice(option: &str, error: &io::Error) -> String {
     }
 }
 
-/// Says why a server does not start. The library's own advice is for programmers.
+/// Explains why a server does not start, in terms of the command line. The library's advice is for
+/// programmers.
 fn why_not_started(error: &ServerError) -> String {
     let ServerError::Begin { directory, source } = error else {
         return error.to_string();

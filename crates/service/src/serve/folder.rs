@@ -4,31 +4,32 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-use super::{DATA, join, stored};
+use super::{DATA_FOLDER, join, stored};
 
-const OWN_FILES: [&str; 2] = [stored::FILE, join::TICKET];
+/// The files that a server creates next to its data folder.
+const SERVER_FILES: [&str; 2] = [stored::FILE, join::TICKET_FILE];
 
 /// Keeps other users of this computer from reading the data. Some file systems can't do that.
 #[cfg(unix)]
 pub(super) fn make_private(directory: &Path) {
     use std::os::unix::fs::PermissionsExt;
 
-    let is_own = |entry: fs::DirEntry| {
-        OWN_FILES
-            .iter()
-            .chain([&DATA])
-            .any(|name| entry.file_name() == *name)
+    let is_server_file = |entry: fs::DirEntry| {
+        let name = entry.file_name();
+        name == DATA_FOLDER || SERVER_FILES.iter().any(|server_file| name == *server_file)
     };
-    let is_all_own = fs::read_dir(directory).is_ok_and(|entries| entries.flatten().all(is_own));
-    let files = OWN_FILES.map(|name| (name, 0o600)).into_iter();
-    for (name, mode) in files
-        .chain([(DATA, 0o700)])
-        .chain(is_all_own.then_some(("", 0o700)))
-    {
+    let has_only_server_files =
+        fs::read_dir(directory).is_ok_and(|entries| entries.flatten().all(is_server_file));
+
+    // The folder itself keeps its permissions if the user has other files in it.
+    let file_modes = SERVER_FILES.map(|name| (name, 0o600)).into_iter();
+    let folder_mode = has_only_server_files.then_some(("", 0o700));
+    for (name, mode) in file_modes.chain([(DATA_FOLDER, 0o700)]).chain(folder_mode) {
         let path = directory.join(name);
-        if path.exists()
-            && let Err(error) = fs::set_permissions(&path, fs::Permissions::from_mode(mode))
-        {
+        if !path.exists() {
+            continue;
+        }
+        if let Err(error) = fs::set_permissions(&path, fs::Permissions::from_mode(mode)) {
             tracing::warn!("other users may be able to read {}: {error}", path.display());
         }
     }
@@ -40,8 +41,8 @@ pub(super) fn make_private(_: &Path) {}
 
 /// Deletes the files of a server, and the folder if nothing else is in it.
 pub(super) fn delete(directory: &Path) -> io::Result<()> {
-    fs::remove_dir_all(directory.join(DATA))?;
-    for name in OWN_FILES {
+    fs::remove_dir_all(directory.join(DATA_FOLDER))?;
+    for name in SERVER_FILES {
         delete_file(directory, name)?;
     }
     drop(fs::remove_dir(directory));
@@ -52,6 +53,6 @@ pub(super) fn delete(directory: &Path) -> io::Result<()> {
 pub(super) fn delete_file(directory: &Path, name: &str) -> io::Result<()> {
     match fs::remove_file(directory.join(name)) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
-        removed => removed,
+        result => result,
     }
 }

@@ -1,4 +1,7 @@
 //! A new server joins a running cluster.
+//!
+//! It asks one member about the cluster (`GET /members`), and checks that its own options fit. Then it
+//! asks for an ID (`POST /members`) with a random *ticket*, so that a repeated request gets the same ID.
 
 use std::net::{TcpListener, TcpStream, ToSocketAddrs};
 use std::path::{Path, PathBuf};
@@ -15,21 +18,21 @@ use serde::de::DeserializeOwned;
 
 use super::stored::{MemberOrigin, StoredOptions, write};
 use super::{
-    Credentials, ServeError, ServerRunError, SetupError, checked_address, folder, is_loopback, retry,
-    unusable,
+    Credentials, ServeError, ServerRunError, SetupError, checked_address, folder, is_loopback, listen_error,
+    retry,
 };
 use crate::http_client::{agent_with, reason_of, refusal_in, url_of};
 
 /// The name of the file with the random number that identifies a server until it has an id.
-pub(crate) const TICKET: &str = "join.ron";
+pub(crate) const TICKET_FILE: &str = "join.ron";
 
 /// Maximum time to wait for the first answer of a member, and for a connection to it.
-const ANSWER: Duration = Duration::from_secs(3);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Maximum time to wait for a leader.
-const PATIENCE: Duration = Duration::from_secs(30);
+const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The cluster, as the member describes it that the user named. Older versions leave out the fields
+/// A member's description of its cluster, from `GET /members`. Older versions leave out the fields
 /// with a default.
 #[derive(Deserialize)]
 #[serde(rename = "Cluster")]
@@ -104,22 +107,25 @@ struct JournalAddresses {
     addresses: Vec<(NodeId, Address)>,
 }
 
-/// Reads a response. The inner error is final: a repeated request would get the same one.
-fn read<T: DeserializeOwned>(
-    answer: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
+/// Parses a JSON response. The outer error is temporary, so [`retry`] repeats the request. The inner error
+/// is final: a repeated request would get the same one.
+fn parse_response<T: DeserializeOwned>(
+    response: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
 ) -> Result<Result<T, String>, String> {
-    let mut answer = match answer {
-        Ok(answer) => answer,
+    let mut response = match response {
+        Ok(response) => response,
         Err(error @ ureq::Error::Protocol(_)) => return Ok(Err(reason_of(&error))),
         Err(error) => return Err(reason_of(&error)),
     };
-    let status = answer.status();
-    let body = answer.body_mut().read_to_string();
+
+    let status = response.status();
+    let body = response.body_mut().read_to_string();
     let body = body.map_err(|error| reason_of(&error))?;
     if status.is_success() {
-        let read = serde_json::from_str(&body);
-        return Ok(read.map_err(|_| "it is no server of raft-play, or has another version".to_owned()));
+        let parsed = serde_json::from_str(&body);
+        return Ok(parsed.map_err(|_| "it is no server of raft-play, or has another version".to_owned()));
     }
+
     let reason = refusal_in(&body).unwrap_or_else(|| format!("status {status}"));
     if status.is_client_error() {
         Ok(Err(reason))
@@ -133,39 +139,48 @@ fn servers_folder() -> Option<PathBuf> {
     Some(save::last_path()?.parent()?.join("servers"))
 }
 
-/// Returns the folder of the server that ran last on this computer, of those that know a member with
-/// this address and do not run. The cluster can need this server to elect a leader, so it must be able
-/// to start while that member does not run.
+/// Returns the folder of a stopped server on this computer that has `member` as a peer. Of several, it
+/// returns the one that ran last.
+///
+/// This asks no member. The cluster can need this server to elect a leader, so the server must be able to
+/// start while `member` is down.
 pub fn last_folder(member: &str) -> Option<PathBuf> {
     let address = member.trim_start_matches("http://");
     let is_usable = |folder: &PathBuf| {
-        let stored = StoredOptions::read(folder).ok().flatten();
-        let stored = stored.filter(|stored| stored.has_run && !StoredOptions::is_in_use(folder));
-        stored.is_some_and(|stored| stored.peers.values().any(|peer| peer == address))
+        let Ok(Some(stored)) = StoredOptions::read(folder) else {
+            return false;
+        };
+        stored.has_run
+            && !StoredOptions::is_in_use(folder)
+            && stored.peers.values().any(|peer| peer == address)
     };
+
     let entries = servers_folder()?.read_dir().ok()?;
     let folders = entries.filter_map(|entry| Some(entry.ok()?.path()));
     folders
         .filter(is_usable)
-        .max_by_key(|folder| StoredOptions::written(folder))
+        .max_by_key(|folder| StoredOptions::last_written(folder))
 }
 
 impl ClusterInfoResponse {
     /// Asks a member about its cluster.
-    pub fn of(member: &str, secret: Option<&str>, is_over: &AtomicBool) -> Result<Self, ServerRunError> {
+    pub fn of(member: &str, secret: Option<&str>, must_stop: &AtomicBool) -> Result<Self, ServerRunError> {
         let url = format!("{}/members", url_of(member));
-        let agent = agent_with(ANSWER, secret);
-        let asked = retry(2 * ANSWER, is_over, || read(agent.get(&url).call()));
-        match asked {
+        let agent = agent_with(ANSWER_TIMEOUT, secret);
+        let result = retry(2 * ANSWER_TIMEOUT, must_stop, || {
+            parse_response(agent.get(&url).call())
+        });
+        match result {
             Ok(Ok(cluster)) => {
-                // Every release answers this question.
-                let is_open = || {
-                    agent_with(ANSWER, None)
+                // To find out if reads are private, ask again without the secret. That works
+                // with every release.
+                let answers_without_secret = || {
+                    agent_with(ANSWER_TIMEOUT, None)
                         .get(&url)
                         .call()
-                        .is_ok_and(|answer| answer.status().is_success())
+                        .is_ok_and(|response| response.status().is_success())
                 };
-                let has_private_reads = secret.is_some() && !is_open();
+                let has_private_reads = secret.is_some() && !answers_without_secret();
                 Ok(Self {
                     has_private_reads,
                     ..cluster
@@ -186,8 +201,13 @@ impl ClusterInfoResponse {
     /// of the same cluster that does not run, it is the folder of this server, so that the same
     /// command starts it again.
     pub fn folder(&self) -> Result<PathBuf, ServeError> {
-        let home = servers_folder().filter(|_| self.number != 0);
-        let home = home.ok_or(SetupError::NoFolder)?;
+        let Some(home) = servers_folder() else {
+            return Err(SetupError::NoFolder.into());
+        };
+        if self.number == 0 {
+            return Err(SetupError::NoFolder.into());
+        }
+
         for number in 1.. {
             let folder = home.join(format!("{}-{number}", self.number));
             // A server that was removed can't come back, so this computer gets a new one.
@@ -201,10 +221,12 @@ impl ClusterInfoResponse {
         unreachable!("there is no last number")
     }
 
-    /// Returns the member that answered, with its address, if it belongs to this cluster.
+    /// Returns the member that answered, with its address, if it belongs to `cluster`.
     pub fn contact(&self, cluster: u64) -> Option<(NodeId, String)> {
-        let id = self.id.filter(|_| self.number == cluster)?;
-        Some((NodeId::new(id), self.address.clone()?))
+        if self.number != cluster {
+            return None;
+        }
+        Some((NodeId::new(self.id?), self.address.clone()?))
     }
 
     /// Refuses the folder of a server that has joined another cluster.
@@ -232,7 +254,7 @@ impl ClusterInfoResponse {
         StoredOptions {
             cluster: self.number,
             // A cluster with a token is not open to everybody, but its links can trust the network.
-            trust_network: self.trusts_network || self.is_in_network() && !self.encrypted,
+            trust_network: self.trusts_network || (self.is_in_network() && !self.encrypted),
             peers: self.contact(self.number).into_iter().collect(),
             private_reads: self.has_private_reads,
             store_limit: self.store_limit_mib,
@@ -256,28 +278,37 @@ impl ClusterInfoResponse {
             }
             (None, false) | (Some(_), true) => {}
         }
+
+        // Both ports must be free.
         for (option, address) in [("--listen", &draft.listen), ("--http", &draft.http)] {
             if let Some(address) = address {
-                TcpListener::bind(address).map_err(|error| unusable(option, address, error))?;
+                TcpListener::bind(address).map_err(|error| listen_error(option, address, error))?;
             }
         }
+
+        // Open a trial link to the member.
         let Some(address) = &self.address else {
             return Ok(());
         };
-        let failed = |source| ServerRunError::NoLink {
+        let link_error = |source| ServerRunError::NoLink {
             address: address.clone(),
             source,
         };
-        let mut sockets = address.to_socket_addrs().map_err(failed)?;
+        let mut sockets = address.to_socket_addrs().map_err(link_error)?;
         let socket = sockets
             .next()
-            .ok_or_else(|| failed(std::io::ErrorKind::NotFound.into()))?;
-        let socket = TcpStream::connect_timeout(&socket, ANSWER).map_err(failed)?;
-        socket.set_read_timeout(Some(ANSWER)).map_err(failed)?;
-        let is_remote = socket.local_addr().map_err(failed)?.ip() != socket.peer_addr().map_err(failed)?.ip();
-        if is_remote && self.is_in_network() && is_loopback(draft.announced())? {
-            return Err(SetupError::OnlyLocal(draft.announced().to_owned()).into());
+            .ok_or_else(|| link_error(std::io::ErrorKind::NotFound.into()))?;
+        let socket = TcpStream::connect_timeout(&socket, ANSWER_TIMEOUT).map_err(link_error)?;
+        socket
+            .set_read_timeout(Some(ANSWER_TIMEOUT))
+            .map_err(link_error)?;
+
+        let is_remote =
+            socket.local_addr().map_err(link_error)?.ip() != socket.peer_addr().map_err(link_error)?.ip();
+        if is_remote && self.is_in_network() && is_loopback(draft.announced_address())? {
+            return Err(SetupError::OnlyLocal(draft.announced_address().to_owned()).into());
         }
+
         if let Some(tls) = &credentials.tls {
             let address = checked_address(address).map_err(SetupError::from)?;
             tls.connect(socket, &address)
@@ -286,7 +317,8 @@ impl ClusterInfoResponse {
         Ok(())
     }
 
-    /// Refuses the address of a member. Both would count for the majority, but only one could run.
+    /// Fails if the new server has the address of an existing member. Both would count for the majority,
+    /// but only one could run.
     pub fn check_address(
         &self,
         member: &str,
@@ -294,10 +326,12 @@ impl ClusterInfoResponse {
         secret: Option<&str>,
     ) -> Result<(), ServeError> {
         let is_member = |id: NodeId| self.members.iter().any(|member| member.id == id.number());
-        let mut known = addresses_known_to(member, secret)?.into_iter();
-        let Some((id, address)) =
-            known.find(|(id, address)| is_member(*id) && is_same_socket(address.text(), draft.announced()))
-        else {
+        let conflict = addresses_known_to(member, secret)?
+            .into_iter()
+            .find(|(id, address)| {
+                is_member(*id) && is_same_socket(address.text(), draft.announced_address())
+            });
+        let Some((id, address)) = conflict else {
             return Ok(());
         };
 
@@ -317,36 +351,38 @@ impl ClusterInfoResponse {
         member: &str,
         token: Option<&str>,
         directory: &Path,
-        is_over: &AtomicBool,
+        must_stop: &AtomicBool,
     ) -> Result<StoredOptions, ServeError> {
-        let stored = ask_for_id(member, token, directory, is_over)?;
+        let stored = ask_for_id(member, token, directory, must_stop)?;
         let is_voter = |member: &ClusterMember| {
             member.id == stored.id.number() && member.role == ClusterMemberRole::Voter
         };
         if !self.members.iter().any(is_voter) {
             return Ok(stored);
         }
-        // The folder has the ticket of a server that has run, but not its data.
-        folder::delete_file(directory, TICKET)?;
-        ask_for_id(member, token, directory, is_over)
+
+        // The ticket belongs to a voter. So the folder has the ticket of a server that has run, but not its
+        // data. A new ticket gets a new ID.
+        folder::delete_file(directory, TICKET_FILE)?;
+        ask_for_id(member, token, directory, must_stop)
     }
 }
 
 /// Reads the addresses from the journal of a member, because every release has them there.
 fn addresses_known_to(member: &str, secret: Option<&str>) -> Result<Vec<(NodeId, Address)>, ServerRunError> {
-    let failed = |reason| ServerRunError::JoinRefused {
+    let refused = |reason| ServerRunError::JoinRefused {
         member: member.to_owned(),
         reason,
     };
-    let answer = agent_with(PATIENCE, secret)
+    let response = agent_with(LEADER_TIMEOUT, secret)
         .get(format!("{}/journal", url_of(member)))
         .call();
-    let text = answer.and_then(|mut answer| answer.body_mut().read_to_string());
-    let text = text.map_err(|error| failed(reason_of(&error)))?;
+    let text = response.and_then(|mut response| response.body_mut().read_to_string());
+    let text = text.map_err(|error| refused(reason_of(&error)))?;
 
-    let member_journal_response: MemberJournalResponse =
-        ron::from_str(&text).map_err(|error| failed(refusal_in(&text).unwrap_or(error.to_string())))?;
-    Ok(member_journal_response.journal.addresses)
+    let report: MemberJournalResponse =
+        ron::from_str(&text).map_err(|error| refused(refusal_in(&text).unwrap_or(error.to_string())))?;
+    Ok(report.journal.addresses)
 }
 
 /// Asks a member to add this server to the cluster. A random number is stored in the data directory
@@ -355,40 +391,44 @@ fn ask_for_id(
     member: &str,
     token: Option<&str>,
     directory: &Path,
-    is_over: &AtomicBool,
+    must_stop: &AtomicBool,
 ) -> Result<StoredOptions, ServeError> {
-    let known = std::fs::read_to_string(directory.join(TICKET)).ok();
-    let known: Option<u64> = known.and_then(|text| ron::from_str(&text).ok());
-    let ticket = known.unwrap_or_else(|| fastrand::u64(..));
-    let is_new = !directory.exists();
-    if known.is_none() {
-        write(directory, TICKET, &ticket)?;
+    let ticket_text = std::fs::read_to_string(directory.join(TICKET_FILE)).ok();
+    let stored_ticket: Option<u64> = ticket_text.and_then(|text| ron::from_str(&text).ok());
+    let ticket = stored_ticket.unwrap_or_else(|| fastrand::u64(..));
+    let is_new_directory = !directory.exists();
+    if stored_ticket.is_none() {
+        write(directory, TICKET_FILE, &ticket)?;
     }
+
     let url = format!("{}/members?token={ticket}", url_of(member));
-    let agent = agent_with(PATIENCE, token);
-    let mut told = None;
+    let agent = agent_with(LEADER_TIMEOUT, token);
+    let mut last_failure = None;
     let ask = || {
-        let asked = read(agent.post(&url).send_empty());
-        if let Err(reason) = &asked
-            && told.replace(reason.clone()).as_ref() != Some(reason)
-        {
-            tracing::warn!(reason, "the cluster can't add this server yet; it asks again");
+        let result = parse_response(agent.post(&url).send_empty());
+        if let Err(reason) = &result {
+            let previous_failure = last_failure.replace(reason.clone());
+            if previous_failure.as_ref() != Some(reason) {
+                tracing::warn!(reason, "the cluster can't add this server yet; it asks again");
+            }
         }
-        asked
+        result
     };
+
     let refused = |reason| ServerRunError::JoinRefused {
         member: member.to_owned(),
         reason,
     };
-    let answer = retry(PATIENCE, is_over, ask).map_err(refused)?;
-    if answer.is_err() && known.is_none() && told.is_none() {
-        // The only request was refused, so no server has this number.
-        std::fs::remove_file(directory.join(TICKET))?;
-        if is_new {
+    let response = retry(LEADER_TIMEOUT, must_stop, ask).map_err(refused)?;
+    if response.is_err() && stored_ticket.is_none() && last_failure.is_none() {
+        // The only request was refused, so no server has this ticket.
+        std::fs::remove_file(directory.join(TICKET_FILE))?;
+        if is_new_directory {
             std::fs::remove_dir(directory)?;
         }
     }
-    let join_response: JoinResponse = answer.map_err(refused)?;
+
+    let join_response: JoinResponse = response.map_err(refused)?;
     let mut stored = StoredOptions::new(NodeId::new(join_response.id), MemberOrigin::Joined);
     stored.cluster = join_response.cluster;
     stored

@@ -13,64 +13,83 @@ use raft_server::{Begin, Recovery};
 use tokio::sync::watch;
 
 use super::stored::{MemberOrigin, StoredOptions};
-use super::{DATA, ServeError, ServerRunError, SetupError, unreadable};
+use super::{DATA_FOLDER, ServeError, ServerRunError, SetupError, file_error};
 use crate::service::{Store, read_backup};
 
-fn failed(error: impl std::error::Error + Send + Sync + 'static) -> ServerRunError {
+fn recovery_error(error: impl std::error::Error + Send + Sync + 'static) -> ServerRunError {
     ServerRunError::Recovery(Box::new(error))
 }
 
-/// The data gets its name only when it is complete.
-const DRAFT: &str = "raft.restoring";
+/// Folder for the data during a restore. It is renamed to [`DATA_FOLDER`] only when it is complete.
+const DRAFT_FOLDER: &str = "raft.restoring";
 
-/// Writes the data of the only founder of a new cluster. It replaces what an interrupted call has left.
+/// Creates the data of a new cluster's only founder from a backup. Replaces what an interrupted restore has
+/// left behind.
 pub fn restore(backup: &Path, stored: &StoredOptions, directory: &Path) -> Result<(), ServeError> {
-    let (data, done) = (directory.join(DRAFT), directory.join(DATA));
-    // Such a server has answered no client, and no other server counts on it.
-    let is_unused = |before: StoredOptions| {
-        !before.has_run && matches!(&before.origin, MemberOrigin::Founded(founders) if founders.len() == 1)
+    let draft_folder = directory.join(DRAFT_FOLDER);
+    let data_folder = directory.join(DATA_FOLDER);
+
+    // Existing data may be replaced only if it belongs to a single founder that has never run. Such a
+    // server has answered no client, and no other server counts on it.
+    let is_unused = |existing: StoredOptions| {
+        !existing.has_run
+            && matches!(&existing.origin, MemberOrigin::Founded(founders) if founders.len() == 1)
     };
-    if done.exists()
+    if data_folder.exists()
         && (StoredOptions::is_in_use(directory) || !StoredOptions::read(directory)?.is_some_and(is_unused))
     {
         return Err(SetupError::FolderInUse(directory.to_owned()).into());
     }
-    let (store, index) = read_backup(backup).map_err(|error| unreadable(backup, error))?;
+
+    let (store, index) = read_backup(backup).map_err(|error| file_error(backup, error))?;
     stored.write(directory)?;
-    for left in [&data, &done].into_iter().filter(|left| left.exists()) {
+    for leftover in [&draft_folder, &data_folder]
+        .into_iter()
+        .filter(|leftover| leftover.exists())
+    {
         // This fails while another process restores.
-        drop(RealDisk::open(left).map_err(failed)?);
-        std::fs::remove_dir_all(left)?;
+        drop(RealDisk::open(leftover).map_err(recovery_error)?);
+        std::fs::remove_dir_all(leftover)?;
     }
+
     let options = &stored.server_options()?;
     let identity = Identity {
         cluster: options.cluster,
         node: options.id,
     };
     Begin::Found(Configuration::of_voters([options.id]))
-        .prepare(RealDisk::open(&data).map_err(failed)?, identity, options.wal)
-        .map_err(failed)?;
-    Recovery::open(options, &data)
+        .prepare(
+            RealDisk::open(&draft_folder).map_err(recovery_error)?,
+            identity,
+            options.wal,
+        )
+        .map_err(recovery_error)?;
+    Recovery::open(options, &draft_folder)
         .and_then(|recovery| found_beyond(recovery, store, |store| index.max(store.end_of_tags())))
-        .map_err(failed)?;
-    std::fs::rename(data, done)?;
+        .map_err(recovery_error)?;
+
+    std::fs::rename(draft_folder, data_folder)?;
     Syncing::Required.folder(directory)?;
     Ok(())
 }
 
-/// Shows what the server has. If the user accepts the loss of data, makes it the only voter.
+/// Prints the server's configuration and last entry. If `accepts_loss` is true, also makes it the only voter.
+///
+/// `update_options` can change the stored options before they are written back.
 pub fn run(
     directory: &Path,
     accepts_loss: bool,
-    updated: impl FnOnce(StoredOptions) -> io::Result<StoredOptions>,
+    update_options: impl FnOnce(StoredOptions) -> io::Result<StoredOptions>,
     out: &mut impl Write,
 ) -> Result<ExitCode, ServeError> {
     let stored = StoredOptions::read(directory)?.filter(|stored| stored.has_run);
     let mut stored = stored.ok_or_else(|| SetupError::NothingToRecover(directory.to_owned()))?;
     let options = stored.server_options()?;
-    let recovery = Recovery::open(&options, &directory.join(DATA))
+    let recovery = Recovery::open(&options, &directory.join(DATA_FOLDER))
         .map_err(|error| ServerRunError::NotStarted(Box::new(error)))?;
-    let (id, last) = (stored.id, recovery.last());
+
+    let id = stored.id;
+    let last = recovery.last();
     writeln!(
         out,
         "{id} is a member of {}. Its last entry has term {} and index {}.",
@@ -78,6 +97,7 @@ pub fn run(
         last.term,
         last.index
     )?;
+
     if !accepts_loss {
         writeln!(
             out,
@@ -90,10 +110,12 @@ pub fn run(
         )?;
         return Ok(ExitCode::SUCCESS);
     }
-    found_beyond(recovery, Store::new(watch::Sender::default()), Store::end_of_tags).map_err(failed)?;
+
+    found_beyond(recovery, Store::new(watch::Sender::default()), Store::end_of_tags)
+        .map_err(recovery_error)?;
     stored.origin = MemberOrigin::Founded(vec![id]);
     stored.may_be_copy = true;
-    let mut stored = updated(stored)?;
+    let mut stored = update_options(stored)?;
     stored.peers.clear();
     stored.write(directory)?;
     writeln!(

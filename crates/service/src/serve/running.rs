@@ -1,4 +1,4 @@
-//! A server from its start to its end.
+//! Runs a server: opens its ports, starts Raft and the HTTP service, and shuts both down.
 
 use std::io::Write;
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -15,70 +15,74 @@ use tokio::sync::{mpsc, watch};
 
 use super::stored::{MemberOrigin, StoredOptions};
 use super::{
-    Credentials, DATA, HTTP_PORT, LEAVE_TIMEOUT, ServeError, ServerRunError, check, folder, is_loopback,
-    join, recovery, retry, unusable,
+    Credentials, DATA_FOLDER, HTTP_PORT, LEAVE_TIMEOUT, ServeError, ServerRunError, check, folder,
+    is_loopback, join, listen_error, recovery, retry,
 };
 use crate::http_server;
 use crate::service::{Metrics, Service, ServiceOptions, ServicePolicy, Store};
 
 /// Time without a leader after which the user gets advice.
-const SILENCE: Duration = Duration::from_secs(15);
+const NO_LEADER_ADVICE_DELAY: Duration = Duration::from_secs(15);
 
 /// Maximum time for open requests after the server was asked to stop.
-const PATIENCE: Duration = Duration::from_secs(2);
+const STOP_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The options that hold for this start only, and so are not stored.
+/// The options that apply to this start only, and so are not stored.
 #[derive(Clone, Copy)]
 pub struct OneTimeOptions<'a> {
+    /// Backup from which the server founds a new cluster.
     pub restore: Option<&'a Path>,
+    /// True if the server leaves the cluster and deletes its files when it stops.
     pub temporary: bool,
 }
 
+/// Runs a server until `must_stop` is set or the server fails. Prints advice for the user to `out`.
 pub fn run(
     stored: &StoredOptions,
     one_time: OneTimeOptions<'_>,
     directory: &Path,
-    is_over: &AtomicBool,
+    must_stop: &AtomicBool,
     out: &mut impl Write,
 ) -> Result<ExitCode, ServeError> {
     let Credentials { token, tls } = check(stored)?;
     let listen = stored.listen.clone().unwrap_or_default();
-    let cannot_listen = |error| unusable("--listen", &listen, error);
+    let cannot_listen = |error| listen_error("--listen", &listen, error);
     let (http_requests, passed_on) = mpsc::unbounded_channel();
     let http = stored.http.as_deref().unwrap_or_default();
-    let listener = http_server::bind(http).map_err(|error| unusable("--http", http, error));
-    let start = ServerStartInputs {
+    let listener = http_server::bind(http).map_err(|error| listen_error("--http", http, error));
+    let inputs = ServerStartInputs {
         stored: stored.clone(),
         token,
         passed_on,
         listener,
     };
+
     match tls {
         None => {
             let mut links = TcpLinks::bind(&listen).map_err(cannot_listen)?;
             // Observers and new servers know only this port.
             links.pass_on_http(move |connection| drop(http_requests.send(connection)));
-            run_with(links, start, one_time, directory, is_over, out)
+            run_with_links(links, inputs, one_time, directory, must_stop, out)
         }
         Some(tls) => {
             let links = TcpLinks::with_layer(&listen, tls).map_err(cannot_listen)?;
-            run_with(links, start, one_time, directory, is_over, out)
+            run_with_links(links, inputs, one_time, directory, must_stop, out)
         }
     }
 }
 
-/// Start options of a server.
+/// What [`run_with_links`] needs besides the links.
 struct ServerStartInputs {
     stored: StoredOptions,
     token: Option<String>,
     /// HTTP connections that arrive on the port for links.
     passed_on: mpsc::UnboundedReceiver<TcpStream>,
-    /// The port for HTTP. An error of the port for links is told first.
+    /// The port for HTTP. Its error is kept here, so that an error of the port for links is reported first.
     listener: Result<TcpListener, ServerRunError>,
 }
 
 /// Runs a server whose options were checked.
-fn run_with<L: StreamLayer>(
+fn run_with_links<L: StreamLayer>(
     links: TcpLinks<L>,
     ServerStartInputs {
         mut stored,
@@ -88,37 +92,43 @@ fn run_with<L: StreamLayer>(
     }: ServerStartInputs,
     one_time: OneTimeOptions<'_>,
     directory: &Path,
-    is_over: &AtomicBool,
+    must_stop: &AtomicBool,
     out: &mut impl Write,
 ) -> Result<ExitCode, ServeError> {
     let listener = listener?;
-    // Store the actual port, so that the server uses it again. A name stays, because a certificate has it.
+    // Store the actual port, so that the server uses it again. Keep a host name, because a
+    // certificate contains it.
     if let Some((host, _)) = stored.listen.as_ref().and_then(|listen| listen.rsplit_once(':')) {
         stored.listen = Some(format!("{host}:{}", links.local_address().port()));
     }
     let options = stored.server_options()?;
-    let own = &options.address;
+    let own_address = &options.address;
     if let Some(backup) = one_time.restore {
         recovery::restore(backup, &stored, directory)?;
     }
-    // A first start must be repeatable after a crash. Any other changes nothing until it has succeeded.
-    if !stored.has_run && !directory.join(DATA).exists() {
+
+    // A first start must be repeatable after a crash. Any other start writes nothing until it has
+    // succeeded.
+    if !stored.has_run && !directory.join(DATA_FOLDER).exists() {
         stored.write(directory)?;
     }
-    let (applied, news) = watch::channel(LogIndex::default());
+    let (applied, applied_receiver) = watch::channel(LogIndex::default());
     let metrics = Metrics::install().map_err(|error| ServerRunError::Metrics(error.into()))?;
-    let server = start(&stored, &options, directory, links, applied)?;
-    (stored.has_run, stored.may_be_copy) = (true, false);
+    let server = start_server(&stored, &options, directory, links, applied)?;
+
+    stored.has_run = true;
+    stored.may_be_copy = false;
     stored.write(directory)?;
     // With the ticket, a server that has lost its data would get the same ID again.
-    folder::delete_file(directory, join::TICKET)?;
+    folder::delete_file(directory, join::TICKET_FILE)?;
     folder::make_private(directory);
+
     let id = server.id();
     let service_options = ServiceOptions {
         address: stored.http.clone().unwrap_or_default(),
         is_open_to_join: stored.trust_network && token.is_none(),
         token,
-        server_address: own.clone(),
+        server_address: own_address.clone(),
         cluster: options.cluster,
         is_encrypted: stored.tls.is_some(),
         metrics: Some(metrics),
@@ -131,46 +141,46 @@ fn run_with<L: StreamLayer>(
     let service = Service::start_on(
         listener,
         server.client(),
-        news,
+        applied_receiver,
         passed_on,
         service_options,
         policy,
     )?;
     writeln!(out, "{id} is running: http://{}", service.address())?;
+    let restart_directory = (!one_time.temporary).then_some(directory);
     write!(
         out,
         "{}",
-        advice(
-            &stored,
-            own,
-            service.address(),
-            (!one_time.temporary).then_some(directory)
-        )
+        next_steps_advice(&stored, own_address, service.address(), restart_directory)
     )?;
     out.flush()?;
+
     // Without its files, the server can't know what it has acknowledged.
-    let data = directory.join(DATA);
+    let data = directory.join(DATA_FOLDER);
     let has_files = || !matches!(data.try_exists(), Ok(false));
-    let begun = Instant::now();
-    let mut has_looked = false;
-    while !is_over.load(Ordering::Acquire) && server.is_running() && has_files() {
+    let started = Instant::now();
+    let mut has_checked_leader = false;
+    while !must_stop.load(Ordering::Acquire) && server.is_running() && has_files() {
         thread::sleep(Duration::from_millis(50));
-        if begun.elapsed() < SILENCE || std::mem::replace(&mut has_looked, true) {
+        if started.elapsed() < NO_LEADER_ADVICE_DELAY || has_checked_leader {
             continue;
         }
+        has_checked_leader = true;
         if server.status().is_ok_and(|status| status.leader.is_none()) {
             writeln!(
                 out,
-                "{id} hears from no leader. The other servers must reach this computer at {own}. Its \
+                "{id} hears from no leader. The other servers must reach this computer at {own_address}. Its \
                  firewall must allow connections to this port"
             )?;
             out.flush()?;
         }
     }
-    let left = (one_time.temporary && server.is_running() && has_files()).then(|| leave(&server));
-    service.stop(PATIENCE);
+
+    let must_leave = one_time.temporary && server.is_running() && has_files();
+    let leave_result = must_leave.then(|| leave_cluster(&server));
+    service.stop(STOP_TIMEOUT);
     // A leader transfers its leadership before it stops.
-    let ended = server.shutdown();
+    let shutdown_result = server.shutdown();
     if !has_files() {
         return Err(ServerRunError::FilesLost {
             id,
@@ -178,11 +188,11 @@ fn run_with<L: StreamLayer>(
         }
         .into());
     }
-    ended.map_err(|error| ServerRunError::Failed {
+    shutdown_result.map_err(|error| ServerRunError::Failed {
         id,
         source: error.into(),
     })?;
-    match left {
+    match leave_result {
         Some(Ok(())) => folder::delete(directory)?,
         Some(Err(reason)) => {
             return Err(ServerRunError::StillMember { id, reason }.into());
@@ -194,7 +204,7 @@ fn run_with<L: StreamLayer>(
 }
 
 /// Removes a running server from its cluster, so that the others do not need it any more.
-fn leave(server: &Server) -> Result<(), String> {
+fn leave_cluster(server: &Server) -> Result<(), String> {
     let mut remove = || match server.remove(server.id()).wait() {
         // An earlier attempt can have succeeded without an answer.
         Ok(_) | Err(AskError::NotAMember) => Ok(()),
@@ -204,7 +214,12 @@ fn leave(server: &Server) -> Result<(), String> {
 }
 
 /// Says what the user can do next. A temporary server has no `directory` to start from again.
-fn advice(stored: &StoredOptions, own: &Address, http: SocketAddr, directory: Option<&Path>) -> String {
+fn next_steps_advice(
+    stored: &StoredOptions,
+    own_address: &Address,
+    http: SocketAddr,
+    directory: Option<&Path>,
+) -> String {
     let mut text = match directory {
         Some(directory) => format!(
             "Ctrl-C stops it. To start it again:\n  raft-play serve --data-dir {}\n",
@@ -212,14 +227,15 @@ fn advice(stored: &StoredOptions, own: &Address, http: SocketAddr, directory: Op
         ),
         None => "Ctrl-C removes it from the cluster, and deletes its files.\n".to_owned(),
     };
-    let is_local = is_loopback(own.text()).unwrap_or(false);
+
+    let is_local = is_loopback(own_address.text()).unwrap_or(false);
     if stored.tls.is_none() && stored.token_file.is_none() {
         let who = match (stored.trust_network, is_local) {
             (true, false) => "Everybody in this network can join the cluster",
             (true, true) => "This computer is in no network. Another server on it joins",
             (false, _) => "Another server on this computer joins",
         };
-        text = format!("{text}{who} with:\n  raft-play serve --join {own}\n");
+        text = format!("{text}{who} with:\n  raft-play serve --join {own_address}\n");
         text += "With --temporary, that server leaves the cluster on Ctrl-C.\n";
     }
     if stored.tls.is_none() {
@@ -228,20 +244,22 @@ fn advice(stored: &StoredOptions, own: &Address, http: SocketAddr, directory: Op
         } else {
             ", also from other computers"
         };
-        return text + &format!("To see the cluster{place}:\n  raft-play watch {own}\n");
+        return text + &format!("To see the cluster{place}:\n  raft-play watch {own_address}\n");
     }
+
     // The screen can't find the others through encrypted links. These are their usual addresses.
-    let others = stored.peers.iter().filter_map(|(id, address)| {
+    let peer_urls = stored.peers.iter().filter_map(|(id, address)| {
         let (host, _) = address.rsplit_once(':')?;
         Some(format!(" http://{host}:{}", u64::from(HTTP_PORT) + id.number()))
     });
-    let others: String = others.collect();
+    let peer_urls: String = peer_urls.collect();
     text + &format!(
-        "To see the cluster, name the HTTP address of each server. With the usual ports:\n  raft-play watch http://{http}{others}\n"
+        "To see the cluster, name the HTTP address of each server. With the usual ports:\n  raft-play watch http://{http}{peer_urls}\n"
     )
 }
 
-fn start<L: StreamLayer>(
+/// Starts the Raft server. It continues from its data if it has run before, and otherwise founds or joins.
+fn start_server<L: StreamLayer>(
     stored: &StoredOptions,
     options: &ServerOptions,
     directory: &Path,
@@ -253,10 +271,11 @@ fn start<L: StreamLayer>(
         MemberOrigin::Founded(founders) => Begin::Found(Configuration::of_voters(founders.iter().copied())),
         MemberOrigin::Joined => Begin::Join,
     };
-    let directory = directory.join(DATA);
+    let directory = directory.join(DATA_FOLDER);
     let store = Store::new(applied.clone());
     let mut links = Some(links);
     let mut connect = |mailbox| links.take().expect("a server connects once").open(mailbox);
+
     let started = Server::start(options, begin, &directory, store, &mut connect);
     let started = match started {
         // The server had started before, but the process ended before this was recorded.

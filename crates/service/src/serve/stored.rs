@@ -16,12 +16,13 @@ use raft_server::ServerOptions;
 use raft_server::storage::real::{DirectoryError, RealDisk};
 use serde::{Deserialize, Serialize};
 
-use super::{DATA, ServeError, ServerRunError, SetupError, checked_address};
+use super::{DATA_FOLDER, ServeError, ServerRunError, SetupError, checked_address};
 use crate::network::{own_address, own_address_for};
 
 /// The name of the file.
 pub const FILE: &str = "service.ron";
 
+/// The allowed range of the election timeout.
 pub const ELECTION_TIMEOUTS_MS: RangeInclusive<u64> = 250..=60_000;
 
 /// The options of a server.
@@ -38,13 +39,18 @@ pub struct StoredOptions {
     /// True if the server has run before. Its data must exist then.
     #[serde(default)]
     pub has_run: bool,
+    /// Address on which the server accepts links from other servers.
     pub listen: Option<String>,
     /// True if `listen` is the address of this computer in its network, which can change.
     #[serde(default)]
     pub follows_network: bool,
+    /// Address at which other servers reach this one, if it differs from `listen`.
     pub address: Option<String>,
+    /// Address on which the server accepts HTTP requests.
     pub http: Option<String>,
+    /// File with the cluster's secret.
     pub token_file: Option<PathBuf>,
+    /// Folder with the certificates for encrypted links.
     #[serde(default)]
     pub tls: Option<PathBuf>,
     #[serde(default)]
@@ -54,7 +60,7 @@ pub struct StoredOptions {
     // Earlier releases refuse fields that they do not know, so these appear only if they are used.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub private_reads: bool,
-    /// In MiB.
+    /// Maximum size of the store in MiB.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub store_limit: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -75,6 +81,7 @@ pub enum MemberOrigin {
 }
 
 impl StoredOptions {
+    /// Returns the options of a server that founds a cluster together with `peers`.
     pub fn founder(id: u64, cluster: u64, peers: &[(u64, String)]) -> Self {
         let peers = peers
             .iter()
@@ -91,29 +98,33 @@ impl StoredOptions {
     }
 
     /// Returns the address that the server tells the others.
-    pub(crate) fn announced(&self) -> &str {
+    pub(crate) fn announced_address(&self) -> &str {
         self.address
             .as_deref()
             .or(self.listen.as_deref())
             .unwrap_or_default()
     }
 
+    /// Converts these options to those of the Raft server.
     pub(crate) fn server_options(&self) -> Result<ServerOptions, SetupError> {
         const MILLION: u64 = 1_000_000;
-        let mut options = ServerOptions::new(self.id, checked_address(self.announced())?);
+        let mut options = ServerOptions::new(self.id, checked_address(self.announced_address())?);
         options.cluster = ClusterId::new(self.cluster);
         options.auto_promote = true;
         // A server of an earlier release joins without checking its address.
         require_distinct_addresses(&mut options);
         options.protections.lease = true;
+
         let (shortest, longest) = ELECTION_TIMEOUTS_MS.into_inner();
         let timeout = self.election_timeout_ms.unwrap_or(1000).clamp(shortest, longest);
         options.election_timeout = Duration::from_millis(timeout);
         options.heartbeat_interval = options.heartbeat_interval.min(options.election_timeout / 10);
-        // Servers can have different timeouts. So a lease ends before the shortest, as if their clocks
-        // ran that much faster.
-        let speed = (MILLION + u64::from(options.drift_ppm)) * timeout / shortest;
-        options.drift_ppm = u32::try_from(speed - MILLION).unwrap_or(u32::MAX);
+
+        // Servers can have different election timeouts, and a lease must end before the shortest one. So
+        // raise the clock drift, as if the other clocks ran `timeout / shortest` times as fast.
+        let clock_speed_ppm = (MILLION + u64::from(options.drift_ppm)) * timeout / shortest;
+        options.drift_ppm = u32::try_from(clock_speed_ppm - MILLION).unwrap_or(u32::MAX);
+
         for (id, text) in &self.peers {
             options.peers.push((*id, checked_address(text)?));
         }
@@ -124,17 +135,18 @@ impl StoredOptions {
         matches!(self.origin, MemberOrigin::Joined)
     }
 
-    /// Listens on the address of this computer in its network, now and at later starts. It can differ
-    /// from that of the last start. Without a network, the address does not change.
+    /// Sets the host in `listen` to this computer's current network address, and lets later starts do the
+    /// same. Without a network, `listen` does not change.
     pub fn follow_network(&mut self) {
         self.follows_network = true;
         let listen = self.listen.clone().unwrap_or_default();
         let port = listen.rsplit_once(':').and_then(|(_, port)| port.parse().ok());
+
         let peer = self.peers.values().next();
         let peer = peer.and_then(|peer| peer.to_socket_addrs().ok()?.next());
-        let own = peer.and_then(own_address_for).or_else(own_address);
-        if let (Some(port), Some(own)) = (port, own) {
-            self.listen = Some(SocketAddr::new(own, port).to_string());
+        let own_ip = peer.and_then(own_address_for).or_else(own_address);
+        if let (Some(port), Some(own_ip)) = (port, own_ip) {
+            self.listen = Some(SocketAddr::new(own_ip, port).to_string());
         }
     }
 
@@ -163,20 +175,20 @@ impl StoredOptions {
     /// directory.
     pub fn read(directory: &Path) -> Result<Option<Self>, ServerRunError> {
         let path = directory.join(FILE);
-        let unreadable = |reason: String| ServerRunError::StoredOptions {
+        let read_error = |reason: String| ServerRunError::StoredOptions {
             path: path.clone(),
             reason,
         };
         match std::fs::read_to_string(&path) {
             Ok(text) => {
                 let text = save::text::tidy(text);
-                save::document::refuse_later(&text, 1).map_err(unreadable)?;
+                save::document::refuse_later(&text, 1).map_err(read_error)?;
                 ron::from_str(&text)
                     .map(Some)
-                    .map_err(|error| unreadable(error.to_string()))
+                    .map_err(|error| read_error(error.to_string()))
             }
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(unreadable(error.to_string())),
+            Err(error) => Err(read_error(error.to_string())),
         }
     }
 
@@ -185,26 +197,27 @@ impl StoredOptions {
     }
 
     /// Returns when the options were written. Each start writes them.
-    pub(crate) fn written(directory: &Path) -> Option<SystemTime> {
+    pub(crate) fn last_written(directory: &Path) -> Option<SystemTime> {
         directory.join(FILE).metadata().ok()?.modified().ok()
     }
 
     /// Returns true if a server runs in this data directory.
     pub(crate) fn is_in_use(directory: &Path) -> bool {
-        let data = directory.join(DATA);
+        let data = directory.join(DATA_FOLDER);
         data.exists() && matches!(RealDisk::open(&data), Err(DirectoryError::InUse { .. }))
     }
 }
 
+/// Writes `value` as RON to the file `name` in `directory`. Creates the directory if necessary.
 pub fn write(directory: &Path, name: &str, value: &impl Serialize) -> Result<(), ServeError> {
     let path: PathBuf = directory.join(name);
-    let failed = |reason| ServerRunError::StoredOptions {
+    let write_error = |reason| ServerRunError::StoredOptions {
         path: path.clone(),
         reason,
     };
-    std::fs::create_dir_all(directory).map_err(|error| failed(error.to_string()))?;
+    std::fs::create_dir_all(directory).map_err(|error| write_error(error.to_string()))?;
     let pretty = ron::ser::PrettyConfig::new();
-    let text = ron::ser::to_string_pretty(value, pretty).map_err(|error| failed(error.to_string()))?;
+    let text = ron::ser::to_string_pretty(value, pretty).map_err(|error| write_error(error.to_string()))?;
     save::write_text(&path, &(text + "\n"), Overwrite::Replace)?;
     Ok(())
 }

@@ -8,6 +8,7 @@ use axum::http::{HeaderMap, Method, StatusCode, request};
 
 use super::failure::RequestError;
 
+/// Decides which requests are allowed: by the cluster's secret, or without one by where they come from.
 pub(super) struct AccessControl {
     pub(super) token: Option<String>,
     pub(super) is_open_to_join: bool,
@@ -17,7 +18,7 @@ pub(super) struct AccessControl {
 }
 
 impl AccessControl {
-    /// `is_local` is true if the connection comes from this computer.
+    /// Fails if the request is not allowed. `is_local` is true if the connection comes from this computer.
     pub(super) fn check(&self, request: &request::Parts, is_local: bool) -> Result<(), RequestError> {
         let is_read = matches!(request.method, Method::GET | Method::HEAD);
         if is_read && matches!(request.uri.path(), "/health" | "/ready") {
@@ -35,31 +36,45 @@ impl AccessControl {
         }
     }
 
-    /// Without a token, programs on this computer are trusted. But a browser or a proxy acts for others.
+    /// Checks a request to a cluster without a token. Programs on this computer are trusted, except for
+    /// browsers and proxies, which act for others.
     fn check_source(
         &self,
         request: &request::Parts,
         is_read: bool,
         is_local: bool,
     ) -> Result<(), &'static str> {
-        let text = |name| {
+        let header_text = |name| {
             request
                 .headers
                 .get(name)
                 .map(|value| value.to_str().unwrap_or_default())
         };
-        let (host, origin) = (text(HOST), text(ORIGIN));
-        let is_forwarding = |name: &str| name.contains("forwarded") || name.ends_with("-ip") || name == "via";
+        let host = header_text(HOST);
+        let origin = header_text(ORIGIN);
+
+        let may_be_local_or_browser = is_local || origin.is_some();
+        if may_be_local_or_browser && host.is_some_and(|host| !self.is_trusted_host(host)) {
+            return Err("use the IP address of this server. It does not answer to the name in `Host`");
+        }
+        if is_read {
+            return Ok(());
+        }
+
+        let is_cross_origin =
+            origin.is_some_and(|origin| host.is_none() || origin.strip_prefix("http://") != host);
+        if is_cross_origin {
+            return Err("web pages can't change this cluster");
+        }
+
+        let is_proxy_header =
+            |name: &str| name.contains("forwarded") || name.ends_with("-ip") || name == "via";
+        if request.headers.keys().any(|name| is_proxy_header(name.as_str())) {
+            return Err("requests through a proxy can't change this cluster");
+        }
+
         let is_join = request.method == Method::POST && request.uri.path() == "/members";
-        if (is_local || origin.is_some()) && host.is_some_and(|host| !self.is_own(host)) {
-            Err("use the IP address of this server. It does not answer to the name in `Host`")
-        } else if is_read {
-            Ok(())
-        } else if origin.is_some_and(|origin| host.is_none() || origin.strip_prefix("http://") != host) {
-            Err("web pages can't change this cluster")
-        } else if request.headers.keys().any(|name| is_forwarding(name.as_str())) {
-            Err("requests through a proxy can't change this cluster")
-        } else if is_local || is_join && self.is_open_to_join {
+        if is_local || (is_join && self.is_open_to_join) {
             Ok(())
         } else {
             Err("only computers with a server can change this cluster")
@@ -67,32 +82,38 @@ impl AccessControl {
     }
 
     /// False for a name that a stranger could own and point at this computer (DNS rebinding).
-    fn is_own(&self, host: &str) -> bool {
-        let name_in = |address: &str| {
+    fn is_trusted_host(&self, host: &str) -> bool {
+        let host_name = |address: &str| {
             address
                 .parse::<Authority>()
                 .ok()
                 .map(|address| address.host().to_ascii_lowercase())
         };
-        name_in(host).is_some_and(|name| {
-            name.trim_matches(['[', ']']).parse::<IpAddr>().is_ok()
-                || !name.contains('.')
-                || matches!(name.rsplit('.').next(), Some("localhost" | "local"))
-                || self
-                    .addresses
-                    .iter()
-                    .any(|own| name_in(own).as_ref() == Some(&name))
-        })
+        let Some(name) = host_name(host) else {
+            return false;
+        };
+
+        let is_ip_address = name.trim_matches(['[', ']']).parse::<IpAddr>().is_ok();
+        if is_ip_address {
+            return true;
+        }
+        let is_local_name =
+            !name.contains('.') || matches!(name.rsplit('.').next(), Some("localhost" | "local"));
+        is_local_name
+            || self
+                .addresses
+                .iter()
+                .any(|address| host_name(address).as_ref() == Some(&name))
     }
 }
 
-/// The name of the scheme ignores case (RFC 9110, section 11.1).
+/// Checks the `Authorization` header. The scheme `Bearer` is case-insensitive (RFC 9110, section 11.1).
 fn check_token(token: &str, headers: &HeaderMap) -> Result<(), RequestError> {
     let given = headers
         .get(AUTHORIZATION)
         .and_then(|given| given.as_bytes().split_at_checked("Bearer ".len()));
     let reason = match given.filter(|(scheme, _)| scheme.eq_ignore_ascii_case(b"Bearer ")) {
-        Some((_, given)) if is_same(given.trim_ascii(), token.as_bytes()) => return Ok(()),
+        Some((_, given)) if constant_time_eq(given.trim_ascii(), token.as_bytes()) => return Ok(()),
         Some(_) => "this is not the secret of this cluster. Use the --token-file of its servers",
         None => {
             "such requests need the secret of this cluster: --token-file FILE, or the header \
@@ -102,11 +123,11 @@ fn check_token(token: &str, headers: &HeaderMap) -> Result<(), RequestError> {
     Err(RequestError::new(StatusCode::UNAUTHORIZED, reason))
 }
 
-/// Compares in a time that does not depend on the first difference.
-fn is_same(one: &[u8], other: &[u8]) -> bool {
-    let differences = one
+/// Compares without stopping at the first difference, so that the timing does not reveal its position.
+fn constant_time_eq(left: &[u8], right: &[u8]) -> bool {
+    let differences = left
         .iter()
-        .zip(other)
-        .fold(0, |all, (one, other)| all | (one ^ other));
-    one.len() == other.len() && differences == 0
+        .zip(right)
+        .fold(0, |bits, (left, right)| bits | (left ^ right));
+    left.len() == right.len() && differences == 0
 }

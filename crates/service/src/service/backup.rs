@@ -24,7 +24,7 @@ use super::http::HandlerState;
 use super::keys::ReadConsistencyLevel;
 use super::store::{InternalStoreQuery, Store};
 
-const NAME: &str = "raft-play backup ";
+const MAGIC: &str = "raft-play backup ";
 const VERSION: u32 = 1;
 
 /// A backup on its way to a client. The store keeps its state until this is dropped.
@@ -32,11 +32,13 @@ struct BackupDownload {
     server: Client,
     /// The checksum so far, or `None` when it was sent.
     checksum: Option<u32>,
-    _turn: OwnedSemaphorePermit,
+    /// Held because a server sends only one backup at a time.
+    _permit: OwnedSemaphorePermit,
 }
 
 impl BackupDownload {
-    async fn next(mut self) -> Result<Option<(Bytes, Self)>, AskError> {
+    /// Returns the next part of the snapshot, then the checksum, then `None`.
+    async fn next_part(mut self) -> Result<Option<(Bytes, Self)>, AskError> {
         let Some(checksum) = self.checksum.take() else {
             return Ok(None);
         };
@@ -59,25 +61,30 @@ impl Drop for BackupDownload {
     }
 }
 
+/// Handles `GET /backup`.
 pub(super) async fn backup(State(state): State<Arc<HandlerState>>) -> Result<Response, RequestError> {
-    // Local reads keep their order, also if a client gives up. So only this one asks the leader.
+    // Only this read asks the leader. The queries of the backup are local reads, because those keep their
+    // order even if a client gives up.
     state.server.read("").await?;
+
     let busy = |_| RequestError::unavailable("this server is sending another backup; try again later");
     let mut download = BackupDownload {
         server: state.server.clone(),
         checksum: None,
-        _turn: Arc::clone(&state.backups).try_acquire_owned().map_err(busy)?,
+        _permit: Arc::clone(&state.backups).try_acquire_owned().map_err(busy)?,
     };
     let (index, ()) = state
-        .ask(InternalStoreQuery::BeginBackup, ReadConsistencyLevel::Local)
+        .query_store(InternalStoreQuery::BeginBackup, ReadConsistencyLevel::Local)
         .await?;
-    let front = [
-        format!("{NAME}{VERSION}\n").as_bytes(),
+
+    let header = [
+        format!("{MAGIC}{VERSION}\n").as_bytes(),
         &index.number().to_be_bytes(),
     ]
     .concat();
-    download.checksum = Some(crc32c::crc32c(&front));
-    let parts = stream::iter([Ok(front.into())]).chain(stream::try_unfold(download, BackupDownload::next));
+    download.checksum = Some(crc32c::crc32c(&header));
+    let parts =
+        stream::iter([Ok(header.into())]).chain(stream::try_unfold(download, BackupDownload::next_part));
     Ok((
         [(CONTENT_TYPE, "application/octet-stream")],
         Body::from_stream(parts),
@@ -88,15 +95,18 @@ pub(super) async fn backup(State(state): State<Arc<HandlerState>>) -> Result<Res
 /// Returns the store in a backup, and its log index.
 pub(crate) fn read_backup(path: &Path) -> io::Result<(Store, LogIndex)> {
     let mut file = File::open(path)?;
-    let mut summed = crc32c::Crc32cReader::new((&file).take(file.metadata()?.len().saturating_sub(4)));
-    let mut content = BufReader::new(&mut summed);
-    let mut line = Vec::new();
-    content.by_ref().take(32).read_until(b'\n', &mut line)?;
-    match String::from_utf8_lossy(&line)
+    // The checksum covers everything except its own 4 bytes at the end.
+    let mut checksum_reader =
+        crc32c::Crc32cReader::new((&file).take(file.metadata()?.len().saturating_sub(4)));
+    let mut content = BufReader::new(&mut checksum_reader);
+
+    let mut first_line = Vec::new();
+    content.by_ref().take(32).read_until(b'\n', &mut first_line)?;
+    let version = String::from_utf8_lossy(&first_line)
         .trim_end()
-        .strip_prefix(NAME)
-        .map(str::parse)
-    {
+        .strip_prefix(MAGIC)
+        .map(str::parse);
+    match version {
         Some(Ok(VERSION)) => {}
         Some(Ok(found)) => {
             return Err(io::Error::other(format!(
@@ -109,11 +119,14 @@ pub(crate) fn read_backup(path: &Path) -> io::Result<(Store, LogIndex)> {
             ));
         }
     }
-    let (mut store, mut index, mut stated) = (Store::new(watch::Sender::default()), [0; 8], [0; 4]);
-    let is_read = content.read_exact(&mut index).is_ok() && store.restore(&mut content).is_ok();
-    let checksum = summed.crc32c();
-    file.read_exact(&mut stated)?;
-    if !is_read || checksum != u32::from_be_bytes(stated) {
+
+    let mut store = Store::new(watch::Sender::default());
+    let mut index = [0; 8];
+    let is_parsed = content.read_exact(&mut index).is_ok() && store.restore(&mut content).is_ok();
+    let checksum = checksum_reader.crc32c();
+    let mut stored_checksum = [0; 4];
+    file.read_exact(&mut stored_checksum)?;
+    if !is_parsed || checksum != u32::from_be_bytes(stored_checksum) {
         return Err(io::Error::other(
             "this backup is damaged or incomplete. Use another one",
         ));

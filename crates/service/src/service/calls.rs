@@ -26,7 +26,7 @@ struct RecentClientCalls {
     last_read: Option<Instant>,
     calls: VecDeque<ClientCall>,
     /// Number of the next request.
-    next: u64,
+    next_number: u64,
 }
 
 /// A request that has no answer yet.
@@ -42,30 +42,37 @@ impl ClientCallLog {
         Self(Arc::new(watch::Sender::new(RecentClientCalls::default())))
     }
 
-    /// Notes the beginning of a request. Returns `None` while nothing is kept.
+    /// Records the beginning of a request. Returns `None` if no observer has read the log recently.
     pub(super) fn begin(&self, key: &[u8], action: impl FnOnce() -> CallAction) -> Option<PendingClientCall> {
-        let last_read = self.0.borrow().last_read;
-        last_read.filter(|read| read.elapsed() < IDLE_TIMEOUT)?;
+        let last_read = self.0.borrow().last_read?;
+        if last_read.elapsed() >= IDLE_TIMEOUT {
+            return None;
+        }
+
         Some(PendingClientCall {
             log: self.clone(),
             call: Some(ClientCall {
                 called: unix_time(),
                 ended: 0,
-                key: text(key),
+                key: shortened_text(key),
                 action: action(),
                 end: CallEnd::Unknown,
             }),
         })
     }
 
-    /// Returns the requests since a number, and the number of the next one.
-    pub(super) fn read(&self, after: u64) -> (Vec<ClientCall>, u64) {
+    /// Returns the requests from the number `first` on, and the number of the next request. Also records
+    /// that an observer is reading.
+    pub(super) fn read(&self, first: u64) -> (Vec<ClientCall>, u64) {
         let mut result = (Vec::new(), 0);
-        self.0.send_if_modified(|kept| {
-            kept.last_read = Some(Instant::now());
-            let new = usize::try_from(kept.next.saturating_sub(after)).unwrap_or(usize::MAX);
-            let skipped = kept.calls.len().saturating_sub(new);
-            result = (kept.calls.iter().skip(skipped).cloned().collect(), kept.next);
+        self.0.send_if_modified(|recent| {
+            recent.last_read = Some(Instant::now());
+            let new_count = usize::try_from(recent.next_number.saturating_sub(first)).unwrap_or(usize::MAX);
+            let skipped = recent.calls.len().saturating_sub(new_count);
+            result = (
+                recent.calls.iter().skip(skipped).cloned().collect(),
+                recent.next_number,
+            );
             false
         });
         result
@@ -73,7 +80,7 @@ impl ClientCallLog {
 }
 
 impl PendingClientCall {
-    /// Notes the end of the request.
+    /// Sets the outcome, and adds the request to the log by dropping it.
     pub(super) fn end(mut self, end: CallEnd) {
         if let Some(call) = &mut self.call {
             call.end = end;
@@ -81,30 +88,30 @@ impl PendingClientCall {
     }
 }
 
-/// If the client gives up, the request has no end that it knows.
+/// Adds the request to the log. If the client gave up before the answer, the outcome stays unknown.
 impl Drop for PendingClientCall {
     fn drop(&mut self) {
         let Some(mut call) = self.call.take() else {
             return;
         };
         call.ended = unix_time();
-        self.log.0.send_if_modified(|kept| {
-            if kept.calls.len() == CALLS_MAX {
-                kept.calls.pop_front();
+        self.log.0.send_if_modified(|recent| {
+            if recent.calls.len() == CALLS_MAX {
+                recent.calls.pop_front();
             }
-            kept.calls.push_back(call);
-            kept.next += 1;
+            recent.calls.push_back(call);
+            recent.next_number += 1;
             false
         });
     }
 }
 
 /// Returns the beginning of a key or a value as text.
-pub(super) fn text(bytes: &[u8]) -> String {
+pub(super) fn shortened_text(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(&bytes[..bytes.len().min(4 * TEXT_MAX)]);
-    let mut cut: String = text.chars().take(TEXT_MAX).collect();
-    if cut.len() < bytes.len() && text.chars().count() > TEXT_MAX {
-        cut.push('…');
+    let mut shortened: String = text.chars().take(TEXT_MAX).collect();
+    if shortened.len() < bytes.len() && text.chars().count() > TEXT_MAX {
+        shortened.push('…');
     }
-    cut
+    shortened
 }

@@ -9,73 +9,81 @@ use super::failure::RequestError;
 use super::store::Condition;
 use super::tags::EtagMapping;
 
-fn typed(tag: &str) -> ETag {
+fn parse_etag(tag: &str) -> ETag {
     tag.parse().expect("digits in quotes are a tag")
 }
 
 /// The conditions of a request.
 pub(super) struct EtagPreconditions {
-    required: Option<IfMatch>,
-    excluded: Option<IfNoneMatch>,
-    /// The number in `If-Match`, if that is all it has.
+    if_match: Option<IfMatch>,
+    if_none_match: Option<IfNoneMatch>,
+    /// The number in `If-Match`, if that header is a single numeric tag.
     number: Option<u64>,
 }
 
 impl EtagPreconditions {
-    pub(super) fn of(headers: &HeaderMap) -> Result<Self, RequestError> {
-        let (required, excluded) = (read::<IfMatch>(headers)?, read::<IfNoneMatch>(headers)?);
+    pub(super) fn from_headers(headers: &HeaderMap) -> Result<Self, RequestError> {
+        let if_match = parse_header::<IfMatch>(headers)?;
+        let if_none_match = parse_header::<IfNoneMatch>(headers)?;
+
         let number = headers
             .get(IF_MATCH)
             .and_then(|value| value.to_str().ok()?.trim_matches('"').parse().ok())
-            .filter(|number| required == Some(typed(&format!("\"{number}\"")).into()));
+            .filter(|number| if_match == Some(parse_etag(&format!("\"{number}\"")).into()));
         Ok(Self {
-            required,
-            excluded,
+            if_match,
+            if_none_match,
             number,
         })
     }
 
     /// Returns the equivalent condition of the store, or `None` if that needs a read first.
-    pub(super) fn direct(&self, etags: EtagMapping) -> Option<Condition> {
-        match (&self.required, &self.excluded) {
+    pub(super) fn to_condition_without_read(&self, etags: EtagMapping) -> Option<Condition> {
+        match (&self.if_match, &self.if_none_match) {
             (None, None) => Some(Condition::None),
-            (None, Some(excluded)) if *excluded == IfNoneMatch::any() => Some(Condition::Missing),
-            (Some(required), None) if required.is_any() => Some(Condition::Exists),
-            (Some(_), None) => Some(Condition::Written(etags.index(self.number?))),
+            (None, Some(if_none_match)) if *if_none_match == IfNoneMatch::any() => Some(Condition::Missing),
+            (Some(if_match), None) if if_match.is_any() => Some(Condition::Exists),
+            (Some(_), None) => Some(Condition::Written(etags.index_for_number(self.number?))),
             (_, Some(_)) => None,
         }
     }
 
-    /// A program can also name the index itself. A cache never does that.
+    /// True if the value written at `written` meets `If-Match`. The header can name its `ETag` or its plain
+    /// log index. A program may use the index, but a cache never does.
     pub(super) fn passes_if_match(&self, etags: EtagMapping, written: LogIndex) -> bool {
-        let names = [etags, EtagMapping::default()].map(|etags| typed(&etags.tag(written)));
-        self.required
-            .as_ref()
-            .is_none_or(|required| names.iter().any(|name| required.precondition_passes(name)))
-    }
-
-    pub(super) fn passes_if_none_match(&self, etags: EtagMapping, written: LogIndex) -> bool {
-        self.excluded
-            .as_ref()
-            .is_none_or(|excluded| excluded.precondition_passes(&typed(&etags.tag(written))))
-    }
-
-    /// True if a key may be changed. `written` is `None` if it has no value.
-    fn allow(&self, etags: EtagMapping, written: Option<LogIndex>) -> bool {
-        written.map_or(self.required.is_none(), |written| {
-            self.passes_if_match(etags, written) && self.passes_if_none_match(etags, written)
+        let accepted_tags = [etags, EtagMapping::default()].map(|etags| parse_etag(&etags.etag(written)));
+        self.if_match.as_ref().is_none_or(|if_match| {
+            accepted_tags
+                .iter()
+                .any(|name| if_match.precondition_passes(name))
         })
     }
 
-    /// Returns the same as a condition of the store. `written` must be from a linearizable read after the
-    /// request has arrived. Each later value gets a new tag, which the client can't have named.
-    pub(super) fn assuming(&self, etags: EtagMapping, written: Option<LogIndex>) -> Condition {
-        if !self.allow(etags, written) {
-            // No value has this index.
+    pub(super) fn passes_if_none_match(&self, etags: EtagMapping, written: LogIndex) -> bool {
+        self.if_none_match
+            .as_ref()
+            .is_none_or(|if_none_match| if_none_match.precondition_passes(&parse_etag(&etags.etag(written))))
+    }
+
+    /// True if a key may be changed. `written` is `None` if it has no value.
+    fn allow_change(&self, etags: EtagMapping, written: Option<LogIndex>) -> bool {
+        let Some(written) = written else {
+            return self.if_match.is_none();
+        };
+        self.passes_if_match(etags, written) && self.passes_if_none_match(etags, written)
+    }
+
+    /// Returns the equivalent condition of the store, given the index of the key's current value.
+    ///
+    /// `written` must be from a linearizable read after the request has arrived. Each later value gets a new
+    /// tag, which the client can't have named.
+    pub(super) fn to_condition_after_read(&self, etags: EtagMapping, written: Option<LogIndex>) -> Condition {
+        if !self.allow_change(etags, written) {
+            // No value has this index, so the store refuses the change.
             return Condition::Written(LogIndex::GENESIS);
         }
 
-        match self.required.as_ref().zip(written) {
+        match self.if_match.as_ref().zip(written) {
             None => Condition::None,
             Some((tags, _)) if tags.is_any() => Condition::Exists,
             Some((_, written)) => Condition::Written(written),
@@ -98,8 +106,9 @@ fn is_list_of_tags(value: &[u8]) -> bool {
     tags.peek().is_some() && tags.all(is_tag)
 }
 
-/// Refuses malformed tags, which `headers` would ignore. Shells often remove the quotes.
-fn read<H: Header>(headers: &HeaderMap) -> Result<Option<H>, RequestError> {
+/// Parses a header. Refuses malformed tags, which the crate `headers` would ignore.
+/// Shells often remove the quotes.
+fn parse_header<H: Header>(headers: &HeaderMap) -> Result<Option<H>, RequestError> {
     let name = H::name();
     let values = headers.get_all(name);
     let is_any = values.iter().map(HeaderValue::as_bytes).eq([b"*"]);
@@ -108,5 +117,9 @@ fn read<H: Header>(headers: &HeaderMap) -> Result<Option<H>, RequestError> {
             "`{name}` must be `*` or an ETag such as `\"17\"`"
         )));
     }
-    Ok(headers.contains_key(name).then(|| headers.typed_get()).flatten())
+
+    if !headers.contains_key(name) {
+        return Ok(None);
+    }
+    Ok(headers.typed_get())
 }

@@ -1,4 +1,5 @@
-//! Long answers on their way out. Slow readers must not fill the memory with old versions.
+//! Limits the memory of long responses that are being sent. Otherwise slow readers could fill the memory
+//! with old versions of values.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -25,11 +26,12 @@ const OTHER_BYTES_MAX: usize = 32 << 20;
 pub(super) struct DownloadMemoryLimiter {
     server: Client,
     kept: watch::Sender<ValuesBeingDownloaded>,
-    /// One permit for each byte.
-    others: Arc<Semaphore>,
+    /// One permit for each byte in other long responses.
+    other_bytes: Arc<Semaphore>,
 }
 
-/// The values that clients are reading, by the entries that wrote them. The oldest give way.
+/// The values that clients are reading, by the index of the entry that wrote them. If they take too
+/// much memory, the oldest are evicted.
 #[derive(Default)]
 struct ValuesBeingDownloaded {
     values: BTreeMap<LogIndex, Bytes>,
@@ -40,14 +42,14 @@ struct ValuesBeingDownloaded {
 impl ValuesBeingDownloaded {
     fn add_reader(&mut self, value: Value) {
         *self.readers.entry(value.written).or_default() += 1;
-        self.remove(value.written);
+        self.evict(value.written);
         self.bytes += value.bytes.len();
         self.values.insert(value.written, value.bytes);
 
         while self.bytes > KEPT_BYTES_MAX
             && let Some(&oldest) = self.values.keys().next()
         {
-            self.remove(oldest);
+            self.evict(oldest);
         }
     }
 
@@ -56,11 +58,11 @@ impl ValuesBeingDownloaded {
             *count -= 1;
         } else {
             self.readers.remove(&written);
-            self.remove(written);
+            self.evict(written);
         }
     }
 
-    fn remove(&mut self, written: LogIndex) {
+    fn evict(&mut self, written: LogIndex) {
         self.bytes -= self.values.remove(&written).map_or(0, |value| value.len());
     }
 }
@@ -72,24 +74,26 @@ struct ValueDownload {
     key: Bytes,
     written: LogIndex,
     /// The number of bytes that are not sent yet.
-    left: usize,
+    remaining: usize,
 }
 
 impl ValueDownload {
-    async fn next(mut self) -> io::Result<Option<(Bytes, Self)>> {
-        if self.left == 0 {
+    async fn next_part(mut self) -> io::Result<Option<(Bytes, Self)>> {
+        if self.remaining == 0 {
             return Ok(None);
         }
 
-        let value = self.value().await?;
-        // A slice would keep the whole value.
-        let part = Bytes::copy_from_slice(&value[value.len() - self.left..][..self.left.min(PART_BYTES)]);
-        self.left -= part.len();
+        let value = self.load_value().await?;
+        let unsent = &value[value.len() - self.remaining..];
+        // Copy the part, because a slice would keep the whole value in memory.
+        let part = Bytes::copy_from_slice(&unsent[..self.remaining.min(PART_BYTES)]);
+        self.remaining -= part.len();
         Ok(Some((part, self)))
     }
 
-    /// Fails if the value has given way, and the store no longer has it. That closes the connection.
-    async fn value(&self) -> io::Result<Bytes> {
+    /// Returns the whole value. Fails if it was evicted and the store no longer has it, which closes the
+    /// connection.
+    async fn load_value(&self) -> io::Result<Bytes> {
         let kept = self.kept.borrow().values.get(&self.written).cloned();
         if let Some(value) = kept {
             return Ok(value);
@@ -113,7 +117,7 @@ impl Drop for ValueDownload {
     }
 }
 
-/// An answer that counts until it is sent.
+/// A response body that holds its share of the memory limit until it is sent.
 struct MemoryLimitedResponse {
     bytes: Bytes,
     _memory: OwnedSemaphorePermit,
@@ -130,11 +134,12 @@ impl DownloadMemoryLimiter {
         Self {
             server,
             kept: watch::Sender::default(),
-            others: Arc::new(Semaphore::new(OTHER_BYTES_MAX)),
+            other_bytes: Arc::new(Semaphore::new(OTHER_BYTES_MAX)),
         }
     }
 
-    pub(super) fn body_of(&self, key: Bytes, value: Value) -> Body {
+    /// Returns a response body with the value. A long value is sent in parts.
+    pub(super) fn stream_value(&self, key: Bytes, value: Value) -> Body {
         if value.bytes.len() <= PART_BYTES {
             return value.bytes.into();
         }
@@ -144,14 +149,15 @@ impl DownloadMemoryLimiter {
             kept: self.kept.clone(),
             key,
             written: value.written,
-            left: value.bytes.len(),
+            remaining: value.bytes.len(),
         };
         self.kept.send_modify(|kept| kept.add_reader(value));
-        Body::from_stream(stream::try_unfold(download, ValueDownload::next))
+        Body::from_stream(stream::try_unfold(download, ValueDownload::next_part))
     }
 
-    /// Counts an answer that is no value. Only reads have long answers, so a refusal has no effect.
-    pub(super) async fn count(&self, response: Response) -> Result<Response, RequestError> {
+    /// Reserves memory for a response other than a value, or refuses the request if there is none left. Only
+    /// reads have long responses, so a refused request had no effect.
+    pub(super) async fn reserve_memory(&self, response: Response) -> Result<Response, RequestError> {
         let length = response.body().size_hint().exact().unwrap_or(0);
         if length <= PART_BYTES as u64 {
             return Ok(response);
@@ -160,7 +166,7 @@ impl DownloadMemoryLimiter {
         let busy =
             || RequestError::unavailable("too many long answers wait for their readers; try again later");
         let permits = u32::try_from(length).map_err(|_| busy())?;
-        let memory = Arc::clone(&self.others)
+        let memory = Arc::clone(&self.other_bytes)
             .try_acquire_many_owned(permits)
             .map_err(|_| busy())?;
 

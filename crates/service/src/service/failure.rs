@@ -11,12 +11,12 @@ use raft_server::AskError;
 use raft_server::machine::SessionRefusal;
 use serde_json::json;
 
-/// A request that was not carried out, or of which nobody knows.
+/// Why a request failed, or why its outcome is unknown.
 #[derive(Clone, Debug)]
 pub(super) struct RequestError {
     status: StatusCode,
     reason: String,
-    /// True if the request can have an effect all the same.
+    /// True if the request may take effect despite the error.
     pub(super) has_unknown_effect: bool,
 }
 
@@ -34,12 +34,13 @@ impl RequestError {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, reason)
     }
 
+    /// Puts `cause` in front of the reason.
     pub(super) fn with_cause(mut self, cause: impl Display) -> Self {
         self.reason = format!("{cause}: {}", self.reason);
         self
     }
 
-    /// The request itself is wrong, so that repeating it is useless.
+    /// The request itself is wrong, so repeating it is useless.
     pub(super) fn bad_request(reason: impl Into<String>) -> Self {
         Self::new(StatusCode::BAD_REQUEST, reason)
     }

@@ -41,11 +41,11 @@ const SESSIONS_MAX: usize = 10_000;
 /// The most bytes in all values that clients are writing at once.
 const UPLOAD_BYTES_MAX: usize = 256 << 20;
 /// The default limit for the size of the store.
-const STORE_MIB: u64 = 2048;
+const DEFAULT_STORE_MIB: u64 = 2048;
 /// A server that needs longer to catch up with its leader is not ready.
 const READY_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Further options of the command line.
+/// Options from the command line that are not part of the public [`ServiceOptions`].
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct ServicePolicy {
     pub(crate) are_reads_private: bool,
@@ -53,7 +53,7 @@ pub(crate) struct ServicePolicy {
     pub(crate) election_timeout_ms: Option<u64>,
 }
 
-/// How a service is reached.
+/// Addresses, access control and metrics of a [`Service`].
 #[derive(Clone, Debug)]
 pub struct ServiceOptions {
     /// The address for HTTP, such as `127.0.0.1:8101`. Port 0 means any free port.
@@ -84,7 +84,7 @@ pub struct Service {
     stop: watch::Sender<bool>,
 }
 
-/// What the handlers of requests use.
+/// State that all request handlers share.
 pub(super) struct HandlerState {
     pub(super) server: Client,
     pub(super) calls: ClientCallLog,
@@ -93,24 +93,27 @@ pub(super) struct HandlerState {
     /// Where other servers reach this one.
     pub(super) address: Address,
     pub(super) waiters: KeyWaiters,
-    pub(super) cache: EtagMappingCache,
-    /// One permit for each byte.
+    pub(super) etag_cache: EtagMappingCache,
+    /// One permit for each byte that clients may be uploading at once.
     pub(super) uploads: Semaphore,
     pub(super) downloads: DownloadMemoryLimiter,
+    /// A single permit, because the server sends one backup at a time.
     pub(super) backups: Arc<Semaphore>,
     /// An upper estimate of the size of the store. A write that would pass the limit measures it again.
     pub(super) store_bytes: AtomicU64,
     pub(super) store_mib_max: u64,
-    /// New servers adopt it.
+    /// Reported to servers that join, which adopt it.
     pub(super) policy: ServicePolicy,
     metrics: Option<Metrics>,
 }
 
 impl Service {
-    /// Starts to accept requests for a server with a [`Store`](super::Store). `applied` is the
-    /// other end of the store's channel. The service does not keep the server running.
+    /// Starts to accept requests for a server with a [`Store`](super::Store).
     ///
-    /// `passed_on` are connections that other parts of the program have accepted for it, such as
+    /// `applied` is the receiver for the sender that was passed to [`Store::new`](super::Store::new). The
+    /// service does not keep the server running.
+    ///
+    /// `passed_on` delivers connections that other parts of the program have accepted for it, such as
     /// [`TcpLinks::pass_on_http`](raft_server::TcpLinks::pass_on_http).
     ///
     /// # Errors
@@ -142,13 +145,14 @@ impl Service {
         options: ServiceOptions,
         policy: ServicePolicy,
     ) -> io::Result<Self> {
-        let cache = EtagMappingCache::of(&server);
+        let etag_cache = EtagMappingCache::new(&server);
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(2)
             .enable_all()
             .build()?;
         let listener = runtime.block_on(async { tokio::net::TcpListener::from_std(listener) })?;
         let address = listener.local_addr()?;
+
         let (stop, stopping) = watch::channel(false);
         let state = HandlerState {
             downloads: DownloadMemoryLimiter::new(server.clone()),
@@ -163,23 +167,26 @@ impl Service {
             is_encrypted: options.is_encrypted,
             address: options.server_address,
             waiters: KeyWaiters::new(http_server::connections_max() / 2, stop.clone()),
-            cache,
+            etag_cache,
             uploads: Semaphore::new(UPLOAD_BYTES_MAX),
             backups: Arc::new(Semaphore::new(1)),
             store_bytes: AtomicU64::new(0),
-            store_mib_max: policy.store_mib.unwrap_or(STORE_MIB),
+            store_mib_max: policy.store_mib.unwrap_or(DEFAULT_STORE_MIB),
             policy,
             metrics: options.metrics.clone(),
         };
+
         if let Some(metrics) = options.metrics {
-            runtime.spawn(metrics.keep());
+            runtime.spawn(metrics.run_upkeep_forever());
         }
         let state = Arc::new(state);
-        runtime.spawn(waiters::follow_store(Arc::clone(&state), applied));
-        runtime.spawn(tags::draw_early(Arc::clone(&state)));
+        runtime.spawn(waiters::wake_waiters_on_changes(Arc::clone(&state), applied));
+        runtime.spawn(tags::draw_base_early(Arc::clone(&state)));
+
         let router = router(Arc::clone(&state));
-        let answer = move |request, is_local| answer(Arc::clone(&state), router.clone(), request, is_local);
-        runtime.spawn(http_server::serve(listener, passed_on, stopping, answer));
+        let handler =
+            move |request, is_local| handle_request(Arc::clone(&state), router.clone(), request, is_local);
+        runtime.spawn(http_server::serve(listener, passed_on, stopping, handler));
         Ok(Self {
             address,
             runtime,
@@ -187,35 +194,39 @@ impl Service {
         })
     }
 
-    /// The address for HTTP, with the actual port.
+    /// Returns the address for HTTP, with the actual port.
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Completes the open requests. Those that wait for a change get 503. Requests that take longer than
-    /// `patience` are aborted.
-    pub fn stop(self, patience: Duration) {
+    /// Stops accepting requests, and waits for the open ones.
+    ///
+    /// Requests that wait for a change of a key get status 503. Requests that take longer than `timeout` are
+    /// aborted.
+    pub fn stop(self, timeout: Duration) {
         self.stop.send_replace(true);
-        let ended = async { tokio::time::timeout(patience, self.stop.closed()).await };
-        drop(self.runtime.block_on(ended));
-        self.runtime.shutdown_timeout(patience);
+        let connections_closed = async { tokio::time::timeout(timeout, self.stop.closed()).await };
+        drop(self.runtime.block_on(connections_closed));
+        self.runtime.shutdown_timeout(timeout);
     }
 }
 
-async fn answer(
+/// Answers any request, and forbids caching of the response.
+async fn handle_request(
     state: Arc<HandlerState>,
     router: Router,
     request: Request<Incoming>,
     is_local: bool,
 ) -> Result<Response, Infallible> {
-    let mut response = route(&state, router, request, is_local).await?;
+    let mut response = check_and_route(&state, router, request, is_local).await?;
     // A new cluster at this address uses the same tags again, and a cache can't know (RFC 9110, 8.8.1).
     let no_cache = HeaderValue::from_static("no-cache, no-store");
     response.headers_mut().insert(CACHE_CONTROL, no_cache);
     Ok(response)
 }
 
-async fn route(
+/// Checks that a request is allowed and supported, and passes it to its handler.
+async fn check_and_route(
     state: &HandlerState,
     router: Router,
     request: Request<Incoming>,
@@ -223,16 +234,19 @@ async fn route(
 ) -> Result<Response, Infallible> {
     let (head, body) = request.into_parts();
     let allowed = state.access.check(&head, is_local);
-    if let Err(failure) = allowed.and_then(|()| refusals::check_write(&head, &body)) {
-        return Ok(failure.into_response());
+    if let Err(error) = allowed.and_then(|()| refusals::check_write(&head, &body)) {
+        return Ok(error.into_response());
     }
+
     // Nearly all requests are for one key, and need no router.
     match head.uri.path().strip_prefix("/kv/") {
         Some("") | None => {
             let response = TowerToHyperService::new(router)
                 .call(Request::from_parts(head, body))
                 .await?;
-            Ok(Box::pin(state.downloads.count(response)).await.into_response())
+            Ok(Box::pin(state.downloads.reserve_memory(response))
+                .await
+                .into_response())
         }
         Some(key) => Ok(keys::handle(state, key, &head, body).await.into_response()),
     }
@@ -300,8 +314,9 @@ async fn open_session(
             "the limit of {SESSIONS_MAX} sessions is reached; close some"
         )));
     }
+
     let timeout = options.timeout.unwrap_or(600).clamp(1, 86_400);
-    let etags = state.tags_for_write().await?;
+    let etags = state.etag_mapping_for_write().await?;
     let session = state.server.open_session(Duration::from_secs(timeout)).await?;
     Ok(Json(
         json!({"session": etags.number_of_session(session), "timeout": timeout}),
@@ -312,8 +327,11 @@ async fn close_session(
     State(state): State<Arc<HandlerState>>,
     Path(session): Path<u64>,
 ) -> Result<StatusCode, RequestError> {
-    let etags = state.tags(ReadConsistencyLevel::Linearizable).await?;
-    state.server.close_session(etags.session(session)).await?;
+    let etags = state.etag_mapping(ReadConsistencyLevel::Linearizable).await?;
+    state
+        .server
+        .close_session(etags.session_for_number(session))
+        .await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -336,7 +354,7 @@ async fn status(State(state): State<Arc<HandlerState>>) -> Result<Json<JsonValue
     let unreachable = unreachable.map(|(id, reason)| (id.number().to_string(), json!(reason)));
     Ok(Json(json!({
         "id": status.id.number(),
-        "role": role(status.role),
+        "role": role_name(status.role),
         "term": status.term.number(),
         "leader": status.leader.map(NodeId::number),
         "voters": ids(&configuration.voters),
@@ -354,14 +372,14 @@ async fn status(State(state): State<Arc<HandlerState>>) -> Result<Json<JsonValue
         "sessions": health.sessions,
         "snapshot_failures": health.snapshot_failures,
         "last_snapshot_failure": health.last_snapshot_failure,
-        "shortage": health.shortage.map(name_of),
+        "shortage": health.shortage.map(shortage_name),
         "contradicting_leader": health.contradicting_leader.map(NodeId::number),
         "link_errors": status.link_errors,
         "last_link_error": status.last_link_error.map(|error| error.error.to_string()),
     })))
 }
 
-fn name_of(shortage: Shortage) -> &'static str {
+fn shortage_name(shortage: Shortage) -> &'static str {
     match shortage {
         Shortage::Disk => "disk",
         Shortage::Memory => "memory",
@@ -370,7 +388,7 @@ fn name_of(shortage: Shortage) -> &'static str {
     }
 }
 
-fn role(role: RoleName) -> &'static str {
+fn role_name(role: RoleName) -> &'static str {
     match role {
         RoleName::Follower => "follower",
         RoleName::PreCandidate => "pre-candidate",
@@ -379,15 +397,15 @@ fn role(role: RoleName) -> &'static str {
     }
 }
 
-/// In the text format of Prometheus.
+/// Returns the metrics in the text format of Prometheus.
 async fn metrics(State(state): State<Arc<HandlerState>>) -> Result<Response, RequestError> {
-    let elsewhere = || {
+    let not_found = || {
         RequestError::new(
             StatusCode::NOT_FOUND,
             "this program reports its metrics elsewhere",
         )
     };
-    let text = state.metrics.as_ref().ok_or_else(elsewhere)?.render();
+    let text = state.metrics.as_ref().ok_or_else(not_found)?.render();
     Ok(([(CONTENT_TYPE, "text/plain; version=0.0.4")], text).into_response())
 }
 
@@ -397,14 +415,14 @@ async fn health(State(state): State<Arc<HandlerState>>) -> Result<&'static str, 
 }
 
 /// Ready means that the server is a member, has caught up with a leader, and that its disk keeps up. A
-/// read proves the second. It does not need the disk of this server.
+/// read proves that it has caught up. The disk needs a check of its own, because a read does not use it.
 async fn ready(State(state): State<Arc<HandlerState>>) -> Result<String, RequestError> {
     match (check_ready(&state).await, state.server.health().shortage) {
         (Ok(()), None) => Ok("ready\n".to_owned()),
-        // A load balancer must still send it the reads, and the deletions that end the trouble.
+        // A load balancer must still send it the reads, and the deletions that end the shortage.
         (Ok(()), Some(shortage)) => Ok(format!("ready, but {shortage}\n")),
-        (Err(failure), None) => Err(failure),
-        (Err(failure), Some(shortage)) => Err(failure.with_cause(shortage)),
+        (Err(error), None) => Err(error),
+        (Err(error), Some(shortage)) => Err(error.with_cause(shortage)),
     }
 }
 
@@ -418,15 +436,18 @@ async fn check_ready(state: &HandlerState) -> Result<(), RequestError> {
     if status.leader.is_none() {
         return Err(RequestError::unavailable("the server knows no leader"));
     }
+
     let Ok(Ok(_)) = tokio::time::timeout(READY_TIMEOUT, state.server.read("")).await else {
         return Err(RequestError::unavailable(
             "the server is behind its leader, or can't reach it",
         ));
     };
+
+    // Wait until the entries that are in the log now are on disk.
     let last = state.server.status()?.last;
     let watch = state.server.watch();
-    let stored = watch.until(|status| status.durable >= last.min(status.last));
-    let Ok(Some(_)) = tokio::time::timeout(READY_TIMEOUT, stored).await else {
+    let flushed = watch.until(|status| status.durable >= last.min(status.last));
+    let Ok(Some(_)) = tokio::time::timeout(READY_TIMEOUT, flushed).await else {
         return Err(RequestError::unavailable(
             "the disk of the server does not finish its writes",
         ));

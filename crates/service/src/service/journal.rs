@@ -15,7 +15,7 @@ use super::http::HandlerState;
 use super::store::Change;
 use super::tags::BASE_KEY;
 
-/// End of the last report.
+/// Where the observer's previous report ended: `after` in the journal, and `calls` in the client calls.
 #[derive(Deserialize)]
 #[serde(rename = "After")]
 pub(super) struct JournalCursor {
@@ -25,23 +25,26 @@ pub(super) struct JournalCursor {
     calls: u64,
 }
 
-/// The report is text in RON, like a recording.
+/// Handles `GET /journal`. The report is text in RON, like a recording.
 pub(super) async fn journal(
     State(handler_state): State<Arc<HandlerState>>,
-    Query(last): Query<JournalCursor>,
+    Query(cursor): Query<JournalCursor>,
 ) -> Result<String, RequestError> {
-    let mut journal = handler_state.server.journal(last.after).await?;
+    let mut journal = handler_state.server.journal(cursor.after).await?;
+
     if let Some(state) = &mut journal.state {
-        state.log.iter_mut().for_each(put_into_words);
+        state.log.iter_mut().for_each(make_entry_readable);
     }
     for step in &mut journal.steps {
         let entries = step.write.iter_mut().flat_map(|write| &mut write.append);
-        entries.for_each(put_into_words);
+        entries.for_each(make_entry_readable);
         for event in &mut step.events {
             if let Event::PassedOn { request, .. } = event {
                 match request {
                     ClientRequest::Propose(command)
-                    | ClientRequest::ProposeIn(SessionCommand { command, .. }) => *command = words(command),
+                    | ClientRequest::ProposeIn(SessionCommand { command, .. }) => {
+                        *command = describe_command(command);
+                    }
                     ClientRequest::OpenSession { .. }
                     | ClientRequest::CloseSession(_)
                     | ClientRequest::Read(_)
@@ -51,7 +54,8 @@ pub(super) async fn journal(
             }
         }
     }
-    let (calls, next_call) = handler_state.calls.read(last.calls);
+
+    let (calls, next_call) = handler_state.calls.read(cursor.calls);
     let report = Report {
         journal,
         calls,
@@ -64,8 +68,8 @@ pub(super) async fn journal(
 }
 
 /// Replaces the bytes of a command by text such as `x=1`.
-fn put_into_words(entry: &mut Entry) {
-    // No client has sent this, and it changes no key that a client can see.
+fn make_entry_readable(entry: &mut Entry) {
+    // Show the write of the base as a no-op: no client sent it, and no client can see its key.
     if let Payload::Command(command) = &entry.payload
         && Change::decode(command).is_some_and(|change| change.key == BASE_KEY)
     {
@@ -75,21 +79,22 @@ fn put_into_words(entry: &mut Entry) {
     if let Payload::Command(command) | Payload::SessionCommand(SessionCommand { command, .. }) =
         &mut entry.payload
     {
-        *command = words(command);
+        *command = describe_command(command);
     }
 }
 
-/// The end of a long value is missing, because the journal has only the beginning of a command.
-fn words(command: &Bytes) -> Bytes {
+/// Returns a command as text. The end of a long value is missing, because the journal has only the
+/// beginning of a command.
+fn describe_command(command: &Bytes) -> Bytes {
     let Some(Change { key, value, .. }) = Change::decode(command) else {
         return Bytes::from_static("…".as_bytes());
     };
     if key == BASE_KEY {
         return Bytes::from_static(b"no-op");
     }
-    let key = calls::text(&key);
+    let key = calls::shortened_text(&key);
     match value {
-        Some(value) => format!("{key}={}", calls::text(&value)).into(),
+        Some(value) => format!("{key}={}", calls::shortened_text(&value)).into(),
         None => format!("delete {key}").into(),
     }
 }

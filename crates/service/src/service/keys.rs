@@ -26,7 +26,7 @@ use super::calls;
 use super::conditions::EtagPreconditions;
 use super::failure::RequestError;
 use super::http::HandlerState;
-use super::store::{Change, InternalStoreQuery, ListedKey, Outcome, Value, size_of_pair};
+use super::store::{Change, InternalStoreQuery, ListedKey, Outcome, Value, accounted_size};
 use super::tags::EtagMapping;
 use super::waiters::{self, KeyWaitResult};
 
@@ -61,13 +61,14 @@ pub(super) enum ReadConsistencyLevel {
     /// It contains everything that was acknowledged before the request.
     #[default]
     Linearizable,
-    /// The same, if no clock runs much too fast.
+    /// Like `Linearizable`, provided that no clock runs much too fast.
     Lease,
-    /// It can be old.
+    /// It comes from this server's store, and can be stale.
     Local,
 }
 
 impl HandlerState {
+    /// Sends a raw query to the state machine.
     pub(super) async fn query(
         &self,
         query: Bytes,
@@ -81,7 +82,8 @@ impl HandlerState {
         Ok(ticket.await?)
     }
 
-    pub(super) async fn read(
+    /// Returns the applied index, and the value of a key at that index.
+    pub(super) async fn read_key(
         &self,
         key: &Bytes,
         level: ReadConsistencyLevel,
@@ -90,22 +92,21 @@ impl HandlerState {
         Ok((done.applied, Value::decode(done.answer)))
     }
 
-    pub(super) async fn ask<T: DeserializeOwned>(
+    /// Returns the applied index, and the parsed answer to an internal query.
+    pub(super) async fn query_store<T: DeserializeOwned>(
         &self,
-        question: InternalStoreQuery,
+        query: InternalStoreQuery,
         level: ReadConsistencyLevel,
     ) -> Result<(LogIndex, T), RequestError> {
-        let done = self.query(question.encode(), level).await?;
-        let unknown = |_| {
+        let done = self.query(query.encode(), level).await?;
+        let unknown_query = |_| {
             RequestError::new(
                 StatusCode::NOT_IMPLEMENTED,
                 "the server has another state machine",
             )
         };
-        Ok((
-            done.applied,
-            serde_json::from_slice(&done.answer).map_err(unknown)?,
-        ))
+        let answer = serde_json::from_slice(&done.answer).map_err(unknown_query)?;
+        Ok((done.applied, answer))
     }
 }
 
@@ -117,30 +118,28 @@ pub(super) async fn handle(
     body: Incoming,
 ) -> Result<Response, RequestError> {
     let key = percent_encoding::percent_decode_str(key).decode_utf8();
-    let key = checked(
-        key.map_err(|_| RequestError::bad_request("a key must be UTF-8"))?
-            .into_owned()
-            .into(),
-    )?;
+    let key = key.map_err(|_| RequestError::bad_request("a key must be UTF-8"))?;
+    let key = check_key_length(key.into_owned().into())?;
+
     match head.method {
-        // The future of each request would otherwise be as large as that of a wait.
         Method::GET | Method::HEAD => {
-            let response = Box::pin(read(state, key, head)).await?;
+            // Without the box, the future of every request would be as large as that of a wait.
+            let response = Box::pin(handle_read(state, key, head)).await?;
             Ok(([(CLUSTER, state.server.health().cluster.number())], response).into_response())
         }
         Method::PUT => {
-            let late = |_| {
+            let timed_out = |_| {
                 RequestError::new(
                     StatusCode::REQUEST_TIMEOUT,
                     format!("a value must arrive within {UPLOAD_TIME_MAX:?}"),
                 )
             };
-            let (value, _memory) = tokio::time::timeout(UPLOAD_TIME_MAX, receive(state, body))
+            let (value, _memory) = tokio::time::timeout(UPLOAD_TIME_MAX, receive_value(state, body))
                 .await
-                .map_err(late)??;
-            change(state, key, &head.headers, Some(value)).await
+                .map_err(timed_out)??;
+            handle_change(state, key, &head.headers, Some(value)).await
         }
-        Method::DELETE => change(state, key, &head.headers, None).await,
+        Method::DELETE => handle_change(state, key, &head.headers, None).await,
         _ => Ok((StatusCode::METHOD_NOT_ALLOWED, [(ALLOW, "GET,HEAD,PUT,DELETE")]).into_response()),
     }
 }
@@ -157,6 +156,7 @@ pub(super) struct ListOptions {
     limit: Option<usize>,
 }
 
+/// Handles `GET /kv`: returns one page of keys.
 pub(super) async fn list(
     State(state): State<Arc<HandlerState>>,
     options: Result<Query<ListOptions>, QueryRejection>,
@@ -172,16 +172,14 @@ pub(super) async fn list(
             "`limit` must be between 1 and {PAGE_MAX}"
         )));
     };
-    let (applied, mut keys): (_, Vec<ListedKey>) = state
-        .ask(
-            InternalStoreQuery::List {
-                prefix,
-                start,
-                count: limit + 1,
-            },
-            read,
-        )
-        .await?;
+
+    // One key more than the limit shows where the next page starts.
+    let query = InternalStoreQuery::List {
+        prefix,
+        start,
+        count: limit + 1,
+    };
+    let (applied, mut keys): (_, Vec<ListedKey>) = state.query_store(query, read).await?;
     let next = keys.get(limit).map(|next| next.key.clone());
     keys.truncate(limit);
     Ok((
@@ -191,9 +189,14 @@ pub(super) async fn list(
         .into_response())
 }
 
-async fn read(state: &HandlerState, key: Bytes, head: &request::Parts) -> Result<Response, RequestError> {
+/// Reads a key. With `?after=`, first waits for a change.
+async fn handle_read(
+    state: &HandlerState,
+    key: Bytes,
+    head: &request::Parts,
+) -> Result<Response, RequestError> {
     let Query(options) = Query::<ReadOptions>::try_from_uri(&head.uri)?;
-    let conditions = EtagPreconditions::of(&head.headers)?;
+    let conditions = EtagPreconditions::from_headers(&head.headers)?;
     let wait = Duration::from_secs(options.wait.unwrap_or(60)).min(WAIT_MAX);
     let after = match options.after {
         Some(after) => state.index_to_wait_after(after, options.read).await?,
@@ -201,11 +204,13 @@ async fn read(state: &HandlerState, key: Bytes, head: &request::Parts) -> Result
     };
     let Some(after) = after else {
         let (applied, value) = read_now(state, key.clone(), options.read).await?;
-        return answer(state, key, applied, value, &conditions).await;
+        return read_response(state, key, applied, value, &conditions).await;
     };
 
-    match waiters::next_change(state, &key, (after, options.read), wait, head.extensions.get()).await? {
-        KeyWaitResult::Changed(applied, value) => answer(state, key, applied, value, &conditions).await,
+    match waiters::wait_for_change(state, &key, after, options.read, wait, head.extensions.get()).await? {
+        KeyWaitResult::Changed(applied, value) => {
+            read_response(state, key, applied, value, &conditions).await
+        }
         KeyWaitResult::Unchanged(applied) => {
             Ok((StatusCode::NOT_MODIFIED, [(APPLIED, applied.to_string())]).into_response())
         }
@@ -218,27 +223,28 @@ async fn read_now(
     key: Bytes,
     level: ReadConsistencyLevel,
 ) -> Result<(LogIndex, Option<Value>), RequestError> {
-    let open = state.calls.begin(&key, || match level {
+    let pending_call = state.calls.begin(&key, || match level {
         ReadConsistencyLevel::Linearizable | ReadConsistencyLevel::Lease => CallAction::Read,
         ReadConsistencyLevel::Local => CallAction::ReadLocal,
     });
-    let read = state.read(&key, level).await;
-    if let Some(open) = open {
-        open.end(match &read {
-            Ok((_, value)) => CallEnd::Value(value.as_ref().map(|value| calls::text(&value.bytes))),
+    let result = state.read_key(&key, level).await;
+    if let Some(pending_call) = pending_call {
+        pending_call.end(match &result {
+            Ok((_, value)) => CallEnd::Value(value.as_ref().map(|value| calls::shortened_text(&value.bytes))),
             // A read has no effect in any case.
             Err(_) => CallEnd::Refused,
         });
     }
-    read
+    result
 }
 
-/// The index up to which the state that was read contains the log.
+/// Header with the last log index that was applied to the state that was read.
 const APPLIED: &str = "raft-applied";
-/// The number of the cluster to whose log that index belongs.
+/// Header with the number of the cluster to whose log that index belongs.
 const CLUSTER: &str = "raft-cluster";
 
-async fn answer(
+/// Returns the response to a read: the value, or a status if it is missing or a condition fails.
+async fn read_response(
     state: &HandlerState,
     key: Bytes,
     applied: LogIndex,
@@ -247,15 +253,15 @@ async fn answer(
 ) -> Result<Response, RequestError> {
     let applied = (APPLIED, applied.to_string());
     let Some(value) = value else {
-        let failure = RequestError::new(StatusCode::NOT_FOUND, "the key has no value");
-        return Ok(([applied], failure).into_response());
+        let error = RequestError::new(StatusCode::NOT_FOUND, "the key has no value");
+        return Ok(([applied], error).into_response());
     };
 
     // This server has applied the value, and so also a base that was drawn before it.
-    let etags = state.tags(ReadConsistencyLevel::Local).await?;
-    let tag = (ETAG, etags.tag(value.written));
+    let etags = state.etag_mapping(ReadConsistencyLevel::Local).await?;
+    let tag = (ETAG, etags.etag(value.written));
     if !conditions.passes_if_match(etags, value.written) {
-        return Ok(([applied], [tag], unmet(Some(value.written))).into_response());
+        return Ok(([applied], [tag], precondition_failed(Some(value.written))).into_response());
     }
     if !conditions.passes_if_none_match(etags, value.written) {
         return Ok((StatusCode::NOT_MODIFIED, [applied], [tag]).into_response());
@@ -263,11 +269,11 @@ async fn answer(
 
     let content = (CONTENT_TYPE, "application/octet-stream");
     let length = (CONTENT_LENGTH, value.bytes.len());
-    let body = state.downloads.body_of(key, value);
+    let body = state.downloads.stream_value(key, value);
     Ok(([applied], [tag], [content], [length], body).into_response())
 }
 
-fn checked(key: Bytes) -> Result<Bytes, RequestError> {
+fn check_key_length(key: Bytes) -> Result<Bytes, RequestError> {
     match key.len() {
         ..=KEY_MAX => Ok(key),
         length => Err(RequestError::bad_request(format!(
@@ -276,7 +282,7 @@ fn checked(key: Bytes) -> Result<Bytes, RequestError> {
     }
 }
 
-fn unmet(written: Option<LogIndex>) -> RequestError {
+fn precondition_failed(written: Option<LogIndex>) -> RequestError {
     let reason = match written {
         Some(index) => format!("the value was written at index {index}"),
         None => "the key has no value".to_owned(),
@@ -284,8 +290,8 @@ fn unmet(written: Option<LogIndex>) -> RequestError {
     RequestError::new(StatusCode::PRECONDITION_FAILED, reason)
 }
 
-/// Returns a value, and its share of the memory for uploads.
-async fn receive(
+/// Reads the body of a write. Returns the value, and its share of the memory for uploads.
+async fn receive_value(
     state: &HandlerState,
     mut body: Incoming,
 ) -> Result<(Bytes, SemaphorePermit<'_>), RequestError> {
@@ -295,7 +301,9 @@ async fn receive(
             .try_acquire_many(u32::try_from(bytes).unwrap_or(u32::MAX));
         permit.map_err(|_| RequestError::unavailable("too many large values arrive at once; try again later"))
     };
-    let (mut value, mut memory) = (Vec::new(), reserve(0)?);
+    let mut value = Vec::new();
+    let mut memory = reserve(0)?;
+
     // Many clients see an answer only after they have sent everything. So a value that is a little too
     // long is read, and one that is far too long is not.
     while value.len() <= VALUE_MAX && body.size_hint().lower() <= 2 * VALUE_MAX as u64 {
@@ -315,35 +323,37 @@ async fn receive(
     ))
 }
 
-/// False for a value that makes a full store grow, and for any value while the rest of the disk is kept for
-/// deletions. The state machine must not decide this, because servers can have different limits.
+/// True if the value may be written. False if it would make a full store grow, or if the remaining disk
+/// space is reserved for deletions.
+///
+/// The state machine must not decide this, because servers can have different limits.
 async fn has_room(state: &HandlerState, key: &Bytes, value: &Bytes) -> Result<bool, RequestError> {
     if is_disk_short(state) {
         return Ok(false);
     }
 
-    let (size, most) = (size_of_pair(key, value), state.store_mib_max);
-    let fits = |total: u64| total.div_ceil(1 << 20) <= most;
-    if fits(state.store_bytes.fetch_add(size, Ordering::Relaxed) + size) {
+    let size = accounted_size(key, value);
+    let fits = |total: u64| total.div_ceil(1 << 20) <= state.store_mib_max;
+    let estimate = state.store_bytes.fetch_add(size, Ordering::Relaxed) + size;
+    if fits(estimate) {
         return Ok(true);
     }
+
+    // The estimate is an upper bound. Measure the store, and subtract the value that this write replaces.
     let (_, total): (_, u64) = state
-        .ask(InternalStoreQuery::Size, ReadConsistencyLevel::Linearizable)
+        .query_store(InternalStoreQuery::Size, ReadConsistencyLevel::Linearizable)
         .await?;
     state.store_bytes.store(total + size, Ordering::Relaxed);
-    let before = state
-        .read(key, ReadConsistencyLevel::Local)
-        .await?
-        .1
-        .map_or(0, |before| size_of_pair(key, &before.bytes));
-    Ok(size <= before || fits(total + size - before))
+    let (_, old_value) = state.read_key(key, ReadConsistencyLevel::Local).await?;
+    let old_size = old_value.map_or(0, |old_value| accounted_size(key, &old_value.bytes));
+    Ok(size <= old_size || fits(total + size - old_size))
 }
 
 fn is_disk_short(state: &HandlerState) -> bool {
     state.server.health().shortage == Some(Shortage::Disk)
 }
 
-fn full(state: &HandlerState) -> RequestError {
+fn no_room_error(state: &HandlerState) -> RequestError {
     if is_disk_short(state) {
         let reason = format!(
             "at {}, {}; if that lasts, enlarge it or delete keys",
@@ -353,51 +363,54 @@ fn full(state: &HandlerState) -> RequestError {
         return RequestError::new(StatusCode::INSUFFICIENT_STORAGE, reason);
     }
 
-    let most = state.store_mib_max;
-    let reason = format!("the store is limited to {most} MiB; delete keys, or raise --store-limit");
+    let limit_mib = state.store_mib_max;
+    let reason = format!("the store is limited to {limit_mib} MiB; delete keys, or raise --store-limit");
     RequestError::new(StatusCode::INSUFFICIENT_STORAGE, reason)
 }
 
-/// Stands for a write of a session that has no room. The session knows if the write came before, and
-/// otherwise stores this refusal as its answer. It is no [`Change`], so every release answers
-/// [`Outcome::Malformed`].
+/// Command that replaces a session's write if the store has no room for it.
+///
+/// If the write is a retry, the session returns its earlier answer. Otherwise it stores the refusal as the
+/// answer. These bytes are not a [`Change`], so every release answers [`Outcome::Malformed`].
 const NO_ROOM: &[u8] = b"no room";
 
 /// Changes a key. `value` is `None` to delete it.
-async fn change(
+async fn handle_change(
     state: &HandlerState,
     key: Bytes,
     headers: &HeaderMap,
     value: Option<Bytes>,
 ) -> Result<Response, RequestError> {
     let is_write = value.is_some();
-    let conditions = EtagPreconditions::of(headers)?;
-    let session = in_session(headers)?;
+    let conditions = EtagPreconditions::from_headers(headers)?;
+    let session = parse_session_headers(headers)?;
+
     let has_room = match &value {
         Some(value) => has_room(state, &key, value).await?,
         None => true,
     };
     if !has_room && session.is_none() {
-        return Err(full(state));
+        return Err(no_room_error(state));
     }
+
     let etags = if is_write && has_room {
-        state.tags_for_write().await?
+        state.etag_mapping_for_write().await?
     } else {
-        state.tags(ReadConsistencyLevel::Linearizable).await?
+        state.etag_mapping(ReadConsistencyLevel::Linearizable).await?
     };
-    let condition = if let Some(condition) = conditions.direct(etags) {
+    let condition = if let Some(condition) = conditions.to_condition_without_read(etags) {
         condition
     } else {
-        let (_, value) = state.read(&key, ReadConsistencyLevel::Linearizable).await?;
-        conditions.assuming(etags, value.map(|value| value.written))
+        let (_, value) = state.read_key(&key, ReadConsistencyLevel::Linearizable).await?;
+        conditions.to_condition_after_read(etags, value.map(|value| value.written))
     };
     let change = Change {
         key,
         condition,
         value,
     };
-    let open = state.calls.begin(&change.key, || match &change.value {
-        Some(value) => CallAction::Write(calls::text(value)),
+    let pending_call = state.calls.begin(&change.key, || match &change.value {
+        Some(value) => CallAction::Write(calls::shortened_text(value)),
         None => CallAction::Delete,
     });
 
@@ -405,10 +418,10 @@ async fn change(
     // The command has a copy of the value, and can wait for seconds.
     drop(change);
     let done = propose(state, command, session, etags).await;
-    if let Some(open) = open {
-        open.end(match &done {
+    if let Some(pending_call) = pending_call {
+        pending_call.end(match &done {
             Ok(done) if matches!(Outcome::decode(&done.answer), Outcome::Changed { .. }) => CallEnd::Done,
-            Err(failure) if failure.has_unknown_effect => CallEnd::Unknown,
+            Err(error) if error.has_unknown_effect => CallEnd::Unknown,
             Ok(_) | Err(_) => CallEnd::Refused,
         });
     }
@@ -416,12 +429,15 @@ async fn change(
 
     // If the store was empty, a server of 0.1.6 can have drawn a base just before this write.
     let etags = state
-        .tags(ReadConsistencyLevel::Linearizable)
+        .etag_mapping(ReadConsistencyLevel::Linearizable)
         .await
         .unwrap_or(etags);
-    let written = Outcome::index_in(&done.answer)
-        .filter(|_| is_write)
-        .map(|index| (ETAG, etags.tag(index)));
+    let written_index = if is_write {
+        Outcome::decode_index(&done.answer)
+    } else {
+        None
+    };
+    let etag_header = written_index.map(|index| (ETAG, etags.etag(index)));
     match Outcome::decode(&done.answer) {
         Outcome::Changed { existed } if is_write || existed => {
             let status = if existed {
@@ -429,11 +445,11 @@ async fn change(
             } else {
                 StatusCode::CREATED
             };
-            Ok((status, axum::response::AppendHeaders(written)).into_response())
+            Ok((status, axum::response::AppendHeaders(etag_header)).into_response())
         }
         Outcome::Changed { .. } => Err(RequestError::new(StatusCode::NOT_FOUND, "the key has no value")),
-        Outcome::Refused(written) => Err(unmet(written)),
-        Outcome::Malformed if session.is_some() => Err(full(state)),
+        Outcome::Refused(written) => Err(precondition_failed(written)),
+        Outcome::Malformed if session.is_some() => Err(no_room_error(state)),
         Outcome::Malformed => {
             let reason = "the servers of this cluster have different versions";
             Err(RequestError::new(StatusCode::INTERNAL_SERVER_ERROR, reason))
@@ -441,6 +457,7 @@ async fn change(
     }
 }
 
+/// Proposes a command, in the session if there is one, and waits until it is applied.
 async fn propose(
     state: &HandlerState,
     command: Bytes,
@@ -449,20 +466,25 @@ async fn propose(
 ) -> Result<Done, RequestError> {
     let ticket = match session {
         None => state.server.propose_command(command),
-        Some((session, serial, acknowledged)) => state.server.propose_in(SessionCommand {
-            session: etags.session(session),
+        Some(SessionNumbers {
+            session,
+            serial,
+            acknowledged,
+        }) => state.server.propose_in(SessionCommand {
+            session: etags.session_for_number(session),
             serial,
             acknowledged,
             command,
         }),
     };
     ticket.await.map_err(|error| {
-        let may_be_caused = matches!(error, AskError::Overloaded { .. } | AskError::Unknown);
-        match state.server.health().shortage.filter(|_| may_be_caused) {
-            Some(shortage) => {
+        // A shortage at this server can be the cause of these errors, so the response mentions it.
+        let may_be_shortage = matches!(error, AskError::Overloaded { .. } | AskError::Unknown);
+        match state.server.health().shortage {
+            Some(shortage) if may_be_shortage => {
                 RequestError::from(error).with_cause(format_args!("at {}, {shortage}", state.server.id()))
             }
-            None => error.into(),
+            Some(_) | None => error.into(),
         }
     })
 }
@@ -471,12 +493,19 @@ pub(super) const SESSION: &str = "raft-session";
 pub(super) const SERIAL: &str = "raft-serial";
 pub(super) const ACKNOWLEDGED: &str = "raft-acknowledged";
 
-/// The number of the session, the serial number, and the serial number up to which the client has all
-/// answers.
-type SessionNumbers = (u64, SerialNumber, SerialNumber);
+/// The session headers of a request.
+#[derive(Clone, Copy)]
+struct SessionNumbers {
+    /// The number under which the client knows its session.
+    session: u64,
+    serial: SerialNumber,
+    /// The lowest serial number whose answer the client lacks.
+    acknowledged: SerialNumber,
+}
 
-fn in_session(headers: &HeaderMap) -> Result<Option<SessionNumbers>, RequestError> {
-    let number = |name: &str| {
+/// Returns `None` if the request is not in a session.
+fn parse_session_headers(headers: &HeaderMap) -> Result<Option<SessionNumbers>, RequestError> {
+    let header_number = |name: &str| {
         let Some(value) = headers.get(name) else {
             return Ok(None);
         };
@@ -489,18 +518,19 @@ fn in_session(headers: &HeaderMap) -> Result<Option<SessionNumbers>, RequestErro
             .to_str()
             .ok()
             .and_then(|value| value.trim().parse::<u64>().ok());
-        let wrong = || RequestError::bad_request(format!("the header `{name}` must be a number"));
-        number.ok_or_else(wrong).map(Some)
+        let not_a_number = || RequestError::bad_request(format!("the header `{name}` must be a number"));
+        number.ok_or_else(not_a_number).map(Some)
     };
-    match (number(SESSION)?, number(SERIAL)?) {
+
+    match (header_number(SESSION)?, header_number(SERIAL)?) {
         (None, None) if !headers.contains_key(ACKNOWLEDGED) => Ok(None),
         (Some(session), Some(serial @ 1..)) => {
-            let acknowledged = number(ACKNOWLEDGED)?.unwrap_or(1);
-            Ok(Some((
+            let acknowledged = header_number(ACKNOWLEDGED)?.unwrap_or(1);
+            Ok(Some(SessionNumbers {
                 session,
-                SerialNumber::new(serial),
-                SerialNumber::new(acknowledged),
-            )))
+                serial: SerialNumber::new(serial),
+                acknowledged: SerialNumber::new(acknowledged),
+            }))
         }
         _ => Err(RequestError::bad_request(format!(
             "a request in a session has the headers `{SESSION}` and `{SERIAL}`; serial numbers begin with 1"

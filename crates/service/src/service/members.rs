@@ -17,6 +17,7 @@ use super::http::HandlerState;
 /// The most voters and learners together.
 const MEMBERS_MAX: usize = 128;
 
+/// Handles `GET /members`. The response also has the settings that a new server needs to join.
 pub(super) async fn members(State(state): State<Arc<HandlerState>>) -> Result<Json<JsonValue>, RequestError> {
     let status = state.server.status()?;
     let members = status.configuration.members().into_iter().map(|id| {
@@ -41,7 +42,8 @@ pub(super) struct JoinOptions {
     token: u64,
 }
 
-/// Answers with the id of the new server, and with a server that it can ask for everything else.
+/// Adds a learner. Answers with its ID, and with a server that it can ask for everything else.
+///
 /// The caller chooses a random token. If it repeats the request, it gets the same id.
 pub(super) async fn add_member(
     State(state): State<Arc<HandlerState>>,
@@ -50,16 +52,17 @@ pub(super) async fn add_member(
     let Query(options) = options.map_err(|_| {
         RequestError::bad_request("the new server's request must contain `?token=` and a random number")
     })?;
-    let (token, configuration) = (
-        JoinToken::new(options.token),
-        state.server.status()?.configuration,
-    );
+
+    let token = JoinToken::new(options.token);
+    let configuration = state.server.status()?.configuration;
     if configuration.members().len() >= MEMBERS_MAX && !configuration.joined.contains_key(&token) {
         return Err(RequestError::new(
             StatusCode::CONFLICT,
             format!("a cluster has at most {MEMBERS_MAX} members; remove one first"),
         ));
     }
+
+    // Only the answer to a repeated request contains the ID.
     loop {
         let changed = state.server.add_learner(token).await?;
         if let Changed::JoinedBefore(id) = changed {
@@ -79,18 +82,18 @@ pub(super) async fn remove_member(
     Path(id): Path<u64>,
     Query(options): Query<MemberChangeOptions>,
 ) -> Result<StatusCode, RequestError> {
-    take_vote(&state, NodeId::new(id), MembershipChange::Remove, options.force).await
+    remove_or_demote(&state, NodeId::new(id), MembershipChange::Remove, options.force).await
 }
 
-/// Removes or demotes a server.
-async fn take_vote(
+/// Removes or demotes a server. If that would leave no running majority, it needs `is_forced`.
+async fn remove_or_demote(
     state: &HandlerState,
     id: NodeId,
     change: fn(NodeId) -> MembershipChange,
     is_forced: bool,
 ) -> Result<StatusCode, RequestError> {
     let changed = state.server.reconfigure(change(id)).await;
-    let (server, trouble) = match changed {
+    let (server, problem) = match changed {
         Err(AskError::ChangeRefused(ChangeRefusal::NotAnswering { server, .. })) => {
             (server, "does not answer")
         }
@@ -101,16 +104,19 @@ async fn take_vote(
     };
     if !is_forced {
         let reason = format!(
-            "{server} {trouble}, so the cluster would have no running majority without {id}. \
+            "{server} {problem}, so the cluster would have no running majority without {id}. \
              Start or remove {server} first, or add ?force=true"
         );
         return Err(RequestError::new(StatusCode::CONFLICT, reason));
     }
+
     // After a read, this server knows the current members.
     state.server.read("").await?;
-    let before = state.server.status()?.configuration;
-    let (mut voters, mut learners) = (before.voters.clone(), before.learners.clone());
-    if voters.remove(&id) && change(id) == MembershipChange::Demote(id) {
+    let configuration = state.server.status()?.configuration;
+    let mut voters = configuration.voters.clone();
+    let mut learners = configuration.learners.clone();
+    let was_voter = voters.remove(&id);
+    if was_voter && change(id) == MembershipChange::Demote(id) {
         learners.insert(id);
     }
     state
@@ -147,7 +153,7 @@ pub(super) async fn demote(
     Path(id): Path<u64>,
     Query(options): Query<MemberChangeOptions>,
 ) -> Result<StatusCode, RequestError> {
-    take_vote(&state, NodeId::new(id), MembershipChange::Demote, options.force).await
+    remove_or_demote(&state, NodeId::new(id), MembershipChange::Demote, options.force).await
 }
 
 pub(super) async fn transfer(
@@ -158,7 +164,7 @@ pub(super) async fn transfer(
     Ok(StatusCode::ACCEPTED)
 }
 
-/// Succeeds also if the server is not the leader.
+/// Transfers the leadership away from this server. Also succeeds if it is not the leader.
 pub(super) async fn step_down(State(state): State<Arc<HandlerState>>) -> Result<StatusCode, RequestError> {
     match state.server.step_down().await {
         Err(AskError::TransferRefused(TransferRefusal::NotLeader { .. })) => Ok(StatusCode::NO_CONTENT),

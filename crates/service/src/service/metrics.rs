@@ -11,7 +11,7 @@ const BUCKETS: [f64; 18] = [
 ];
 
 /// Interval between summaries of the recorded durations. They would fill the memory otherwise.
-const UPKEEP: Duration = Duration::from_secs(5);
+const UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Collects what the library reports through the crate `metrics`.
 #[derive(Clone, Debug)]
@@ -34,9 +34,9 @@ impl Metrics {
         self.0.render()
     }
 
-    pub(super) async fn keep(self) {
+    pub(super) async fn run_upkeep_forever(self) {
         loop {
-            tokio::time::sleep(UPKEEP).await;
+            tokio::time::sleep(UPKEEP_INTERVAL).await;
             self.0.run_upkeep();
         }
     }

@@ -1,5 +1,5 @@
-//! The parts of a write that the service does not support. If it ignored one, it would do something else
-//! than the client asks for.
+//! Refuses writes with unsupported headers, parameters or bodies. If the service ignored them, it would
+//! not do what the client asked for.
 
 use axum::http::header::{
     CONTENT_ENCODING, CONTENT_RANGE, IF_MATCH, IF_NONE_MATCH, IF_RANGE, IF_UNMODIFIED_SINCE, RANGE,
@@ -11,7 +11,7 @@ use hyper::body::{Body, Incoming};
 use super::failure::RequestError;
 use super::keys::{ACKNOWLEDGED, SERIAL, SESSION};
 
-/// Refuses a request that changes something, and has such a part.
+/// Fails if a request changes something, and has an unsupported header, parameter or body.
 pub(super) fn check_write(head: &request::Parts, body: &Incoming) -> Result<(), RequestError> {
     if head.method.is_safe() {
         return Ok(());
@@ -19,7 +19,7 @@ pub(super) fn check_write(head: &request::Parts, body: &Incoming) -> Result<(), 
     let is_for_key = head.uri.path().starts_with("/kv/");
 
     for (name, value) in &head.headers {
-        if let Some(advice) = advice_against(name, is_for_key) {
+        if let Some(advice) = unsupported_header_advice(name, is_for_key) {
             return Err(RequestError::bad_request(format!(
                 "the header `{name}` is not supported here; {advice}"
             )));
@@ -46,7 +46,8 @@ pub(super) fn check_write(head: &request::Parts, body: &Incoming) -> Result<(), 
     check_parameters(head)
 }
 
-fn advice_against(name: &HeaderName, is_for_key: bool) -> Option<&'static str> {
+/// Returns advice for the client if a write must not have this header.
+fn unsupported_header_advice(name: &HeaderName, is_for_key: bool) -> Option<&'static str> {
     let text = name.as_str();
     if [CONTENT_RANGE, RANGE, IF_RANGE].contains(name) {
         Some("a value is changed only as a whole")
@@ -63,12 +64,13 @@ fn advice_against(name: &HeaderName, is_for_key: bool) -> Option<&'static str> {
     }
 }
 
+/// Fails if the query string has a parameter that the path does not support.
 fn check_parameters(head: &request::Parts) -> Result<(), RequestError> {
     let Some(query) = head.uri.query() else {
         return Ok(());
     };
     // A client may use one URL for reads and writes. Each write is as strong as the strongest read.
-    let (known, advice): (&[&str], _) = match head.uri.path().split('/').nth(1) {
+    let (allowed, advice): (&[&str], _) = match head.uri.path().split('/').nth(1) {
         Some("kv") => (&["read"], "in a key, write `?` as `%3F`"),
         Some("sessions") => (&["timeout"], "the only one is `timeout`"),
         Some("members") => (&["token", "force"], "`GET /` lists them"),
@@ -76,7 +78,7 @@ fn check_parameters(head: &request::Parts) -> Result<(), RequestError> {
     };
 
     let mut names = query.split('&').filter_map(|pair| pair.split('=').next());
-    match names.find(|name| !name.is_empty() && !known.contains(name)) {
+    match names.find(|name| !name.is_empty() && !allowed.contains(name)) {
         Some(name) => Err(RequestError::bad_request(format!(
             "`{name}` is no parameter of this request; {advice}"
         ))),

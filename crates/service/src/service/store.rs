@@ -22,7 +22,7 @@ use super::tags::{BASE_KEY, EtagMapping};
 pub struct Value {
     /// The index of the entry. A client can make a change depend on it.
     pub written: LogIndex,
-    /// The bytes.
+    /// The value as the client wrote it.
     pub bytes: Bytes,
 }
 
@@ -40,20 +40,20 @@ pub struct Change {
 /// What must be true of a key before it is changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Condition {
-    /// Nothing.
+    /// The change is unconditional.
     None,
-    /// It has no value.
+    /// The key has no value.
     Missing,
-    /// It has any value.
+    /// The key has any value.
     Exists,
-    /// Its value was written by this entry.
+    /// The key's value was written by the entry at this index.
     Written(LogIndex),
 }
 
 /// Answer of the state machine to a change that is committed and applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
-    /// It was made. The key had a value before if `existed` is true.
+    /// The change was made.
     Changed {
         /// True if the key had a value before.
         existed: bool,
@@ -66,8 +66,10 @@ pub enum Outcome {
 }
 
 impl Change {
-    /// The command for the log.
+    /// Returns the command for the log.
     pub fn encode(&self) -> Bytes {
+        // Layout: 1 byte for the kind of condition and whether there is a value, 8 for the index of the
+        // condition, 4 for the length of the key, then the key and the value. Numbers are big-endian.
         let value = self.value.as_deref();
         let mut command = BytesMut::with_capacity(14 + self.key.len() + value.map_or(0, <[u8]>::len));
         let (kind, index) = match self.condition {
@@ -76,6 +78,7 @@ impl Change {
             Condition::Exists => (2, 0),
             Condition::Written(index) => (3, index.number()),
         };
+
         command.put_u8(kind << 1 | u8::from(value.is_some()));
         command.put_u64(index);
         command.put_u32(u32::try_from(self.key.len()).expect("a key is much shorter than 4 GiB"));
@@ -84,12 +87,12 @@ impl Change {
         command.freeze()
     }
 
-    /// Reads a command. Returns `None` if it is not a change.
+    /// Decodes a command. Returns `None` if it is not a change.
     pub fn decode(mut command: &[u8]) -> Option<Self> {
         let kind = command.try_get_u8().ok()?;
         let index = LogIndex::new(command.try_get_u64().ok()?);
-        let key = usize::try_from(command.try_get_u32().ok()?).ok()?;
-        let (key, value) = command.split_at_checked(key)?;
+        let key_length = usize::try_from(command.try_get_u32().ok()?).ok()?;
+        let (key, value) = command.split_at_checked(key_length)?;
         let condition = match kind >> 1 {
             0 => Condition::None,
             1 => Condition::Missing,
@@ -107,10 +110,10 @@ impl Change {
 }
 
 impl Outcome {
-    /// The answer of the state machine to the entry at this index.
-    fn encode(self, at: LogIndex) -> Bytes {
+    /// Encodes the answer to the entry at `entry_index`: 1 byte for the kind, and 8 for an index.
+    fn encode(self, entry_index: LogIndex) -> Bytes {
         let (kind, index) = match self {
-            Self::Changed { existed } => (u8::from(existed), at.number()),
+            Self::Changed { existed } => (u8::from(existed), entry_index.number()),
             Self::Refused(written) => (2, written.map_or(0, LogIndex::number)),
             Self::Malformed => (3, 0),
         };
@@ -120,14 +123,14 @@ impl Outcome {
         answer.freeze()
     }
 
-    /// Returns the entry that made a change. For a repeated request, that is the first one. Answers in
-    /// the snapshots of earlier releases have none.
-    pub(super) fn index_in(answer: &[u8]) -> Option<LogIndex> {
+    /// Returns the index of the entry that made a change. For a repeated request, that is the first
+    /// attempt. Answers in the snapshots of earlier releases have no index.
+    pub(super) fn decode_index(answer: &[u8]) -> Option<LogIndex> {
         let index = answer.get(1..)?.try_get_u64().ok()?;
         (index > 0).then(|| LogIndex::new(index))
     }
 
-    /// Reads an answer of the state machine.
+    /// Decodes the answer of the state machine to a change. Returns [`Outcome::Malformed`] for unknown bytes.
     pub fn decode(mut answer: &[u8]) -> Self {
         let kind = answer.try_get_u8();
         let index = answer.try_get_u64().unwrap_or_default();
@@ -147,7 +150,7 @@ impl Value {
             .into()
     }
 
-    /// Reads the answer to a query, which is the key. Returns `None` if the key has no value.
+    /// Decodes the answer to a query for a key. Returns `None` if the key has no value.
     pub fn decode(mut answer: Bytes) -> Option<Self> {
         let written = LogIndex::new(answer.try_get_u64().ok()?);
         Some(Self {
@@ -164,20 +167,22 @@ type EncodedValues = OrdMap<Bytes, Bytes>;
 /// Length of the index before the bytes of a value.
 const INDEX_BYTES: usize = 8;
 
-/// Returns what a key and its value count towards the size of the store, with their place in the map.
-pub(super) fn size_of_pair(key: &[u8], value: &[u8]) -> u64 {
+/// Returns the bytes that a key and its value add to the size of the store, including the map's overhead.
+pub(super) fn accounted_size(key: &[u8], value: &[u8]) -> u64 {
     if key == BASE_KEY {
         return 0;
     }
     (128 + key.len() + value.len()) as u64
 }
 
-/// Keys and values of any bytes, in memory.
+/// The service's state machine: an in-memory map from keys to values, which can contain any bytes.
 ///
-/// A query is a key. A command is a [`Change`].
+/// A command is an encoded [`Change`], and [`Outcome::decode`] decodes its answer. A query is a key, and
+/// [`Value::decode`] decodes its answer.
 #[derive(Debug)]
 pub struct Store {
     values: EncodedValues,
+    /// Sum of [`accounted_size`] over all keys.
     size: u64,
     recent: RecentKeyChanges,
     /// The rest of the backup that a client is reading. Queries advance it.
@@ -187,8 +192,8 @@ pub struct Store {
 }
 
 impl Store {
-    /// An empty store. `applied` gets the index of the last applied change, so that others can wait
-    /// for changes.
+    /// Creates an empty store. It sends the index of each applied command to `applied`, so that others can
+    /// wait for changes.
     pub fn new(applied: watch::Sender<LogIndex>) -> Self {
         Self {
             values: EncodedValues::new(),
@@ -200,19 +205,19 @@ impl Store {
         }
     }
 
-    /// Returns `None` if the cluster has drawn no base.
+    /// Returns the cluster's mapping of tags, or `None` if it has drawn no base (see [`tags`](super::tags)).
     fn etags(&self) -> Option<EtagMapping> {
-        EtagMapping::of(&Value::decode(self.values.get(BASE_KEY)?.clone())?)
+        EtagMapping::from_base_value(&Value::decode(self.values.get(BASE_KEY)?.clone())?)
     }
 
     /// Returns the index beyond which a new cluster with these values must begin, so that its tags rise.
     pub(crate) fn end_of_tags(&self) -> LogIndex {
-        self.etags().unwrap_or_default().end()
+        self.etags().unwrap_or_default().end_of_tags()
     }
 
-    fn change(&mut self, index: LogIndex, change: Change) -> Outcome {
-        let before = self.values.get(&change.key).cloned().and_then(Value::decode);
-        let written = before.as_ref().map(|value| value.written);
+    fn apply_change(&mut self, index: LogIndex, change: Change) -> Outcome {
+        let old_value = self.values.get(&change.key).cloned().and_then(Value::decode);
+        let written = old_value.as_ref().map(|value| value.written);
         let is_met = match change.condition {
             Condition::None => true,
             Condition::Missing => written.is_none(),
@@ -222,14 +227,18 @@ impl Store {
         if !is_met {
             return Outcome::Refused(written);
         }
-        self.recent.note_change(index, &change.key);
-        self.size -= before.map_or(0, |value| size_of_pair(&change.key, &value.bytes));
+
+        self.recent.record_change(index, &change.key);
+        self.size -= old_value.map_or(0, |value| accounted_size(&change.key, &value.bytes));
         if let Some(bytes) = change.value {
-            self.size += size_of_pair(&change.key, &bytes);
-            let written = index;
-            self.values.insert(change.key, Value { written, bytes }.encode());
+            self.size += accounted_size(&change.key, &bytes);
+            let value = Value {
+                written: index,
+                bytes,
+            };
+            self.values.insert(change.key, value.encode());
         } else if self.values.remove(&change.key).is_some() {
-            self.recent.note_deletion(index, change.key);
+            self.recent.record_deletion(index, change.key);
         }
         let existed = written.is_some();
         Outcome::Changed { existed }
@@ -245,40 +254,41 @@ impl StateMachine for Store {
 
     fn apply_at(&mut self, index: LogIndex, command: &[u8]) -> Bytes {
         let change = Change::decode(command);
-        let outcome = change.map_or(Outcome::Malformed, |change| self.change(index, change));
+        let outcome = change.map_or(Outcome::Malformed, |change| self.apply_change(index, change));
         self.applied.send_replace(index);
         outcome.encode(index)
     }
 
     fn query(&self, key: &[u8]) -> Bytes {
         match InternalStoreQuery::decode(key) {
-            Some(question) => question.answer(self),
+            Some(query) => query.answer(self),
             None => self.values.get(key).cloned().unwrap_or_default(),
         }
     }
 
     fn snapshot(&self) -> Option<MachineSnapshot> {
         let (last_applied, values) = self.snapshot.clone()?;
-        let reader = Box::new(SnapshotRecordEncoder::of(values));
+        let reader = Box::new(SnapshotRecordEncoder::new(values));
         Some(MachineSnapshot { last_applied, reader })
     }
 
     fn restore(&mut self, reader: &mut dyn Read) -> Result<(), RestoreError> {
-        self.values = read(reader)?;
+        self.values = read_snapshot_records(reader)?;
         self.size = self
             .values
             .iter()
-            .map(|(key, value)| size_of_pair(key, &value[INDEX_BYTES..]))
+            .map(|(key, value)| accounted_size(key, &value[INDEX_BYTES..]))
             .sum();
-        self.recent.note_restore();
-        let last = self
+        self.recent.record_restore();
+
+        let last_written = self
             .values
             .values()
             .cloned()
             .filter_map(Value::decode)
             .map(|value| value.written)
             .max();
-        self.applied.send_replace(last.unwrap_or_default());
+        self.applied.send_replace(last_written.unwrap_or_default());
         Ok(())
     }
 
@@ -293,17 +303,17 @@ impl StateMachine for Store {
 }
 
 /// Writes the values of a snapshot one after the other. A record consists of the length of the key,
-/// the length of the rest, the key, and the value.
+/// the length of the encoded value, the key, and the encoded value.
 #[derive(Debug, Default)]
 struct SnapshotRecordEncoder {
     values: EncodedValues,
     /// The last key in `encoded`.
-    last: Option<Bytes>,
+    last_key: Option<Bytes>,
     encoded: Cursor<Vec<u8>>,
 }
 
 impl SnapshotRecordEncoder {
-    fn of(values: EncodedValues) -> Self {
+    fn new(values: EncodedValues) -> Self {
         Self {
             values,
             ..Self::default()
@@ -312,19 +322,20 @@ impl SnapshotRecordEncoder {
 
     /// Encodes the next records.
     fn refill(&mut self) -> io::Result<()> {
-        let (mut records, mut last) = (Vec::new(), None);
-        let start = self.last.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
+        let mut records = Vec::new();
+        let mut last_key = None;
+        let start = self.last_key.as_ref().map_or(Bound::Unbounded, Bound::Excluded);
         for (key, value) in self.values.range::<_, Bytes>((start, Bound::Unbounded)) {
             records.put_u32(u32::try_from(key.len()).map_err(io::Error::other)?);
             records.put_u32(u32::try_from(value.len()).map_err(io::Error::other)?);
             records.put_slice(key);
             records.put_slice(value);
-            last = Some(key);
+            last_key = Some(key);
             if records.len() >= 64 << 10 {
                 break;
             }
         }
-        self.last = last.or(self.last.as_ref()).cloned();
+        self.last_key = last_key.or(self.last_key.as_ref()).cloned();
         self.encoded = Cursor::new(records);
         Ok(())
     }
@@ -340,25 +351,28 @@ impl Read for SnapshotRecordEncoder {
 }
 
 /// The longest key and value that a snapshot may contain: more than fits into a log entry.
-const LONGEST: u32 = 64 << 20;
+const RECORD_PART_LIMIT: u32 = 64 << 20;
 
-fn read(reader: &mut dyn Read) -> Result<EncodedValues, RestoreError> {
+/// Decodes what a [`SnapshotRecordEncoder`] has written.
+fn read_snapshot_records(reader: &mut dyn Read) -> Result<EncodedValues, RestoreError> {
     let mut values = EncodedValues::new();
     loop {
+        // Read the first byte alone: the snapshot may end between records, but not within one.
         let mut lengths = [0; 8];
         match reader.read_exact(&mut lengths[..1]) {
             Ok(()) => reader.read_exact(&mut lengths[1..])?,
             Err(error) if error.kind() == ErrorKind::UnexpectedEof => return Ok(values),
             Err(error) => return Err(error.into()),
         }
+
         let mut lengths = &lengths[..];
         let key = read_bytes(reader, lengths.get_u32())?;
         let value = read_bytes(reader, lengths.get_u32())?;
         if value.len() < INDEX_BYTES {
             return Err(RestoreError::Malformed("a value begins with its index"));
         }
-        let is_next = values.get_max().is_none_or(|(last, _)| *last < key);
-        if !is_next {
+        let is_ascending = values.get_max().is_none_or(|(last_key, _)| *last_key < key);
+        if !is_ascending {
             return Err(RestoreError::Malformed("the keys are in ascending order"));
         }
         values.insert(key, value);
@@ -366,11 +380,11 @@ fn read(reader: &mut dyn Read) -> Result<EncodedValues, RestoreError> {
 }
 
 fn read_bytes(reader: &mut dyn Read, length: u32) -> Result<Bytes, RestoreError> {
-    if length > LONGEST {
+    if length > RECORD_PART_LIMIT {
         return Err(RestoreError::Malformed("keys and values have at most 64 MiB"));
     }
     let mut bytes = Vec::new();
-    // The memory grows with what is really there.
+    // Don't allocate `length` bytes in advance: the memory grows only with the bytes that really follow.
     let count = reader.take(u64::from(length)).read_to_end(&mut bytes)?;
     if count as u64 != u64::from(length) {
         return Err(RestoreError::Malformed("it ends within a record"));
@@ -466,7 +480,7 @@ mod tests {
         }
 
         #[test]
-        fn nonsense_is_refused(bytes: Vec<u8>) {
+        fn malformed_commands_and_snapshots_are_refused(bytes: Vec<u8>) {
             let mut store = store();
             drop(Change::decode(&bytes));
             drop(store.restore(&mut &bytes[..]));

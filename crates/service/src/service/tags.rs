@@ -2,9 +2,9 @@
 //! the entry that opened it, plus a base of its cluster.
 //!
 //! A new cluster at the same address uses the same indices again, and must not take an old client for a new
-//! one. So its founders draw a base before the first write. That is an ordinary change of a reserved key,
-//! which every release applies, and keeps in its snapshots and backups. An upgraded cluster gets no base,
-//! because its old servers would not know the numbers.
+//! one. So its founders *draw a base* before the first write: they choose a random number, and write it to a
+//! reserved key. Every release applies that ordinary change, and keeps it in its snapshots and backups. An
+//! upgraded cluster gets no base, because its old servers would not know the numbers.
 //!
 //! A base that 0.1.6 has drawn is also added to the tags, and its cluster keeps those.
 
@@ -52,13 +52,15 @@ struct EtagOffset {
 }
 
 impl EtagOffset {
-    fn number(self, index: u64) -> u64 {
+    /// Converts an index to the number that clients see.
+    fn to_number(self, index: u64) -> u64 {
         let has_base = (self.since..INDEX_END).contains(&index);
-        index + if has_base { self.base } else { 0 }
+        if has_base { index + self.base } else { index }
     }
 
-    /// An index stays as it is. A number with another base gives an index that the cluster does not have.
-    fn index(self, number: u64) -> u64 {
+    /// Converts a number from a client to an index. A plain index stays as it is. A number with another
+    /// base gives an index that the cluster does not have.
+    fn to_index(self, number: u64) -> u64 {
         let index = number.checked_sub(self.base).filter(|index| *index < INDEX_END);
         index.unwrap_or(number)
     }
@@ -66,7 +68,7 @@ impl EtagOffset {
 
 impl EtagMapping {
     /// Reads the value of [`BASE_KEY`].
-    pub(super) fn of(value: &Value) -> Option<Self> {
+    pub(super) fn from_base_value(value: &Value) -> Option<Self> {
         let offset = |bytes: &[u8]| {
             let base = u64::from_be_bytes(bytes.try_into().ok()?);
             let since = value.written.number();
@@ -86,17 +88,17 @@ impl EtagMapping {
     }
 
     /// Returns the `ETag` of the value that this entry wrote.
-    pub(super) fn tag(self, written: LogIndex) -> String {
-        format!("\"{}\"", self.of_values.number(written.number()))
+    pub(super) fn etag(self, written: LogIndex) -> String {
+        format!("\"{}\"", self.of_values.to_number(written.number()))
     }
 
     /// Returns the index for the number in a tag, or for an index.
-    pub(super) fn index(self, number: u64) -> LogIndex {
-        LogIndex::new(self.of_values.index(number))
+    pub(super) fn index_for_number(self, number: u64) -> LogIndex {
+        LogIndex::new(self.of_values.to_index(number))
     }
 
     /// Returns the first index that is higher than all tags with a base, or 0 if they have none.
-    pub(super) const fn end(self) -> LogIndex {
+    pub(super) const fn end_of_tags(self) -> LogIndex {
         match self.of_values.base {
             0 => LogIndex::GENESIS,
             base => LogIndex::new(base + INDEX_END),
@@ -105,12 +107,13 @@ impl EtagMapping {
 
     /// Returns the number under which clients know a session.
     pub(super) fn number_of_session(self, session: SessionId) -> u64 {
-        self.of_sessions.number(session.number())
+        self.of_sessions.to_number(session.number())
     }
 
-    /// Returns the session with this number. For that of another cluster, the result does not exist.
-    pub(super) fn session(self, number: u64) -> SessionId {
-        SessionId::new(self.of_sessions.index(number))
+    /// Returns the session with this number. A number from another cluster gives a session that does not
+    /// exist.
+    pub(super) fn session_for_number(self, number: u64) -> SessionId {
+        SessionId::new(self.of_sessions.to_index(number))
     }
 }
 
@@ -120,13 +123,14 @@ pub(super) struct EtagMappingCache {
     with_base: OnceLock<EtagMapping>,
     /// True if the store had values, but no base.
     is_without_base: AtomicBool,
-    /// True if the server founds its cluster, or is alone in it. Any other one may be in an upgrade.
+    /// True if the server founds its cluster, or is alone in it. Any other server may be part of an
+    /// upgrade, so it must not draw a base.
     may_draw: bool,
 }
 
 impl EtagMappingCache {
-    /// `server` must have just started.
-    pub(super) fn of(server: &Client) -> Self {
+    /// Creates an empty cache. `server` must have just started, because its status decides `may_draw`.
+    pub(super) fn new(server: &Client) -> Self {
         let may_draw = server.status().is_ok_and(|status| {
             let is_alone = status.configuration.members().len() == 1;
             status.configuration.is_voter(status.id) && (is_alone || status.last == LogIndex::GENESIS)
@@ -141,6 +145,7 @@ impl EtagMappingCache {
         self.may_draw && self.get().is_none()
     }
 
+    /// Returns `None` if it is not yet known whether the cluster has a base.
     fn get(&self) -> Option<EtagMapping> {
         let without_base = self
             .is_without_base
@@ -151,41 +156,44 @@ impl EtagMappingCache {
 }
 
 /// Lets the first leader draw the base at once, so that the first write of a client need not wait for it.
-pub(super) async fn draw_early(state: Arc<HandlerState>) {
+pub(super) async fn draw_base_early(state: Arc<HandlerState>) {
     while let Ok(status) = state.server.status()
-        && state.cache.must_draw()
+        && state.etag_cache.must_draw()
     {
         if status.role == RoleName::Leader {
-            drop(state.tags_for_write().await);
+            drop(state.etag_mapping_for_write().await);
         }
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 }
 
 impl HandlerState {
-    /// Returns the tags of all values that a read of this level can see.
-    pub(super) async fn tags(&self, level: ReadConsistencyLevel) -> Result<EtagMapping, RequestError> {
-        if self.cache.get().is_none() {
-            self.look_for_base(level).await?;
+    /// Returns the mapping that is valid for all values that a read of this level can see.
+    pub(super) async fn etag_mapping(
+        &self,
+        level: ReadConsistencyLevel,
+    ) -> Result<EtagMapping, RequestError> {
+        if self.etag_cache.get().is_none() {
+            self.refresh_etag_cache(level).await?;
         }
-        Ok(self.cache.get().unwrap_or_default())
+        Ok(self.etag_cache.get().unwrap_or_default())
     }
 
-    /// Like [`tags`](Self::tags), and also for a value that is written next.
-    pub(super) async fn tags_for_write(&self) -> Result<EtagMapping, RequestError> {
-        self.tags(ReadConsistencyLevel::Linearizable).await?;
-        if self.cache.must_draw() {
+    /// Like [`etag_mapping`](Self::etag_mapping), but first draws the base if the cluster still needs one.
+    pub(super) async fn etag_mapping_for_write(&self) -> Result<EtagMapping, RequestError> {
+        self.etag_mapping(ReadConsistencyLevel::Linearizable).await?;
+        if self.etag_cache.must_draw() {
             let base = fastrand::u64(BASES).to_be_bytes();
-            let draw = Change {
+            let write_base = Change {
                 key: Bytes::from_static(BASE_KEY),
                 condition: Condition::Missing,
                 value: Some([ONLY_SESSIONS, &base].concat().into()),
             };
             // Even if the outcome of this is unknown, the client's own write has had no effect.
-            let drawn = self.server.propose_command(draw.encode()).await;
-            drawn.map_err(|error| RequestError::unavailable(error.to_string()))?;
+            let result = self.server.propose_command(write_base.encode()).await;
+            result.map_err(|error| RequestError::unavailable(error.to_string()))?;
         }
-        self.tags(ReadConsistencyLevel::Linearizable).await
+        self.etag_mapping(ReadConsistencyLevel::Linearizable).await
     }
 
     /// Reads the `after` of a wait: an index, or the number in a tag. Returns `None` for a tag with another
@@ -201,21 +209,25 @@ impl HandlerState {
 
         // The tags of two clusters can have overlapping ranges, but no server lags this far behind.
         let last = self.server.status()?.last;
-        let index = self.tags(level).await?.index(after);
+        let index = self.etag_mapping(level).await?.index_for_number(after);
         Ok((index.since(last) < 1 << 32).then_some(index))
     }
 
-    /// A cluster without a base can still get one, if all its keys are deleted.
-    pub(super) async fn look_for_base(&self, level: ReadConsistencyLevel) -> Result<(), RequestError> {
-        let known = &self.cache;
-        if known.with_base.get().is_none() {
-            // A state machine that does not know the question has no base.
-            let done = self.query(InternalStoreQuery::Tags.encode(), level).await?;
-            match serde_json::from_slice(&done.answer).unwrap_or((None, true)) {
-                (Some(etags), _) => drop(known.with_base.set(etags)),
-                (None, true) => known.is_without_base.store(true, Ordering::Relaxed),
-                (None, false) => {}
-            }
+    /// Asks the store for the base, unless it is cached. "No base" is not final: a cluster can still get one
+    /// if all its keys are deleted.
+    pub(super) async fn refresh_etag_cache(&self, level: ReadConsistencyLevel) -> Result<(), RequestError> {
+        let cache = &self.etag_cache;
+        if cache.with_base.get().is_some() {
+            return Ok(());
+        }
+
+        // A state machine that does not know this query has no base.
+        let done = self.query(InternalStoreQuery::Tags.encode(), level).await?;
+        let (etags, has_values) = serde_json::from_slice(&done.answer).unwrap_or((None, true));
+        match etags {
+            Some(etags) => drop(cache.with_base.set(etags)),
+            None if has_values => cache.is_without_base.store(true, Ordering::Relaxed),
+            None => {}
         }
         Ok(())
     }

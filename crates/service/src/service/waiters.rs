@@ -16,23 +16,24 @@ use super::keys::ReadConsistencyLevel;
 use super::store::{BUCKETS, ChangedKeyBuckets, InternalStoreQuery, LastDeletion, Value, bucket_of};
 use crate::http_server::ClientSocket;
 
-/// The changes of this time share one look at the store.
-const INTERVAL: Duration = Duration::from_millis(10);
+/// Minimum time between two queries for changes. All changes in this time share one query.
+const QUERY_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A restored cluster skips at least twice this number of indices. The old one can have used some of them.
 const RESTORE_GAP: u64 = 1 << 31;
 
 pub(super) struct KeyWaiters {
-    places: Semaphore,
+    /// One permit for each request that may wait at the same time.
+    wait_slots: Semaphore,
     buckets: Vec<Notify>,
     /// Becomes true when the service must stop.
     stop: watch::Sender<bool>,
 }
 
 impl KeyWaiters {
-    pub(super) fn new(most: usize, stop: watch::Sender<bool>) -> Self {
+    pub(super) fn new(limit: usize, stop: watch::Sender<bool>) -> Self {
         Self {
-            places: Semaphore::new(most),
+            wait_slots: Semaphore::new(limit),
             buckets: (0..BUCKETS).map(|_| Notify::new()).collect(),
             stop,
         }
@@ -43,30 +44,37 @@ impl KeyWaiters {
     }
 }
 
-/// Wakes waiters and notes the size of the store, until the server stops.
-pub(super) async fn follow_store(state: Arc<HandlerState>, mut applied: watch::Receiver<LogIndex>) {
+/// Wakes waiters and updates the estimated size of the store, until the server stops.
+pub(super) async fn wake_waiters_on_changes(
+    state: Arc<HandlerState>,
+    mut applied: watch::Receiver<LogIndex>,
+) {
     let mut seen = 0;
     while state.server.ended().is_none() {
-        let news = state
-            .ask(InternalStoreQuery::News { seen }, ReadConsistencyLevel::Local)
+        let changes = state
+            .query_store(InternalStoreQuery::News { seen }, ReadConsistencyLevel::Local)
             .await;
-        let Ok((_, (size, ChangedKeyBuckets { count, buckets }))) = news else {
-            sleep(INTERVAL).await;
+        let Ok((_, (size, ChangedKeyBuckets { count, buckets }))) = changes else {
+            sleep(QUERY_INTERVAL).await;
             continue;
         };
         seen = count;
+
         // If this fails, the next request asks again.
-        drop(state.look_for_base(ReadConsistencyLevel::Local).await);
+        drop(state.refresh_etag_cache(ReadConsistencyLevel::Local).await);
         // This size can be older than a write that was answered, so it must not lower the estimate.
         state.store_bytes.fetch_max(size, Ordering::Relaxed);
         match buckets {
-            Some(buckets) => buckets
-                .into_iter()
-                .for_each(|bucket| state.waiters.buckets[bucket].notify_waiters()),
+            Some(buckets) => {
+                for bucket in buckets {
+                    state.waiters.buckets[bucket].notify_waiters();
+                }
+            }
             None => state.waiters.wake_all(),
         }
-        sleep(INTERVAL).await;
-        // If the store is gone, the next question fails.
+
+        sleep(QUERY_INTERVAL).await;
+        // If the store is gone, the next query fails.
         drop(applied.changed().await);
     }
     state.waiters.wake_all();
@@ -84,25 +92,26 @@ pub(super) enum KeyWaitResult {
 ///
 /// Any later state proves a change. But only a read of this `level` proves that there was none: the
 /// server may be cut off, or removed. The wait ends early if the client closes its `socket`.
-pub(super) async fn next_change(
+pub(super) async fn wait_for_change(
     state: &HandlerState,
     key: &Bytes,
-    (after, level): (LogIndex, ReadConsistencyLevel),
+    after: LogIndex,
+    level: ReadConsistencyLevel,
     wait: Duration,
     socket: Option<&ClientSocket>,
 ) -> Result<KeyWaitResult, RequestError> {
-    let _place = state
+    let _slot = state
         .waiters
-        .places
+        .wait_slots
         .try_acquire()
         .map_err(|_| RequestError::unavailable("too many requests wait; try again later"))?;
     let status = state.server.status()?;
     if !status.configuration.is_member(status.id) {
         // A removed server must not keep the client waiting.
-        state.read(key, level).await?;
+        state.read_key(key, level).await?;
     }
 
-    let end = async {
+    let end_of_wait = async {
         match socket {
             Some(socket) => drop(timeout(wait, socket.closed()).await),
             None => sleep(wait).await,
@@ -111,51 +120,51 @@ pub(super) async fn next_change(
     let mut stop = state.waiters.stop.subscribe();
     tokio::select! {
         biased;
-        waited = watch_key(state, key, (after, level), end) => waited,
+        result = watch_key(state, key, after, level, end_of_wait) => result,
         _ = stop.wait_for(|is_stopping| *is_stopping) => {
             Err(RequestError::unavailable("the server is stopping; ask another one"))
         }
-        failure = loss_of_contact(state, level) => Err(failure),
+        error = wait_for_loss_of_contact(state, level) => Err(error),
     }
 }
 
 /// Waits until two reads in a row have failed. A single one can fail in any election.
-async fn loss_of_contact(state: &HandlerState, level: ReadConsistencyLevel) -> RequestError {
+async fn wait_for_loss_of_contact(state: &HandlerState, level: ReadConsistencyLevel) -> RequestError {
     let election_timeout = Duration::from_millis(state.policy.election_timeout_ms.unwrap_or(1000));
     let mut has_failed = false;
     loop {
         sleep(election_timeout).await;
         match state.query(Bytes::new(), level).await {
-            Err(failure) if has_failed => return failure,
+            Err(error) if has_failed => return error,
             read => has_failed = read.is_err(),
         }
     }
 }
 
+/// Reads the key whenever its bucket changes, until the key has changed or `end_of_wait` completes.
 async fn watch_key(
     state: &HandlerState,
     key: &Bytes,
-    (after, level): (LogIndex, ReadConsistencyLevel),
-    end: impl Future<Output = ()>,
+    after: LogIndex,
+    level: ReadConsistencyLevel,
+    end_of_wait: impl Future<Output = ()>,
 ) -> Result<KeyWaitResult, RequestError> {
-    let mut end = pin!(end);
+    let mut end_of_wait = pin!(end_of_wait);
     let mut existed = false;
-    let mut is_over = false;
-    let mut is_unreached = false;
+    let mut is_last_read = false;
+    let mut is_after_beyond_cluster = false;
     loop {
+        // Subscribe before the read, so that no change after the read is missed.
         let changed = state.waiters.buckets[bucket_of(key)].notified();
-        let (applied, value) = state
-            .read(
-                key,
-                if is_over {
-                    level
-                } else {
-                    ReadConsistencyLevel::Local
-                },
-            )
-            .await?;
-        if applied < after && !is_unreached {
-            is_unreached = is_beyond_cluster(state, after, level).await;
+        // Only the last read has to prove that nothing has changed.
+        let read_level = if is_last_read {
+            level
+        } else {
+            ReadConsistencyLevel::Local
+        };
+        let (applied, value) = state.read_key(key, read_level).await?;
+        if applied < after && !is_after_beyond_cluster {
+            is_after_beyond_cluster = is_beyond_cluster(state, after, level).await;
         }
         let is_missing = value.is_none();
 
@@ -169,18 +178,20 @@ async fn watch_key(
             None if !existed && !may_be_deleted(state, key, after).await? => {}
             value => return Ok(KeyWaitResult::Changed(applied, value)),
         }
-        if is_over {
+
+        if is_last_read {
             // The client may have waited for a future index, or may have its index from an earlier cluster.
-            // In the second case it needs today's value, which a wait after index 0 gets at once.
-            return Ok(match (is_unreached, is_missing) {
+            // In the second case it needs the current value, which a wait after index 0 gets at once.
+            return Ok(match (is_after_beyond_cluster, is_missing) {
                 (true, true) => KeyWaitResult::Changed(applied, None),
                 (true, false) => KeyWaitResult::Unchanged(LogIndex::GENESIS),
                 (false, _) => KeyWaitResult::Unchanged(applied.max(after)),
             });
         }
-        is_over = tokio::select! {
+
+        is_last_read = tokio::select! {
             biased;
-            () = &mut end => true,
+            () = &mut end_of_wait => true,
             () = changed => false,
         };
     }
@@ -195,22 +206,16 @@ async fn is_beyond_cluster(state: &HandlerState, index: LogIndex, level: ReadCon
     read.is_ok_and(|read| read.applied < index)
 }
 
-/// If the server does not know, the client must look again. After index 0, it has seen no value.
+/// True if the key was deleted after `after`, or if the server can't rule that out. The client must then
+/// read the key again. A client that waits after index 0 has seen no value, so it needs no such warning.
 async fn may_be_deleted(state: &HandlerState, key: &Bytes, after: LogIndex) -> Result<bool, RequestError> {
-    Ok(
-        match state
-            .ask(
-                InternalStoreQuery::Deletion(key.to_vec()),
-                ReadConsistencyLevel::Local,
-            )
-            .await?
-            .1
-        {
-            LastDeletion::At(index) => index > after,
-            LastDeletion::NotAfter { forgotten, restored } => {
-                let unknown = forgotten.max(restored.min(state.server.status()?.snapshot));
-                LogIndex::GENESIS < after && after < unknown
-            }
-        },
-    )
+    let query = InternalStoreQuery::Deletion(key.to_vec());
+    let (_, last_deletion) = state.query_store(query, ReadConsistencyLevel::Local).await?;
+    match last_deletion {
+        LastDeletion::At(index) => Ok(index > after),
+        LastDeletion::NotAfter { forgotten, restored } => {
+            let unknown_through = forgotten.max(restored.min(state.server.status()?.snapshot));
+            Ok(LogIndex::GENESIS < after && after < unknown_through)
+        }
+    }
 }

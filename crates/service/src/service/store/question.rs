@@ -1,4 +1,4 @@
-//! Queries that are not a key. They never leave the process.
+//! The service's internal queries to its store, as opposed to reads of a key. They never leave the process.
 
 use std::io::Read;
 
@@ -18,15 +18,13 @@ const BACKUP_PART_BYTES: u64 = 1 << 20;
 pub(in crate::service) enum InternalStoreQuery {
     /// The size of the store in bytes.
     Size,
-    /// The size, and the [`News`](super::News) after this number of changes.
-    News {
-        seen: u64,
-    },
-    /// The tags if the cluster has drawn a base, and true if it has any value.
+    /// The size, and the [`ChangedKeyBuckets`](super::ChangedKeyBuckets) after this number of changes.
+    News { seen: u64 },
+    /// The mapping of tags if the cluster has drawn a base, and whether the store has any value.
     Tags,
-    /// The last [`Deletion`](super::Deletion) of a key.
+    /// The [`LastDeletion`](super::LastDeletion) of a key.
     Deletion(Vec<u8>),
-    /// [`ListedKey`] keys in ascending order, from `start` on.
+    /// Up to `count` [`ListedKey`]s with this prefix, in ascending order, from `start` on.
     List {
         prefix: String,
         start: String,
@@ -36,6 +34,7 @@ pub(in crate::service) enum InternalStoreQuery {
     BeginBackup,
     /// The next bytes of that state, or none at its end.
     BackupPart,
+    /// Releases that state.
     EndBackup,
 }
 
@@ -49,7 +48,7 @@ pub(in crate::service) struct ListedKey {
 
 impl InternalStoreQuery {
     pub(in crate::service) fn encode(&self) -> Bytes {
-        [PREFIX, &json(self)].concat().into()
+        [PREFIX, &to_json(self)].concat().into()
     }
 
     pub(super) fn decode(query: &[u8]) -> Option<Self> {
@@ -58,10 +57,10 @@ impl InternalStoreQuery {
 
     pub(super) fn answer(self, store: &Store) -> Bytes {
         match self {
-            Self::Size => json(&store.size),
-            Self::News { seen } => json(&(store.size, store.recent.news(seen))),
-            Self::Tags => json(&(store.etags(), !store.values.is_empty())),
-            Self::Deletion(key) => json(&store.recent.deletion(&key)),
+            Self::Size => to_json(&store.size),
+            Self::News { seen } => to_json(&(store.size, store.recent.changes_since(seen))),
+            Self::Tags => to_json(&(store.etags(), !store.values.is_empty())),
+            Self::Deletion(key) => to_json(&store.recent.last_deletion(&key)),
             Self::List { prefix, start, count } => {
                 let pairs = store.values.range(Bytes::from(start.max(prefix.clone()))..);
                 let pairs = pairs
@@ -73,17 +72,17 @@ impl InternalStoreQuery {
                     let value = Value::decode(value.clone())?;
                     Some(ListedKey {
                         key: String::from_utf8_lossy(key).into_owned(),
-                        etag: etags.tag(value.written),
+                        etag: etags.etag(value.written),
                         bytes: value.bytes.len(),
                     })
                 });
-                json(&listed.collect::<Vec<_>>())
+                to_json(&listed.collect::<Vec<_>>())
             }
             Self::BeginBackup => {
                 store
                     .backup
-                    .send_replace(SnapshotRecordEncoder::of(store.values.clone()));
-                json(&())
+                    .send_replace(SnapshotRecordEncoder::new(store.values.clone()));
+                to_json(&())
             }
             Self::BackupPart => {
                 let mut part = Vec::new();
@@ -97,13 +96,13 @@ impl InternalStoreQuery {
             }
             Self::EndBackup => {
                 store.backup.send_replace(SnapshotRecordEncoder::default());
-                json(&())
+                to_json(&())
             }
         }
     }
 }
 
-fn json(value: &impl Serialize) -> Bytes {
+fn to_json(value: &impl Serialize) -> Bytes {
     serde_json::to_vec(value)
         .expect("these types have no maps")
         .into()

@@ -1,4 +1,4 @@
-//! The last changes of a store, for clients that wait. They are no part of the replicated state.
+//! The last changes of a store, for clients that wait. They are not part of the replicated state.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 /// The most changes that are remembered, and the most deletions.
 const REMEMBERED: usize = 16_384;
+/// Keys are hashed into this many buckets. A change wakes the waiting requests of one bucket.
 pub(in crate::service) const BUCKETS: usize = 16_384;
 
 pub(in crate::service) fn bucket_of(key: &[u8]) -> usize {
@@ -18,10 +19,15 @@ pub(in crate::service) fn bucket_of(key: &[u8]) -> usize {
 pub(super) struct RecentKeyChanges {
     /// Number of all changes. A restore counts as one.
     count: u64,
+    /// Bucket of the key of each remembered change, oldest first.
     buckets: VecDeque<usize>,
+    /// The remembered deletions, oldest first.
     deletions: VecDeque<(Bytes, LogIndex)>,
+    /// The latest remembered deletion of each key.
     last_deletions: BTreeMap<Bytes, LogIndex>,
+    /// Index of the latest deletion that was dropped from `last_deletions`.
     forgotten: LogIndex,
+    /// Upper bound for the index of the last restored snapshot.
     restored: LogIndex,
 }
 
@@ -38,8 +44,9 @@ pub(in crate::service) struct ChangedKeyBuckets {
 #[serde(rename = "Deletion")]
 pub(in crate::service) enum LastDeletion {
     At(LogIndex),
+    /// No deletion of the key is remembered. If there was one, it is at most the higher of these indices.
     NotAfter {
-        /// The last deletion for which there was no room.
+        /// Index of the latest deletion, of any key, that was forgotten.
         forgotten: LogIndex,
         /// An upper bound for the index of the restored snapshot, which the store does not learn.
         restored: LogIndex,
@@ -47,7 +54,7 @@ pub(in crate::service) enum LastDeletion {
 }
 
 impl RecentKeyChanges {
-    pub(super) fn note_change(&mut self, index: LogIndex, key: &[u8]) {
+    pub(super) fn record_change(&mut self, index: LogIndex, key: &[u8]) {
         self.count += 1;
         self.restored = self.restored.min(index.previous());
         if self.buckets.len() == REMEMBERED {
@@ -56,19 +63,24 @@ impl RecentKeyChanges {
         self.buckets.push_back(bucket_of(key));
     }
 
-    pub(super) fn note_deletion(&mut self, index: LogIndex, key: Bytes) {
+    pub(super) fn record_deletion(&mut self, index: LogIndex, key: Bytes) {
         self.last_deletions.insert(key.clone(), index);
         self.deletions.push_back((key, index));
-        if self.deletions.len() > REMEMBERED
-            && let Some((key, index)) = self.deletions.pop_front()
-            && self.last_deletions.get(&key) == Some(&index)
-        {
-            self.last_deletions.remove(&key);
-            self.forgotten = index;
+        if self.deletions.len() <= REMEMBERED {
+            return;
+        }
+
+        // Forget the oldest deletion. Its key stays in `last_deletions` if it was deleted again later.
+        let Some((oldest_key, oldest_index)) = self.deletions.pop_front() else {
+            return;
+        };
+        if self.last_deletions.get(&oldest_key) == Some(&oldest_index) {
+            self.last_deletions.remove(&oldest_key);
+            self.forgotten = oldest_index;
         }
     }
 
-    pub(super) fn note_restore(&mut self) {
+    pub(super) fn record_restore(&mut self) {
         *self = Self {
             count: self.count + 1,
             restored: LogIndex::new(u64::MAX),
@@ -76,17 +88,17 @@ impl RecentKeyChanges {
         };
     }
 
-    /// Returns the changes after the first `seen`.
-    pub(super) fn news(&self, seen: u64) -> ChangedKeyBuckets {
-        let new = usize::try_from(self.count.saturating_sub(seen)).ok();
-        let first = new.and_then(|new| self.buckets.len().checked_sub(new));
+    /// Returns the changes after the first `seen_count`.
+    pub(super) fn changes_since(&self, seen_count: u64) -> ChangedKeyBuckets {
+        let new_count = usize::try_from(self.count.saturating_sub(seen_count)).ok();
+        let first = new_count.and_then(|new_count| self.buckets.len().checked_sub(new_count));
         ChangedKeyBuckets {
             count: self.count,
             buckets: first.map(|first| self.buckets.range(first..).copied().collect()),
         }
     }
 
-    pub(super) fn deletion(&self, key: &[u8]) -> LastDeletion {
+    pub(super) fn last_deletion(&self, key: &[u8]) -> LastDeletion {
         let unknown = LastDeletion::NotAfter {
             forgotten: self.forgotten,
             restored: self.restored,
@@ -103,23 +115,26 @@ mod tests {
     use super::*;
 
     #[test]
-    fn forgotten_changes_are_admitted() {
+    fn reports_when_changes_were_forgotten() {
         let (mut recent, last) = (RecentKeyChanges::default(), REMEMBERED as u64 + 1);
         for number in 1..=last {
-            recent.note_change(LogIndex::new(number), b"x");
-            recent.note_deletion(LogIndex::new(number), number.to_string().into());
+            recent.record_change(LogIndex::new(number), b"x");
+            recent.record_deletion(LogIndex::new(number), number.to_string().into());
         }
-        assert_eq!(recent.news(0).buckets, None);
-        assert_eq!(recent.news(1).buckets, Some(vec![bucket_of(b"x"); REMEMBERED]));
-        assert_eq!(recent.deletion(b"2"), LastDeletion::At(LogIndex::new(2)));
+        assert_eq!(recent.changes_since(0).buckets, None);
         assert_eq!(
-            recent.deletion(b"1"),
+            recent.changes_since(1).buckets,
+            Some(vec![bucket_of(b"x"); REMEMBERED])
+        );
+        assert_eq!(recent.last_deletion(b"2"), LastDeletion::At(LogIndex::new(2)));
+        assert_eq!(
+            recent.last_deletion(b"1"),
             LastDeletion::NotAfter {
                 forgotten: LogIndex::new(1),
                 restored: LogIndex::GENESIS
             }
         );
-        recent.note_restore();
-        assert_eq!(recent.news(last).buckets, None);
+        recent.record_restore();
+        assert_eq!(recent.changes_since(last).buckets, None);
     }
 }
