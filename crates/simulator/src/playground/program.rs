@@ -63,7 +63,7 @@ pub trait Program: Send {
         self.handle(after, event).map(|(id, answer)| (id, answer, None))
     }
 
-    /// Returns the log that contains the answers, if the program does not run.
+    /// Returns the recording that supplies this server's steps, or `None` for a live program.
     fn recording(&self) -> Option<Arc<Recording>> {
         None
     }
@@ -74,20 +74,20 @@ pub trait Program: Send {
     }
 }
 
-/// An event, its answer, and the program's clock if it has one.
+/// The ID of an event, the answer to it, and the program's clock if it has one.
 pub type TimedAnswer = (EventId, Arc<ProgramAnswer>, Option<ProgramClock>);
 
 /// The part of an answer that only a program with a clock has.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ProgramClock {
-    /// When it wants to be woken, since its last start.
+    /// Time at which the program wants to be woken, measured from its last start.
     pub wake_at: Option<Duration>,
-    /// True if it has not yet decided whether it accepts the proposed command.
+    /// True if the program has not yet decided whether it accepts the proposed command.
     pub accepts_later: bool,
 }
 
-/// The programs that the user named. It starts them for each new world.
+/// Starts the programs that the user named, once for each new world.
 pub trait ProgramSource: fmt::Debug + Send + Sync {
     /// Starts the programs of a cluster with this number of servers. Servers without a program run
     /// the algorithm of this crate.
@@ -100,7 +100,7 @@ pub trait ProgramSource: fmt::Debug + Send + Sync {
     /// Returns the options of the command line that name the programs, each after a space.
     fn options(&self) -> String;
 
-    /// Returns true if the servers repeat a log, so that commands can't change what they do.
+    /// True if the servers replay a recording, so that commands can't change what they do.
     fn is_recording(&self) -> bool {
         false
     }
@@ -117,12 +117,14 @@ pub struct ProgramFailure {
 
 impl From<String> for ProgramFailure {
     fn from(reason: String) -> Self {
-        let printed = Vec::new();
-        Self { reason, printed }
+        Self {
+            reason,
+            printed: Vec::new(),
+        }
     }
 }
 
-/// Identifies an event with all events before it.
+/// Identifies an event together with all events that the program handled before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EventId(pub u32);
 
@@ -305,7 +307,7 @@ pub struct ProgramAnswer {
     pub save: Option<Arc<str>>,
     /// The state after the event.
     pub state: ReportedState,
-    /// Place of the proposed command in the log, if the program accepted it.
+    /// Position of the proposed command in the log, if the program accepted it.
     pub accepted: Option<LogPosition>,
     /// True if the program can take snapshots. Only answers to a start say so.
     pub takes_snapshots: bool,

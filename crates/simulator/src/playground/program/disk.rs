@@ -14,7 +14,7 @@ pub(in crate::playground) struct PersistedProgramState {
     /// The value, as JSON.
     pub(super) text: Arc<str>,
     /// Number of changes of the reported state up to this save. The checks number them as writes.
-    pub(super) changes: u64,
+    pub(super) change_count: u64,
     pub(super) ballot: Ballot,
     pub(super) log: Log,
     pub(super) snapshot: Option<Snapshot>,
@@ -27,33 +27,33 @@ pub(in crate::playground) struct ProgramDisk {
     /// Values that are not durable yet, oldest first. A power failure can lose them, a crash of the
     /// program can't.
     pending: VecDeque<(WriteSequence, PersistedProgramState)>,
-    begun: WriteSequence,
+    last_begun: WriteSequence,
 }
 
 impl ProgramDisk {
     /// Begins to write a value, and returns the number of the write.
-    pub(super) fn begin(&mut self, state: PersistedProgramState) -> WriteSequence {
-        self.begun = self.begun.next();
-        self.pending.push_back((self.begun, state));
-        self.begun
+    pub(super) fn begin_write(&mut self, state: PersistedProgramState) -> WriteSequence {
+        self.last_begun = self.last_begun.next();
+        self.pending.push_back((self.last_begun, state));
+        self.last_begun
     }
 
     /// Returns the last write that was begun.
-    pub(super) fn begun(&self) -> WriteSequence {
-        self.begun
+    pub(super) fn last_begun(&self) -> WriteSequence {
+        self.last_begun
     }
 
     /// Makes all writes up to this one durable.
-    pub(super) fn finish(&mut self, through: WriteSequence) {
-        while self.pending.front().is_some_and(|(first, _)| *first <= through) {
+    pub(super) fn finish_through(&mut self, through: WriteSequence) {
+        while self.pending.front().is_some_and(|(oldest, _)| *oldest <= through) {
             self.durable = self.pending.pop_front().map(|(_, state)| state);
         }
     }
 
     /// Returns the last write that is durable.
-    pub(super) fn finished(&self) -> WriteSequence {
-        let first = self.pending.front();
-        first.map_or(self.begun, |(sequence, _)| sequence.previous())
+    pub(super) fn last_durable(&self) -> WriteSequence {
+        let oldest_pending = self.pending.front();
+        oldest_pending.map_or(self.last_begun, |(sequence, _)| sequence.previous())
     }
 
     /// Returns the durable value.
@@ -72,11 +72,11 @@ impl ProgramDisk {
         self.pending.len() as u64
     }
 
-    /// A power failure: only the first `survivors` pending values reach the disk.
+    /// Simulates a power failure: only the first `survivors` pending values reach the disk.
     pub(in crate::playground) fn cut_power(&mut self, survivors: u64) {
         self.pending
             .truncate(usize::try_from(survivors).unwrap_or(usize::MAX));
-        self.finish(self.begun);
+        self.finish_through(self.last_begun);
     }
 
     /// Returns the last log index that a restart reads.

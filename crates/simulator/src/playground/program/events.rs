@@ -23,7 +23,7 @@ pub(super) struct StateBeforeEvent {
 }
 
 /// Returns the protocol's name of a role.
-pub(super) fn role(role: RoleName) -> &'static str {
+pub(super) fn role_name(role: RoleName) -> &'static str {
     match role {
         RoleName::Follower => "follower",
         RoleName::PreCandidate | RoleName::Candidate => "candidate",
@@ -31,11 +31,13 @@ pub(super) fn role(role: RoleName) -> &'static str {
     }
 }
 
-/// Returns what happened between two reported states.
-pub(super) fn between(
+/// Returns the events that explain the difference between two reported states. `received` or `proposal`
+/// caused the step.
+pub(super) fn derive_events(
     before: &StateBeforeEvent,
     after: &ProgramServerState,
-    (received, proposal): (Option<&Envelope>, Option<ProposalId>),
+    received: Option<&Envelope>,
+    proposal: Option<ProposalId>,
     answer: &ProgramAnswer,
     change: Option<&Write>,
 ) -> Vec<Event> {
@@ -51,22 +53,26 @@ pub(super) fn between(
             kind: envelope.message.kind(),
         });
     }
+
     let is_new_election = after.ballot.term > before.ballot.term && after.role != RoleName::Follower;
     if is_new_election {
         events.push(Event::ElectionStarted {
             term: after.ballot.term,
             origin: ElectionOrigin::Timeout,
             last: before.log.last_position(),
-            asked: after.others().collect::<BTreeSet<_>>(),
+            asked: after.peers().collect::<BTreeSet<_>>(),
         });
     }
+
     if let Some(envelope) = received {
         match &envelope.message {
-            Message::RequestVote(request) => events.extend(vote(before, after, envelope, *request, answer)),
-            Message::RequestVoteResponse(reply)
+            Message::RequestVote(request) => {
+                events.extend(vote_event(before, after, envelope, *request, answer));
+            }
+            Message::RequestVoteResponse(response)
                 if before.role == RoleName::Candidate && envelope.term == before.ballot.term =>
             {
-                let verdict = match reply {
+                let verdict = match response {
                     RequestVoteResponse::Granted => Verdict::Granted,
                     RequestVoteResponse::Refused => Verdict::Refused,
                 };
@@ -76,11 +82,14 @@ pub(super) fn between(
                     tally: tally(after),
                 });
             }
-            Message::AppendEntries(request) => append(&mut events, before, after, envelope, request, answer),
+            Message::AppendEntries(request) => {
+                push_follower_events(&mut events, before, after, envelope, request, answer);
+            }
             _ => {}
         }
     }
-    events.extend(snapshots::event((before, after), received, answer));
+
+    events.extend(snapshots::snapshot_event(before, after, received, answer));
     if after.role == RoleName::Leader && before.role != RoleName::Leader {
         events.push(Event::BecameLeader {
             tally: tally(after),
@@ -88,7 +97,7 @@ pub(super) fn between(
         });
     }
     if after.role == RoleName::Leader {
-        lead(&mut events, before, after, proposal, change);
+        push_leader_events(&mut events, before, after, proposal, change);
     }
     events
 }
@@ -103,7 +112,7 @@ fn tally(state: &ProgramServerState) -> Tally {
 }
 
 /// Returns how the program answered a vote request, if it did.
-fn vote(
+fn vote_event(
     before: &StateBeforeEvent,
     after: &ProgramServerState,
     envelope: &Envelope,
@@ -111,25 +120,28 @@ fn vote(
     answer: &ProgramAnswer,
 ) -> Option<Event> {
     let candidate = envelope.from;
-    let is_answer = |to: NodeId| to == candidate;
-    let granted = answer.send.iter().find_map(|message| match message.rpc {
-        Rpc::RequestVoteResponse { vote_granted, .. } if is_answer(message.to) => Some(vote_granted),
+    let is_granted = answer.send.iter().find_map(|message| match message.rpc {
+        Rpc::RequestVoteResponse { vote_granted, .. } if message.to == candidate => Some(vote_granted),
         _ => None,
     })?;
-    let (theirs, own) = (request.last, before.log.last_position());
-    if granted {
+
+    let theirs = request.last;
+    let own = before.log.last_position();
+    if is_granted {
         return Some(Event::VoteGranted {
             candidate,
             theirs,
             own,
         });
     }
+
+    // A program does not say why it refuses, so the reason is inferred from its state.
     let reason = match after.ballot.vote {
         _ if envelope.term < after.ballot.term => VoteRefusal::StaleTerm {
             theirs: envelope.term,
             own: after.ballot.term,
         },
-        // It ignores the newer term, because it still has a leader (§6).
+        // The program ignores the newer term, because it still has a leader (§6).
         _ if envelope.term > after.ballot.term => return None,
         Some(vote) if vote != candidate => VoteRefusal::AlreadyVoted { vote },
         _ if theirs < own => VoteRefusal::LogBehind { theirs, own },
@@ -139,7 +151,7 @@ fn vote(
 }
 
 /// Adds what a follower did with the leader's entries.
-fn append(
+fn push_follower_events(
     events: &mut Vec<Event>,
     before: &StateBeforeEvent,
     after: &ProgramServerState,
@@ -157,6 +169,7 @@ fn append(
             role: before.role,
         });
     }
+
     let is_refused = answer.send.iter().any(|message| {
         matches!(message.rpc, Rpc::AppendEntriesResponse { success: false, .. }) && message.to == leader
     });
@@ -171,31 +184,37 @@ fn append(
                 .last_not_after(previous.index.previous(), previous.term),
         });
     }
-    let (old, new) = (before.log.last_index(), after.log.last_index());
+
+    // Find the first index of the request at which the old and the new log differ.
+    let old_last = before.log.last_index();
+    let new_last = after.log.last_index();
     let is_same = |index: LogIndex| before.log.entry(index) == after.log.entry(index);
-    let first = request.entries.first_index();
-    let mut changed = first;
-    while changed <= new && changed <= old && is_same(changed) {
-        changed = changed.next();
+    let mut first_changed = request.entries.first_index();
+    while first_changed <= new_last && first_changed <= old_last && is_same(first_changed) {
+        first_changed = first_changed.next();
     }
-    if changed <= old && (new < old || changed <= new) {
-        let own = before.log.term_at(changed).unwrap_or_default();
-        let theirs = request.entries.entry(changed).map(|entry| entry.term);
-        if let Some(theirs) = theirs.filter(|theirs| *theirs != own) {
+
+    let has_lost_entries = first_changed <= old_last && (new_last < old_last || first_changed <= new_last);
+    if has_lost_entries {
+        let own = before.log.term_at(first_changed).unwrap_or_default();
+        let theirs = request.entries.entry(first_changed).map(|entry| entry.term);
+        if let Some(theirs) = theirs
+            && theirs != own
+        {
             events.push(Event::Truncated {
                 leader,
-                from: changed,
-                through: old,
+                from: first_changed,
+                through: old_last,
                 own,
                 theirs,
             });
         }
     }
-    if changed <= new {
+    if first_changed <= new_last {
         events.push(Event::Stored {
             leader,
-            first: changed,
-            last: new,
+            first: first_changed,
+            last: new_last,
         });
     }
     if after.commit > before.commit {
@@ -207,8 +226,8 @@ fn append(
     }
 }
 
-/// Adds what a leader did with its log.
-fn lead(
+/// Adds what a leader did: new entries, the progress of its followers, and a new commit index.
+fn push_leader_events(
     events: &mut Vec<Event>,
     before: &StateBeforeEvent,
     after: &ProgramServerState,
@@ -217,10 +236,11 @@ fn lead(
 ) {
     for (index, entry) in change.iter().flat_map(|change| change.append.iter()) {
         // Without a proposal, the event means a no-op. A log does not say who proposed a command.
-        let unknown = (entry.payload != Payload::Noop).then(|| ProposalId::new(0));
-        let proposal = proposal.or(unknown);
+        let placeholder_id = (entry.payload != Payload::Noop).then(|| ProposalId::new(0));
+        let proposal = proposal.or(placeholder_id);
         events.push(Event::Proposed { index, proposal });
     }
+
     for (&follower, &(next, matched)) in &after.progress {
         let (next_before, matched_before) = before.progress.get(&follower).copied().unwrap_or_default();
         if matched > matched_before {
@@ -233,15 +253,16 @@ fn lead(
             });
         }
     }
+
     if after.commit > before.commit {
         // A program does not have to report matchIndex.
-        let has = |id: &NodeId| {
+        let has_entry = |id: &NodeId| {
             let reported = after.progress.get(id).map(|(_, matched)| *matched);
-            reported.max(after.evidence.matched.get(id).copied()) >= Some(after.commit)
+            reported.max(after.facts.matched.get(id).copied()) >= Some(after.commit)
         };
         events.push(Event::CommittedByCounting {
             through: after.commit,
-            copies: 1 + after.configuration().peers_of(after.id).filter(has).count(),
+            copies: 1 + after.configuration().peers_of(after.id).filter(has_entry).count(),
             voters: after.configuration().voters.len(),
             outgoing: None,
         });

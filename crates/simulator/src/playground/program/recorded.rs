@@ -20,7 +20,7 @@ pub(in crate::playground) struct ReplayedStep<'a> {
 }
 
 impl<M: Inspect + Default> ProgramServer<M> {
-    /// Takes over a step of a log. `received` is the message that caused it. Everything is on disk at
+    /// Replays a step of a recording. `received` is the message that caused it. Everything is on disk at
     /// once, because logs do not say when a server saves.
     ///
     /// # Errors
@@ -34,9 +34,10 @@ impl<M: Inspect + Default> ProgramServer<M> {
         self.state_mut()
             .recorded_configuration
             .clone_from(&recorded.configuration);
+
         let (envelope, original) = received.unzip();
         let event = match (&recorded.cause, &envelope) {
-            (Cause::Receive(_), Some(envelope)) => self.receive(envelope, original.flatten()),
+            (Cause::Receive(_), Some(envelope)) => self.event_for_message(envelope, original.flatten()),
             (Cause::ElectionTimeout, _) => Some(ProgramEvent::ElectionTimeout),
             (Cause::Propose(command), _) => Some(ProgramEvent::Propose {
                 command: command.clone(),
@@ -49,42 +50,49 @@ impl<M: Inspect + Default> ProgramServer<M> {
         };
         // A step without a known cause is like a heartbeat: it tells nothing about the reason.
         let event = event.unwrap_or(ProgramEvent::HeartbeatTimeout);
-        let (mut messages, mut answers) = (Vec::new(), Vec::<ProgramMessage>::new());
+
+        // Both lists have the same order. A message that can't be translated is left out of both.
+        let mut recorded_messages = Vec::new();
+        let mut program_messages: Vec<ProgramMessage> = Vec::new();
         for message in recorded
             .sent
             .iter()
             .filter(|message| message.from == recorded.node)
         {
-            let answered: BTreeSet<u64> = answers.iter().filter_map(|sent| sent.reply_to).collect();
-            if let Some(sent) = self.program_message(message, &answered) {
-                messages.push(message);
-                answers.push(sent);
+            let answered: BTreeSet<u64> = program_messages.iter().filter_map(|sent| sent.reply_to).collect();
+            if let Some(sent) = self.to_program_message(message, &answered) {
+                recorded_messages.push(message);
+                program_messages.push(sent);
             }
         }
+
         // Logs do not contain the timers, so nothing can be wrong with them.
         self.state_mut().timers = RunningTimers {
             election: true,
             heartbeat: true,
         };
         let answer = ProgramAnswer {
-            send: answers,
+            send: program_messages,
             save: Some(Arc::from("null")),
             ..ProgramAnswer::silent(recorded.state.clone())
         };
-        let mut step = self.take_answer((&event, &answer), None, envelope.as_ref())?;
+        let mut step = self.process_answer(&event, &answer, None, envelope.as_ref())?;
         let state = self.state_mut();
         state.unknown = recorded.unknown;
+
+        // Finish the write at once, which releases the held messages.
         let mut sent = std::mem::take(&mut step.sent);
         if let Some(sequence) = step.write.take() {
-            let saved = self.saved(sequence)?;
+            let saved = self.on_write_durable(sequence)?;
             step.durable = saved.durable;
             sent.extend(saved.sent);
         }
-        let sent = sent.into_iter().zip(messages).collect();
+        let sent = sent.into_iter().zip(recorded_messages).collect();
         Ok(ReplayedStep { step, sent })
     }
 
-    /// Takes over the state of a server whose earlier steps are unknown.
+    /// Adopts the recorded state of a server whose earlier steps are unknown. Returns the effects, and the
+    /// same state in the form that our algorithm uses.
     ///
     /// # Errors
     ///
@@ -93,23 +101,25 @@ impl<M: Inspect + Default> ProgramServer<M> {
         &mut self,
         recorded: &RecordedStep,
     ) -> Result<(ProgramStep, State), String> {
-        let given = std::mem::take(&mut self.state_mut().given);
+        let known_snapshots = std::mem::take(&mut self.state_mut().known_snapshots);
         self.stop();
+
         // The state at a start is that of the disk.
         let answer = ProgramAnswer {
             save: Some(Arc::from("null")),
             ..ProgramAnswer::silent(recorded.state.clone())
         };
         let state = self.state_mut();
-        state.given = given;
+        state.known_snapshots = known_snapshots;
         state.recorded_configuration.clone_from(&recorded.configuration);
-        state.take_state(&answer)?;
+        state.adopt_reported_state(&answer)?;
         state.unknown = recorded.unknown;
-        let mut step = self.begin(&answer)?;
+        let mut step = self.start_from_recorded_state(&answer)?;
         if let Some(sequence) = step.write.take() {
-            self.disk_mut().finish(sequence);
+            self.disk_mut().finish_through(sequence);
         }
         step.commit = None;
+
         let state = self.state();
         let last = state.log.last_index();
         let role = match state.role {
@@ -133,9 +143,12 @@ impl<M: Inspect + Default> ProgramServer<M> {
         Ok((step, state))
     }
 
-    /// True if the server has a snapshot, or can report it.
+    /// True if the server has received the snapshot that ends with `last`, and so can report it.
     pub(in crate::playground) fn has_snapshot(&self, last: LogPosition) -> bool {
-        self.state().given.iter().any(|given| given.last == last)
+        self.state()
+            .known_snapshots
+            .iter()
+            .any(|snapshot| snapshot.last == last)
     }
 
     /// Returns the known entries up to an index.
@@ -149,7 +162,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
     /// Gives the server a snapshot that the log mentions.
     pub(in crate::playground) fn give_snapshot(&mut self, last: LogPosition, data: Bytes) {
         let state = self.state_mut();
-        state.give(Snapshot {
+        state.remember_snapshot(Snapshot {
             last,
             configuration: Arc::new(state.configuration().clone()),
             data: data.into(),
@@ -162,19 +175,29 @@ impl<M: Inspect + Default> ProgramServer<M> {
         &mut self,
         message: &RecordedMessage,
     ) -> Option<OutgoingMessage> {
-        let message = self.program_message(message, &BTreeSet::new())?;
-        self.state_mut().outgoing(&message).ok()
+        let message = self.to_program_message(message, &BTreeSet::new())?;
+        self.state_mut().translate_outgoing(&message).ok()
     }
 
-    fn program_message(&self, message: &RecordedMessage, answered: &BTreeSet<u64>) -> Option<ProgramMessage> {
+    /// Translates a recorded message to what a program would send. `answered` has the IDs of requests that
+    /// this step has already answered. Returns `None` if the message's request or snapshot is unknown.
+    fn to_program_message(
+        &self,
+        message: &RecordedMessage,
+        answered: &BTreeSet<u64>,
+    ) -> Option<ProgramMessage> {
         let reply_to = if message.rpc.is_response() {
-            Some(self.request_for(message.to, &message.rpc, answered)?)
+            Some(self.find_open_request(message.to, &message.rpc, answered)?)
         } else {
             None
         };
         let mut rpc = message.rpc.clone();
         if let Rpc::InstallSnapshot { last, data, .. } = &mut rpc {
-            let snapshot = self.state().given.iter().find(|given| given.last == *last)?;
+            let snapshot = self
+                .state()
+                .known_snapshots
+                .iter()
+                .find(|snapshot| snapshot.last == *last)?;
             *data = Arc::from(String::from_utf8_lossy(&snapshot.data.read_all().ok()?));
         }
         Some(ProgramMessage {
@@ -185,19 +208,19 @@ impl<M: Inspect + Default> ProgramServer<M> {
         })
     }
 
-    /// Returns the first request to which a response fits, and that is not answered yet.
-    fn request_for(&self, to: NodeId, response: &Rpc, answered: &BTreeSet<u64>) -> Option<u64> {
-        let mut requests = self.state().requests.iter();
+    /// Returns the ID of the oldest unanswered request to which a response to the server `to` fits.
+    fn find_open_request(&self, to: NodeId, response: &Rpc, answered: &BTreeSet<u64>) -> Option<u64> {
+        let mut requests = self.state().open_requests.iter();
         let fits = |envelope: &Envelope| {
-            let is_answered = matches!(
+            let is_same_kind = matches!(
                 (response, &envelope.message),
                 (Rpc::RequestVoteResponse { .. }, Message::RequestVote(_))
                     | (Rpc::AppendEntriesResponse { .. }, Message::AppendEntries(_))
                     | (Rpc::InstallSnapshotResponse { .. }, Message::InstallSnapshot(_))
             );
-            envelope.from == to && is_answered
+            envelope.from == to && is_same_kind
         };
-        let found = requests.find(|(number, open)| !answered.contains(number) && fits(&open.envelope));
-        found.map(|(number, _)| *number)
+        let oldest_fit = requests.find(|(id, request)| !answered.contains(id) && fits(&request.envelope));
+        oldest_fit.map(|(id, _)| *id)
     }
 }

@@ -1,4 +1,12 @@
 //! Runs a program as a server: passes events to it, and checks its answers.
+//!
+//! Each [`ProgramInput`] goes through these steps:
+//!
+//! 1. It becomes a [`ProgramEvent`], which the program answers.
+//! 2. The server adopts the term, vote, log and snapshot that the answer reports.
+//! 3. The tutor compares the step with Figure 2.
+//! 4. The answer's save begins. Its messages are held until all writes begun so far are durable.
+//! 5. The server applies committed entries, and returns all effects to the world as a [`ProgramStep`].
 
 use std::sync::Arc;
 
@@ -13,9 +21,9 @@ use raft_server::machine::{Inspect, SerialCheck, Sessions};
 use raft_server::node::{Applied, ClientAnswer};
 
 use super::disk::{PersistedProgramState, ProgramDisk};
-use super::events::{self};
+use super::events;
 use super::state::{OutgoingMessage, PendingIncomingRpc, ProgramServerState};
-use super::translation::{RawProgramMessage, rpc_of};
+use super::translation::{RawProgramMessage, to_rpc};
 use super::tutor::Difference;
 use super::{MessageBody, Program, ProgramAnswer, ProgramEvent, ProgramFailure, Rpc, snapshots};
 use crate::playground::recording::{RecordedPrint, Recording};
@@ -24,6 +32,7 @@ use crate::playground::recording::{RecordedPrint, Recording};
 const MESSAGES_MAX: usize = 1_000;
 /// Number of requests without a response that the program can still answer.
 const REQUESTS_KEPT: usize = 1_024;
+
 /// A server that is a program.
 pub(in crate::playground) struct ProgramServer<M> {
     program: Box<dyn Program>,
@@ -31,7 +40,7 @@ pub(in crate::playground) struct ProgramServer<M> {
     pub(super) state: ProgramServerState,
 }
 
-/// Something that happens to the server.
+/// An input that the world gives to the server.
 pub(in crate::playground) enum ProgramInput {
     ElectionTimeout,
     HeartbeatTimeout,
@@ -49,7 +58,7 @@ pub(in crate::playground) struct ProgramStep {
     pub(in crate::playground) printed: Vec<String>,
     /// Change of the reported state, numbered for the checks.
     pub(in crate::playground) change: Option<Write>,
-    /// The last change that is durable now, if that is new.
+    /// Number of the last change that is durable, if a write has just finished.
     pub(in crate::playground) durable: Option<WriteSequence>,
     pub(in crate::playground) commit: Option<LogIndex>,
     pub(in crate::playground) events: Vec<Event>,
@@ -108,7 +117,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
         self.state.is_running
     }
 
-    /// The process is of no use any more. The next start needs a new one.
+    /// Gives up the program's process, so that the next start uses a new one.
     pub(in crate::playground) fn end_process(&mut self) {
         self.state.last_event = None;
     }
@@ -117,12 +126,14 @@ impl<M: Inspect + Default> ProgramServer<M> {
         &self.machine
     }
 
-    /// Goes to an earlier or later state of the same run.
+    /// Goes to an earlier or later state of the same run. Rebuilds the state machine from the snapshot and
+    /// the applied entries.
     pub(in crate::playground) fn return_to(&mut self, state: ProgramServerState) {
         self.state = state;
         let snapshot = self.state.snapshot.as_ref();
-        let machine = snapshot.and_then(|snapshot| snapshots::restored(&snapshot.data));
+        let machine = snapshot.and_then(|snapshot| snapshots::restore_machine(&snapshot.data));
         self.machine = machine.unwrap_or_else(|| Sessions::around(M::default()));
+
         let entries = self.state.log.iter();
         for (index, entry) in entries.take_while(|(index, _)| *index <= self.state.applied) {
             self.machine.apply(index, &entry.payload, SerialCheck::Kept);
@@ -132,13 +143,13 @@ impl<M: Inspect + Default> ProgramServer<M> {
     /// Forgets everything but the disk. Returns the clients that wait for an answer.
     pub(in crate::playground) fn stop(&mut self) -> Vec<ProposalId> {
         let proposals = std::mem::take(&mut self.state.proposals);
-        self.state.forget();
+        self.state.clear_volatile_state();
         self.machine = Sessions::around(M::default());
         proposals.into_values().flatten().map(|(_, id)| id).collect()
     }
 
     /// Starts the server, in a new process or in the one that crashed. A new process shows that the
-    /// program saves everything. The old one shows that it sets all variables anew.
+    /// program saves everything. The old one shows that it resets all variables.
     ///
     /// # Errors
     ///
@@ -152,55 +163,59 @@ impl<M: Inspect + Default> ProgramServer<M> {
         if is_new_process || state.has_clock() {
             state.last_event = None;
         }
-        state.started = state.now;
-        state.disk.finish(state.disk.begun());
-        let snapshot = state
-            .disk
-            .durable()
-            .and_then(|persisted_program_state| persisted_program_state.snapshot.clone());
-        state.given.extend(snapshot);
+        state.started_at = state.now;
+
+        // A crash of the program loses no pending write.
+        state.disk.finish_through(state.disk.last_begun());
+        let snapshot = state.disk.durable().and_then(|saved| saved.snapshot.clone());
+        state.known_snapshots.extend(snapshot);
+
         let event = ProgramEvent::Start {
             id: state.id,
             servers: state.founders.voters.iter().copied().collect(),
-            saved: state
-                .disk
-                .durable()
-                .map(|persisted_program_state| Arc::clone(&persisted_program_state.text)),
+            saved: state.disk.durable().map(|saved| Arc::clone(&saved.text)),
         };
-        let answer = self.ask(&event)?;
+        let answer = self.ask_program(&event)?;
         self.state.is_running = true;
-        self.take_start(&answer)
-            .map_err(|reason| failure_after(&answer, reason))
+        self.process_start_answer(&answer)
+            .map_err(|reason| failure_with_output(&answer, reason))
     }
 
-    fn ask(&mut self, event: &ProgramEvent) -> Result<Arc<ProgramAnswer>, ProgramFailure> {
+    /// Passes an event to the program, and returns its answer without checking it.
+    fn ask_program(&mut self, event: &ProgramEvent) -> Result<Arc<ProgramAnswer>, ProgramFailure> {
         let state = &mut self.state;
-        let now = state.now.since(state.started);
-        let (handled, answer, clock) = self.program.handle_at(state.last_event, event, now)?;
-        (state.last_event, state.clock) = (Some(handled), clock);
+        let now = state.now.since(state.started_at);
+        let (event_id, answer, clock) = self.program.handle_at(state.last_event, event, now)?;
+        state.last_event = Some(event_id);
+        state.clock = clock;
         Ok(answer)
     }
 
-    /// Begins with a state of which nothing is known.
-    pub(super) fn begin(&mut self, answer: &ProgramAnswer) -> Result<ProgramStep, String> {
+    /// Starts the server in the middle of a recording. Unlike after a real start, any state is allowed.
+    pub(super) fn start_from_recorded_state(
+        &mut self,
+        answer: &ProgramAnswer,
+    ) -> Result<ProgramStep, String> {
         self.state.is_running = true;
-        self.finish(LogIndex::GENESIS, answer)
+        self.process_effects(LogIndex::GENESIS, answer)
     }
 
-    fn take_start(&mut self, answer: &ProgramAnswer) -> Result<ProgramStep, String> {
+    /// Checks that the program starts as a follower with only its saved state, and adopts that state.
+    fn process_start_answer(&mut self, answer: &ProgramAnswer) -> Result<ProgramStep, String> {
         let state = &mut self.state;
         if answer.state.role != RoleName::Follower {
             return Err(format!(
                 "{} answered `start` as a {}. A server starts as a follower: reset all variables",
                 state.id,
-                events::role(answer.state.role)
+                events::role_name(answer.state.role)
             ));
         }
+
         state.takes_snapshots = answer.takes_snapshots;
         // The checks learn the whole state at the start, and not as a change.
-        state.take_state(answer)?;
-        state.check_nothing_is_left_over()?;
-        self.finish(LogIndex::GENESIS, answer)
+        state.adopt_reported_state(answer)?;
+        state.check_started_from_saved_state()?;
+        self.process_effects(LogIndex::GENESIS, answer)
     }
 
     /// Handles an input.
@@ -210,7 +225,9 @@ impl<M: Inspect + Default> ProgramServer<M> {
     /// If the program made a mistake.
     pub(in crate::playground) fn step(&mut self, input: ProgramInput) -> Result<ProgramStep, ProgramFailure> {
         let (event, proposal) = match input {
-            ProgramInput::Saved(sequence) => return self.saved(sequence).map_err(ProgramFailure::from),
+            ProgramInput::Saved(sequence) => {
+                return self.on_write_durable(sequence).map_err(ProgramFailure::from);
+            }
             ProgramInput::TakeSnapshot => return self.take_snapshot(),
             ProgramInput::ElectionTimeout => (ProgramEvent::ElectionTimeout, None),
             ProgramInput::HeartbeatTimeout => (ProgramEvent::HeartbeatTimeout, None),
@@ -219,17 +236,18 @@ impl<M: Inspect + Default> ProgramServer<M> {
                 (ProgramEvent::Propose { command }, Some(id))
             }
             ProgramInput::Receive(envelope, original) => {
-                let Some(event) = self.receive(&envelope, original) else {
-                    return Ok(self.answer_in_its_place(&envelope));
+                let Some(event) = self.event_for_message(&envelope, original) else {
+                    return Ok(self.answer_for_program(&envelope));
                 };
-                return self.handle(&event, None, Some(&envelope));
+                return self.run_event(&event, None, Some(&envelope));
             }
         };
-        self.handle(&event, proposal, None)
+        self.run_event(&event, proposal, None)
     }
 
-    /// Returns the event for a message, or `None` if the protocol does not have this message.
-    pub(super) fn receive(
+    /// Translates a received message to an event. Returns `None` if the program must not get it: the protocol
+    /// does not have this message, a snapshot is still incomplete, or a response has no known request.
+    pub(super) fn event_for_message(
         &mut self,
         envelope: &Envelope,
         original: Option<Arc<RawProgramMessage>>,
@@ -237,30 +255,30 @@ impl<M: Inspect + Default> ProgramServer<M> {
         if matches!(envelope.message, Message::TimeoutNow(_)) {
             return Some(ProgramEvent::ElectionTimeout);
         }
-        let term = original.as_ref().and_then(|original| original.request_term);
-        let asked = || {
-            self.state
-                .request_of_response(envelope)
-                .map(|sent_rpc_request| sent_rpc_request.term)
-        };
-        self.state.evidence.request_term = term.or_else(asked);
-        let from = envelope.from;
-        let whole = match &envelope.message {
+
+        // The tutor counts a response only if it answers a request of the current term.
+        let request_term = original.as_ref().and_then(|original| original.request_term);
+        self.state.facts.request_term =
+            request_term.or_else(|| Some(self.state.find_answered_request(envelope)?.term));
+
+        // Our servers send a snapshot in chunks, but a program gets it in one message.
+        let reassembled = match &envelope.message {
             Message::InstallSnapshot(chunk) => Some(Envelope {
                 message: Message::InstallSnapshot(self.state.add_chunk(chunk)?),
                 ..envelope.clone()
             }),
             _ => None,
         };
-        let envelope = whole.as_ref().unwrap_or(envelope);
+        let envelope = reassembled.as_ref().unwrap_or(envelope);
         if let Message::InstallSnapshot(snapshot) = &envelope.message {
-            self.state.give(Snapshot {
+            self.state.remember_snapshot(Snapshot {
                 last: snapshot.last,
                 configuration: Arc::clone(&snapshot.configuration),
                 data: snapshot.data.clone().into(),
             });
         }
-        let rpc = rpc_of(envelope)?;
+
+        let rpc = to_rpc(envelope)?;
         let is_response = rpc.is_response();
         let (message, request) = match original {
             Some(original) => (
@@ -270,63 +288,86 @@ impl<M: Inspect + Default> ProgramServer<M> {
             None => (MessageBody::Rpc(rpc), None),
         };
         if is_response {
-            if let Some(request) = request {
-                return Some(ProgramEvent::Response {
-                    from,
-                    message,
-                    request,
-                });
-            }
-            let sent_rpc_request = self.state.request_of_response(envelope)?;
-            // Our servers confirm a whole snapshot like entries.
-            let message = match message {
-                MessageBody::Rpc(Rpc::AppendEntriesResponse { term, .. })
-                    if sent_rpc_request.kind == MessageKind::InstallSnapshot =>
-                {
-                    MessageBody::Rpc(Rpc::InstallSnapshotResponse { term })
-                }
-                message => message,
-            };
-            let request = MessageBody::Text(Arc::clone(&sent_rpc_request.text));
+            self.response_event(envelope, message, request)
+        } else {
+            Some(self.register_request(envelope, message))
+        }
+    }
+
+    /// Returns the event for a response, or `None` if its request is unknown. A response of another program
+    /// brings its `request` along. For one of our servers, the request is looked up.
+    fn response_event(
+        &self,
+        envelope: &Envelope,
+        message: MessageBody,
+        request: Option<MessageBody>,
+    ) -> Option<ProgramEvent> {
+        let from = envelope.from;
+        if let Some(request) = request {
             return Some(ProgramEvent::Response {
                 from,
                 message,
                 request,
             });
         }
-        self.state.last_request += 1;
-        let request_id = self.state.last_request;
-        let open = PendingIncomingRpc {
+
+        let sent_request = self.state.find_answered_request(envelope)?;
+        // Our servers confirm a whole snapshot like entries.
+        let message = match message {
+            MessageBody::Rpc(Rpc::AppendEntriesResponse { term, .. })
+                if sent_request.kind == MessageKind::InstallSnapshot =>
+            {
+                MessageBody::Rpc(Rpc::InstallSnapshotResponse { term })
+            }
+            message => message,
+        };
+        let request = MessageBody::Text(Arc::clone(&sent_request.text));
+        Some(ProgramEvent::Response {
+            from,
+            message,
+            request,
+        })
+    }
+
+    /// Numbers a received request, keeps it until the program responds, and returns its event.
+    fn register_request(&mut self, envelope: &Envelope, message: MessageBody) -> ProgramEvent {
+        self.state.last_request_id += 1;
+        let request_id = self.state.last_request_id;
+        let request = PendingIncomingRpc {
             envelope: envelope.clone(),
             body: message.clone(),
         };
-        if self.state.requests.len() == REQUESTS_KEPT {
-            self.state.requests.pop_first();
+        if self.state.open_requests.len() == REQUESTS_KEPT {
+            self.state.open_requests.pop_first();
         }
-        self.state.requests.insert(request_id, open);
-        Some(ProgramEvent::Request {
-            from,
+        self.state.open_requests.insert(request_id, request);
+
+        ProgramEvent::Request {
+            from: envelope.from,
             request_id,
             message,
-        })
+        }
     }
 
     /// Answers messages that the protocol does not have: PreVote requests, from the reported state,
     /// and chunks of a snapshot.
-    fn answer_in_its_place(&mut self, envelope: &Envelope) -> ProgramStep {
+    fn answer_for_program(&mut self, envelope: &Envelope) -> ProgramStep {
         let mut step = ProgramStep::default();
         if let Message::InstallSnapshot(chunk) = &envelope.message {
             let response = OutgoingMessage {
                 envelope: self.state.response_to_chunk(envelope, chunk),
                 original: None,
             };
-            self.state.held.push_back((self.state.disk.begun(), response));
-            self.state.release(&mut step.sent);
+            self.state
+                .held_messages
+                .push_back((self.state.disk.last_begun(), response));
+            self.state.release_messages(&mut step.sent);
         }
+
         if let Message::RequestPreVote(request) = &envelope.message {
             let ProgramServerState { id, ballot, log, .. } = &self.state;
             let would_vote = request.asked > ballot.term && request.last >= log.last_position();
-            let reply = if would_vote {
+            let verdict = if would_vote {
                 RequestPreVoteResponse::Granted { asked: request.asked }
             } else {
                 RequestPreVoteResponse::Refused
@@ -336,126 +377,150 @@ impl<M: Inspect + Default> ProgramServer<M> {
                     from: *id,
                     to: envelope.from,
                     term: ballot.term,
-                    message: Message::RequestPreVoteResponse(reply),
+                    message: Message::RequestPreVoteResponse(verdict),
                 },
                 original: None,
             };
             // The response names the term, so the term must be on disk first.
-            self.state.held.push_back((self.state.disk.begun(), response));
-            self.state.release(&mut step.sent);
+            self.state
+                .held_messages
+                .push_back((self.state.disk.last_begun(), response));
+            self.state.release_messages(&mut step.sent);
         }
         step
     }
 
-    pub(super) fn handle(
+    /// Passes an event to the program, and processes its answer.
+    pub(super) fn run_event(
         &mut self,
         event: &ProgramEvent,
         proposal: Option<ProposalId>,
         received: Option<&Envelope>,
     ) -> Result<ProgramStep, ProgramFailure> {
-        let answer = self.ask(event)?;
-        self.take_answer((event, &answer), proposal, received)
-            .map_err(|reason| failure_after(&answer, reason))
+        let answer = self.ask_program(event)?;
+        self.process_answer(event, &answer, proposal, received)
+            .map_err(|reason| failure_with_output(&answer, reason))
     }
 
-    pub(super) fn take_answer(
+    /// Adopts the answer to `event`, has the tutor review it, and returns its effects. `proposal` or
+    /// `received` is the cause of the event.
+    pub(super) fn process_answer(
         &mut self,
-        (event, answer): (&ProgramEvent, &ProgramAnswer),
+        event: &ProgramEvent,
+        answer: &ProgramAnswer,
         proposal: Option<ProposalId>,
         received: Option<&Envelope>,
     ) -> Result<ProgramStep, String> {
-        let before = self.state.before();
-        let change = self.state.take_state(answer)?;
-        self.state.note_message(&before, received);
+        let before = self.state.capture_before_event();
+        let change = self.state.adopt_reported_state(answer)?;
+        self.state.track_leader_and_votes(&before, received);
         let differences = self
             .state
-            .judge((&before, change.as_ref()), (event, received), answer);
-        let mut step = self.finish(before.commit, answer)?;
-        match event {
-            _ if self.state.has_clock() => {}
-            ProgramEvent::ElectionTimeout => step.election = step.election.or(Some(TimerChange::Restart)),
-            ProgramEvent::HeartbeatTimeout => step.heartbeat = step.heartbeat.or(Some(TimerChange::Restart)),
-            _ => {}
+            .review_step(&before, change.as_ref(), event, received, answer);
+        let mut step = self.process_effects(before.commit, answer)?;
+
+        // A timer that has run out starts again by itself. A program with a clock has no timers.
+        if !self.state.has_clock() {
+            match event {
+                ProgramEvent::ElectionTimeout => step.election = step.election.or(Some(TimerChange::Restart)),
+                ProgramEvent::HeartbeatTimeout => {
+                    step.heartbeat = step.heartbeat.or(Some(TimerChange::Restart));
+                }
+                _ => {}
+            }
         }
-        let is_open = self.state.clock.is_some_and(|clock| clock.accepts_later);
+
+        let accepts_later = self.state.clock.is_some_and(|clock| clock.accepts_later);
         match proposal {
-            Some(id) if is_open => step.answers.push((id, ClientAnswer::Unknown)),
-            Some(id) => self.note_proposal(id, event, answer, &mut step)?,
+            Some(id) if accepts_later => step.answers.push((id, ClientAnswer::Unknown)),
+            Some(id) => self.track_proposal(id, event, answer, &mut step)?,
             None => {}
         }
-        step.events = events::between(
-            &before,
-            &self.state,
-            (received, proposal),
-            answer,
-            change.as_ref(),
-        );
-        if let Some(proposal) = proposal.filter(|_| answer.accepted.is_none() && !is_open) {
+
+        step.events =
+            events::derive_events(&before, &self.state, received, proposal, answer, change.as_ref());
+        if let Some(proposal) = proposal
+            && answer.accepted.is_none()
+            && !accepts_later
+        {
             let reason = ProposalRefusal::NotLeader {
                 leader: self.state.leader,
             };
             step.events.push(Event::ProposalRefused { proposal, reason });
         }
+
         step.change = change;
         step.differences = differences;
         Ok(step)
     }
 
-    /// Takes over the rest of an answer: the save, the messages, the commit index and the timers.
-    fn finish(&mut self, known: LogIndex, answer: &ProgramAnswer) -> Result<ProgramStep, String> {
+    /// Processes the rest of an answer: the timers, the save, the messages, the role and the commit index.
+    fn process_effects(
+        &mut self,
+        previous_commit: LogIndex,
+        answer: &ProgramAnswer,
+    ) -> Result<ProgramStep, String> {
         let state = &mut self.state;
-        state.timers = state.timers.after(answer);
+        state.timers = state.timers.after_answer(answer);
         let mut step = ProgramStep {
             printed: answer.printed.clone(),
             election: answer.election,
             heartbeat: answer.heartbeat,
             ..ProgramStep::default()
         };
+
         if let Some(text) = &answer.save {
-            let persisted_program_state = PersistedProgramState {
+            let saved = PersistedProgramState {
                 text: Arc::clone(text),
-                changes: state.changes,
+                change_count: state.change_count,
                 ballot: state.ballot,
                 log: state.log.clone(),
                 snapshot: state.snapshot.clone(),
             };
-            step.write = Some(state.disk.begin(persisted_program_state));
+            step.write = Some(state.disk.begin_write(saved));
         }
+
         if answer.send.len() > MESSAGES_MAX {
-            let (id, count) = (state.id, answer.send.len());
+            let id = state.id;
+            let count = answer.send.len();
             return Err(format!(
                 "{id} sent {count} messages in one answer. The limit is {MESSAGES_MAX}"
             ));
         }
         for message in &answer.send {
-            let outgoing = state.outgoing(message)?;
-            state.held.push_back((state.disk.begun(), outgoing));
+            let outgoing = state.translate_outgoing(message)?;
+            state.held_messages.push_back((state.disk.last_begun(), outgoing));
         }
-        state.release(&mut step.sent);
+        state.release_messages(&mut step.sent);
+
         state.role = answer.state.role;
-        let others = answer.state.progress.iter();
-        let others = others.filter(|(id, _)| **id != state.id && state.founders.is_member(**id));
-        state.progress = others.map(|(&id, &progress)| (id, progress)).collect();
+        let reported_progress = answer.state.progress.iter();
+        state.progress = reported_progress
+            .filter(|(id, _)| **id != state.id && state.founders.is_member(**id))
+            .map(|(&id, &progress)| (id, progress))
+            .collect();
         // A snapshot contains only committed entries.
         state.commit = answer.state.commit.max(state.log.base().index);
-        self.advance(known, &mut step)?;
+        self.apply_committed(previous_commit, &mut step)?;
         Ok(step)
     }
 
     /// Reports the commit index and applies committed entries.
     ///
-    /// The only server of a cluster can report a commitment before its save is on disk. It counts
-    /// when the save is.
-    fn advance(&mut self, known: LogIndex, step: &mut ProgramStep) -> Result<(), String> {
+    /// The only server of a cluster can report an entry as committed before its save is durable. The entry
+    /// only counts as committed once the save is durable.
+    fn apply_committed(&mut self, previous_commit: LogIndex, step: &mut ProgramStep) -> Result<(), String> {
         self.install_snapshot(step)?;
         let state = &mut self.state;
+
         let is_alone = state.founders.voters.len() == 1;
         if is_alone && state.disk.pending() > 0 {
             return Ok(());
         }
-        if state.commit != known || is_alone && state.commit > state.applied {
+        if state.commit != previous_commit || (is_alone && state.commit > state.applied) {
             step.commit = Some(state.commit);
         }
+
         while state.applied < state.commit.min(state.log.last_index()) {
             let index = state.applied.next();
             let entry = state.log.entry(index).expect("the log reaches this far").clone();
@@ -466,21 +531,24 @@ impl<M: Inspect + Default> ProgramServer<M> {
                 payload: entry.payload,
                 execution,
             };
+
             for (term, id) in state.proposals.remove(&index).unwrap_or_default() {
-                let end = if term == entry.term {
+                let outcome = if term == entry.term {
                     let answer = applied.answer();
                     ClientAnswer::Done { index, answer }
                 } else {
                     ClientAnswer::Overwritten { index }
                 };
-                step.answers.push((id, end));
+                step.answers.push((id, outcome));
             }
             step.applied.push(applied);
         }
         Ok(())
     }
 
-    fn note_proposal(
+    /// Answers the client if the program refused its proposal or has already applied it. Otherwise the client
+    /// waits until its index is applied.
+    fn track_proposal(
         &mut self,
         id: ProposalId,
         event: &ProgramEvent,
@@ -494,18 +562,22 @@ impl<M: Inspect + Default> ProgramServer<M> {
             step.answers.push((id, ClientAnswer::Refused(refusal)));
             return Ok(());
         };
+
         let entry = state.log.entry(index);
         let command = entry.and_then(|entry| entry.payload.command());
         let proposed = match event {
             ProgramEvent::Propose { command } => command.as_bytes(),
             _ => &[],
         };
-        if entry.map(|entry| entry.term) != Some(term) || command.is_none_or(|command| command != proposed) {
+        let is_in_log = entry.is_some_and(|entry| entry.term == term)
+            && command.is_some_and(|command| command == proposed);
+        if !is_in_log {
             return Err(format!(
                 "{} accepted the command at index {index} in term {term}, but its log does not have the command there",
                 state.id
             ));
         }
+
         if index <= state.applied {
             // The only server of a cluster can commit at once.
             if let Some(applied) = step
@@ -522,28 +594,25 @@ impl<M: Inspect + Default> ProgramServer<M> {
         Ok(())
     }
 
-    /// A write is durable: messages that waited for it leave.
-    pub(super) fn saved(&mut self, sequence: WriteSequence) -> Result<ProgramStep, String> {
+    /// Handles a finished write, and releases the messages that waited for it.
+    pub(super) fn on_write_durable(&mut self, sequence: WriteSequence) -> Result<ProgramStep, String> {
         let state = &mut self.state;
-        state.disk.finish(sequence);
+        state.disk.finish_through(sequence);
         let mut step = ProgramStep::default();
-        if let Some(persisted_program_state) = state.disk.durable() {
-            step.durable = Some(WriteSequence::new(persisted_program_state.changes));
-            let through = persisted_program_state
-                .log
-                .last_index()
-                .min(state.log.last_index());
+        if let Some(saved) = state.disk.durable() {
+            step.durable = Some(WriteSequence::new(saved.change_count));
+            let through = saved.log.last_index().min(state.log.last_index());
             step.events.push(Event::Flushed { sequence, through });
         }
-        state.release(&mut step.sent);
-        let known = state.commit;
-        self.advance(known, &mut step)?;
+        state.release_messages(&mut step.sent);
+        let previous_commit = state.commit;
+        self.apply_committed(previous_commit, &mut step)?;
         Ok(step)
     }
 }
 
-/// Returns the failure of a program whose answer is wrong.
-fn failure_after(answer: &ProgramAnswer, reason: String) -> ProgramFailure {
+/// Returns the failure for a wrong answer, with the lines that the program printed.
+fn failure_with_output(answer: &ProgramAnswer, reason: String) -> ProgramFailure {
     ProgramFailure {
         reason,
         printed: answer.printed.clone(),

@@ -14,38 +14,46 @@ use raft_consensus::{Compaction, Event};
 use raft_server::machine::{Inspect, Sessions};
 use raft_server::node::{ClientAnswer, snapshot};
 
+use super::events::StateBeforeEvent;
 use super::server::{ProgramServer, ProgramStep};
-use super::state::ProgramServerState;
+use super::state::{PartialSnapshot, ProgramServerState};
 use super::{ProgramAnswer, ProgramEvent, ProgramFailure};
 
 /// Number of snapshots that the program got and can still report.
-const GIVEN_KEPT: usize = 4;
+const SNAPSHOTS_KEPT: usize = 4;
 
 impl ProgramServerState {
     /// Remembers a snapshot that the program gets, so that it can report it.
-    pub(super) fn give(&mut self, snapshot: Snapshot) {
-        self.given.retain(|given| given.last != snapshot.last);
-        if self.given.len() == GIVEN_KEPT {
-            self.given.pop_front();
+    pub(super) fn remember_snapshot(&mut self, snapshot: Snapshot) {
+        self.known_snapshots.retain(|known| known.last != snapshot.last);
+        if self.known_snapshots.len() == SNAPSHOTS_KEPT {
+            self.known_snapshots.pop_front();
         }
-        self.given.push_back(snapshot);
+        self.known_snapshots.push_back(snapshot);
     }
 
-    /// Takes over the reported beginning of the log. Returns the snapshot if it is a new one.
-    pub(super) fn take_base(&mut self, base: LogPosition) -> Result<Option<Snapshot>, String> {
-        let (id, before) = (self.id, self.log.base());
-        if base == before {
+    /// Adopts the reported last entry of the snapshot, and compacts the log up to it. Returns the snapshot
+    /// if it is new.
+    pub(super) fn adopt_reported_base(&mut self, base: LogPosition) -> Result<Option<Snapshot>, String> {
+        let id = self.id;
+        let old_base = self.log.base();
+        if base == old_base {
             return Ok(None);
         }
-        if base.index <= before.index {
+        if base.index <= old_base.index {
             return Err(format!(
-                "{id} reported a snapshot up to {base}, but its last answer had one up to {before}. Report \
+                "{id} reported a snapshot up to {base}, but its last answer had one up to {old_base}. Report \
                  `lastIncludedIndex` and `lastIncludedTerm` in every answer"
             ));
         }
-        let snapshot = self.given.iter().find(|given| given.last == base).cloned();
+
+        let snapshot = self
+            .known_snapshots
+            .iter()
+            .find(|snapshot| snapshot.last == base)
+            .cloned();
         let snapshot = snapshot.ok_or_else(|| {
-            self.wrong_snapshot(format!(
+            self.blame_snapshot(format!(
                 "{id} reported a snapshot up to {base}, but did not get one. `lastIncludedIndex` and \
                  `lastIncludedTerm` must be those of a `snapshot` event or of `InstallSnapshot`"
             ))
@@ -55,13 +63,12 @@ impl ProgramServerState {
         Ok(Some(snapshot))
     }
 
-    /// Checks a snapshot that the program sends. Returns what is wrong.
+    /// Describes what is wrong with a snapshot that the program sends, or returns `None` if nothing is.
     pub(super) fn mistake_in_snapshot(&self, last: LogPosition, data: &str) -> Option<String> {
-        let mut known = self.given.iter().chain(&self.snapshot);
-        let known = known.find(|known| known.last == last);
-        let is_right = match known {
-            Some(known) => known.data == *data.as_bytes(),
-            // It can be older than the ones that are remembered.
+        let mut snapshots = self.known_snapshots.iter().chain(&self.snapshot);
+        let is_right = match snapshots.find(|snapshot| snapshot.last == last) {
+            Some(snapshot) => snapshot.data == *data.as_bytes(),
+            // The snapshot can be older than the remembered ones. Then its data can't be checked.
             None => last.index < self.log.base().index,
         };
         (!is_right).then(|| {
@@ -75,13 +82,14 @@ impl ProgramServerState {
 
     /// True if the program should take a snapshot now.
     pub(in crate::playground) fn is_snapshot_due(&self, policy: Compaction) -> bool {
-        let since = self.log.base().index.max(self.offered);
-        if !self.takes_snapshots || self.applied <= since {
+        let last_covered = self.log.base().index.max(self.offered_through);
+        if !self.takes_snapshots || self.applied <= last_covered {
             return false;
         }
-        let is_long = |most| self.applied.since(since) >= most;
-        let is_heavy = |most| self.log.weight_between(since, self.applied) >= most;
-        policy.entries.is_some_and(is_long) || policy.weight.is_some_and(is_heavy)
+
+        let reaches_entry_limit = |limit| self.applied.since(last_covered) >= limit;
+        let reaches_size_limit = |limit| self.log.weight_between(last_covered, self.applied) >= limit;
+        policy.entries.is_some_and(reaches_entry_limit) || policy.weight.is_some_and(reaches_size_limit)
     }
 
     /// True if the program has said that it takes snapshots.
@@ -92,11 +100,17 @@ impl ProgramServerState {
     /// Adds a chunk of a snapshot from a server that is not a program. Returns the message with the
     /// whole snapshot after the last chunk, because programs get it at once.
     pub(super) fn add_chunk(&mut self, chunk: &InstallSnapshot) -> Option<InstallSnapshot> {
-        let bytes = match self.incoming.take() {
-            Some((last, bytes)) if last == chunk.last => bytes,
+        // A chunk of another snapshot discards the chunks so far.
+        let bytes = match self.partial_snapshot.take() {
+            Some(partial) if partial.last == chunk.last => partial.bytes,
             _ => Vec::new(),
         };
-        let (_, bytes) = self.incoming.insert((chunk.last, bytes));
+        let partial = self.partial_snapshot.insert(PartialSnapshot {
+            last: chunk.last,
+            bytes,
+        });
+        let bytes = &mut partial.bytes;
+
         if chunk.offset == bytes.len() as u64 {
             bytes.extend_from_slice(&chunk.data);
         }
@@ -107,19 +121,25 @@ impl ProgramServerState {
         })
     }
 
-    /// Returns the response to a chunk after which others must follow.
-    pub(super) fn response_to_chunk(&self, from: &Envelope, chunk: &InstallSnapshot) -> Envelope {
-        let bytes = self.incoming.as_ref().map_or(0, |(_, bytes)| bytes.len() as u64);
-        let (last, round) = (chunk.last, chunk.round);
-        let response = if from.term < self.ballot.term {
+    /// Returns the response to a chunk that does not complete its snapshot.
+    pub(super) fn response_to_chunk(&self, request: &Envelope, chunk: &InstallSnapshot) -> Envelope {
+        let bytes = self
+            .partial_snapshot
+            .as_ref()
+            .map_or(0, |partial| partial.bytes.len() as u64);
+        let response = if request.term < self.ballot.term {
             InstallSnapshotResponse::StaleTerm
         } else {
-            InstallSnapshotResponse::Received { last, bytes, round }
+            InstallSnapshotResponse::Received {
+                last: chunk.last,
+                bytes,
+                round: chunk.round,
+            }
         };
         Envelope {
             from: self.id,
-            to: from.from,
-            term: self.ballot.term.max(from.term),
+            to: request.from,
+            term: self.ballot.term.max(request.term),
             message: Message::InstallSnapshotResponse(response),
         }
     }
@@ -129,21 +149,26 @@ impl<M: Inspect + Default> ProgramServer<M> {
     /// Gives the program a snapshot of the applied state, unless there is nothing new.
     pub(super) fn take_snapshot(&mut self) -> Result<ProgramStep, ProgramFailure> {
         let index = self.state.applied;
-        self.state.offered = index;
-        let last = self.state.log.position_at(index);
-        let last = last.filter(|last| self.state.takes_snapshots && last.index > self.state.log.base().index);
-        let Some((last, data)) = last.and_then(|last| Some((last, self.snapshot_data(index)?))) else {
+        self.state.offered_through = index;
+        let Some(last) = self.state.log.position_at(index) else {
             return Ok(ProgramStep::default());
         };
-        self.state.give(Snapshot {
+        if !self.state.takes_snapshots || last.index <= self.state.log.base().index {
+            return Ok(ProgramStep::default());
+        }
+        let Some(data) = self.snapshot_data(index) else {
+            return Ok(ProgramStep::default());
+        };
+
+        self.state.remember_snapshot(Snapshot {
             last,
             configuration: Arc::clone(&self.state.founders),
             data: Bytes::copy_from_slice(data.as_bytes()).into(),
         });
-        self.handle(&ProgramEvent::Snapshot { last: index, data }, None, None)
+        self.run_event(&ProgramEvent::Snapshot { last: index, data }, None, None)
     }
 
-    /// Returns the state of the state machine, or `None` if it can't be a text.
+    /// Serializes the state machine. Returns `None` if that fails, or if the result is not UTF-8.
     fn snapshot_data(&mut self, index: LogIndex) -> Option<Arc<str>> {
         let machine = self.machine.machine_mut();
         machine.perform_snapshot(index).wait().ok()?;
@@ -153,31 +178,32 @@ impl<M: Inspect + Default> ProgramServer<M> {
     }
 
     /// Resets the state machine if the program has installed a snapshot with entries that were not
-    /// applied. Clients that wait for these entries get no answer.
+    /// applied. Clients that wait for these entries learn that the outcome is unknown.
     pub(super) fn install_snapshot(&mut self, step: &mut ProgramStep) -> Result<(), String> {
         let state = &mut self.state;
         let snapshot = state.snapshot.as_ref();
         let Some(snapshot) = snapshot.filter(|snapshot| snapshot.last.index > state.applied) else {
             return Ok(());
         };
-        self.machine = restored(&snapshot.data).ok_or_else(|| {
+        self.machine = restore_machine(&snapshot.data).ok_or_else(|| {
             format!(
                 "{}'s snapshot up to {} is damaged. Keep `data` unchanged",
                 state.id, snapshot.last
             )
         })?;
         state.applied = snapshot.last.index;
-        let later = state.proposals.split_off(&state.applied.next());
-        let waiting = std::mem::replace(&mut state.proposals, later);
-        let waiting = waiting.into_values().flatten();
+
+        let later_proposals = state.proposals.split_off(&state.applied.next());
+        let covered_proposals = std::mem::replace(&mut state.proposals, later_proposals);
+        let covered_proposals = covered_proposals.into_values().flatten();
         step.answers
-            .extend(waiting.map(|(_, id)| (id, ClientAnswer::Unknown)));
+            .extend(covered_proposals.map(|(_, id)| (id, ClientAnswer::Unknown)));
         Ok(())
     }
 }
 
 /// Returns a state machine with the state of a snapshot, or `None` if the data is invalid.
-pub(super) fn restored<M: Inspect + Default>(data: &SnapshotData) -> Option<Sessions<M>> {
+pub(super) fn restore_machine<M: Inspect + Default>(data: &SnapshotData) -> Option<Sessions<M>> {
     let mut machine = Sessions::around(M::default());
     snapshot::restore(&mut machine, data).ok()?;
     Some(machine)
@@ -185,38 +211,48 @@ pub(super) fn restored<M: Inspect + Default>(data: &SnapshotData) -> Option<Sess
 
 /// Returns what happened to the snapshot in an answer: the program took the one that it was
 /// offered, or installed one of the leader.
-pub(super) fn event(
-    (before, after): (&super::events::StateBeforeEvent, &ProgramServerState),
+pub(super) fn snapshot_event(
+    before: &StateBeforeEvent,
+    after: &ProgramServerState,
     received: Option<&Envelope>,
     answer: &ProgramAnswer,
 ) -> Option<Event> {
-    let (old, new) = (&before.log, &after.log);
-    let is_new = new.base() != old.base();
-    let Some((leader, chunk)) = received.and_then(|envelope| match &envelope.message {
+    let old_log = &before.log;
+    let new_log = &after.log;
+    let has_new_snapshot = new_log.base() != old_log.base();
+    let install_request = received.and_then(|envelope| match &envelope.message {
         Message::InstallSnapshot(chunk) => Some((envelope.from, chunk)),
         _ => None,
-    }) else {
-        let snapshot = after.snapshot.as_ref().filter(|_| is_new)?;
+    });
+
+    let Some((leader, chunk)) = install_request else {
+        if !has_new_snapshot {
+            return None;
+        }
+        let snapshot = after.snapshot.as_ref()?;
         return Some(Event::SnapshotTaken {
             last: snapshot.last,
             bytes: snapshot.data.len(),
-            dropped: Some((old.first_index(), new.base().index)),
+            dropped: Some((old_log.first_index(), new_log.base().index)),
         });
     };
+
     let last = chunk.last;
-    if is_new {
-        let (first, end) = (last.index.next(), old.last_index());
-        let has_more = end >= first;
-        let is_kept = old.position_at(last.index) == Some(last) && new.last_index() >= end;
-        let rest = has_more.then_some((first, end));
+    if has_new_snapshot {
+        // Entries after the snapshot stay only if the log had the snapshot's last entry (Figure 13).
+        let first_later = last.index.next();
+        let old_last = old_log.last_index();
+        let later_entries = (old_last >= first_later).then_some((first_later, old_last));
+        let is_kept = old_log.position_at(last.index) == Some(last) && new_log.last_index() >= old_last;
         return Some(Event::SnapshotInstalled {
             leader,
             last,
             bytes: chunk.total,
-            kept: rest.filter(|_| is_kept),
-            discarded: rest.filter(|_| !is_kept),
+            kept: if is_kept { later_entries } else { None },
+            discarded: if is_kept { None } else { later_entries },
         });
     }
+
     let commit = before.commit;
     let is_refused = answer.state.term > received?.term;
     (commit >= last.index && !is_refused).then_some(Event::SnapshotNotNeeded { leader, last, commit })

@@ -1,5 +1,4 @@
-//! The state of a server that is a program: its reported state, its disk and its
-//! messages.
+//! The state of a server that is a program: its reported state, its disk and its messages.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -14,26 +13,28 @@ use raft_consensus::{Log, Persistent, RoleName, TimerChange};
 
 use super::disk::ProgramDisk;
 use super::events::StateBeforeEvent;
-use super::translation::{RawProgramMessage, request_of, response_to};
+use super::translation::{RawProgramMessage, to_request_envelope, to_response_envelope};
 use super::tutor::{self, Difference, ProgramStepUnderReview, ServerObservedFacts};
 use super::{EventId, MessageBody, ProgramAnswer, ProgramClock, ProgramEvent, ProgramMessage, Rpc};
 use crate::check::{Ballot, Property};
 use crate::playground::recording::Unknown;
 
 /// Number of requests to each server whose responses can still be recognised.
-const ASKED_KEPT: usize = 1_024;
+const SENT_REQUESTS_KEPT: usize = 1_024;
 
 /// Everything about the server but its program and its state machine.
 #[derive(Clone, Debug)]
 pub(in crate::playground) struct ProgramServerState {
     pub(super) id: NodeId,
+    /// The configuration with which the cluster began.
     pub(super) founders: Arc<Configuration>,
     /// The timers that run.
     pub(super) timers: RunningTimers,
     /// The program's own clock after its last answer. It takes the place of the timers.
     pub(super) clock: Option<ProgramClock>,
-    /// The server's time at its last start, and at its last input.
-    pub(super) started: LocalTime,
+    /// The server's time at its last start.
+    pub(super) started_at: LocalTime,
+    /// The server's time at its last input.
     pub(super) now: LocalTime,
     /// The current configuration, if a recording has changed it.
     pub(super) recorded_configuration: Option<Arc<Configuration>>,
@@ -47,41 +48,50 @@ pub(in crate::playground) struct ProgramServerState {
     pub(super) snapshot: Option<Snapshot>,
     pub(super) commit: LogIndex,
     pub(super) applied: LogIndex,
-    /// `nextIndex` and `matchIndex`.
+    /// `nextIndex` and `matchIndex` of each peer, if the program reports them.
     pub(super) progress: BTreeMap<NodeId, (LogIndex, LogIndex)>,
     /// The leader of this term, if it has sent a message.
     pub(super) leader: Option<NodeId>,
-    /// Votes that the program received as a candidate.
+    /// Servers that granted their vote in this term.
     pub(super) granted: BTreeSet<NodeId>,
+    /// Servers that refused their vote in this term.
     pub(super) refused: BTreeSet<NodeId>,
     /// Number of changes of term, vote and log. The checks number them as writes.
-    pub(super) changes: u64,
+    pub(super) change_count: u64,
     pub(super) disk: ProgramDisk,
-    /// Messages that wait for a write, oldest first.
-    pub(super) held: VecDeque<(WriteSequence, OutgoingMessage)>,
-    /// Requests of other servers without a response.
-    pub(super) requests: BTreeMap<u64, PendingIncomingRpc>,
-    pub(super) last_request: u64,
-    /// Own requests to servers that are not programs, for their responses.
-    pub(super) asked: BTreeMap<NodeId, VecDeque<SentRpcRequest>>,
-    /// Number of requests that the program has sent.
-    pub(super) rounds: u64,
-    /// Clients that wait for an entry.
+    /// Messages with the write that must be durable before they leave, oldest first.
+    pub(super) held_messages: VecDeque<(WriteSequence, OutgoingMessage)>,
+    /// Requests of other servers that the program has not answered, by their `request_id`.
+    pub(super) open_requests: BTreeMap<u64, PendingIncomingRpc>,
+    pub(super) last_request_id: u64,
+    /// The latest requests to each server. A response of one of our servers is matched against them.
+    pub(super) sent_requests: BTreeMap<NodeId, VecDeque<SentRpcRequest>>,
+    /// Number of requests that the program has sent. Each one gets the next number as its round.
+    pub(super) last_round: u64,
+    /// Proposals that wait until their index is applied, each with the term of its entry.
     pub(super) proposals: BTreeMap<LogIndex, Vec<(Term, ProposalId)>>,
-    /// Earlier steps, as the tutor remembers them.
-    pub(super) evidence: ServerObservedFacts,
+    /// What the tutor remembers of earlier steps.
+    pub(super) facts: ServerObservedFacts,
     /// The parts of the state that the log of another implementation does not contain.
     pub(super) unknown: Unknown,
     /// True if the program can take snapshots.
     pub(super) takes_snapshots: bool,
     /// The property that the program violates if its answer is refused now.
-    pub(super) at_stake: Property,
-    /// Snapshots that the program got, and can report.
-    pub(super) given: VecDeque<Snapshot>,
+    pub(super) property_at_stake: Property,
+    /// The latest snapshots that the program received. It may report only these.
+    pub(super) known_snapshots: VecDeque<Snapshot>,
     /// Last entry of the last snapshot that the program was asked to take.
-    pub(super) offered: LogIndex,
+    pub(super) offered_through: LogIndex,
     /// Chunks of a snapshot from a server that is not a program.
-    pub(super) incoming: Option<(LogPosition, Vec<u8>)>,
+    pub(super) partial_snapshot: Option<PartialSnapshot>,
+}
+
+/// The chunks of a snapshot that have arrived so far.
+#[derive(Clone, Debug)]
+pub(super) struct PartialSnapshot {
+    /// Last entry that the snapshot covers.
+    pub(super) last: LogPosition,
+    pub(super) bytes: Vec<u8>,
 }
 
 /// A request of another server without a response.
@@ -116,15 +126,15 @@ pub(super) struct RunningTimers {
 
 impl RunningTimers {
     /// Returns the timers that run after an answer. A timer that has run out starts again by itself.
-    pub(super) fn after(self, answer: &ProgramAnswer) -> Self {
-        let runs = |change: Option<TimerChange>, before| match change {
+    pub(super) fn after_answer(self, answer: &ProgramAnswer) -> Self {
+        let is_running = |change: Option<TimerChange>, was_running| match change {
             Some(TimerChange::Restart) => true,
             Some(TimerChange::Stop) => false,
-            None => before,
+            None => was_running,
         };
         Self {
-            election: runs(answer.election, self.election),
-            heartbeat: runs(answer.heartbeat, self.heartbeat),
+            election: is_running(answer.election, self.election),
+            heartbeat: is_running(answer.heartbeat, self.heartbeat),
         }
     }
 }
@@ -141,7 +151,7 @@ impl ProgramServerState {
             founders,
             timers: RunningTimers::default(),
             clock: None,
-            started: LocalTime::default(),
+            started_at: LocalTime::default(),
             now: LocalTime::default(),
             recorded_configuration: None,
             snapshot: None,
@@ -151,25 +161,25 @@ impl ProgramServerState {
             leader: None,
             granted: BTreeSet::new(),
             refused: BTreeSet::new(),
-            changes: 0,
+            change_count: 0,
             disk: ProgramDisk::default(),
-            held: VecDeque::new(),
-            requests: BTreeMap::new(),
-            last_request: 0,
-            asked: BTreeMap::new(),
-            rounds: 0,
+            held_messages: VecDeque::new(),
+            open_requests: BTreeMap::new(),
+            last_request_id: 0,
+            sent_requests: BTreeMap::new(),
+            last_round: 0,
             proposals: BTreeMap::new(),
-            evidence: ServerObservedFacts::default(),
+            facts: ServerObservedFacts::default(),
             unknown: Unknown::default(),
             takes_snapshots: false,
-            at_stake: Property::ProgramAnswers,
-            given: VecDeque::new(),
-            offered: LogIndex::GENESIS,
-            incoming: None,
+            property_at_stake: Property::ProgramAnswers,
+            known_snapshots: VecDeque::new(),
+            offered_through: LogIndex::GENESIS,
+            partial_snapshot: None,
         }
     }
 
-    pub(super) fn others(&self) -> impl Iterator<Item = NodeId> + use<> {
+    pub(super) fn peers(&self) -> impl Iterator<Item = NodeId> + use<> {
         self.founders.peers_of(self.id)
     }
 
@@ -180,7 +190,7 @@ impl ProgramServerState {
     /// Returns the reported part of the state that a server must not lose.
     pub(in crate::playground) fn persistent(&self) -> Persistent {
         Persistent {
-            metadata: metadata(self.ballot),
+            metadata: to_metadata(self.ballot),
             log: self.log.clone(),
             snapshot: self.snapshot.clone(),
         }
@@ -205,7 +215,11 @@ impl ProgramServerState {
 
     /// Returns how long a program with a clock wants to sleep.
     pub(in crate::playground) fn sleep(&self) -> Option<Duration> {
-        Some(self.clock?.wake_at?.saturating_sub(self.now.since(self.started)))
+        Some(
+            self.clock?
+                .wake_at?
+                .saturating_sub(self.now.since(self.started_at)),
+        )
     }
 
     /// False if the log of another implementation has not named the term yet.
@@ -220,24 +234,24 @@ impl ProgramServerState {
 
     /// Returns the property that a refused answer violates.
     pub(in crate::playground) fn failed_property(&self) -> Property {
-        self.at_stake
+        self.property_at_stake
     }
 
-    /// Notes that a mistake concerns the content of a snapshot, and not the protocol.
-    pub(super) fn wrong_snapshot(&mut self, mistake: String) -> String {
-        self.at_stake = Property::SnapshotEqualsPrefix;
+    /// Marks `mistake` as one in the content of a snapshot, and not in the protocol. Returns it unchanged.
+    pub(super) fn blame_snapshot(&mut self, mistake: String) -> String {
+        self.property_at_stake = Property::SnapshotEqualsPrefix;
         mistake
     }
 
     /// Forgets what a crash destroys.
-    pub(super) fn forget(&mut self) {
+    pub(super) fn clear_volatile_state(&mut self) {
         let fresh = Self::new(self.id, Arc::clone(&self.founders));
         *self = Self {
             last_event: self.last_event,
-            changes: self.changes,
+            change_count: self.change_count,
             disk: std::mem::take(&mut self.disk),
-            last_request: self.last_request,
-            rounds: self.rounds,
+            last_request_id: self.last_request_id,
+            last_round: self.last_round,
             takes_snapshots: self.takes_snapshots,
             clock: self.clock,
             ..fresh
@@ -245,51 +259,60 @@ impl ProgramServerState {
     }
 
     /// Checks that a started server knows only what it had saved.
-    pub(super) fn check_nothing_is_left_over(&self) -> Result<(), String> {
+    pub(super) fn check_started_from_saved_state(&self) -> Result<(), String> {
         let saved = self.disk.durable();
-        let (term, last) = saved.map_or((Term::default(), LogPosition::GENESIS), |state| {
+        let (saved_term, saved_last) = saved.map_or((Term::default(), LogPosition::GENESIS), |state| {
             (state.ballot.term, state.log.last_position())
         });
-        let own = self.log.last_position();
-        let what = if self.ballot.term > term {
-            format!("term {}, but had saved term {term}", self.ballot.term)
-        } else if own > last || own.index > last.index {
-            format!("a log up to {own}, but had saved one up to {last}")
+        let reported_last = self.log.last_position();
+
+        let unsaved = if self.ballot.term > saved_term {
+            format!("term {}, but had saved term {saved_term}", self.ballot.term)
+        } else if reported_last > saved_last || reported_last.index > saved_last.index {
+            format!("a log up to {reported_last}, but had saved one up to {saved_last}")
         } else {
             return Ok(());
         };
         Err(format!(
-            "{} started with {what}. After `start`, only `saved` counts: reset all variables",
+            "{} started with {unsaved}. After `start`, only `saved` counts: reset all variables",
             self.id
         ))
     }
 
-    /// Takes over the reported snapshot, log, term and vote. Returns the change as a write.
-    pub(super) fn take_state(&mut self, answer: &ProgramAnswer) -> Result<Option<Write>, String> {
-        let snapshot = self.take_base(answer.state.base)?;
+    /// Adopts the reported snapshot, log, term and vote. Returns the change as a write, or `None` if nothing
+    /// changed.
+    pub(super) fn adopt_reported_state(&mut self, answer: &ProgramAnswer) -> Result<Option<Write>, String> {
+        let snapshot = self.adopt_reported_base(answer.state.base)?;
         let end = &answer.state.log_end;
         self.check_log_end(end)?;
-        let same = end
+
+        // The reported end can repeat entries that the log already has. The change begins after them.
+        let unchanged = end
             .iter()
-            .take_while(|(index, entry)| self.log.entry(*index) == Some(entry));
-        let append = end.starting_at(LogIndex::new(end.first_index().number() + same.count() as u64));
+            .take_while(|(index, entry)| self.log.entry(*index) == Some(entry))
+            .count();
+        let append = end.starting_at(LogIndex::new(end.first_index().number() + unchanged as u64));
         let truncate = (append.first_index() <= self.log.last_index()).then(|| append.first_index());
         if let Some(from) = truncate {
             self.log.truncate_from(from);
         }
         self.extend_log(append.clone());
+
         let ballot = Ballot {
             term: answer.state.term,
             vote: answer.state.vote,
         };
-        let has_ballot_changed = std::mem::replace(&mut self.ballot, ballot) != ballot;
+        let has_ballot_changed = self.ballot != ballot;
+        self.ballot = ballot;
+
         if !has_ballot_changed && snapshot.is_none() && truncate.is_none() && append.is_empty() {
             return Ok(None);
         }
-        self.changes += 1;
+
+        self.change_count += 1;
         Ok(Some(Write {
-            sequence: WriteSequence::new(self.changes),
-            metadata: has_ballot_changed.then(|| metadata(ballot)),
+            sequence: WriteSequence::new(self.change_count),
+            metadata: has_ballot_changed.then(|| to_metadata(ballot)),
             compact: snapshot.as_ref().map(|snapshot| snapshot.last),
             snapshot,
             truncate,
@@ -297,146 +320,182 @@ impl ProgramServerState {
         }))
     }
 
-    /// Appends entries. Each step clones the log, which takes time for each of its runs. So full blocks
-    /// become one run, and a long log has few of them.
+    /// Appends entries. Each step clones the log, which takes time for each run of entries in it. So the
+    /// runs of a full block are merged into one, and a long log has few runs.
     fn extend_log(&mut self, entries: Entries) {
-        let before = self.log.last_index().number();
+        let old_last = self.log.last_index().number();
         self.log.extend(entries);
-        let after = self.log.last_index().number();
-        if let Some(block) = [1 << 22, 1 << 18, 1 << 14, 1 << 10]
+        let new_last = self.log.last_index().number();
+
+        // Merge from the start of the largest block that the new entries have filled.
+        let block_sizes = [1 << 22, 1 << 18, 1 << 14, 1 << 10];
+        let filled_block = block_sizes
             .into_iter()
-            .find(|block| before / block < after / block)
-        {
-            let from = LogIndex::new(before / block * block + 1).max(self.log.first_index());
+            .find(|size| old_last / size < new_last / size);
+        if let Some(block_size) = filled_block {
+            let from = LogIndex::new(old_last / block_size * block_size + 1).max(self.log.first_index());
             let run = self.log.slice(from, usize::MAX, u64::MAX);
             self.log.truncate_from(from);
             self.log.extend(run);
         }
     }
 
-    /// Checks that the end of a log fits to the entries before it.
+    /// Checks that the reported end of the log leaves no gap, and that its terms never decrease.
     pub(super) fn check_log_end(&self, end: &Entries) -> Result<(), String> {
-        let (id, first, last) = (self.id, end.first_index(), self.log.last_index());
+        let id = self.id;
+        let first = end.first_index();
+        let last = self.log.last_index();
         if first < self.log.first_index() || first > last.next() {
             return Err(format!(
                 "{id} reported its log from entry {first} on, but its last answer had entries up to {last}"
             ));
         }
-        let mut before = self.log.term_at(first.previous()).unwrap_or_default();
+
+        let mut previous_term = self.log.term_at(first.previous()).unwrap_or_default();
         for (index, entry) in end.iter() {
-            if entry.term < before {
+            if entry.term < previous_term {
                 return Err(format!(
-                    "{id} has entry {index} of term {} after an entry of term {before}. Terms never decrease in a log",
+                    "{id} has entry {index} of term {} after an entry of term {previous_term}. Terms never decrease in a log",
                     entry.term
                 ));
             }
-            before = entry.term;
+            previous_term = entry.term;
         }
         Ok(())
     }
 
-    /// Returns the request that a response of a server of ours answers.
-    pub(super) fn request_of_response(&self, envelope: &Envelope) -> Option<&SentRpcRequest> {
-        let mut asked = self.asked.get(&envelope.from)?.iter().rev();
+    /// Returns the request that a response of one of our servers answers. If the response names no round,
+    /// this is the latest request whose kind and term fit.
+    pub(super) fn find_answered_request(&self, envelope: &Envelope) -> Option<&SentRpcRequest> {
+        let mut newest_first = self.sent_requests.get(&envelope.from)?.iter().rev();
         let is_vote = |request: &SentRpcRequest| request.kind == MessageKind::RequestVote;
         match &envelope.message {
             Message::AppendEntriesResponse(
                 AppendEntriesResponse::Matched { round, .. } | AppendEntriesResponse::Diverged { round, .. },
-            ) => asked.find(|request| request.round == *round),
+            ) => newest_first.find(|request| request.round == *round),
             Message::AppendEntriesResponse(AppendEntriesResponse::StaleTerm) => {
-                asked.find(|request| !is_vote(request) && request.term < envelope.term)
+                newest_first.find(|request| !is_vote(request) && request.term < envelope.term)
             }
-            Message::InstallSnapshotResponse(_) => asked
+            Message::InstallSnapshotResponse(_) => newest_first
                 .find(|request| request.kind == MessageKind::InstallSnapshot && request.term < envelope.term),
             Message::RequestVoteResponse(RequestVoteResponse::Granted) => {
-                asked.find(|request| is_vote(request) && request.term == envelope.term)
+                newest_first.find(|request| is_vote(request) && request.term == envelope.term)
             }
-            _ => asked.find(|request| is_vote(request) && request.term <= envelope.term),
+            _ => newest_first.find(|request| is_vote(request) && request.term <= envelope.term),
         }
     }
 
-    /// Translates a message that the program sends.
-    pub(super) fn outgoing(&mut self, message: &ProgramMessage) -> Result<OutgoingMessage, String> {
-        let (id, to, name) = (self.id, message.to, message.rpc.name());
-        let line = &message.text;
-        let quoted = beginning(line);
-        if to == id || !self.founders.is_member(to) {
+    /// Checks a message that the program sends, and translates it for the network.
+    pub(super) fn translate_outgoing(&mut self, message: &ProgramMessage) -> Result<OutgoingMessage, String> {
+        let id = self.id;
+        let quoted = excerpt(&message.text);
+        if message.to == id || !self.founders.is_member(message.to) {
             return Err(format!(
                 "{id} sent a message to server {to}. `to` must be another server: {quoted}",
-                to = to.number()
+                to = message.to.number()
             ));
         }
-        let Some(reply_to) = message.reply_to else {
-            let claimed = match &message.rpc {
-                Rpc::RequestVote { candidate, .. } => *candidate,
-                Rpc::AppendEntries { leader, .. } | Rpc::InstallSnapshot { leader, .. } => *leader,
-                Rpc::RequestVoteResponse { .. }
-                | Rpc::AppendEntriesResponse { .. }
-                | Rpc::InstallSnapshotResponse { .. } => {
-                    return Err(format!(
-                        "{id} sent {name} without `reply_to`. Add the `request_id` of the request: {quoted}"
-                    ));
-                }
-            };
-            if claimed != id {
+
+        match message.reply_to {
+            None => self.translate_request(message, quoted),
+            Some(request_id) => self.translate_response(message, request_id, quoted),
+        }
+    }
+
+    /// Translates a message without `reply_to`, and remembers it for its response. Errors end with `quoted`.
+    fn translate_request(
+        &mut self,
+        message: &ProgramMessage,
+        quoted: &str,
+    ) -> Result<OutgoingMessage, String> {
+        let id = self.id;
+        let name = message.rpc.name();
+        let claimed_sender = match &message.rpc {
+            Rpc::RequestVote { candidate, .. } => *candidate,
+            Rpc::AppendEntries { leader, .. } | Rpc::InstallSnapshot { leader, .. } => *leader,
+            Rpc::RequestVoteResponse { .. }
+            | Rpc::AppendEntriesResponse { .. }
+            | Rpc::InstallSnapshotResponse { .. } => {
                 return Err(format!(
-                    "{id} sent {name} in the name of server {}. Use its own `id`: {quoted}",
-                    claimed.number()
+                    "{id} sent {name} without `reply_to`. Add the `request_id` of the request: {quoted}"
                 ));
             }
-            if let Rpc::InstallSnapshot { last, data, .. } = &message.rpc
-                && let Some(mistake) = self.mistake_in_snapshot(*last, data)
-            {
-                return Err(self.wrong_snapshot(mistake));
-            }
-            self.rounds += 1;
-            let round = Round::new(self.rounds);
-            let envelope = request_of((id, to), &message.rpc, round, &self.founders);
-            let envelope = envelope.expect("responses were handled above");
-            let asked = self.asked.entry(to).or_default();
-            if asked.len() == ASKED_KEPT {
-                asked.pop_front();
-            }
-            asked.push_back(SentRpcRequest {
-                round,
-                term: envelope.term,
-                kind: envelope.message.kind(),
-                text: Arc::clone(line),
-            });
-            let original = RawProgramMessage {
-                text: Arc::clone(line),
-                request_term: None,
-                request: None,
-            };
-            return Ok(OutgoingMessage {
-                envelope,
-                original: Some(Arc::new(original)),
-            });
         };
+        if claimed_sender != id {
+            return Err(format!(
+                "{id} sent {name} in the name of server {}. Use its own `id`: {quoted}",
+                claimed_sender.number()
+            ));
+        }
+        if let Rpc::InstallSnapshot { last, data, .. } = &message.rpc
+            && let Some(mistake) = self.mistake_in_snapshot(*last, data)
+        {
+            return Err(self.blame_snapshot(mistake));
+        }
+
+        self.last_round += 1;
+        let round = Round::new(self.last_round);
+        let envelope = to_request_envelope(id, message.to, &message.rpc, round, &self.founders)
+            .expect("responses were handled above");
+
+        let sent_requests = self.sent_requests.entry(message.to).or_default();
+        if sent_requests.len() == SENT_REQUESTS_KEPT {
+            sent_requests.pop_front();
+        }
+        sent_requests.push_back(SentRpcRequest {
+            round,
+            term: envelope.term,
+            kind: envelope.message.kind(),
+            text: Arc::clone(&message.text),
+        });
+
+        let original = RawProgramMessage {
+            text: Arc::clone(&message.text),
+            request_term: None,
+            request: None,
+        };
+        Ok(OutgoingMessage {
+            envelope,
+            original: Some(Arc::new(original)),
+        })
+    }
+
+    /// Translates a message with `reply_to`, and closes the request that it answers. Errors end with
+    /// `quoted`.
+    fn translate_response(
+        &mut self,
+        message: &ProgramMessage,
+        reply_to: u64,
+        quoted: &str,
+    ) -> Result<OutgoingMessage, String> {
+        let id = self.id;
+        let name = message.rpc.name();
         if !message.rpc.is_response() {
             return Err(format!(
                 "{id} sent the request {name} with `reply_to`. Only responses have it: {quoted}"
             ));
         }
-        let request = self.requests.remove(&reply_to).ok_or_else(|| {
+
+        let request = self.open_requests.remove(&reply_to).ok_or_else(|| {
             format!(
                 "{id} answered request {reply_to}, which it never received since its start, or has answered before: {quoted}"
             )
         })?;
-        let asked_by = request.envelope.from;
-        if asked_by != to {
+        let requester = request.envelope.from;
+        if requester != message.to {
             return Err(format!(
                 "{id} sent the response to request {reply_to} to server {}, but server {} had sent the request: {quoted}",
-                to.number(),
-                asked_by.number()
+                message.to.number(),
+                requester.number()
             ));
         }
-        let envelope = response_to(&request.envelope, &message.rpc, (self.ballot.term, &self.log))
+
+        let envelope = to_response_envelope(&request.envelope, &message.rpc, self.ballot.term, &self.log)
             .ok_or_else(|| {
                 format!("{id} answered request {reply_to} with {name}, which does not fit: {quoted}")
             })?;
         let original = RawProgramMessage {
-            text: Arc::clone(line),
+            text: Arc::clone(&message.text),
             request_term: Some(request.envelope.term),
             request: Some(request.body),
         };
@@ -447,21 +506,19 @@ impl ProgramServerState {
     }
 
     /// Releases the messages whose writes are durable.
-    pub(super) fn release(&mut self, sent: &mut Vec<OutgoingMessage>) {
-        let finished = self.disk.finished();
+    pub(super) fn release_messages(&mut self, sent: &mut Vec<OutgoingMessage>) {
+        let last_durable = self.disk.last_durable();
         while self
-            .held
+            .held_messages
             .front()
-            .is_some_and(|(waits_for, _)| *waits_for <= finished)
+            .is_some_and(|(waits_for, _)| *waits_for <= last_durable)
         {
-            sent.extend(self.held.pop_front().map(|(_, message)| message));
+            sent.extend(self.held_messages.pop_front().map(|(_, message)| message));
         }
     }
-}
 
-impl ProgramServerState {
     /// Learns who leads and who has voted from a message that the program has handled.
-    pub(super) fn note_message(&mut self, before: &StateBeforeEvent, received: Option<&Envelope>) {
+    pub(super) fn track_leader_and_votes(&mut self, before: &StateBeforeEvent, received: Option<&Envelope>) {
         if self.ballot.term != before.ballot.term {
             self.leader = None;
             self.granted.clear();
@@ -470,6 +527,7 @@ impl ProgramServerState {
         if self.ballot.vote == Some(self.id) {
             self.granted.insert(self.id);
         }
+
         let Some(envelope) = received.filter(|envelope| envelope.term == self.ballot.term) else {
             return;
         };
@@ -485,14 +543,16 @@ impl ProgramServerState {
         }
     }
 
-    /// Compares a step with our algorithm.
-    pub(super) fn judge(
+    /// Has the tutor compare a step with Figure 2 and with our algorithm.
+    pub(super) fn review_step(
         &mut self,
-        (before, change): (&StateBeforeEvent, Option<&Write>),
-        (event, received): (&ProgramEvent, Option<&Envelope>),
+        before: &StateBeforeEvent,
+        change: Option<&Write>,
+        event: &ProgramEvent,
+        received: Option<&Envelope>,
         answer: &ProgramAnswer,
     ) -> Vec<Difference> {
-        let mut evidence = std::mem::take(&mut self.evidence);
+        let mut facts = std::mem::take(&mut self.facts);
         let step = ProgramStepUnderReview {
             before,
             state: self,
@@ -501,13 +561,13 @@ impl ProgramServerState {
             answer,
             change,
         };
-        let differences = tutor::judge(&step, &mut evidence);
-        self.evidence = evidence;
+        let differences = tutor::review_step(&step, &mut facts);
+        self.facts = facts;
         differences
     }
 
-    /// Returns what changes of the state are compared with.
-    pub(super) fn before(&self) -> StateBeforeEvent {
+    /// Copies the reported state, so that the state after the next event can be compared with it.
+    pub(super) fn capture_before_event(&self) -> StateBeforeEvent {
         StateBeforeEvent {
             role: self.role,
             ballot: self.ballot,
@@ -519,14 +579,14 @@ impl ProgramServerState {
     }
 }
 
-/// Returns the beginning of a message, to quote it.
-fn beginning(text: &str) -> &str {
+/// Returns the beginning of a message, to quote it in an error.
+fn excerpt(text: &str) -> &str {
     const CHARACTERS: usize = 300;
     let end = text.char_indices().nth(CHARACTERS);
-    end.map_or(text, |(end, _)| &text[..end])
+    end.map_or(text, |(offset, _)| &text[..offset])
 }
 
-fn metadata(ballot: Ballot) -> Metadata {
+fn to_metadata(ballot: Ballot) -> Metadata {
     Metadata {
         term: ballot.term,
         vote: ballot.vote,

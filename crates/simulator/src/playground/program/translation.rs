@@ -24,7 +24,7 @@ pub(in crate::playground) struct RawProgramMessage {
 
 /// Translates a message of our servers. Returns `None` for messages that the protocol does not
 /// have.
-pub(super) fn rpc_of(envelope: &Envelope) -> Option<Rpc> {
+pub(super) fn to_rpc(envelope: &Envelope) -> Option<Rpc> {
     let Envelope { from, term, .. } = *envelope;
     Some(match &envelope.message {
         Message::RequestVote(request) => Rpc::RequestVote {
@@ -32,9 +32,9 @@ pub(super) fn rpc_of(envelope: &Envelope) -> Option<Rpc> {
             candidate: from,
             last: request.last,
         },
-        Message::RequestVoteResponse(reply) => Rpc::RequestVoteResponse {
+        Message::RequestVoteResponse(response) => Rpc::RequestVoteResponse {
             term,
-            vote_granted: *reply == RequestVoteResponse::Granted,
+            vote_granted: *response == RequestVoteResponse::Granted,
         },
         Message::AppendEntries(request) => Rpc::AppendEntries {
             term,
@@ -43,10 +43,10 @@ pub(super) fn rpc_of(envelope: &Envelope) -> Option<Rpc> {
             entries: request.entries.clone(),
             commit: request.commit,
         },
-        Message::AppendEntriesResponse(reply) => Rpc::AppendEntriesResponse {
+        Message::AppendEntriesResponse(response) => Rpc::AppendEntriesResponse {
             term,
-            success: matches!(reply, AppendEntriesResponse::Matched { .. }),
-            conflict: match reply {
+            success: matches!(response, AppendEntriesResponse::Matched { .. }),
+            conflict: match response {
                 AppendEntriesResponse::Diverged { hint, .. } => Some(hint.index.next()),
                 AppendEntriesResponse::Matched { .. } | AppendEntriesResponse::StaleTerm => None,
             },
@@ -64,17 +64,22 @@ pub(super) fn rpc_of(envelope: &Envelope) -> Option<Rpc> {
     })
 }
 
-/// Translates a request of a program. `round` identifies it in the response.
-pub(super) fn request_of(
-    (from, to): (NodeId, NodeId),
+/// Translates a request of a program. `round` identifies it in the response. Returns `None` if `rpc` is a
+/// response.
+pub(super) fn to_request_envelope(
+    from: NodeId,
+    to: NodeId,
     rpc: &Rpc,
     round: Round,
     configuration: &Arc<Configuration>,
 ) -> Option<Envelope> {
     let (term, message) = match rpc {
         Rpc::RequestVote { term, last, .. } => {
-            let (last, origin) = (*last, ElectionOrigin::Timeout);
-            (*term, Message::RequestVote(RequestVote { last, origin }))
+            let request = RequestVote {
+                last: *last,
+                origin: ElectionOrigin::Timeout,
+            };
+            (*term, Message::RequestVote(request))
         }
         Rpc::AppendEntries {
             term,
@@ -114,20 +119,25 @@ pub(super) fn request_of(
     })
 }
 
-/// Translates a response of a program with this term and log. Returns `None` if it does not fit the
-/// request.
-pub(super) fn response_to(request: &Envelope, rpc: &Rpc, (own, log): (Term, &Log)) -> Option<Envelope> {
+/// Translates a program's response to `request`. `current_term` and `log` are the program's. Returns `None`
+/// if the kind of the response does not fit the request.
+pub(super) fn to_response_envelope(
+    request: &Envelope,
+    rpc: &Rpc,
+    current_term: Term,
+    log: &Log,
+) -> Option<Envelope> {
     let (term, message) = match (rpc, &request.message) {
         (Rpc::RequestVoteResponse { term, vote_granted }, Message::RequestVote(_)) => {
-            let reply = if *vote_granted {
+            let response = if *vote_granted {
                 RequestVoteResponse::Granted
             } else {
                 RequestVoteResponse::Refused
             };
-            (*term, Message::RequestVoteResponse(reply))
+            (*term, Message::RequestVoteResponse(response))
         }
         (Rpc::AppendEntriesResponse { term, success, .. }, Message::AppendEntries(append)) => {
-            let reply = if *success {
+            let response = if *success {
                 AppendEntriesResponse::Matched {
                     through: append.last_index(),
                     round: append.round,
@@ -137,25 +147,29 @@ pub(super) fn response_to(request: &Envelope, rpc: &Rpc, (own, log): (Term, &Log
             } else {
                 AppendEntriesResponse::Diverged {
                     rejected: append.previous.index,
-                    hint: hint(log, append.previous),
+                    hint: conflict_hint(log, append.previous),
                     round: append.round,
                 }
             };
-            (*term, Message::AppendEntriesResponse(reply))
+            (*term, Message::AppendEntriesResponse(response))
         }
         (Rpc::InstallSnapshotResponse { term }, Message::InstallSnapshot(_)) if *term > request.term => {
             let stale = InstallSnapshotResponse::StaleTerm;
             (*term, Message::InstallSnapshotResponse(stale))
         }
         (Rpc::InstallSnapshotResponse { term }, Message::InstallSnapshot(snapshot)) => {
-            let (through, round) = (snapshot.last.index, snapshot.round);
-            let reply = AppendEntriesResponse::Matched { through, round };
-            (*term, Message::AppendEntriesResponse(reply))
+            // Our servers confirm a whole snapshot like entries.
+            let response = AppendEntriesResponse::Matched {
+                through: snapshot.last.index,
+                round: snapshot.round,
+            };
+            (*term, Message::AppendEntriesResponse(response))
         }
         _ => return None,
     };
+
     // Many programs fill in their term before they adopt that of the request.
-    let term = if own >= request.term {
+    let term = if current_term >= request.term {
         term.max(request.term)
     } else {
         term
@@ -169,6 +183,6 @@ pub(super) fn response_to(request: &Envelope, rpc: &Rpc, (own, log): (Term, &Log
 }
 
 /// Returns the last entry before `rejected` that can still match.
-fn hint(log: &Log, rejected: LogPosition) -> LogPosition {
+fn conflict_hint(log: &Log, rejected: LogPosition) -> LogPosition {
     log.last_not_after(rejected.index.previous(), rejected.term)
 }

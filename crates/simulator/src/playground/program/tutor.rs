@@ -70,37 +70,53 @@ pub(super) struct ProgramStepUnderReview<'a> {
     pub(super) change: Option<&'a Write>,
 }
 
-/// Compares a step with Figure 2, and updates the evidence. Returns each kind of difference only once
+/// Compares a step with Figure 2, and updates `facts`. Returns each kind of difference only once
 /// in a term.
-pub(super) fn judge(
+pub(super) fn review_step(
     step: &ProgramStepUnderReview<'_>,
-    evidence: &mut ServerObservedFacts,
+    facts: &mut ServerObservedFacts,
 ) -> Vec<Difference> {
-    // Our algorithm starts from the facts before the event.
-    let is_wake = step.has_clock() && matches!(step.event, ProgramEvent::HeartbeatTimeout);
-    let ours = (!is_wake).then(|| reference_step::take(step, evidence)).flatten();
-    evidence.note_event(step);
-    let mut found = StepFindings::default();
-    step.check_messages(evidence, &mut found);
+    // Our algorithm starts from the facts before the event. For a program with a clock, a heartbeat timeout
+    // is only a wake-up, which our algorithm does not have.
+    let is_wake_up = step.has_clock() && matches!(step.event, ProgramEvent::HeartbeatTimeout);
+    let reference = if is_wake_up {
+        None
+    } else {
+        reference_step::take_same_step(step, facts)
+    };
+    facts.observe_event(step);
+
+    // Messages and timers are always checked. The state is only checked if it can differ from our
+    // algorithm's.
+    let mut findings = StepFindings::default();
+    step.check_messages(facts, &mut findings);
     if !step.has_clock() {
-        step.check_timers(&mut found);
+        step.check_running_timers(&mut findings);
     }
-    if !ours.as_ref().is_some_and(|ours| ours.is_same(step)) {
-        step.check_terms(evidence, &mut found);
-        step.check_votes(&mut found);
-        step.check_log(&mut found);
-        step.check_commit(evidence, &mut found);
+    let matches_reference = reference
+        .as_ref()
+        .is_some_and(|reference| reference.matches_program(step));
+    if !matches_reference {
+        step.check_terms(facts, &mut findings);
+        step.check_votes(&mut findings);
+        step.check_log(&mut findings);
+        step.check_commit(facts, &mut findings);
     }
+
+    // A difference that the paper allows is only reported if the step breaks no rule.
     let term = step.term();
-    let mut differences = found.differences;
+    let mut differences = findings.differences;
     if differences.is_empty() {
-        let allowed = ours.and_then(|ours| ours.difference(step));
-        let allowed = allowed.filter(|(topic, _)| evidence.is_new(*topic, term));
-        differences.extend(allowed.map(|(_, difference)| difference));
+        if let Some((kind, difference)) = reference.and_then(|reference| reference.allowed_difference(step)) {
+            let is_first_report = facts.mark_reported(kind, term);
+            if is_first_report {
+                differences.push(difference);
+            }
+        }
     } else {
         differences.retain(|difference| {
-            let topic = difference.broken.map(StepDeviationKind::Wrong);
-            topic.is_some_and(|topic| evidence.is_new(topic, term))
+            let kind = difference.broken.map(StepDeviationKind::Wrong);
+            kind.is_some_and(|kind| facts.mark_reported(kind, term))
         });
     }
     differences
@@ -122,7 +138,9 @@ impl StepFindings {
     }
 
     fn has(&self, rule: StepRule) -> bool {
-        self.differences.iter().any(|known| known.broken == Some(rule))
+        self.differences
+            .iter()
+            .any(|difference| difference.broken == Some(rule))
     }
 }
 
@@ -164,8 +182,8 @@ impl ProgramStepUnderReview<'_> {
             && self.before.ballot.term == self.term()
     }
 
-    /// Returns the entries that the leader of the current term sent with this event.
-    fn entries_of_leader(&self) -> Option<(NodeId, &AppendEntries)> {
+    /// Returns the leader and its request, if this event is an `AppendEntries` of the current term.
+    fn received_append_request(&self) -> Option<(NodeId, &AppendEntries)> {
         let envelope = self.received.filter(|envelope| envelope.term == self.term())?;
         match &envelope.message {
             Message::AppendEntries(request) => Some((envelope.from, request)),
@@ -173,7 +191,7 @@ impl ProgramStepUnderReview<'_> {
         }
     }
 
-    /// Returns the number of the request that the server received with this event.
+    /// Returns the ID of the request that the server received with this event.
     fn request_id(&self) -> Option<u64> {
         match self.event {
             ProgramEvent::Request { request_id, .. } => Some(*request_id),
@@ -184,19 +202,19 @@ impl ProgramStepUnderReview<'_> {
     /// Returns each response with the request that it answers.
     fn responses(&self) -> impl Iterator<Item = ProgramRpcResponse<'_>> {
         self.answer.send.iter().filter_map(|message| {
-            let number = message.reply_to?;
-            let PendingIncomingRpc { envelope, .. } = self.state.requests.get(&number)?;
+            let request_id = message.reply_to?;
+            let PendingIncomingRpc { envelope, .. } = self.state.open_requests.get(&request_id)?;
             Some(ProgramRpcResponse {
                 message,
                 request: envelope,
-                is_immediate: self.request_id() == Some(number),
+                is_immediate: self.request_id() == Some(request_id),
             })
         })
     }
 
     /// Returns the requests without a response. The program may have waited to process them.
     fn open_requests(&self) -> impl Iterator<Item = &Envelope> {
-        self.state.requests.values().map(|open| &open.envelope)
+        self.state.open_requests.values().map(|request| &request.envelope)
     }
 }
 

@@ -16,21 +16,21 @@ use crate::playground::disk_writes::DiskRecords;
 use crate::playground::host::{HostRequest, HostResponse};
 
 impl<M: Inspect + Default> ProgramServer<M> {
-    /// Answers a request about the server. Settings of the algorithm do not reach a program.
+    /// Answers a request about the server. Settings of the algorithm have no effect on a program.
     pub(in crate::playground) fn serve(&self, request: &HostRequest) -> HostResponse {
         match request {
             HostRequest::Inspect => HostResponse::Inspected(Box::new(self.view())),
-            HostRequest::List => HostResponse::Listed(Box::new(self.records())),
+            HostRequest::List => HostResponse::Listed(Box::new(self.disk_records())),
             HostRequest::Dump => HostResponse::Dumped(None),
             _ => HostResponse::Done(None),
         }
     }
 
-    fn records(&self) -> DiskRecords {
+    fn disk_records(&self) -> DiskRecords {
         let state = self.state();
         let text = match state.disk.latest() {
-            Some(persisted_program_state) => {
-                format!("its program has saved {}", persisted_program_state.text)
+            Some(saved) => {
+                format!("its program has saved {}", saved.text)
             }
             None => "its program has saved nothing".to_owned(),
         };
@@ -40,26 +40,25 @@ impl<M: Inspect + Default> ProgramServer<M> {
     /// Returns the reported state. The world adds what only the world knows.
     fn view(&self) -> NodeView {
         let state = self.state();
+
         // A stopped server shows what a restart would read.
         let saved = state.disk.latest();
         let (ballot, log, snapshot) = if self.is_running() {
             (state.ballot, state.log.clone(), state.snapshot.as_ref())
         } else {
-            let log = saved.map(|persisted_program_state| persisted_program_state.log.clone());
-            let ballot = saved.map_or_else(Ballot::default, |persisted_program_state| {
-                persisted_program_state.ballot
-            });
-            let snapshot =
-                saved.and_then(|persisted_program_state| persisted_program_state.snapshot.as_ref());
+            let log = saved.map(|saved| saved.log.clone());
+            let ballot = saved.map_or_else(Ballot::default, |saved| saved.ballot);
+            let snapshot = saved.and_then(|saved| saved.snapshot.as_ref());
             (ballot, log.unwrap_or_else(|| state.log.clone()), snapshot)
         };
+
         NodeView {
             id: state.id,
             condition: Condition::Up,
-            role: role(state),
+            role: role_view(state),
             term: ballot.term,
             vote: ballot.vote,
-            durable: durable(state, &log),
+            durable: last_durable_index(state, &log),
             log,
             commit: state.commit,
             applied: state.applied,
@@ -76,9 +75,7 @@ impl<M: Inspect + Default> ProgramServer<M> {
             failure: None,
             unknown: state.unknown,
             disk: DiskView {
-                used: saved.map_or(0, |persisted_program_state| {
-                    persisted_program_state.text.len() as u64
-                }),
+                used: saved.map_or(0, |saved| saved.text.len() as u64),
                 ..DiskView::default()
             },
             unreachable: None,
@@ -86,19 +83,20 @@ impl<M: Inspect + Default> ProgramServer<M> {
     }
 }
 
-/// Returns the last index up to which the durable log equals this one.
-fn durable(state: &ProgramServerState, log: &Log) -> LogIndex {
-    let Some(persisted_program_state) = state.disk.durable() else {
+/// Returns the last index up to which the durable log equals `log`.
+fn last_durable_index(state: &ProgramServerState, log: &Log) -> LogIndex {
+    let Some(saved) = state.disk.durable() else {
         return LogIndex::GENESIS;
     };
-    let mut last = persisted_program_state.log.last_index().min(log.last_index());
-    while last > LogIndex::GENESIS && persisted_program_state.log.term_at(last) != log.term_at(last) {
+
+    let mut last = saved.log.last_index().min(log.last_index());
+    while last > LogIndex::GENESIS && saved.log.term_at(last) != log.term_at(last) {
         last = last.previous();
     }
     last
 }
 
-fn role(state: &ProgramServerState) -> RoleView {
+fn role_view(state: &ProgramServerState) -> RoleView {
     match state.role {
         RoleName::Follower => RoleView::Follower { leader: state.leader },
         RoleName::Candidate | RoleName::PreCandidate => RoleView::Candidate {

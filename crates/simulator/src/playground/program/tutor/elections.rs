@@ -5,7 +5,7 @@ use raft_consensus::types::{Envelope, Message, NodeId};
 
 use super::{ProgramRpcResponse, ProgramStepUnderReview, ServerObservedFacts, StepFindings, StepRule};
 use crate::explain::words::node_names;
-use crate::playground::program::events::role as role_name;
+use crate::playground::program::events::role_name;
 use crate::playground::program::{ProgramEvent, Rpc};
 
 impl ProgramStepUnderReview<'_> {
@@ -16,82 +16,100 @@ impl ProgramStepUnderReview<'_> {
 
     /// True if a program with a clock may set its role, its term and its vote under separate locks.
     fn may_campaign_in_steps(&self) -> bool {
-        let asks = self
+        let requests_votes = self
             .answer
             .send
             .iter()
-            .any(|sent| matches!(sent.rpc, Rpc::RequestVote { .. }));
-        let has_begun = self.before.ballot.term == self.term() && self.before.ballot.vote == Some(self.id());
-        self.has_clock() && (!asks || has_begun)
+            .any(|message| matches!(message.rpc, Rpc::RequestVote { .. }));
+        let has_voted_for_itself =
+            self.before.ballot.term == self.term() && self.before.ballot.vote == Some(self.id());
+        self.has_clock() && (!requests_votes || has_voted_for_itself)
     }
 
-    /// Checks that the timer runs that the server needs in its role.
-    pub(super) fn check_timers(&self, found: &mut StepFindings) {
-        let (id, term) = (self.id(), self.term());
-        let timers = self.state.timers.after(self.answer);
+    /// Checks that the timer of the server's role is running.
+    pub(super) fn check_running_timers(&self, findings: &mut StepFindings) {
+        let id = self.id();
+        let term = self.term();
+        let timers = self.state.timers.after_answer(self.answer);
         if self.role() == RoleName::Leader && !timers.heartbeat {
             let sentence = format!("{id} leads term {term}, but its heartbeat timer is stopped");
-            found.add(StepRule::RunHeartbeatTimer, sentence);
+            findings.add(StepRule::RunHeartbeatTimer, sentence);
         } else if self.role() != RoleName::Leader && !timers.election {
             let role = role_name(self.role());
             let sentence = format!("{id} is a {role} in term {term}, but its election timer is stopped");
-            found.add(StepRule::RunElectionTimer, sentence);
+            findings.add(StepRule::RunElectionTimer, sentence);
         }
     }
 
-    pub(super) fn check_terms(&self, evidence: &ServerObservedFacts, found: &mut StepFindings) {
-        let (id, before, term) = (self.id(), self.before.ballot.term, self.term());
-        if term < before {
-            let sentence = format!("{id} goes back from term {before} to term {term}");
-            return found.add(StepRule::TermIncreases, sentence);
+    /// Checks how the term and the role have changed.
+    pub(super) fn check_terms(&self, facts: &ServerObservedFacts, findings: &mut StepFindings) {
+        let id = self.id();
+        let old_term = self.before.ballot.term;
+        let term = self.term();
+        if term < old_term {
+            let sentence = format!("{id} goes back from term {old_term} to term {term}");
+            return findings.add(StepRule::TermIncreases, sentence);
         }
-        let received = self.received.filter(|_| !self.is_election_timeout());
+
+        // A `TimeoutNow` message reaches the program as an election timeout, without the sender's term.
+        let received = if self.is_election_timeout() {
+            None
+        } else {
+            self.received
+        };
         if let Some(envelope) = received {
-            self.check_received_term(envelope, evidence, found);
+            self.check_received_term(envelope, facts, findings);
         }
-        let seen = received.map_or(before, |envelope| envelope.term.max(before));
+
+        let highest_known_term = received.map_or(old_term, |envelope| envelope.term.max(old_term));
         // With a clock, a pause can end several timeouts at once.
-        if term > seen.next() && !self.has_clock() {
-            let sentence = format!("{id} goes from term {before} to term {term}");
-            found.add(StepRule::IncrementTerm, sentence);
+        if term > highest_known_term.next() && !self.has_clock() {
+            let sentence = format!("{id} goes from term {old_term} to term {term}");
+            findings.add(StepRule::IncrementTerm, sentence);
         }
+
         let is_new_candidate = (self.before.role, self.role()) == (RoleName::Follower, RoleName::Candidate);
-        if term == before && is_new_candidate && !self.may_campaign_in_steps() {
+        if term == old_term && is_new_candidate && !self.may_campaign_in_steps() {
             let sentence = format!("{id} becomes a candidate, but stays in term {term}");
-            found.add(StepRule::IncrementTerm, sentence);
+            findings.add(StepRule::IncrementTerm, sentence);
         }
+
         let has_won = self.role() == RoleName::Leader && !self.is_still_leader();
         if has_won {
-            self.check_majority(evidence, found);
+            self.check_majority(facts, findings);
         }
     }
 
+    /// Checks that the server adopts a higher term, and that a candidate yields to the leader of its term.
     fn check_received_term(
         &self,
         envelope: &Envelope,
-        evidence: &ServerObservedFacts,
-        found: &mut StepFindings,
+        facts: &ServerObservedFacts,
+        findings: &mut StepFindings,
     ) {
-        let (id, before, term, role) = (self.id(), self.before.ballot.term, self.term(), self.role());
-        let Envelope {
-            from, term: theirs, ..
-        } = *envelope;
+        let id = self.id();
+        let old_term = self.before.ballot.term;
+        let term = self.term();
+        let role = self.role();
+        let from = envelope.from;
+        let sender_term = envelope.term;
         let name = message_name(&envelope.message);
-        if theirs > before && term < theirs && !self.may_ignore(envelope, evidence) {
-            let sentence = format!("{id} stays in term {term}, but {from}'s {name} has term {theirs}");
-            found.add(StepRule::AdoptHigherTerm, sentence);
-        } else if theirs > before && term == theirs && role != RoleName::Follower {
+
+        if sender_term > old_term && term < sender_term && !self.may_ignore(envelope, facts) {
+            let sentence = format!("{id} stays in term {term}, but {from}'s {name} has term {sender_term}");
+            findings.add(StepRule::AdoptHigherTerm, sentence);
+        } else if sender_term > old_term && term == sender_term && role != RoleName::Follower {
             let role = role_name(role);
             let sentence = format!("{id} adopts term {term} from {from}, but is still a {role}");
-            found.add(StepRule::AdoptHigherTerm, sentence);
-        } else if theirs == before
+            findings.add(StepRule::AdoptHigherTerm, sentence);
+        } else if sender_term == old_term
             && !self.is_postponed()
-            && term == theirs
+            && term == sender_term
             && role == RoleName::Candidate
             && matches!(envelope.message, Message::AppendEntries(_))
         {
             let sentence = format!("{id} is still a candidate, but {from} leads term {term}");
-            found.add(StepRule::FollowLeader, sentence);
+            findings.add(StepRule::FollowLeader, sentence);
         }
     }
 
@@ -99,9 +117,11 @@ impl ProgramStepUnderReview<'_> {
     ///
     /// It may ignore candidates while it has a leader (§6). A response can come too late: many
     /// servers cancel a request when their term or role changes.
-    fn may_ignore(&self, envelope: &Envelope, evidence: &ServerObservedFacts) -> bool {
+    fn may_ignore(&self, envelope: &Envelope, facts: &ServerObservedFacts) -> bool {
+        if self.is_postponed() {
+            return true;
+        }
         match &envelope.message {
-            _ if self.is_postponed() => true,
             Message::RequestVote(_) => {
                 let is_granted = |response: ProgramRpcResponse<'_>| {
                     matches!(
@@ -112,98 +132,122 @@ impl ProgramStepUnderReview<'_> {
                         }
                     )
                 };
-                let has_leader = evidence.has_heard || self.before.role == RoleName::Leader;
+                let has_leader = facts.has_heard_from_leader || self.before.role == RoleName::Leader;
                 has_leader && !self.responses().any(is_granted)
             }
             Message::AppendEntries(_) => false,
-            _ => !evidence.is_awaited_response(self),
+            _ => !facts.is_awaited_response(self),
         }
     }
 
-    /// True if a program with a clock has not responded to this event. It need not have read it.
+    /// True if a program with a clock has not responded to this event. It may not have read the message yet.
     fn is_postponed(&self) -> bool {
         self.has_clock() && !self.responses().any(|response| response.is_immediate)
     }
 
-    fn check_majority(&self, evidence: &ServerObservedFacts, found: &mut StepFindings) {
-        let mut votes = evidence.votes.clone();
+    /// Checks that a new leader has the votes of a majority.
+    fn check_majority(&self, facts: &ServerObservedFacts, findings: &mut StepFindings) {
+        let mut votes = facts.votes.clone();
         votes.insert(self.id());
-        let members = self.state.configuration();
-        if votes.len() < members.majority() {
+        let configuration = self.state.configuration();
+        if votes.len() < configuration.majority() {
             let sentence = format!(
                 "{} becomes the leader of term {} with the votes of {}, {} of {}",
                 self.id(),
                 self.term(),
                 node_names(&votes),
                 votes.len(),
-                members.voters.len()
+                configuration.voters.len()
             );
-            found.add(StepRule::MajorityOfVotes, sentence);
+            findings.add(StepRule::MajorityOfVotes, sentence);
         }
     }
 
-    pub(super) fn check_votes(&self, found: &mut StepFindings) {
+    /// Checks the responses to vote requests, and then `votedFor`.
+    pub(super) fn check_votes(&self, findings: &mut StepFindings) {
         for response in self.responses() {
             if let Rpc::RequestVoteResponse { vote_granted, .. } = response.message.rpc {
                 if vote_granted {
-                    self.check_granted_vote(&response, found);
+                    self.check_granted_vote(&response, findings);
                 } else if response.is_immediate {
-                    self.check_refused_vote(&response, found);
+                    self.check_refused_vote(&response, findings);
                 }
             }
         }
-        if found.has_vote() {
+
+        // A wrong response already explains a wrong `votedFor`.
+        if findings.has_vote_mistake() {
             return;
         }
-        let (id, before, term) = (self.id(), self.before.ballot, self.term());
+        if self.before.ballot.term == self.term() {
+            self.check_vote_is_kept(findings);
+        } else {
+            self.check_vote_in_new_term(findings);
+        }
+    }
+
+    /// Checks that `votedFor` does not change within a term once it is set.
+    fn check_vote_is_kept(&self, findings: &mut StepFindings) {
+        let id = self.id();
+        let term = self.term();
         let vote = self.vote();
-        if before.term == term {
-            // A vote for the elected leader changes nothing any more.
-            let is_for_leader = vote.is_some() && vote == self.state.leader;
-            if let Some(first) = before.vote.filter(|first| vote != Some(*first) && !is_for_leader) {
-                let now = name_or_null(vote);
-                let sentence = format!(
-                    "{id} sets votedFor to {now}, but it has already voted for {first} in term {term}"
-                );
-                found.add(StepRule::VoteOnce, sentence);
-            }
-            return;
+
+        // A vote for the elected leader changes nothing any more.
+        let is_for_leader = vote.is_some() && vote == self.state.leader;
+        if let Some(first_vote) = self.before.ballot.vote
+            && vote != Some(first_vote)
+            && !is_for_leader
+        {
+            let new_vote = name_or_null(vote);
+            let sentence = format!(
+                "{id} sets votedFor to {new_vote}, but it has already voted for {first_vote} in term {term}"
+            );
+            findings.add(StepRule::VoteOnce, sentence);
         }
+    }
+
+    /// Checks `votedFor` after the term has changed. A candidate must vote for itself. Any other server may
+    /// only name a server that has asked for its vote, or the leader.
+    fn check_vote_in_new_term(&self, findings: &mut StepFindings) {
+        let id = self.id();
+        let before = self.before.ballot;
+        let term = self.term();
+        let vote = self.vote();
         let is_own_election = vote == Some(id) && self.received.is_none() && self.may_campaign_in_steps();
         if term < before.term || is_own_election {
             return;
         }
+
         if self.role() == RoleName::Candidate {
             if vote != Some(id) && !self.may_campaign_in_steps() {
                 let sentence = format!(
                     "{id} is a candidate in term {term}, but its votedFor is {}",
                     name_or_null(vote)
                 );
-                found.add(StepRule::VoteForSelf, sentence);
+                findings.add(StepRule::VoteForSelf, sentence);
             }
-        } else if let Some(vote) =
-            vote.filter(|vote| !self.has_asked(*vote) && Some(*vote) != self.state.leader)
-        {
-            let sentence = if before.vote == Some(vote) {
-                format!(
-                    "{id} keeps its vote for {vote} from term {} in term {term}",
-                    before.term
-                )
-            } else {
-                format!("{id} sets votedFor to {vote}, which has not asked for a vote in term {term}")
-            };
-            let is_old = before.vote == Some(vote);
-            let rule = if is_old {
-                StepRule::ResetVote
-            } else {
-                StepRule::RecordVote
-            };
-            found.add(rule, sentence);
+            return;
+        }
+
+        let Some(vote) = vote else { return };
+        if self.has_requested_vote(vote) || Some(vote) == self.state.leader {
+            return;
+        }
+        if before.vote == Some(vote) {
+            let sentence = format!(
+                "{id} keeps its vote for {vote} from term {} in term {term}",
+                before.term
+            );
+            findings.add(StepRule::ResetVote, sentence);
+        } else {
+            let sentence =
+                format!("{id} sets votedFor to {vote}, which has not asked for a vote in term {term}");
+            findings.add(StepRule::RecordVote, sentence);
         }
     }
 
     /// True if a server has asked for a vote in the current term.
-    fn has_asked(&self, candidate: NodeId) -> bool {
+    fn has_requested_vote(&self, candidate: NodeId) -> bool {
         self.open_requests().any(|request| {
             request.from == candidate
                 && request.term == self.term()
@@ -214,83 +258,96 @@ impl ProgramStepUnderReview<'_> {
     /// Returns the server's vote before the event, in the term of a request.
     fn earlier_vote(&self, request: &Envelope) -> Option<NodeId> {
         let before = self.before.ballot;
-        before.vote.filter(|_| before.term == request.term)
+        if before.term == request.term {
+            before.vote
+        } else {
+            None
+        }
     }
 
-    fn check_granted_vote(&self, response: &ProgramRpcResponse<'_>, found: &mut StepFindings) {
+    /// Checks that the server was allowed to grant this vote, and that it has recorded the vote.
+    fn check_granted_vote(&self, response: &ProgramRpcResponse<'_>, findings: &mut StepFindings) {
         let Message::RequestVote(request) = &response.request.message else {
             return;
         };
-        let (id, candidate, term) = (self.id(), response.request.from, response.request.term);
+        let id = self.id();
+        let candidate = response.request.from;
+        let term = response.request.term;
         if term < self.term() {
             if response.is_immediate {
-                let own = self.term();
-                let sentence =
-                    format!("{id} votes for {candidate} in term {term}, but it is already in term {own}");
-                found.add(StepRule::RefuseOldTerm, sentence);
+                let current_term = self.term();
+                let sentence = format!(
+                    "{id} votes for {candidate} in term {term}, but it is already in term {current_term}"
+                );
+                findings.add(StepRule::RefuseOldTerm, sentence);
             }
             return;
         }
-        let (earlier, own) = (
-            self.earlier_vote(response.request),
-            self.before.log.last_position(),
-        );
-        if let Some(first) = earlier.filter(|first| *first != candidate) {
+
+        let earlier_vote = self.earlier_vote(response.request);
+        let last_entry = self.before.log.last_position();
+        if let Some(first_vote) = earlier_vote
+            && first_vote != candidate
+        {
             let sentence = format!(
-                "{id} granted its vote to {candidate}, but it had already voted for {first} in term {term}"
+                "{id} granted its vote to {candidate}, but it had already voted for {first_vote} in term {term}"
             );
-            found.add(StepRule::VoteOnce, sentence);
-        } else if earlier.is_none() && response.is_immediate && request.last < own {
+            findings.add(StepRule::VoteOnce, sentence);
+        } else if earlier_vote.is_none() && response.is_immediate && request.last < last_entry {
             let sentence = format!(
-                "{id} granted its vote to {candidate}, whose log ends with entry {}, but its own log ends with entry {own}",
+                "{id} granted its vote to {candidate}, whose log ends with entry {}, but its own log ends with entry {last_entry}",
                 request.last
             );
-            found.add(StepRule::UpToDateCheck, sentence);
+            findings.add(StepRule::UpToDateCheck, sentence);
         } else if term == self.term() && self.vote() != Some(candidate) {
             let sentence = format!(
                 "{id} granted its vote to {candidate} in term {term}, but its votedFor is {}",
                 name_or_null(self.vote())
             );
-            found.add(StepRule::RecordVote, sentence);
+            findings.add(StepRule::RecordVote, sentence);
         }
     }
 
-    fn check_refused_vote(&self, response: &ProgramRpcResponse<'_>, found: &mut StepFindings) {
+    /// Checks that the server had a reason to refuse its vote.
+    fn check_refused_vote(&self, response: &ProgramRpcResponse<'_>, findings: &mut StepFindings) {
         let Message::RequestVote(request) = &response.request.message else {
             return;
         };
-        let (id, candidate, term) = (self.id(), response.request.from, response.request.term);
-        let own = self.before.log.last_position();
+        let id = self.id();
+        let candidate = response.request.from;
+        let term = response.request.term;
+        let last_entry = self.before.log.last_position();
         let has_reason = term != self.term()
             || self
                 .earlier_vote(response.request)
                 .is_some_and(|vote| vote != candidate)
-            || request.last < own
+            || request.last < last_entry
             || self.role() != RoleName::Follower
             || self.state.leader.is_some();
         if has_reason {
             return;
         }
+
         match self.vote() {
             _ if self.earlier_vote(response.request).is_some() => {
                 let sentence = format!(
                     "{id} refused its vote to {candidate}, although {candidate} has it in term {term}. The first response can be lost"
                 );
-                found.add(StepRule::GrantVote, sentence);
+                findings.add(StepRule::GrantVote, sentence);
             }
             Some(vote) if vote != candidate => {
                 let sentence = format!(
                     "{id} refused its vote to {candidate} in term {term}, because it still has its vote for {vote} from term {}",
                     self.before.ballot.term
                 );
-                found.add(StepRule::ResetVote, sentence);
+                findings.add(StepRule::ResetVote, sentence);
             }
             _ => {
                 let sentence = format!(
-                    "{id} refused its vote to {candidate}, but it has not voted in term {term}, and {candidate}'s last entry {} is not older than its own {own}",
+                    "{id} refused its vote to {candidate}, but it has not voted in term {term}, and {candidate}'s last entry {} is not older than its own {last_entry}",
                     request.last
                 );
-                found.add(StepRule::GrantVote, sentence);
+                findings.add(StepRule::GrantVote, sentence);
             }
         }
     }
@@ -298,7 +355,7 @@ impl ProgramStepUnderReview<'_> {
 
 impl StepFindings {
     /// True if a rule about votes is broken.
-    fn has_vote(&self) -> bool {
+    fn has_vote_mistake(&self) -> bool {
         let rules = [
             StepRule::VoteOnce,
             StepRule::UpToDateCheck,

@@ -1,16 +1,18 @@
 //! Checks of a follower's log and commit index (§5.3).
 
-use raft_consensus::types::{AppendEntries, Entries, Entry, Envelope, LogIndex, Message, NodeId};
+use raft_consensus::types::{AppendEntries, Entries, Entry, LogIndex, Message, NodeId};
 use raft_consensus::{Log, RoleName};
 
 use super::{ProgramRpcResponse, ProgramStepUnderReview, ServerObservedFacts, StepFindings, StepRule};
 use crate::playground::program::{ProgramEvent, Rpc};
 
 impl ProgramStepUnderReview<'_> {
-    pub(super) fn check_log(&self, found: &mut StepFindings) {
+    /// Checks the responses to `AppendEntries`, and the changes of the log.
+    pub(super) fn check_log(&self, findings: &mut StepFindings) {
         if self.role() == RoleName::Leader {
-            return self.check_leaders_log(found);
+            return self.check_leaders_log(findings);
         }
+
         for response in self.responses() {
             let (Rpc::AppendEntriesResponse { success, .. }, Message::AppendEntries(request)) =
                 (&response.message.rpc, &response.request.message)
@@ -18,23 +20,26 @@ impl ProgramStepUnderReview<'_> {
                 continue;
             };
             if *success {
-                self.check_success(&response, request, found);
+                self.check_accepted_entries(&response, request, findings);
             } else if response.is_immediate {
-                self.check_refusal(&response, request, found);
+                self.check_refused_entries(&response, request, findings);
             }
         }
-        let Some(change) = self.change.filter(|_| !found.has_entries()) else {
+
+        // A wrong response already explains wrong entries.
+        if findings.has_append_response_mistake() {
             return;
-        };
-        if let Some(from) = change.truncate {
-            self.check_deletion(from, found);
         }
-        self.check_new_entries(&change.append, found);
+        let Some(change) = self.change else { return };
+        if let Some(from) = change.truncate {
+            self.check_deletion(from, findings);
+        }
+        self.check_new_entries(&change.append, findings);
     }
 
-    /// Returns the requests of the current term's leader without a response. They contain the one
+    /// Returns the requests of the current term's leader without a response. They include a request
     /// that has just arrived.
-    fn requests_of_leader(&self) -> impl Iterator<Item = &AppendEntries> {
+    fn open_append_requests(&self) -> impl Iterator<Item = &AppendEntries> {
         let term = self.term();
         self.open_requests()
             .filter(move |request| request.term == term)
@@ -44,95 +49,102 @@ impl ProgramStepUnderReview<'_> {
             })
     }
 
-    fn check_success(
+    /// Checks a successful response: the consistency check must pass, and the log must have all sent entries.
+    fn check_accepted_entries(
         &self,
         response: &ProgramRpcResponse<'_>,
         request: &AppendEntries,
-        found: &mut StepFindings,
+        findings: &mut StepFindings,
     ) {
-        let Envelope {
-            from: leader, term, ..
-        } = *response.request;
-        let (id, log) = (self.id(), &self.state.log);
+        let leader = response.request.from;
+        let term = response.request.term;
+        let id = self.id();
+        let log = &self.state.log;
         if term != self.term() {
             if term < self.term() && response.is_immediate {
-                let own = self.term();
+                let current_term = self.term();
                 let sentence = format!(
-                    "{id} accepts entries of {leader} in term {term}, but it is already in term {own}"
+                    "{id} accepts entries of {leader} in term {term}, but it is already in term {current_term}"
                 );
-                found.add(StepRule::RefuseOldTerm, sentence);
+                findings.add(StepRule::RefuseOldTerm, sentence);
             }
             return;
         }
+
         let previous = request.previous;
         if previous.index < log.base().index {
             return;
         }
         // The request can have deleted the entry, so the log before it counts.
-        let before = if response.is_immediate {
+        let checked_log = if response.is_immediate {
             &self.before.log
         } else {
             log
         };
-        if before.term_at(previous.index) != Some(previous.term) {
-            let there = entry_there(before, previous.index);
-            let sentence = format!("{id} accepts {leader}'s entries after entry {previous}, but {there}");
-            return found.add(StepRule::ConsistencyCheck, sentence);
+        if checked_log.term_at(previous.index) != Some(previous.term) {
+            let actual = describe_index(checked_log, previous.index);
+            let sentence = format!("{id} accepts {leader}'s entries after entry {previous}, but {actual}");
+            return findings.add(StepRule::ConsistencyCheck, sentence);
         }
+
         let is_missing = |(index, entry): &(LogIndex, &Entry)| log.term_at(*index) != Some(entry.term);
         if let Some((index, entry)) = request.entries.iter().find(is_missing) {
-            let there = entry_there(log, index);
+            let actual = describe_index(log, index);
             let sentence = format!(
-                "{id} responds to {leader} that it has entry {index} of term {}, but {there}",
+                "{id} responds to {leader} that it has entry {index} of term {}, but {actual}",
                 entry.term
             );
-            found.add(StepRule::StoreEntries, sentence);
+            findings.add(StepRule::StoreEntries, sentence);
         }
     }
 
-    fn check_refusal(
+    /// Checks that a follower does not refuse a request that passes the consistency check.
+    fn check_refused_entries(
         &self,
         response: &ProgramRpcResponse<'_>,
         request: &AppendEntries,
-        found: &mut StepFindings,
+        findings: &mut StepFindings,
     ) {
-        let Envelope {
-            from: leader, term, ..
-        } = *response.request;
-        let (previous, log) = (request.previous, &self.before.log);
+        let leader = response.request.from;
+        let term = response.request.term;
+        let previous = request.previous;
+        let log = &self.before.log;
         // A server can refuse requests that are so old that they contain nothing new.
         let is_current = term == self.term() && previous.index >= self.before.commit;
         let was_follower = self.before.role == RoleName::Follower;
         if is_current && was_follower && log.term_at(previous.index) == Some(previous.term) {
-            let has = if previous.index == LogIndex::GENESIS {
+            let reason_to_accept = if previous.index == LogIndex::GENESIS {
                 "they begin with entry 1".to_owned()
             } else {
                 format!("its log has entry {previous}, which precedes them")
             };
-            let sentence = format!("{} refuses {leader}'s entries, but {has}", self.id());
-            found.add(StepRule::AcceptMatching, sentence);
+            let sentence = format!("{} refuses {leader}'s entries, but {reason_to_accept}", self.id());
+            findings.add(StepRule::AcceptMatching, sentence);
         }
     }
 
-    fn check_deletion(&self, from: LogIndex, found: &mut StepFindings) {
+    /// Checks that the entries from `from` on were deleted because of a conflict with the leader's.
+    fn check_deletion(&self, from: LogIndex, findings: &mut StepFindings) {
         let log = &self.before.log;
         let conflict = self
-            .requests_of_leader()
+            .open_append_requests()
             .filter_map(|request| first_conflict(request, log))
             .min();
         if conflict.is_some_and(|conflict| conflict <= from) {
             return;
         }
-        let (id, last) = (self.id(), log.last_index());
+
+        let id = self.id();
+        let last = log.last_index();
         let is_altered = self.state.log.term_at(from) == log.term_at(from);
-        let sentence = match (self.entries_of_leader(), conflict) {
+        let sentence = match (self.received_append_request(), conflict) {
             _ if is_altered => format!("{id} changes the command of entry {from}"),
             (Some(_), Some(conflict)) => format!(
                 "{id} deletes its entries from {from} on, but only those from {conflict} on conflict with the leader's"
             ),
             (Some((leader, request)), None) => format!(
                 "{id} deletes {}, but {} {leader}'s request",
-                entries(from, last),
+                describe_range(from, last),
                 if request.last_index() < from {
                     "no entry conflicts with"
                 } else {
@@ -141,84 +153,94 @@ impl ProgramStepUnderReview<'_> {
             ),
             (None, _) => format!(
                 "{id} deletes {}, although the leader has not asked for it",
-                entries(from, last)
+                describe_range(from, last)
             ),
         };
-        found.add(StepRule::DeleteOnlyConflicts, sentence);
+        findings.add(StepRule::DeleteOnlyConflicts, sentence);
     }
 
-    fn check_new_entries(&self, new: &Entries, found: &mut StepFindings) {
-        let is_known = |index: LogIndex, entry: &Entry| {
-            let mut requests = self.requests_of_leader();
+    /// Checks that each new entry was sent by the leader, or was in the log before.
+    fn check_new_entries(&self, new_entries: &Entries, findings: &mut StepFindings) {
+        let has_source = |index: LogIndex, entry: &Entry| {
+            let mut requests = self.open_append_requests();
             self.before.log.entry(index) == Some(entry)
                 || requests.any(|request| request.entries.entry(index) == Some(entry))
         };
-        let Some((index, entry)) = new.iter().find(|(index, entry)| !is_known(*index, entry)) else {
+        let Some((index, entry)) = new_entries
+            .iter()
+            .find(|(index, entry)| !has_source(*index, entry))
+        else {
             return;
         };
-        let (id, term) = (self.id(), self.term());
+        let id = self.id();
+        let term = self.term();
         match (self.event, self.received) {
             (ProgramEvent::Propose { .. }, _) => {
                 let sentence = format!("{id} adds entry {index} to its log, but does not lead term {term}");
-                found.add(StepRule::OnlyLeadersAppend, sentence);
+                findings.add(StepRule::OnlyLeadersAppend, sentence);
             }
             (_, Some(envelope)) if envelope.term < term => {
-                let Envelope {
-                    from, term: theirs, ..
-                } = *envelope;
+                let from = envelope.from;
+                let sender_term = envelope.term;
                 let sentence = format!(
-                    "{id} stores entries of {from} in term {theirs}, but it is already in term {term}"
+                    "{id} stores entries of {from} in term {sender_term}, but it is already in term {term}"
                 );
-                found.add(StepRule::RefuseOldTerm, sentence);
+                findings.add(StepRule::RefuseOldTerm, sentence);
             }
             _ => {
                 let sentence = format!(
                     "{id} stores entry {index} of term {}, but the leader has not sent it",
                     entry.term
                 );
-                found.add(StepRule::StoreEntries, sentence);
+                findings.add(StepRule::StoreEntries, sentence);
             }
         }
     }
 
     /// Checks the commit index of any server.
-    pub(super) fn check_commit(&self, evidence: &ServerObservedFacts, found: &mut StepFindings) {
-        let (id, before, commit) = (self.id(), self.before.commit, self.commit());
-        if commit < before {
-            let sentence = format!("{id} reduces commitIndex from {before} to {commit}");
-            return found.add(StepRule::CommitIncreases, sentence);
+    pub(super) fn check_commit(&self, facts: &ServerObservedFacts, findings: &mut StepFindings) {
+        let id = self.id();
+        let old_commit = self.before.commit;
+        let commit = self.commit();
+        if commit < old_commit {
+            let sentence = format!("{id} reduces commitIndex from {old_commit} to {commit}");
+            return findings.add(StepRule::CommitIncreases, sentence);
         }
-        if commit == before {
+        if commit == old_commit {
             return;
         }
         if self.role() == RoleName::Leader {
-            return self.check_leaders_commit(evidence, found);
+            return self.check_leaders_commit(facts, findings);
         }
-        let (sent, verified) = (evidence.leader_commit, evidence.verified);
-        if commit <= sent.min(verified) {
+
+        // A follower may commit only what the leader has committed, and only where both logs are equal.
+        let leader_commit = facts.leader_commit;
+        let verified_through = facts.verified_through;
+        if commit <= leader_commit.min(verified_through) {
             return;
         }
-        let entries = self.entries_of_leader();
-        let last_new = entries.map(|(_, request)| request.last_index());
-        let leader = entries.map(|(leader, _)| leader);
+
+        let append_request = self.received_append_request();
+        let last_new = append_request.map(|(_, request)| request.last_index());
+        let leader = append_request.map(|(leader, _)| leader);
         let leader = leader.map_or_else(|| "the leader".to_owned(), |leader: NodeId| leader.to_string());
-        let reason = if commit > sent {
-            format!("{leader} has sent leaderCommit {sent}")
-        } else if last_new.is_some_and(|last| last > verified) {
-            format!("its log equals {leader}'s only up to entry {verified}")
+        let reason = if commit > leader_commit {
+            format!("{leader} has sent leaderCommit {leader_commit}")
+        } else if last_new.is_some_and(|last| last > verified_through) {
+            format!("its log equals {leader}'s only up to entry {verified_through}")
         } else {
             format!(
-                "the last new entry from {leader} is {verified}. What follows can differ from the leader's log"
+                "the last new entry from {leader} is {verified_through}. What follows can differ from the leader's log"
             )
         };
         let sentence = format!("{id} sets commitIndex to {commit}, but {reason}");
-        found.add(StepRule::CommitWithinRequest, sentence);
+        findings.add(StepRule::CommitWithinRequest, sentence);
     }
 }
 
 impl StepFindings {
-    /// True if a response about entries is wrong. That explains wrong entries.
-    fn has_entries(&self) -> bool {
+    /// True if a response about entries is wrong.
+    fn has_append_response_mistake(&self) -> bool {
         let rules = [StepRule::ConsistencyCheck, StepRule::RefuseOldTerm];
         rules.iter().any(|rule| self.has(*rule))
     }
@@ -226,14 +248,16 @@ impl StepFindings {
 
 /// Returns the first index at which a log has another entry than the leader.
 fn first_conflict(request: &AppendEntries, log: &Log) -> Option<LogIndex> {
-    let sent = request.entries.iter().map(|(index, entry)| (index, entry.term));
-    let known = std::iter::once((request.previous.index, request.previous.term)).chain(sent);
-    let mut conflicts = known.filter(|(index, term)| log.term_at(*index).is_some_and(|own| own != *term));
+    let sent_positions = request.entries.iter().map(|(index, entry)| (index, entry.term));
+    let leader_positions =
+        std::iter::once((request.previous.index, request.previous.term)).chain(sent_positions);
+    let mut conflicts =
+        leader_positions.filter(|(index, term)| log.term_at(*index).is_some_and(|stored| stored != *term));
     conflicts.next().map(|(index, _)| index)
 }
 
 /// Describes what a log has at an index.
-fn entry_there(log: &Log, index: LogIndex) -> String {
+fn describe_index(log: &Log, index: LogIndex) -> String {
     match log.term_at(index) {
         Some(term) => format!("its own entry {index} has term {term}"),
         None => format!("its log ends with entry {}", log.last_index()),
@@ -241,7 +265,7 @@ fn entry_there(log: &Log, index: LogIndex) -> String {
 }
 
 /// Names a range of entries.
-fn entries(first: LogIndex, last: LogIndex) -> String {
+fn describe_range(first: LogIndex, last: LogIndex) -> String {
     if first == last {
         format!("entry {first}")
     } else {

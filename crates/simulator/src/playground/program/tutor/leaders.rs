@@ -1,46 +1,53 @@
 //! Checks of a leader's log and commit index (§5.3, §5.4.2).
 
+use raft_consensus::types::NodeId;
+
 use super::{ProgramStepUnderReview, ServerObservedFacts, StepFindings, StepRule};
 
 impl ProgramStepUnderReview<'_> {
-    pub(super) fn check_leaders_log(&self, found: &mut StepFindings) {
+    /// Checks that a leader only appends entries, and only with its current term.
+    pub(super) fn check_leaders_log(&self, findings: &mut StepFindings) {
         let Some(change) = self.change else { return };
-        let (id, term) = (self.id(), self.term());
+        let id = self.id();
+        let term = self.term();
         if let Some(from) = change.truncate {
             let sentence = format!("{id} deletes entry {from}, but it leads term {term}");
-            return found.add(StepRule::LeaderAppendOnly, sentence);
+            return findings.add(StepRule::LeaderAppendOnly, sentence);
         }
         if let Some((index, entry)) = change.append.iter().find(|(_, entry)| entry.term != term) {
             let sentence = format!(
                 "{id} adds entry {index} with term {}, but it leads term {term}",
                 entry.term
             );
-            found.add(StepRule::EntriesOfOwnTerm, sentence);
+            findings.add(StepRule::EntriesOfOwnTerm, sentence);
         }
     }
 
-    pub(super) fn check_leaders_commit(&self, evidence: &ServerObservedFacts, found: &mut StepFindings) {
-        let (id, term, commit) = (self.id(), self.term(), self.commit());
-        let followers = self.state.others();
-        let has_it = |id| {
-            evidence
-                .matched
-                .get(&id)
-                .is_some_and(|matched| *matched >= commit)
-        };
-        let copies = 1 + followers.filter(|id| has_it(*id)).count();
-        let voters = self.state.configuration();
-        let (count, majority) = (voters.voters.len(), voters.majority());
+    /// Checks that a newly committed entry is on a majority, and has the leader's current term.
+    pub(super) fn check_leaders_commit(&self, facts: &ServerObservedFacts, findings: &mut StepFindings) {
+        let id = self.id();
+        let term = self.term();
+        let commit = self.commit();
+
+        // The leader's own copy counts, too.
+        let has_entry = |peer: &NodeId| facts.matched.get(peer).is_some_and(|matched| *matched >= commit);
+        let copies = 1 + self.state.peers().filter(has_entry).count();
+        let configuration = self.state.configuration();
+        let voters = configuration.voters.len();
+        let majority = configuration.majority();
+
         if copies < majority {
             let sentence = format!(
-                "{id} commits entry {commit}, but it knows only {copies} of {count} servers that have it"
+                "{id} commits entry {commit}, but it knows only {copies} of {voters} servers that have it"
             );
-            found.add(StepRule::CommitMajority, sentence);
-        } else if let Some(old) = self.state.log.term_at(commit).filter(|old| *old != term) {
+            findings.add(StepRule::CommitMajority, sentence);
+        } else if let Some(entry_term) = self.state.log.term_at(commit)
+            && entry_term != term
+        {
             let sentence = format!(
-                "{id} commits entry {commit} of term {old} in term {term}, because {copies} of {count} servers have it"
+                "{id} commits entry {commit} of term {entry_term} in term {term}, because {copies} of {voters} servers have it"
             );
-            found.add(StepRule::CommitOwnTerm, sentence);
+            findings.add(StepRule::CommitOwnTerm, sentence);
         }
     }
 }

@@ -17,19 +17,22 @@ struct DurableStateView<'a> {
 }
 
 impl ProgramStepUnderReview<'_> {
-    pub(super) fn check_messages(&self, evidence: &mut ServerObservedFacts, found: &mut StepFindings) {
-        self.check_saved(found);
-        self.check_timer(found);
+    /// Checks the messages of the answer, and adds its requests to `facts`.
+    pub(super) fn check_messages(&self, facts: &mut ServerObservedFacts, findings: &mut StepFindings) {
+        self.check_saved_before_sending(findings);
+        self.check_election_timer_restart(findings);
+
         let requests = self
             .answer
             .send
             .iter()
             .filter(|message| message.reply_to.is_none());
-        for (place, message) in (1..).zip(requests) {
+        for (ordinal, message) in (1..).zip(requests) {
             let to = message.to;
             match &message.rpc {
+                // A program with threads can still send a request of an earlier term.
                 rpc if self.has_clock() && rpc.term() < self.term() => {}
-                Rpc::RequestVote { term, last, .. } => self.check_candidacy(to, *term, *last, found),
+                Rpc::RequestVote { term, last, .. } => self.check_vote_request(to, *term, *last, findings),
                 Rpc::AppendEntries {
                     term,
                     previous,
@@ -37,11 +40,16 @@ impl ProgramStepUnderReview<'_> {
                     commit,
                     ..
                 } => {
-                    self.check_entries((to, *term), (*previous, entries, *commit), found);
-                    let round = Round::new(self.state.rounds + place);
-                    let refused = evidence.note_request(to, round, previous.index);
-                    if let Some(refused) = refused.filter(|_| !entries.is_empty() && !self.has_clock()) {
-                        found.add(
+                    self.check_append_request(to, *term, (*previous, entries, *commit), findings);
+
+                    // The request gets this round when it is translated, after the review.
+                    let round = Round::new(self.state.last_round + ordinal);
+                    let refused = facts.observe_sent_entries(to, round, previous.index);
+                    if let Some(refused) = refused
+                        && !entries.is_empty()
+                        && !self.has_clock()
+                    {
+                        findings.add(
                             StepRule::DecreaseNextIndex,
                             format!(
                                 "{} sends entries from {} on to {to}, but {to} has refused those after {refused}",
@@ -52,7 +60,7 @@ impl ProgramStepUnderReview<'_> {
                     }
                 }
                 // The snapshot itself was compared with the one that the program got.
-                Rpc::InstallSnapshot { last, .. } => evidence.note_snapshot(to, last.index),
+                Rpc::InstallSnapshot { last, .. } => facts.observe_sent_snapshot(to, last.index),
                 Rpc::RequestVoteResponse { .. }
                 | Rpc::AppendEntriesResponse { .. }
                 | Rpc::InstallSnapshotResponse { .. } => {}
@@ -60,9 +68,16 @@ impl ProgramStepUnderReview<'_> {
         }
     }
 
-    /// Checks that a candidate describes its own log.
-    fn check_candidacy(&self, to: NodeId, term: Term, last: LogPosition, found: &mut StepFindings) {
-        let (id, own) = (self.id(), self.state.log.last_position());
+    /// Checks that a candidate's request has its real term and last entry.
+    fn check_vote_request(
+        &self,
+        to: NodeId,
+        term: Term,
+        claimed_last: LogPosition,
+        findings: &mut StepFindings,
+    ) {
+        let id = self.id();
+        let actual_last = self.state.log.last_position();
         if self.role() != RoleName::Candidate {
             return;
         }
@@ -71,30 +86,35 @@ impl ProgramStepUnderReview<'_> {
                 "{id} asks {to} for a vote in term {term}, but is in term {}",
                 self.term()
             );
-            found.add(StepRule::RequestMatchesLog, sentence);
-        } else if last != own {
-            let sentence =
-                format!("{id} tells {to} that its last entry is {last}, but its log ends with {own}");
-            found.add(StepRule::RequestMatchesLog, sentence);
+            findings.add(StepRule::RequestMatchesLog, sentence);
+        } else if claimed_last != actual_last {
+            let sentence = format!(
+                "{id} tells {to} that its last entry is {claimed_last}, but its log ends with {actual_last}"
+            );
+            findings.add(StepRule::RequestMatchesLog, sentence);
         }
     }
 
-    /// Checks that only leaders send entries, and as they are in their log.
-    fn check_entries(
+    /// Checks that only a leader sends `AppendEntries`, and that the request agrees with its term, log and
+    /// commit index.
+    fn check_append_request(
         &self,
-        (to, term): (NodeId, Term),
-        (previous, entries, commit): (LogPosition, &Entries, LogIndex),
-        found: &mut StepFindings,
+        to: NodeId,
+        term: Term,
+        (previous, entries, leader_commit): (LogPosition, &Entries, LogIndex),
+        findings: &mut StepFindings,
     ) {
-        let (id, log) = (self.id(), &self.state.log);
+        let id = self.id();
+        let log = &self.state.log;
         if self.role() != RoleName::Leader {
             if self.before.role != RoleName::Leader {
                 let sentence = format!("{id} sends AppendEntries to {to}, but does not lead term {term}");
-                found.add(StepRule::OnlyLeadersAppend, sentence);
+                findings.add(StepRule::OnlyLeadersAppend, sentence);
             }
             return;
         }
-        let own = log.term_at(previous.index);
+
+        let previous_term = log.term_at(previous.index);
         let sentence = if term != self.term() {
             format!(
                 "{id} sends AppendEntries with term {term}, but leads term {}",
@@ -106,28 +126,28 @@ impl ProgramStepUnderReview<'_> {
                 "{id} sends entries after {} to {to}, but its log ends with {last}",
                 previous.index
             )
-        } else if own.is_some_and(|own| own != previous.term) {
+        } else if previous_term.is_some_and(|term| term != previous.term) {
             format!(
                 "{id} tells {to} that entry {previous} precedes the new ones, but in its log that entry has term {}",
-                own.unwrap_or_default()
+                previous_term.unwrap_or_default()
             )
         } else if let Some((index, _)) = entries
             .iter()
             .filter(|(index, _)| *index > log.base().index)
-            .find(|(index, entry)| log.entry(*index).is_none_or(|own| own != *entry))
+            .find(|(index, entry)| log.entry(*index).is_none_or(|stored| stored != *entry))
         {
             format!("{id} sends entry {index} to {to}, but its log does not have this entry there")
-        } else if commit > self.commit().max(self.before.commit) {
-            let own = self.commit();
-            format!("{id} sends leaderCommit {commit}, but its commitIndex is {own}")
+        } else if leader_commit > self.commit().max(self.before.commit) {
+            let commit_index = self.commit();
+            format!("{id} sends leaderCommit {leader_commit}, but its commitIndex is {commit_index}")
         } else {
             return;
         };
-        found.add(StepRule::RequestMatchesLog, sentence);
+        findings.add(StepRule::RequestMatchesLog, sentence);
     }
 
     /// Checks that everything is saved that the messages depend on.
-    fn check_saved(&self, found: &mut StepFindings) {
+    fn check_saved_before_sending(&self, findings: &mut StepFindings) {
         if self.answer.save.is_some() {
             return;
         }
@@ -136,40 +156,48 @@ impl ProgramStepUnderReview<'_> {
             ballot: state.ballot,
             log: Some(&state.log),
         });
+
+        // Every message depends on its term, and some depend on a vote.
         for message in &self.answer.send {
-            let (to, term) = (message.to, message.rpc.term());
-            let what = if term > saved.ballot.term && term == self.term() {
+            let to = message.to;
+            let term = message.rpc.term();
+            let unsaved = if term > saved.ballot.term && term == self.term() {
                 format!("term {term}")
-            } else if let Some(vote) = self.vote_in(&message.rpc, to)
+            } else if let Some(vote) = self.required_vote(&message.rpc, to)
                 && saved.ballot.vote != Some(vote)
             {
                 format!("its vote for {vote} in term {term}")
             } else {
                 continue;
             };
-            let (id, name) = (self.id(), message.rpc.name());
-            let sentence = format!("{id} sends {name} to {to}, but has not saved {what}");
-            return found.add(StepRule::SaveBeforeSending, sentence);
+            let id = self.id();
+            let name = message.rpc.name();
+            let sentence = format!("{id} sends {name} to {to}, but has not saved {unsaved}");
+            return findings.add(StepRule::SaveBeforeSending, sentence);
         }
+
+        // A successful response also depends on the entries that it confirms.
         for ProgramRpcResponse { message, request, .. } in self.responses() {
             let (Rpc::AppendEntriesResponse { success: true, .. }, Message::AppendEntries(append)) =
                 (&message.rpc, &request.message)
             else {
                 continue;
             };
-            let (last, log) = (append.last_index(), &self.state.log);
-            let on_disk = saved.log.and_then(|log| log.term_at(last)).unwrap_or_default();
-            if log.term_at(last).is_some_and(|term| term != on_disk) {
-                let (id, to) = (self.id(), message.to);
+            let last = append.last_index();
+            let log = &self.state.log;
+            let saved_term = saved.log.and_then(|log| log.term_at(last)).unwrap_or_default();
+            if log.term_at(last).is_some_and(|term| term != saved_term) {
+                let id = self.id();
+                let to = message.to;
                 let sentence =
                     format!("{id} confirms the entries up to {last} to {to}, but has not saved them");
-                return found.add(StepRule::SaveBeforeSending, sentence);
+                return findings.add(StepRule::SaveBeforeSending, sentence);
             }
         }
     }
 
     /// Returns the vote in the current term that a message depends on.
-    fn vote_in(&self, rpc: &Rpc, to: NodeId) -> Option<NodeId> {
+    fn required_vote(&self, rpc: &Rpc, to: NodeId) -> Option<NodeId> {
         match rpc {
             Rpc::RequestVote { term, .. } if *term == self.term() => Some(self.id()),
             Rpc::RequestVoteResponse { term, vote_granted } if *vote_granted && *term == self.term() => {
@@ -181,31 +209,36 @@ impl ProgramStepUnderReview<'_> {
 
     /// Checks that a refusal or a command does not restart the election timer. With a new term a server
     /// may restart it, as many implementations do.
-    fn check_timer(&self, found: &mut StepFindings) {
-        let has_changed = self.before.ballot != self.state.ballot || self.before.role != self.role();
+    fn check_election_timer_restart(&self, findings: &mut StepFindings) {
+        let has_new_ballot_or_role =
+            self.before.ballot != self.state.ballot || self.before.role != self.role();
         let is_restarted = self.answer.election == Some(TimerChange::Restart);
-        if has_changed || !is_restarted || self.role() == RoleName::Leader {
+        if has_new_ballot_or_role || !is_restarted || self.role() == RoleName::Leader {
             return;
         }
+
         if matches!(self.event, ProgramEvent::Propose { .. }) {
             let sentence = format!("{} restarts its election timer for a client's command", self.id());
-            return found.add(StepRule::RestartTimer, sentence);
+            return findings.add(StepRule::RestartTimer, sentence);
         }
+
         let Some(envelope) = self.received else { return };
-        let (id, from, theirs) = (self.id(), envelope.from, envelope.term);
+        let id = self.id();
+        let from = envelope.from;
+        let sender_term = envelope.term;
         let sentence = match &envelope.message {
-            Message::RequestVote(_) if self.vote() != Some(from) || theirs < self.term() => {
+            Message::RequestVote(_) if self.vote() != Some(from) || sender_term < self.term() => {
                 format!("{id} restarts its election timer, but has not voted for {from}")
             }
             Message::RequestVoteResponse(response) if *response != RequestVoteResponse::Granted => {
                 format!("{id} restarts its election timer because {from} refuses its vote")
             }
-            Message::AppendEntries(_) if theirs < self.term() => format!(
-                "{id} restarts its election timer for {from}, whose term {theirs} is over: {id} is in term {}",
+            Message::AppendEntries(_) if sender_term < self.term() => format!(
+                "{id} restarts its election timer for {from}, whose term {sender_term} is over: {id} is in term {}",
                 self.term()
             ),
             _ => return,
         };
-        found.add(StepRule::RestartTimer, sentence);
+        findings.add(StepRule::RestartTimer, sentence);
     }
 }

@@ -23,11 +23,17 @@ const ENTRIES_MAX: u64 = 2_000;
 /// A freedom that the paper leaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum AllowedDeviation {
+    /// The program starts no election at a timeout.
     LongerTimeout,
+    /// A new leader adds no no-op entry.
     NoNoop,
+    /// A follower refuses entries without `conflictIndex`.
     NoHint,
+    /// The program does not respond to a request at once.
     NoResponse,
+    /// The program sends nothing, but our algorithm does.
     EntriesLater,
+    /// The program's commit index is behind ours.
     CommitLater,
     Other,
 }
@@ -38,16 +44,17 @@ pub(super) struct ReferenceStep {
     output: Output,
 }
 
-/// Takes the step. Returns `None` if our algorithm can't reach the program's state, or if the log
-/// is long. The rules of Figure 2 are checked all the same.
-pub(super) fn take(
+/// Lets our algorithm take the step. Returns `None` if our algorithm can't reach the program's state, or if
+/// the log is long. The rules of Figure 2 are still checked then.
+pub(super) fn take_same_step(
     step: &ProgramStepUnderReview<'_>,
-    evidence: &ServerObservedFacts,
+    facts: &ServerObservedFacts,
 ) -> Option<ReferenceStep> {
     let log = &step.before.log;
     if log.last_index().number() - log.base().index.number() > ENTRIES_MAX {
         return None;
     }
+
     let input = match (step.event, step.received) {
         (ProgramEvent::ElectionTimeout, _) => Input::ElectionTimeout,
         (ProgramEvent::HeartbeatTimeout, _) => Input::HeartbeatTimeout,
@@ -58,18 +65,18 @@ pub(super) fn take(
         (_, Some(envelope)) => Input::Receive(Inbound::received(envelope.clone())),
         (_, None) => return None,
     };
-    let mut raft = Raft::resume(settings(step.id()), state(step, evidence)).ok()?;
+    let mut raft = Raft::resume(reference_settings(step.id()), state_before_event(step, facts)).ok()?;
     // A wrong program can reach a state that our algorithm does not expect.
-    let taken = catch_unwind(AssertUnwindSafe(|| {
+    let result = catch_unwind(AssertUnwindSafe(|| {
         let mut output = Output::default();
         raft.step(LocalTime::default(), input, &mut NoopObserver, &mut output);
         output
     }));
-    let output = taken.ok()?;
+    let output = result.ok()?;
     Some(ReferenceStep { raft, output })
 }
 
-fn settings(id: NodeId) -> Settings {
+fn reference_settings(id: NodeId) -> Settings {
     Settings {
         id,
         incarnation: Incarnation::new(1),
@@ -85,11 +92,12 @@ fn settings(id: NodeId) -> Settings {
 }
 
 /// Returns the program's state before the event as a state of our algorithm.
-fn state(step: &ProgramStepUnderReview<'_>, evidence: &ServerObservedFacts) -> State {
+fn state_before_event(step: &ProgramStepUnderReview<'_>, facts: &ServerObservedFacts) -> State {
     let before = step.before;
     let last = before.log.last_index();
-    let mut granted = evidence.votes.clone();
+    let mut granted = facts.votes.clone();
     granted.insert(step.id());
+
     let role = match before.role {
         RoleName::Follower => Role::Follower(Follower {
             leader: before.leader,
@@ -100,8 +108,8 @@ fn state(step: &ProgramStepUnderReview<'_>, evidence: &ServerObservedFacts) -> S
             ..Candidate::default()
         }),
         RoleName::Leader => {
-            let peers = step.state.others().map(|peer| {
-                let matched = evidence.matched.get(&peer).copied().unwrap_or_default();
+            let peers = step.state.peers().map(|peer| {
+                let matched = facts.matched.get(&peer).copied().unwrap_or_default();
                 let progress = Progress {
                     matched: matched.min(last),
                     next: last.next(),
@@ -118,7 +126,7 @@ fn state(step: &ProgramStepUnderReview<'_>, evidence: &ServerObservedFacts) -> S
             Role::Leader(Leader {
                 peers: peers.collect::<NodeMap<_>>(),
                 reading: Reading {
-                    round: Round::new(step.state.rounds),
+                    round: Round::new(step.state.last_round),
                     ..Reading::default()
                 },
                 uncommitted: before.log.weight_between(before.commit, last),
@@ -126,6 +134,7 @@ fn state(step: &ProgramStepUnderReview<'_>, evidence: &ServerObservedFacts) -> S
             })
         }
     };
+
     State {
         persistent: Persistent {
             metadata: Metadata {
@@ -147,7 +156,7 @@ fn state(step: &ProgramStepUnderReview<'_>, evidence: &ServerObservedFacts) -> S
 
 impl ReferenceStep {
     /// True if the program has the same state and gives the same answer.
-    pub(super) fn is_same(&self, step: &ProgramStepUnderReview<'_>) -> bool {
+    pub(super) fn matches_program(&self, step: &ProgramStepUnderReview<'_>) -> bool {
         let state = self.raft.state();
         let metadata = state.persistent.metadata;
         let ballot = Ballot {
@@ -157,30 +166,33 @@ impl ReferenceStep {
         ballot == step.state.ballot
             && state.role.name() == step.role()
             && state.volatile.commit == step.commit()
-            && is_same_change(self.output.write.as_ref(), step.change)
-            && self.is_same_answer(step)
+            && is_same_log_change(self.output.write.as_ref(), step.change)
+            && self.has_same_response(step)
     }
 
-    fn is_same_answer(&self, step: &ProgramStepUnderReview<'_>) -> bool {
+    /// True if the program at once grants or refuses a received request as our algorithm does. Also true if
+    /// the event is no `RequestVote` or `AppendEntries`.
+    fn has_same_response(&self, step: &ProgramStepUnderReview<'_>) -> bool {
         let Some(envelope) = step.received else {
             return true;
         };
         let state = self.raft.state();
         let is_current = envelope.term == state.persistent.metadata.term;
-        let ours = match &envelope.message {
+        let we_accept = match &envelope.message {
             Message::RequestVote(_) => is_current && state.persistent.metadata.vote == Some(envelope.from),
             Message::AppendEntries(request) => {
-                let own = state.persistent.log.term_at(request.previous.index);
-                is_current && own == Some(request.previous.term)
+                let previous_term = state.persistent.log.term_at(request.previous.index);
+                is_current && previous_term == Some(request.previous.term)
             }
             _ => return true,
         };
-        let mut immediate = step.responses().filter(|response| response.is_immediate);
-        immediate
+
+        let mut immediate_responses = step.responses().filter(|response| response.is_immediate);
+        immediate_responses
             .next()
             .is_some_and(|response| match response.message.rpc {
-                Rpc::RequestVoteResponse { vote_granted, .. } => vote_granted == ours,
-                Rpc::AppendEntriesResponse { success, .. } => success == ours,
+                Rpc::RequestVoteResponse { vote_granted, .. } => vote_granted == we_accept,
+                Rpc::AppendEntriesResponse { success, .. } => success == we_accept,
                 Rpc::RequestVote { .. }
                 | Rpc::AppendEntries { .. }
                 | Rpc::InstallSnapshot { .. }
@@ -189,7 +201,7 @@ impl ReferenceStep {
     }
 
     /// Describes a difference that the paper allows. Returns `None` if the steps are equal.
-    pub(super) fn difference(
+    pub(super) fn allowed_difference(
         &self,
         step: &ProgramStepUnderReview<'_>,
     ) -> Option<(StepDeviationKind, Difference)> {
@@ -203,7 +215,7 @@ impl ReferenceStep {
                 format!("{id} waits longer before it starts an election. Our algorithm starts one now"),
             )
         } else if step.role() == RoleName::Leader
-            && self.has_noop()
+            && self.has_appended_noop()
             && step.change.is_none_or(|change| change.append.is_empty())
         {
             (
@@ -241,7 +253,7 @@ impl ReferenceStep {
                 AllowedDeviation::EntriesLater,
                 format!("{id} sends nothing now. Our algorithm sends new entries at once"),
             )
-        } else if !self.is_same(step) {
+        } else if !self.matches_program(step) {
             (
                 AllowedDeviation::Other,
                 format!(
@@ -252,6 +264,7 @@ impl ReferenceStep {
         } else {
             return None;
         };
+
         let difference = Difference {
             broken: None,
             sentence,
@@ -259,7 +272,7 @@ impl ReferenceStep {
         Some((StepDeviationKind::Allowed(deviation), difference))
     }
 
-    /// Names what is not the same as after our step.
+    /// Names the first part of the program's result that differs from ours.
     fn differing_part(&self, step: &ProgramStepUnderReview<'_>) -> &'static str {
         let state = self.raft.state();
         let metadata = state.persistent.metadata;
@@ -271,7 +284,7 @@ impl ReferenceStep {
             "role"
         } else if state.volatile.commit != step.commit() {
             "commitIndex"
-        } else if !is_same_change(self.output.write.as_ref(), step.change) {
+        } else if !is_same_log_change(self.output.write.as_ref(), step.change) {
             "log"
         } else {
             "response"
@@ -279,7 +292,7 @@ impl ReferenceStep {
     }
 
     /// True if our algorithm added an entry without a command.
-    fn has_noop(&self) -> bool {
+    fn has_appended_noop(&self) -> bool {
         let write = self.output.write.as_ref();
         write.is_some_and(|write| {
             write
@@ -291,13 +304,13 @@ impl ReferenceStep {
 }
 
 /// True if both changed the log in the same way.
-fn is_same_change(ours: Option<&Write>, theirs: Option<&Write>) -> bool {
-    let of = |write: Option<&Write>| {
+fn is_same_log_change(reference: Option<&Write>, program: Option<&Write>) -> bool {
+    let log_change = |write: Option<&Write>| {
         let truncate: Option<LogIndex> = write.and_then(|write| write.truncate);
         let append = write.map(|write| write.append.clone());
         (truncate, append.filter(|append| !append.is_empty()))
     };
-    of(ours) == of(theirs)
+    log_change(reference) == log_change(program)
 }
 
 /// True if the program refuses entries without the optional hint.
