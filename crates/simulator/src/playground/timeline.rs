@@ -45,10 +45,10 @@ pub trait Rewind {
     /// Lets time continue after a violation.
     fn go_on(&mut self);
 
-    /// Returns the number of records so far. It measures how long a replay takes.
+    /// Returns the number of trace records so far. It estimates how long a replay takes.
     fn happened(&self) -> u64;
 
-    /// Returns the number of records so far to which the user can go.
+    /// Returns the number of records so far that the user can jump to. [`Timeline::go_past`] counts these.
     fn told(&mut self) -> u64;
 
     /// Executes the next event. Returns false if no event is scheduled, or if a violation has
@@ -108,7 +108,7 @@ pub struct Moment {
     pub commands: usize,
 }
 
-/// Number of events after which a long run asks whether to continue.
+/// Number of events after which a long run calls [`Rewind::goes_on`].
 pub const PORTION: u32 = 1_000;
 
 /// A moment of a branch that can be restored without a replay.
@@ -138,9 +138,9 @@ pub struct Timeline<C> {
     /// Position of the current branch in `branches`.
     current: usize,
     /// Number of the branch's commands that the world has executed.
-    done: usize,
-    /// Number of branches created so far, including forgotten ones.
-    named: u32,
+    executed_commands: usize,
+    /// Number of forks so far, including removed branches. It numbers the branches.
+    forks: u32,
 }
 
 impl<C> Timeline<C> {
@@ -151,20 +151,20 @@ impl<C> Timeline<C> {
 
     /// Like [`new`](Self::new), with another minimum number of records between two checkpoints.
     pub fn spaced<W: Rewind<Checkpoint = C>>(world: &mut W, spacing: u64) -> Self {
-        let begun = moment(world, 0);
+        let beginning = current_moment(world, 0);
         let mut timeline = Self {
-            branches: vec![Branch::first_run(begun, spacing)],
+            branches: vec![Branch::first_run(beginning, spacing)],
             current: 0,
-            done: 0,
-            named: 0,
+            executed_commands: 0,
+            forks: 0,
         };
-        timeline.add_checkpoint(world, begun);
+        timeline.add_checkpoint(world, beginning);
         timeline
     }
 
     /// Returns the current moment.
     pub fn here<W: Rewind<Checkpoint = C>>(&self, world: &W) -> Moment {
-        moment(world, self.done)
+        current_moment(world, self.executed_commands)
     }
 
     /// Returns the latest moment that the current branch has reached.
@@ -194,17 +194,17 @@ impl<C> Timeline<C> {
 
     /// Returns the commands executed so far, oldest first.
     pub fn commands(&self) -> &[TimedCommand] {
-        &self.branch().commands[..self.done]
+        &self.branch().commands[..self.executed_commands]
     }
 
     /// Returns the next command that a replay executes, or `None` after the last.
     pub fn next_command(&self) -> Option<&TimedCommand> {
-        self.branch().commands.get(self.done)
+        self.branch().commands.get(self.executed_commands)
     }
 
     /// Returns the number of checkpoints of the current branch.
     pub fn kept(&self) -> usize {
-        self.branch().kept.len()
+        self.branch().checkpoints.len()
     }
 
     /// Records a command that the world has just executed at the moment `given`. If later moments
@@ -215,13 +215,14 @@ impl<C> Timeline<C> {
         given: Moment,
         command: Command,
     ) -> Option<BranchId> {
-        let left = (given < self.end()).then(|| self.fork(given));
+        let previous_branch = (given < self.end()).then(|| self.fork(given));
+
         let Moment { at, after, .. } = given;
         let branch = &mut self.branches[self.current];
         branch.commands.push(TimedCommand { at, after, command });
-        self.done += 1;
-        self.reached(world);
-        left
+        self.executed_commands += 1;
+        self.record_progress(world);
+        previous_branch
     }
 
     /// Begins a new branch at the current moment if later moments are known, and returns the
@@ -233,81 +234,83 @@ impl<C> Timeline<C> {
 
     /// Begins a new branch at the current moment, and returns the previous one.
     fn fork(&mut self, here: Moment) -> BranchId {
-        let left = self.branch().id;
-        self.named += 1;
-        let fork = self.branch().fork(BranchId(self.named), here, self.done);
+        let previous_branch = self.branch().id;
+        self.forks += 1;
+        let fork = self
+            .branch()
+            .fork(BranchId(self.forks), here, self.executed_commands);
         self.branches.push(fork);
         self.current = self.branches.len() - 1;
-        self.forget_branches();
-        left
+        self.remove_excess_branch();
+        previous_branch
     }
 
     /// If there are too many branches, removes the oldest one from which no other branch began.
-    fn forget_branches(&mut self) {
+    fn remove_excess_branch(&mut self) {
         if self.branches.len() <= Branch::<C>::BRANCHES_MAX {
             return;
         }
-        let is_needed = |place: usize| {
-            let id = self.branches[place].id;
-            place == self.current
-                || self
-                    .branches
-                    .iter()
-                    .any(|other| other.from.is_some_and(|(from, _)| from == id))
+
+        let is_parent = |id: BranchId| {
+            let mut branches = self.branches.iter();
+            branches.any(|branch| branch.from.is_some_and(|(parent, _)| parent == id))
         };
+        let is_needed = |place: usize| place == self.current || is_parent(self.branches[place].id);
+        // The first run, at position 0, is never removed.
         if let Some(place) = (1..self.branches.len()).find(|place| !is_needed(*place)) {
             self.branches.remove(place);
-            self.current -= usize::from(place < self.current);
+            if place < self.current {
+                self.current -= 1;
+            }
         }
     }
 
     /// Executes the next event, or the next known command if it comes first. Returns false if there
     /// is neither, or if a violation has stopped time.
     pub fn step<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W) -> bool {
-        if let Some((at, after)) = self.next_command().map(|next| (next.at, next.after)) {
-            let is_next = match world.next_event_at() {
-                Some(event) if event == at && world.now() == at => world.carried_out() >= after,
-                Some(event) if event == at => after == 0,
-                Some(event) => event > at,
-                None => true,
-            };
-            if is_next && !world.is_halted() || (world.now(), world.carried_out()) == (at, after) {
+        if let Some(&TimedCommand { at, after, .. }) = self.next_command() {
+            // A command that is due at this very moment is repeated even if a violation has stopped time.
+            let is_next = precedes_next_event(world, at, after) && !world.is_halted();
+            if is_next || (world.now(), world.carried_out()) == (at, after) {
                 world.run_into(at, after);
-                let is_there = (world.now(), world.carried_out()) >= (at, after);
-                if is_there {
-                    self.repeat(world);
+                let has_arrived = has_reached(world, at, after);
+                if has_arrived {
+                    self.repeat_next_command(world);
                 }
-                self.reached(world);
-                return is_there;
+                self.record_progress(world);
+                return has_arrived;
             }
         }
+
         let has_stepped = world.step();
-        self.reached(world);
+        self.record_progress(world);
         has_stepped
     }
 
     /// Runs to a time and repeats the known commands on the way. Stops early at a violation, or if
     /// [`Rewind::goes_on`] returns false.
     pub fn run_until<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, until: VirtualTime) {
-        while let Some((at, after)) = self.next_command().map(|next| (next.at, next.after)) {
+        while let Some(&TimedCommand { at, after, .. }) = self.next_command() {
             if at > until {
                 break;
             }
-            if !run_in_portions(world, at, after) || (world.now(), world.carried_out()) < (at, after) {
-                return self.reached(world);
+            let was_stopped = !run_in_portions(world, at, after);
+            if was_stopped || !has_reached(world, at, after) {
+                return self.record_progress(world);
             }
-            self.repeat(world);
+            self.repeat_next_command(world);
         }
+
         if run_in_portions(world, until, u32::MAX) {
             world.run_until(until);
         }
-        self.reached(world);
+        self.record_progress(world);
     }
 
     /// Runs to a moment beyond the end of the branch.
     pub fn run_into<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, time: VirtualTime, events: u32) {
         world.run_into(time, events);
-        self.reached(world);
+        self.record_progress(world);
     }
 
     /// Returns a point to which [`return_to_point`](Self::return_to_point) can go, or `None` if the
@@ -326,25 +329,28 @@ impl<C> Timeline<C> {
         world: &mut W,
         point: &ReturnPoint<C>,
     ) -> bool {
-        let found = self.branches.iter().position(|branch| branch.id == point.branch);
-        let Some(found) = found else { return false };
+        let Some(place) = self.branches.iter().position(|branch| branch.id == point.branch) else {
+            return false;
+        };
+
         let has_returned = run_inline(world, |world| world.return_to(&point.checkpoint));
         if has_returned {
-            self.current = found;
-            self.done = point.moment.commands;
+            self.current = place;
+            self.executed_commands = point.moment.commands;
         }
         has_returned
     }
 
-    fn repeat<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W) {
-        if let Some(next) = self.branches[self.current].commands.get(self.done) {
+    /// Repeats the next known command of the branch, if there is one.
+    fn repeat_next_command<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W) {
+        if let Some(next) = self.branches[self.current].commands.get(self.executed_commands) {
             world.repeat(&next.command);
-            self.done += 1;
+            self.executed_commands += 1;
         }
     }
 
     /// Updates the end of the branch, and takes a checkpoint if one is needed.
-    fn reached<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W) {
+    fn record_progress<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W) {
         let here = self.here(world);
         let branch = &mut self.branches[self.current];
         branch.end = branch.end.max(here);
@@ -371,12 +377,16 @@ impl<C> Timeline<C> {
     pub fn go_to<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, goal: Moment) -> bool {
         let goal = goal.clamp(self.beginning(), self.end());
         let here = self.here(world);
-        let Some(kept) = self.branch().checkpoint_before(|kept| kept.moment <= goal) else {
+        let Some(saved) = self.branch().checkpoint_before(|saved| saved.moment <= goal) else {
             return false;
         };
         run_inline(world, |world| {
-            if (here > goal || here < kept.moment) && !self.return_to(world, &kept) {
-                return false;
+            // Between the checkpoint and the goal, the world can replay from where it is.
+            if here > goal || here < saved.moment {
+                let is_restored = self.restore_checkpoint(world, &saved);
+                if !is_restored {
+                    return false;
+                }
             }
             self.replay(world, goal)
         })
@@ -387,13 +397,17 @@ impl<C> Timeline<C> {
     /// stopped.
     pub fn go_past<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, told: u64) -> bool {
         let here = self.here(world);
-        let Some(kept) = self.checkpoint_for(told) else {
+        let Some(saved) = self.checkpoint_before_record(told) else {
             return false;
         };
         run_inline(world, |world| {
-            if (world.told() > told || here < kept.moment) && !self.return_to(world, &kept) {
-                return false;
+            if world.told() > told || here < saved.moment {
+                let is_restored = self.restore_checkpoint(world, &saved);
+                if !is_restored {
+                    return false;
+                }
             }
+
             let mut events: u32 = 0;
             while world.told() <= told && self.is_past(world) {
                 events += 1;
@@ -403,9 +417,9 @@ impl<C> Timeline<C> {
                 if world.is_halted() {
                     world.go_on();
                 }
-                if world.next_event_at().is_some_and(|at| at <= self.end().at)
-                    || self.next_command().is_some()
-                {
+
+                let has_event_before_end = world.next_event_at().is_some_and(|at| at <= self.end().at);
+                if has_event_before_end || self.next_command().is_some() {
                     self.step(world);
                 } else {
                     self.run_until(world, self.end().at);
@@ -422,45 +436,51 @@ impl<C> Timeline<C> {
         let Some(place) = self.branches.iter().position(|branch| branch.id == id) else {
             return false;
         };
-        let Some(kept) = self.branches[place].checkpoint_before(|_| true) else {
+        let Some(saved) = self.branches[place].checkpoint_before(|_| true) else {
             return false;
         };
         run_inline(world, |world| {
-            if !world.return_to(&kept.checkpoint) {
+            if !world.return_to(&saved.checkpoint) {
                 return false;
             }
             self.current = place;
-            self.done = kept.moment.commands;
+            self.executed_commands = saved.moment.commands;
             self.replay(world, self.end());
             true
         })
     }
 
-    /// Records before the first checkpoint belong to the beginning.
-    fn checkpoint_for(&self, told: u64) -> Option<TimelineCheckpoint<C>> {
-        let kept = self.branch().checkpoint_before(|kept| kept.told <= told);
-        kept.or_else(|| self.branch().kept.first().cloned())
+    /// Returns the last checkpoint with up to `told` records. For an earlier record, returns the first
+    /// checkpoint.
+    fn checkpoint_before_record(&self, told: u64) -> Option<TimelineCheckpoint<C>> {
+        let saved = self.branch().checkpoint_before(|saved| saved.told <= told);
+        saved.or_else(|| self.branch().checkpoints.first().cloned())
     }
 
-    fn return_to<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, kept: &TimelineCheckpoint<C>) -> bool {
-        let has_returned = world.return_to(&kept.checkpoint);
+    /// Restores a checkpoint of the current branch. Returns false if that is impossible.
+    fn restore_checkpoint<W: Rewind<Checkpoint = C>>(
+        &mut self,
+        world: &mut W,
+        saved: &TimelineCheckpoint<C>,
+    ) -> bool {
+        let has_returned = world.return_to(&saved.checkpoint);
         if has_returned {
-            self.done = kept.moment.commands;
+            self.executed_commands = saved.moment.commands;
         }
         has_returned
     }
 
     /// Replays the branch up to a known moment. Returns false if the replay was stopped.
     fn replay<W: Rewind<Checkpoint = C>>(&mut self, world: &mut W, goal: Moment) -> bool {
-        while self.done < goal.commands
-            && let Some((at, after)) = self.next_command().map(|next| (next.at, next.after))
+        while self.executed_commands < goal.commands
+            && let Some(&TimedCommand { at, after, .. }) = self.next_command()
         {
-            if !reach(world, at, after) {
+            if !replay_to(world, at, after) {
                 return false;
             }
-            self.repeat(world);
+            self.repeat_next_command(world);
         }
-        reach(world, goal.at, goal.after)
+        replay_to(world, goal.at, goal.after)
     }
 }
 
@@ -468,34 +488,50 @@ impl<C> Timeline<C> {
 /// `stops_short`, the world stops just before the event or the command that makes the record.
 pub fn send_past<W: Rewind>(
     timeline: &mut Timeline<W::Checkpoint>,
-    other: &mut W,
+    world: &mut W,
     told: u64,
     stops_short: bool,
 ) -> bool {
-    let Some(kept) = timeline.checkpoint_for(told) else {
+    let Some(saved) = timeline.checkpoint_before_record(told) else {
         return false;
     };
 
-    let done = timeline.done;
-    let mut has_arrived = timeline.return_to(other, &kept) && timeline.go_past(other, told);
+    let executed_commands = timeline.executed_commands;
+    let mut has_arrived = timeline.restore_checkpoint(world, &saved) && timeline.go_past(world, told);
     if has_arrived && stops_short {
-        let mut before = timeline.here(other);
+        // Go back by one command if the last thing that happened was a command, and otherwise by one event.
+        let mut before = timeline.here(world);
         match timeline.commands().last() {
             Some(last) if (last.at, last.after) == (before.at, before.after) => before.commands -= 1,
             Some(_) | None => before.after = before.after.saturating_sub(1),
         }
-        has_arrived = timeline.go_to(other, before);
+        has_arrived = timeline.go_to(world, before);
     }
 
-    timeline.done = done;
+    timeline.executed_commands = executed_commands;
     has_arrived
 }
 
-fn moment<W: Rewind>(world: &W, commands: usize) -> Moment {
+fn current_moment<W: Rewind>(world: &W, commands: usize) -> Moment {
     Moment {
         at: world.now(),
         after: world.carried_out(),
         commands,
+    }
+}
+
+/// True if the world has executed `after` events at the time `at`, or is further.
+fn has_reached<W: Rewind>(world: &W, at: VirtualTime, after: u32) -> bool {
+    (world.now(), world.carried_out()) >= (at, after)
+}
+
+/// True if a command that was given at the time `at`, after `after` events, comes before the next event.
+fn precedes_next_event<W: Rewind>(world: &W, at: VirtualTime, after: u32) -> bool {
+    match world.next_event_at() {
+        Some(event_at) if event_at == at && world.now() == at => world.carried_out() >= after,
+        Some(event_at) if event_at == at => after == 0,
+        Some(event_at) => event_at > at,
+        None => true,
     }
 }
 
@@ -512,11 +548,11 @@ fn run_inline<W: Rewind, T>(world: &mut W, action: impl FnOnce(&mut W) -> T) -> 
 /// Like [`Rewind::run_into`], but asks [`Rewind::goes_on`] after every portion of events. Returns
 /// false if it stopped the run.
 fn run_in_portions<W: Rewind>(world: &mut W, time: VirtualTime, events: u32) -> bool {
-    let mut carried_out: u32 = 0;
+    let mut events_in_portion: u32 = 0;
     while world.is_due_before(time, events) && world.step() {
-        carried_out += 1;
-        if carried_out.is_multiple_of(PORTION) {
-            carried_out = 0;
+        events_in_portion += 1;
+        if events_in_portion.is_multiple_of(PORTION) {
+            events_in_portion = 0;
             if !world.goes_on() {
                 return false;
             }
@@ -528,12 +564,12 @@ fn run_in_portions<W: Rewind>(world: &mut W, time: VirtualTime, events: u32) -> 
 
 /// Runs to a moment that this branch has reached before, and continues after every violation.
 /// Returns false if the run was stopped.
-fn reach<W: Rewind>(world: &mut W, at: VirtualTime, after: u32) -> bool {
+fn replay_to<W: Rewind>(world: &mut W, at: VirtualTime, after: u32) -> bool {
     loop {
         if !run_in_portions(world, at, after) {
             return false;
         }
-        if (world.now(), world.carried_out()) >= (at, after) || !world.is_halted() {
+        if has_reached(world, at, after) || !world.is_halted() {
             return true;
         }
         world.go_on();

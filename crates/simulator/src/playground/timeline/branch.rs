@@ -34,7 +34,8 @@ pub struct Branch<C> {
     pub(super) commands: Vec<TimedCommand>,
     /// Checkpoints in order of time. The ones before the branch began are shared with the branch
     /// from which it began.
-    pub(super) kept: Vec<TimelineCheckpoint<C>>,
+    pub(super) checkpoints: Vec<TimelineCheckpoint<C>>,
+    /// Minimum number of records between two checkpoints.
     spacing: u64,
 }
 
@@ -42,8 +43,11 @@ pub struct Branch<C> {
 #[derive(Debug)]
 pub(super) struct TimelineCheckpoint<C> {
     pub(super) moment: Moment,
+    /// The value of [`Rewind::happened`](super::Rewind::happened) at that moment.
     pub(super) happened: u64,
+    /// The value of [`Rewind::told`](super::Rewind::told) at that moment.
     pub(super) told: u64,
+    /// Approximate size in memory, in bytes.
     pub(super) weight: u64,
     pub(super) checkpoint: Arc<C>,
 }
@@ -62,7 +66,7 @@ impl<C> Branch<C> {
     pub(super) const BRANCHES_MAX: usize = 50;
     /// Maximum number of checkpoints in a branch.
     const CHECKPOINTS_MAX: usize = 128;
-    /// Minimum number of checkpoints. Fewer are never kept to save memory.
+    /// Up to this number of checkpoints, none are dropped to save memory.
     const CHECKPOINTS_MIN: usize = 8;
     /// Maximum memory of a branch's checkpoints, in bytes.
     const MEMORY_MAX: u64 = 48 << 20;
@@ -74,7 +78,7 @@ impl<C> Branch<C> {
             beginning,
             end: beginning,
             commands: Vec::new(),
-            kept: Vec::new(),
+            checkpoints: Vec::new(),
             spacing,
         }
     }
@@ -99,16 +103,19 @@ impl<C> Branch<C> {
         &self.commands
     }
 
-    /// Creates a branch that begins at a moment of this one.
-    pub(super) fn fork(&self, id: BranchId, here: Moment, done: usize) -> Self {
-        let kept = self.kept.iter().take_while(|kept| kept.moment <= here);
+    /// Creates a branch that begins at a moment of this one, and has its first `executed_commands` commands.
+    pub(super) fn fork(&self, id: BranchId, here: Moment, executed_commands: usize) -> Self {
+        let shared = self
+            .checkpoints
+            .iter()
+            .take_while(|checkpoint| checkpoint.moment <= here);
         Self {
             id,
             from: Some((self.id, here)),
             beginning: self.beginning,
             end: here,
-            commands: self.commands[..done].to_vec(),
-            kept: kept.cloned().collect(),
+            commands: self.commands[..executed_commands].to_vec(),
+            checkpoints: shared.cloned().collect(),
             spacing: self.spacing,
         }
     }
@@ -117,28 +124,33 @@ impl<C> Branch<C> {
     /// checkpoint, and false after it.
     pub(super) fn checkpoint_before(
         &self,
-        holds: impl Fn(&TimelineCheckpoint<C>) -> bool,
+        condition: impl Fn(&TimelineCheckpoint<C>) -> bool,
     ) -> Option<TimelineCheckpoint<C>> {
-        let until = self.kept.partition_point(holds);
-        until.checked_sub(1).map(|place| self.kept[place].clone())
+        let matching = self.checkpoints.partition_point(condition);
+        matching
+            .checked_sub(1)
+            .map(|place| self.checkpoints[place].clone())
     }
 
     /// True if the current moment needs a checkpoint.
     pub(super) fn needs_checkpoint(&self, here: Moment, happened: u64) -> bool {
-        self.kept
+        self.checkpoints
             .last()
             .is_none_or(|last| here > last.moment && happened >= last.happened + self.spacing)
     }
 
     /// Adds a checkpoint. If checkpoints use too much memory, every second one is dropped, and new
     /// ones are taken half as often.
-    pub(super) fn add_checkpoint(&mut self, moment: TimelineCheckpoint<C>) {
-        self.kept.push(moment);
-        let weight: u64 = self.kept.iter().map(|kept| kept.weight).sum();
-        let is_heavy = weight > Self::MEMORY_MAX && self.kept.len() > Self::CHECKPOINTS_MIN;
-        if self.kept.len() > Self::CHECKPOINTS_MAX || is_heavy {
+    pub(super) fn add_checkpoint(&mut self, checkpoint: TimelineCheckpoint<C>) {
+        self.checkpoints.push(checkpoint);
+
+        let weight: u64 = self.checkpoints.iter().map(|checkpoint| checkpoint.weight).sum();
+        let uses_too_much_memory =
+            weight > Self::MEMORY_MAX && self.checkpoints.len() > Self::CHECKPOINTS_MIN;
+        if self.checkpoints.len() > Self::CHECKPOINTS_MAX || uses_too_much_memory {
+            // The first checkpoint stays, so the beginning of the run can always be restored.
             let mut place = 0;
-            self.kept.retain(|_| {
+            self.checkpoints.retain(|_| {
                 place += 1;
                 place % 2 == 1
             });

@@ -53,8 +53,8 @@ impl<M: Inspect + Default> Rewind for World<M> {
     }
 
     fn repeat(&mut self, command: &Command) {
-        let again = self.command(command.clone());
-        debug_assert_eq!(again, Ok(()), "a replayed command must succeed again");
+        let result = self.command(command.clone());
+        debug_assert_eq!(result, Ok(()), "a replayed command must succeed again");
     }
 
     fn checkpoint(&mut self) -> Option<Checkpoint> {
