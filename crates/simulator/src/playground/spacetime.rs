@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use raft_consensus::types::{Envelope, LogIndex, NodeId, VirtualTime};
 use raft_server::machine::Inspect;
 
-use self::label::{ArrowLabel, label_of};
+use self::label::{ArrowLabel, label_message};
 use super::cluster_view::{ClusterView, MessageId};
 use super::machine_vtable::MachineVtable;
 use super::names::ServerNames;
@@ -25,16 +25,16 @@ use crate::explain::story::rows::StoryRows;
 pub struct Spacetime {
     from: VirtualTime,
     to: VirtualTime,
-    /// Tells the records of [`Self::note`].
+    /// Narrates the records of [`Self::note`].
     narrator: Narrator,
-    /// The parts of each node's line.
+    /// The spans of each node's line, in order of time.
     lanes: BTreeMap<NodeId, Vec<LifelineSpan>>,
     messages: BTreeMap<MessageId, DiagramSentMessage>,
     arrows: Vec<MessageArrow>,
     rows: StoryRows,
     /// Highest index that each follower has acknowledged. An acknowledgement that does not exceed
     /// it answers a heartbeat.
-    matched: BTreeMap<NodeId, LogIndex>,
+    acknowledged: BTreeMap<NodeId, LogIndex>,
     /// Time at which the maximum number of arrows was reached.
     full_at: Option<VirtualTime>,
 }
@@ -52,10 +52,12 @@ struct LifelineSpan {
 #[derive(Clone, Debug)]
 struct DiagramSentMessage {
     sent: VirtualTime,
+    /// Time of arrival, or `None` if the message is lost.
     due: Option<VirtualTime>,
     envelope: Envelope,
     label: ArrowLabel,
-    is_over: bool,
+    /// True once the message was delivered or lost.
+    has_ended: bool,
 }
 
 /// A message in the diagram.
@@ -82,19 +84,19 @@ impl Spacetime {
     /// Creates an empty diagram for a time range. `cluster` is the state of the world before the
     /// first record.
     pub fn new<M: Inspect>(cluster: &ClusterView, from: VirtualTime, to: VirtualTime) -> Self {
-        Self::told_by(Narrator::from_here::<M>(cluster), cluster, from, to)
+        Self::with_narrator(Narrator::from_here::<M>(cluster), cluster, from, to)
     }
 
-    fn told_by(narrator: Narrator, cluster: &ClusterView, from: VirtualTime, to: VirtualTime) -> Self {
+    fn with_narrator(narrator: Narrator, cluster: &ClusterView, from: VirtualTime, to: VirtualTime) -> Self {
         let messages = cluster.messages.iter().map(|message| {
-            let flight = DiagramSentMessage {
+            let sent_message = DiagramSentMessage {
                 sent: message.sent,
                 due: Some(message.due),
                 envelope: message.envelope.clone(),
-                label: label_of(&message.envelope, None),
-                is_over: false,
+                label: label_message(&message.envelope, None),
+                has_ended: false,
             };
-            (message.id, flight)
+            (message.id, sent_message)
         });
         let mut diagram = Self {
             from,
@@ -104,7 +106,7 @@ impl Spacetime {
             messages: messages.collect(),
             arrows: Vec::new(),
             rows: StoryRows::without_past(),
-            matched: BTreeMap::new(),
+            acknowledged: BTreeMap::new(),
             full_at: None,
         };
 
@@ -122,10 +124,11 @@ impl Spacetime {
     /// Adds the next record. Every record must be added, in order.
     pub fn note(&mut self, record: &Record) {
         let records = std::slice::from_ref(record);
-        let told = tell_with_meanings(&mut self.narrator, records, &[]);
-        note_in_diagram(self, records, &told);
+        let lines = tell_with_meanings(&mut self.narrator, records, &[]);
+        note_in_diagram(self, records, &lines);
     }
 
+    /// Begins a new span at the time `at` for each node whose role or frozen state has changed.
     fn extend_lanes(&mut self, at: VirtualTime, lifelines: &[LifelineServerState]) {
         for &LifelineServerState {
             id, role, is_frozen, ..
@@ -146,50 +149,56 @@ impl Spacetime {
         }
     }
 
-    fn note_message(&mut self, record: &Record) {
+    /// Tracks a sent message, or adds the arrow of one that was delivered or lost.
+    fn track_message(&mut self, record: &Record) {
         let at = record.at;
-        if let TraceEvent::Sent {
-            message,
-            envelope,
-            due,
-        } = &record.what
-        {
-            let known = self.matched.get(&envelope.from).copied();
-            let label = label_of(envelope, known);
-            if let Some(through) = label.matched {
-                self.matched.insert(envelope.from, through);
+        match &record.what {
+            TraceEvent::Sent {
+                message,
+                envelope,
+                due,
+            } => {
+                let acknowledged = self.acknowledged.get(&envelope.from).copied();
+                let label = label_message(envelope, acknowledged);
+                if let Some(through) = label.matched {
+                    self.acknowledged.insert(envelope.from, through);
+                }
+                let sent_message = DiagramSentMessage {
+                    sent: at,
+                    due: *due,
+                    envelope: envelope.clone(),
+                    label,
+                    has_ended: false,
+                };
+                self.messages.insert(*message, sent_message);
             }
-            let flight = DiagramSentMessage {
-                sent: at,
-                due: *due,
-                envelope: envelope.clone(),
-                label,
-                is_over: false,
-            };
-            self.messages.insert(*message, flight);
-        } else if let TraceEvent::Delivered { message, envelope } = &record.what {
-            self.end(*message, envelope, MessageArrowOutcome::Arrived(at));
-        } else if let TraceEvent::Lost {
-            message, envelope, ..
-        } = &record.what
-        {
-            self.end(*message, envelope, MessageArrowOutcome::Lost(at));
+            TraceEvent::Delivered { message, envelope } => {
+                self.finish_arrow(*message, envelope, MessageArrowOutcome::Arrived(at));
+            }
+            TraceEvent::Lost {
+                message, envelope, ..
+            } => {
+                self.finish_arrow(*message, envelope, MessageArrowOutcome::Lost(at));
+            }
+            _ => {}
         }
+
         // A finished message is only kept because it could be duplicated.
         if self.messages.len() > FLIGHTS_MOST {
-            self.messages.retain(|_, flight| !flight.is_over);
+            self.messages.retain(|_, sent_message| !sent_message.has_ended);
         }
     }
 
-    fn end(&mut self, message: MessageId, envelope: &Envelope, end: MessageArrowOutcome) {
-        let flight = self.messages.get_mut(&message);
-        let label = flight
-            .as_ref()
-            .map_or_else(|| label_of(envelope, None), |flight| flight.label.clone());
-        let sent = flight.as_ref().map(|flight| flight.sent);
-        if let Some(flight) = flight {
-            flight.is_over = true;
-        }
+    /// Marks a message as ended, and adds its arrow unless it ended before the diagram begins.
+    fn finish_arrow(&mut self, message: MessageId, envelope: &Envelope, end: MessageArrowOutcome) {
+        let (sent, label) = match self.messages.get_mut(&message) {
+            Some(sent_message) => {
+                sent_message.has_ended = true;
+                (Some(sent_message.sent), sent_message.label.clone())
+            }
+            None => (None, label_message(envelope, None)),
+        };
+
         if end.at() >= self.from {
             self.arrows.push(MessageArrow {
                 from: envelope.from,
@@ -203,7 +212,8 @@ impl Spacetime {
 
     /// Returns the diagram as SVG.
     pub fn svg(mut self, title: &str) -> String {
-        let (from, to) = (self.from, self.to);
+        let from = self.from;
+        let to = self.to;
         for spans in self.lanes.values_mut() {
             spans.retain(|span| span.to >= from);
             // A full diagram ends earlier than planned.
@@ -211,22 +221,24 @@ impl Spacetime {
                 last.to = to;
             }
         }
+
+        // Messages that are still in flight get an arrow, too.
         let under_way = self
             .messages
             .values()
-            .filter(|flight| !flight.is_over && flight.sent <= to);
-        let under_way = under_way.filter_map(|flight| {
+            .filter(|sent_message| !sent_message.has_ended && sent_message.sent <= to);
+        let under_way = under_way.filter_map(|sent_message| {
             Some(MessageArrow {
-                from: flight.envelope.from,
-                to: flight.envelope.to,
-                sent: Some(flight.sent),
-                end: MessageArrowOutcome::UnderWay(flight.due?),
-                label: flight.label.clone(),
+                from: sent_message.envelope.from,
+                to: sent_message.envelope.to,
+                sent: Some(sent_message.sent),
+                end: MessageArrowOutcome::UnderWay(sent_message.due?),
+                label: sent_message.label.clone(),
             })
         });
         let under_way: Vec<MessageArrow> = under_way.collect();
         self.arrows.extend(under_way);
-        draw::DiagramCanvas::of(&self, title).draw()
+        draw::DiagramCanvas::new(&self, title).draw()
     }
 }
 
@@ -244,17 +256,17 @@ pub fn diagram_of<M: Inspect>(
     names: ServerNames,
 ) -> Spacetime {
     let narrator = Narrator::from_here::<M>(cluster).playing(vtable);
-    Spacetime::told_by(with_names(narrator, names), cluster, from, to)
+    Spacetime::with_narrator(with_names(narrator, names), cluster, from, to)
 }
 
 /// Adds the next records to a diagram, with their lines in the Story. Unlike [`Spacetime::note`], the caller
-/// knows the IDs of requests, and who has given a command.
-pub fn note_in_diagram(diagram: &mut Spacetime, records: &[Record], told: &[NarratedLine]) {
+/// knows the IDs of requests, and the source of each command.
+pub fn note_in_diagram(diagram: &mut Spacetime, records: &[Record], lines: &[NarratedLine]) {
     for record in records {
         if record.at > diagram.to {
             break;
         }
-        diagram.note_message(record);
+        diagram.track_message(record);
         if diagram.arrows.len() >= ARROWS_MOST {
             diagram.to = record.at;
             diagram.full_at = Some(record.at);
@@ -262,7 +274,7 @@ pub fn note_in_diagram(diagram: &mut Spacetime, records: &[Record], told: &[Narr
     }
 
     let end = diagram.to;
-    for (line, facts) in told.iter().take_while(|(line, _)| line.at <= end) {
+    for (line, facts) in lines.iter().take_while(|(line, _)| line.at <= end) {
         diagram.extend_lanes(line.at, &facts.lifelines);
         diagram.rows.add(line, facts);
         // An outcome that is still open at the left edge gets a row of its own.

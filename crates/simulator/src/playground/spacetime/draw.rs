@@ -26,9 +26,9 @@ const RIGHT: f64 = 40.0;
 /// Vertical position of the first line.
 const TOP: f64 = 104.0;
 /// Distance between two nodes' lines.
-const LANE: f64 = 92.0;
+const LANE_SPACING: f64 = 92.0;
 /// Horizontal units per millisecond. The total width is limited by `WIDTH_MIN` and `WIDTH_MAX`.
-const PER_MILLI: f64 = 6.0;
+const UNITS_PER_MILLI: f64 = 6.0;
 const WIDTH_MIN: f64 = 760.0;
 const WIDTH_MAX: f64 = 2_600.0;
 /// Length of the arrow of a message that was lost at once, in milliseconds.
@@ -38,9 +38,12 @@ const ARROWS_MOST: usize = 3_000;
 /// Maximum number of rows of the Story.
 const CAPTIONS_MOST: usize = 80;
 /// Height of a line of text.
-const ROW: f64 = 17.0;
+const TEXT_ROW_HEIGHT: f64 = 17.0;
 /// Maximum width of a character in the text below the diagram.
-const LETTER: f64 = 6.6;
+const CHARACTER_WIDTH: f64 = 6.6;
+
+/// A position in the SVG: x, y.
+type Point = (f64, f64);
 
 /// A row of the Story, with its number in the diagram.
 struct DiagramEventCaption {
@@ -52,13 +55,13 @@ struct DiagramEventCaption {
 }
 
 impl DiagramEventCaption {
-    fn of(row: &StoryRow) -> Self {
+    fn from_row(row: &StoryRow) -> Self {
         let content = row.latest();
         let fill = match (content.requests().first().map(TrackedRequest::status), content) {
             (Some(RequestStatus::Committed), _) => Some("#00684c"),
-            (Some(RequestStatus::Doomed | RequestStatus::Lost), _) => Some(LOST),
+            (Some(RequestStatus::Doomed | RequestStatus::Lost), _) => Some(FAILURE_COLOUR),
             (_, RowContent::Actions(_) | RowContent::Event(..)) => {
-                matches!(row.head.mark, Some(Mark::Crash | Mark::Violation)).then_some(LOST)
+                matches!(row.head.mark, Some(Mark::Crash | Mark::Violation)).then_some(FAILURE_COLOUR)
             }
             _ => content.winner().map(|_| "#000000"),
         };
@@ -72,24 +75,27 @@ impl DiagramEventCaption {
     }
 }
 
+/// The layout of a diagram, and the SVG that has been written so far.
 pub(super) struct DiagramCanvas<'a> {
     diagram: &'a Spacetime,
     title: &'a str,
-    rows: BTreeMap<NodeId, f64>,
+    /// Vertical position of each node's line.
+    lane_y: BTreeMap<NodeId, f64>,
     /// Horizontal position at which the lines start.
     left: f64,
+    /// Length of the lines.
     width: f64,
-    per_nano: f64,
-    out: String,
+    units_per_nano: f64,
+    svg: String,
 }
 
 impl<'a> DiagramCanvas<'a> {
-    pub(super) fn of(diagram: &'a Spacetime, title: &'a str) -> Self {
+    pub(super) fn new(diagram: &'a Spacetime, title: &'a str) -> Self {
         let nanos = as_f64(diagram.to.nanos().saturating_sub(diagram.from.nanos()).max(1));
-        let width = (nanos / 1e6 * PER_MILLI).clamp(WIDTH_MIN, WIDTH_MAX);
-        let mut y = TOP - LANE;
-        let rows = diagram.lanes.keys().map(|id| {
-            y += LANE;
+        let width = (nanos / 1e6 * UNITS_PER_MILLI).clamp(WIDTH_MIN, WIDTH_MAX);
+        let mut y = TOP - LANE_SPACING;
+        let lane_y = diagram.lanes.keys().map(|id| {
+            y += LANE_SPACING;
             (*id, y)
         });
 
@@ -102,32 +108,33 @@ impl<'a> DiagramCanvas<'a> {
         let names_end = MARGIN + NAME_COLUMN * as_f64(widest.unwrap_or(0) as u64);
         Self {
             left: LEFT.max(names_end + NAME_GAP),
-            rows: rows.collect(),
+            lane_y: lane_y.collect(),
             diagram,
             title,
             width,
-            per_nano: width / nanos,
-            out: String::new(),
+            units_per_nano: width / nanos,
+            svg: String::new(),
         }
     }
 
     pub(super) fn draw(mut self) -> String {
-        let bottom = self.rows.values().copied().fold(TOP, f64::max);
+        let bottom = self.lane_y.values().copied().fold(TOP, f64::max);
         let story = &self.diagram.rows;
-        let shown = story.most_important(0..story.all().len(), CAPTIONS_MOST);
-        let captions: Vec<DiagramEventCaption> = shown
+        let shown_rows = story.most_important(0..story.all().len(), CAPTIONS_MOST);
+        let captions: Vec<DiagramEventCaption> = shown_rows
             .iter()
-            .map(|row| DiagramEventCaption::of(&story.all()[*row]))
+            .map(|row| DiagramEventCaption::from_row(&story.all()[*row]))
             .collect();
 
-        let words = bottom + 78.0;
-        let height = words + ROW * (as_f64(captions.len() as u64) + 3.0) + 12.0;
+        let captions_top = bottom + 78.0;
+        let height = captions_top + TEXT_ROW_HEIGHT * (as_f64(captions.len() as u64) + 3.0) + 12.0;
         let longest = captions.iter().map(|caption| caption.text.chars().count()).max();
-        let needed = LETTER * as_f64(longest.unwrap_or(0) as u64) + 150.0;
-        let total = (self.left + self.width + RIGHT).max(needed);
+        let captions_width = CHARACTER_WIDTH * as_f64(longest.unwrap_or(0) as u64) + 150.0;
+        let total_width = (self.left + self.width + RIGHT).max(captions_width);
+
         let _ = write!(
-            self.out,
-            "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {total:.0} {height:.0}\" width=\"{total:.0}\" height=\"{height:.0}\" \
+            self.svg,
+            "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {total_width:.0} {height:.0}\" width=\"{total_width:.0}\" height=\"{height:.0}\" \
              font-family=\"Helvetica, Arial, 'Liberation Sans', 'DejaVu Sans', sans-serif\" font-size=\"12\">\n\
              <rect width=\"100%\" height=\"100%\" fill=\"#ffffff\"/>\n"
         );
@@ -135,62 +142,65 @@ impl<'a> DiagramCanvas<'a> {
             "{} · {} s to {} s",
             self.title, self.diagram.from, self.diagram.to
         );
-        self.text((MARGIN, 26.0), &heading, "font-size=\"15\" font-weight=\"bold\"");
-        self.axis(bottom + 34.0);
-        self.cuts(&captions, bottom);
-        self.lanes();
-        let left_out = self.arrows();
-        self.marks(&captions);
-        self.words(&captions, words, left_out);
-        self.out.push_str("</svg>\n");
-        self.out
+        self.draw_text((MARGIN, 26.0), &heading, "font-size=\"15\" font-weight=\"bold\"");
+
+        self.draw_axis(bottom + 34.0);
+        self.draw_cluster_event_lines(&captions, bottom);
+        self.draw_lanes();
+        let omitted_arrows = self.draw_arrows();
+        self.draw_caption_numbers(&captions);
+        self.draw_captions_and_legend(&captions, captions_top, omitted_arrows);
+        self.svg.push_str("</svg>\n");
+        self.svg
     }
 
     fn x(&self, at: VirtualTime) -> f64 {
         let nanos = as_f64(at.nanos()) - as_f64(self.diagram.from.nanos());
-        self.left + nanos * self.per_nano
+        self.left + nanos * self.units_per_nano
     }
 
     fn y(&self, id: NodeId) -> Option<f64> {
-        self.rows.get(&id).copied()
+        self.lane_y.get(&id).copied()
     }
 
-    fn text(&mut self, (x, y): (f64, f64), text: &str, style: &str) {
+    fn draw_text(&mut self, (x, y): Point, text: &str, style: &str) {
         let text = encode_text(text);
-        let _ = writeln!(self.out, "<text x=\"{x:.1}\" y=\"{y:.1}\" {style}>{text}</text>");
+        let _ = writeln!(self.svg, "<text x=\"{x:.1}\" y=\"{y:.1}\" {style}>{text}</text>");
     }
 
-    fn line(&mut self, (x1, y1): (f64, f64), (x2, y2): (f64, f64), style: &str) {
+    fn draw_line(&mut self, (x1, y1): Point, (x2, y2): Point, style: &str) {
         let _ = writeln!(
-            self.out,
+            self.svg,
             "<line x1=\"{x1:.1}\" y1=\"{y1:.1}\" x2=\"{x2:.1}\" y2=\"{y2:.1}\" {style}/>"
         );
     }
 
     /// Draws the time axis, with marks at multiples of 1, 2 or 5 times a power of ten.
-    fn axis(&mut self, y: f64) {
-        let (from, to) = (self.diagram.from.nanos(), self.diagram.to.nanos());
-        let wanted = (to - from) / 10 + 1;
+    fn draw_axis(&mut self, y: f64) {
+        let from = self.diagram.from.nanos();
+        let to = self.diagram.to.nanos();
+        let min_step = (to - from) / 10 + 1;
         let steps = [1, 2, 5].map(|step: u64| step * 1_000_000);
         let step = (0..6)
             .flat_map(|power| steps.map(|step| step * 10_u64.pow(power)))
-            .find(|step| *step >= wanted)
+            .find(|step| *step >= min_step)
             .unwrap_or(1_000_000_000_000);
-        self.line(
+        self.draw_line(
             (self.left, y),
             (self.left + self.width, y),
             "stroke=\"#000000\" stroke-width=\"0.8\"",
         );
+
         let mut at = from.div_ceil(step) * step;
         while at <= to {
             let x = self.x(VirtualTime::from_nanos(at));
-            self.line(
+            self.draw_line(
                 (x, y - 3.0),
                 (x, y + 3.0),
                 "stroke=\"#000000\" stroke-width=\"0.8\"",
             );
             let label = format!("{} s", VirtualTime::from_nanos(at));
-            self.text(
+            self.draw_text(
                 (x, y + 17.0),
                 &label,
                 "text-anchor=\"middle\" font-size=\"11\" fill=\"#333333\"",
@@ -199,23 +209,24 @@ impl<'a> DiagramCanvas<'a> {
         }
     }
 
-    fn lanes(&mut self) {
+    fn draw_lanes(&mut self) {
         let diagram = self.diagram;
         for (id, spans) in &diagram.lanes {
             let Some(y) = self.y(*id) else { continue };
-            self.text(
+            self.draw_text(
                 (MARGIN, y + 5.0),
                 &diagram.narrator.names().of(*id).to_string(),
                 "font-size=\"15\" font-weight=\"bold\"",
             );
             for span in spans {
-                self.span(*span, y);
+                self.draw_span(*span, y);
             }
         }
     }
 
-    fn span(&mut self, span: LifelineSpan, y: f64) {
-        let (from, to) = (self.x(span.from).max(self.left), self.x(span.to));
+    fn draw_span(&mut self, span: LifelineSpan, y: f64) {
+        let from = self.x(span.from).max(self.left);
+        let to = self.x(span.to);
         let dashes = if span.is_frozen {
             "stroke-dasharray=\"1 5\" "
         } else {
@@ -232,144 +243,159 @@ impl<'a> DiagramCanvas<'a> {
             }
             LifelineRole::Leader => format!("{dashes}stroke=\"#000000\" stroke-width=\"5.5\""),
         };
-        self.line((from, y), (to, y), &style);
+        self.draw_line((from, y), (to, y), &style);
     }
 
     /// Draws the arrows, heartbeats below all others. Returns the number of arrows that are left
     /// out.
-    fn arrows(&mut self) -> usize {
+    fn draw_arrows(&mut self) -> usize {
         let diagram = self.diagram;
         let is_routine = |arrow: &&MessageArrow| arrow.label.kind == ArrowKind::Routine;
-        let spoken: Vec<&MessageArrow> = diagram.arrows.iter().filter(|arrow| !is_routine(arrow)).collect();
+        let significant: Vec<&MessageArrow> =
+            diagram.arrows.iter().filter(|arrow| !is_routine(arrow)).collect();
         let routine: Vec<&MessageArrow> = diagram.arrows.iter().filter(is_routine).collect();
-        let drawn: Vec<&MessageArrow> = if spoken.len() + routine.len() > ARROWS_MOST {
-            spoken.into_iter().take(ARROWS_MOST).collect()
+        let drawn: Vec<&MessageArrow> = if significant.len() + routine.len() > ARROWS_MOST {
+            significant.into_iter().take(ARROWS_MOST).collect()
         } else {
-            routine.into_iter().chain(spoken).collect()
+            routine.into_iter().chain(significant).collect()
         };
+
         for arrow in &drawn {
-            self.arrow(arrow);
+            self.draw_arrow(arrow);
         }
         for arrow in &drawn {
-            self.arrow_label(arrow);
+            self.draw_arrow_label(arrow);
         }
         diagram.arrows.len() - drawn.len()
     }
 
     /// Returns the two ends of an arrow.
-    fn ends(&self, arrow: &MessageArrow) -> Option<((f64, f64), (f64, f64))> {
-        let (top, bottom) = (self.y(arrow.from)?, self.y(arrow.to)?);
-        let end = self.x(arrow.end.at());
-        let begin = arrow.sent.map_or(end - self.per_nano * 8e6, |sent| self.x(sent));
-        let (begin, end) = ((begin, top), (end, bottom));
-        let short = |share: f64| {
-            (
-                begin.0 + (end.0 - begin.0) * share,
-                begin.1 + (end.1 - begin.1) * share,
-            )
-        };
-        Some(match arrow.end {
-            MessageArrowOutcome::Lost(_) if end.0 - begin.0 < 1.0 => {
-                let share = 0.35;
-                let x = begin.0 + self.per_nano * 1e6 * LOST_MILLIS;
-                (begin, (x, begin.1 + (end.1 - begin.1) * share))
+    fn arrow_ends(&self, arrow: &MessageArrow) -> Option<(Point, Point)> {
+        let sender_y = self.y(arrow.from)?;
+        let receiver_y = self.y(arrow.to)?;
+        let end_x = self.x(arrow.end.at());
+        // If the time of sending is unknown, the arrow begins 8 ms before its end.
+        let begin_x = arrow
+            .sent
+            .map_or(end_x - self.units_per_nano * 8e6, |sent| self.x(sent));
+
+        // The arrow of a lost message stops before it reaches the receiver's line.
+        let x_after = |share: f64| begin_x + (end_x - begin_x) * share;
+        let y_after = |share: f64| sender_y + (receiver_y - sender_y) * share;
+        let end = match arrow.end {
+            MessageArrowOutcome::Lost(_) if end_x - begin_x < 1.0 => {
+                (begin_x + self.units_per_nano * 1e6 * LOST_MILLIS, y_after(0.35))
             }
-            MessageArrowOutcome::Lost(_) => (begin, short(0.85)),
-            MessageArrowOutcome::Arrived(_) | MessageArrowOutcome::UnderWay(_) => (begin, end),
-        })
+            MessageArrowOutcome::Lost(_) => (x_after(0.85), y_after(0.85)),
+            MessageArrowOutcome::Arrived(_) | MessageArrowOutcome::UnderWay(_) => (end_x, receiver_y),
+        };
+        Some(((begin_x, sender_y), end))
     }
 
     /// Returns the part of an arrow that is within the time range.
-    fn clipped(&self, arrow: &MessageArrow) -> Option<((f64, f64), (f64, f64))> {
-        let (begin, end) = self.ends(arrow)?;
-        let (left, right) = (self.left, self.left + self.width);
-        if end.0 < left || begin.0 > right || end.0 <= begin.0 {
-            return (end.0 <= begin.0 && begin.0 >= left && begin.0 <= right).then_some((begin, end));
+    fn clipped_arrow_ends(&self, arrow: &MessageArrow) -> Option<(Point, Point)> {
+        let (begin, end) = self.arrow_ends(arrow)?;
+        let left = self.left;
+        let right = self.left + self.width;
+
+        // An arrow without width can't be clipped. It is drawn whole or not at all.
+        if end.0 <= begin.0 {
+            return (left..=right).contains(&begin.0).then_some((begin, end));
         }
-        let at = |x: f64| begin.1 + (end.1 - begin.1) * (x - begin.0) / (end.0 - begin.0);
-        let clip = |point: (f64, f64)| match point.0 {
-            x if x < left => (left, at(left)),
-            x if x > right => (right, at(right)),
+        if end.0 < left || begin.0 > right {
+            return None;
+        }
+
+        let y_at = |x: f64| begin.1 + (end.1 - begin.1) * (x - begin.0) / (end.0 - begin.0);
+        let clip = |point: Point| match point.0 {
+            x if x < left => (left, y_at(left)),
+            x if x > right => (right, y_at(right)),
             _ => point,
         };
         Some((clip(begin), clip(end)))
     }
 
-    fn arrow(&mut self, arrow: &MessageArrow) {
-        let Some((begin, end)) = self.clipped(arrow) else {
+    fn draw_arrow(&mut self, arrow: &MessageArrow) {
+        let Some((begin, end)) = self.clipped_arrow_ends(arrow) else {
             return;
         };
-        let (colour, width) = ink(arrow.label.kind);
+        let (colour, width) = colour_and_width(arrow.label.kind);
         let dashes = match arrow.end {
             MessageArrowOutcome::Arrived(_) => "",
             MessageArrowOutcome::Lost(_) | MessageArrowOutcome::UnderWay(_) => " stroke-dasharray=\"5 3\"",
         };
-        self.line(
+        self.draw_line(
             begin,
             end,
             &format!("stroke=\"{colour}\" stroke-width=\"{width}\"{dashes}"),
         );
-        let is_whole = self.ends(arrow).is_some_and(|(_, whole)| whole == end);
+
+        // An arrow that is clipped at its end has neither a head nor a cross.
+        let is_tip_visible = self.arrow_ends(arrow).is_some_and(|(_, tip)| tip == end);
         match arrow.end {
-            MessageArrowOutcome::Arrived(_) if is_whole => self.head(begin, end, colour),
-            MessageArrowOutcome::Lost(_) if is_whole => self.cross(end),
+            MessageArrowOutcome::Arrived(_) if is_tip_visible => self.draw_arrowhead(begin, end, colour),
+            MessageArrowOutcome::Lost(_) if is_tip_visible => self.draw_cross(end),
             MessageArrowOutcome::Arrived(_)
             | MessageArrowOutcome::Lost(_)
             | MessageArrowOutcome::UnderWay(_) => {}
         }
     }
 
-    fn head(&mut self, (x1, y1): (f64, f64), (x2, y2): (f64, f64), colour: &str) {
+    fn draw_arrowhead(&mut self, (x1, y1): Point, (x2, y2): Point, colour: &str) {
         let length = (x2 - x1).hypot(y2 - y1).max(0.1);
-        let (dx, dy) = ((x2 - x1) / length, (y2 - y1) / length);
-        let (bx, by) = (x2 - 9.0 * dx, y2 - 9.0 * dy);
+        let dx = (x2 - x1) / length;
+        let dy = (y2 - y1) / length;
+        let base_x = x2 - 9.0 * dx;
+        let base_y = y2 - 9.0 * dy;
         let _ = writeln!(
-            self.out,
+            self.svg,
             "<polygon points=\"{x2:.1},{y2:.1} {:.1},{:.1} {:.1},{:.1}\" fill=\"{colour}\"/>",
-            bx - 3.4 * dy,
-            by + 3.4 * dx,
-            bx + 3.4 * dy,
-            by - 3.4 * dx,
+            base_x - 3.4 * dy,
+            base_y + 3.4 * dx,
+            base_x + 3.4 * dy,
+            base_y - 3.4 * dx,
         );
     }
 
-    fn cross(&mut self, (x, y): (f64, f64)) {
-        let style = format!("stroke=\"{LOST}\" stroke-width=\"2.2\"");
-        self.line((x - 4.5, y - 4.5), (x + 4.5, y + 4.5), &style);
-        self.line((x - 4.5, y + 4.5), (x + 4.5, y - 4.5), &style);
+    fn draw_cross(&mut self, (x, y): Point) {
+        let style = format!("stroke=\"{FAILURE_COLOUR}\" stroke-width=\"2.2\"");
+        self.draw_line((x - 4.5, y - 4.5), (x + 4.5, y + 4.5), &style);
+        self.draw_line((x - 4.5, y + 4.5), (x + 4.5, y - 4.5), &style);
     }
 
     /// Labels an arrow. Requests are labelled near the arrival and responses near the start,
     /// because arrows are further apart there.
-    fn arrow_label(&mut self, arrow: &MessageArrow) {
+    fn draw_arrow_label(&mut self, arrow: &MessageArrow) {
         if arrow.label.text.is_empty() {
             return;
         }
-        let Some((begin, end)) = self.clipped(arrow) else {
+        let Some((begin, end)) = self.clipped_arrow_ends(arrow) else {
             return;
         };
+
         let rise = (end.1 - begin.1).abs().max(1.0);
-        let from_its_end = (LANE * 0.4 / rise).min(0.5);
-        let is_answer = arrow.label.text.starts_with(char::is_lowercase);
-        let share = if is_answer {
-            from_its_end
+        let share_from_end = (LANE_SPACING * 0.4 / rise).min(0.5);
+        let is_response = arrow.label.text.starts_with(char::is_lowercase);
+        let share = if is_response {
+            share_from_end
         } else {
-            1.0 - from_its_end
+            1.0 - share_from_end
         };
         let x = begin.0 + (end.0 - begin.0) * share;
         let y = begin.1 + (end.1 - begin.1) * share + 4.0;
-        let (colour, _) = ink(arrow.label.kind);
+
+        let (colour, _) = colour_and_width(arrow.label.kind);
         let style = format!(
             "text-anchor=\"middle\" font-size=\"11\" fill=\"{colour}\" stroke=\"#ffffff\" stroke-width=\"3\" paint-order=\"stroke\""
         );
-        self.text((x, y), &arrow.label.text, &style);
+        self.draw_text((x, y), &arrow.label.text, &style);
     }
 
     /// Draws a vertical line for each event that concerns no single node.
-    fn cuts(&mut self, captions: &[DiagramEventCaption], bottom: f64) {
+    fn draw_cluster_event_lines(&mut self, captions: &[DiagramEventCaption], bottom: f64) {
         for caption in captions.iter().filter(|caption| caption.node.is_none()) {
             let x = self.x(caption.at);
-            self.line(
+            self.draw_line(
                 (x, TOP - 40.0),
                 (x, bottom + 20.0),
                 "stroke=\"#555555\" stroke-width=\"1\" stroke-dasharray=\"2 3\"",
@@ -378,10 +404,10 @@ impl<'a> DiagramCanvas<'a> {
     }
 
     /// Draws the numbers of the described events. If two are very close, one is above the other.
-    fn marks(&mut self, captions: &[DiagramEventCaption]) {
-        let mut last: BTreeMap<Option<NodeId>, (f64, f64)> = BTreeMap::new();
+    fn draw_caption_numbers(&mut self, captions: &[DiagramEventCaption]) {
+        let mut previous_circles: BTreeMap<Option<NodeId>, Point> = BTreeMap::new();
         for (number, caption) in (1..).zip(captions) {
-            let base = match caption.node {
+            let base_y = match caption.node {
                 Some(id) => match self.y(id) {
                     Some(y) => y - 15.0,
                     None => continue,
@@ -389,57 +415,66 @@ impl<'a> DiagramCanvas<'a> {
                 None => TOP - 46.0,
             };
             let x = self.x(caption.at);
-            let y = match last.get(&caption.node) {
-                Some((before, y)) if x - before < 17.0 => y - 16.0,
-                Some(_) | None => base,
+            let y = match previous_circles.get(&caption.node) {
+                Some((previous_x, y)) if x - previous_x < 17.0 => y - 16.0,
+                Some(_) | None => base_y,
             };
-            last.insert(caption.node, (x, y));
-            let (fill, ink) = caption
+            previous_circles.insert(caption.node, (x, y));
+
+            let (fill, text_colour) = caption
                 .fill
                 .map_or(("#ffffff", "#000000"), |fill| (fill, "#ffffff"));
             let _ = writeln!(
-                self.out,
+                self.svg,
                 "<circle cx=\"{x:.1}\" cy=\"{y:.1}\" r=\"8\" fill=\"{fill}\" stroke=\"#000000\" stroke-width=\"1\"/>"
             );
-            let style =
-                format!("text-anchor=\"middle\" font-size=\"10\" font-weight=\"bold\" fill=\"{ink}\"");
-            self.text((x, y + 3.6), &number.to_string(), &style);
+            let style = format!(
+                "text-anchor=\"middle\" font-size=\"10\" font-weight=\"bold\" fill=\"{text_colour}\""
+            );
+            self.draw_text((x, y + 3.6), &number.to_string(), &style);
         }
     }
 
     /// Writes the descriptions of the numbered events, and the legend.
-    fn words(&mut self, captions: &[DiagramEventCaption], top: f64, left_out: usize) {
+    fn draw_captions_and_legend(
+        &mut self,
+        captions: &[DiagramEventCaption],
+        top: f64,
+        omitted_arrows: usize,
+    ) {
         let mut y = top;
         for (number, caption) in (1..).zip(captions) {
-            self.text(
+            self.draw_text(
                 (LEFT - 24.0, y),
                 &number.to_string(),
                 "text-anchor=\"end\" font-weight=\"bold\"",
             );
-            self.text((LEFT - 16.0, y), &format!("{} s", caption.at), "fill=\"#333333\"");
-            self.text((LEFT + 54.0, y), &caption.text, "");
-            y += ROW;
+            self.draw_text((LEFT - 16.0, y), &format!("{} s", caption.at), "fill=\"#333333\"");
+            self.draw_text((LEFT + 54.0, y), &caption.text, "");
+            y += TEXT_ROW_HEIGHT;
         }
-        let more = self.diagram.rows.all().len() - captions.len();
+
+        let omitted_rows = self.diagram.rows.all().len() - captions.len();
         let mut legend = vec![
             "thick: leader · dashed: candidate · dotted: frozen · no line: down · ✗ lost · thin grey: heartbeats and their responses".to_owned(),
             "V vote request · P pre-vote request · A entries · S snapshot · T transfer · F forwarded request · small letter: response, + yes, − no".to_owned(),
         ];
-        if more + left_out > 0 {
+        if omitted_rows + omitted_arrows > 0 {
             legend.push(format!(
-                "not shown: {left_out} messages, {more} rows of the Story"
+                "not shown: {omitted_arrows} messages, {omitted_rows} rows of the Story"
             ));
         }
         for text in legend {
-            y += ROW;
-            self.text((MARGIN, y), &text, "font-size=\"11\" fill=\"#333333\"");
+            y += TEXT_ROW_HEIGHT;
+            self.draw_text((MARGIN, y), &text, "font-size=\"11\" fill=\"#333333\"");
         }
     }
 }
 
-const LOST: &str = "#b83a00";
+/// Colour of lost messages and requests, crashes and violations.
+const FAILURE_COLOUR: &str = "#b83a00";
 
-fn ink(kind: ArrowKind) -> (&'static str, f64) {
+fn colour_and_width(kind: ArrowKind) -> (&'static str, f64) {
     match kind {
         ArrowKind::Routine => ("#b0b0b0", 0.8),
         ArrowKind::Vote => ("#00518c", 1.4),

@@ -24,9 +24,9 @@ pub(super) enum ArrowKind {
     Other,
 }
 
-/// Returns the label of a message. `known` is the highest index that its sender acknowledged
+/// Returns the label of a message. `acknowledged` is the highest index that its sender has acknowledged
 /// before.
-pub(super) fn label_of(envelope: &Envelope, known: Option<LogIndex>) -> ArrowLabel {
+pub(super) fn label_message(envelope: &Envelope, acknowledged: Option<LogIndex>) -> ArrowLabel {
     let term = envelope.term;
     let label = |text: String, kind| ArrowLabel {
         text,
@@ -49,14 +49,19 @@ pub(super) fn label_of(envelope: &Envelope, known: Option<LogIndex>) -> ArrowLab
             };
             label(range, ArrowKind::Append)
         }
-        Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => ArrowLabel {
-            matched: Some(*through),
-            ..if known.is_some_and(|known| known >= *through) {
-                label(String::new(), ArrowKind::Routine)
+        Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
+            let answers_heartbeat = acknowledged.is_some_and(|acknowledged| acknowledged >= *through);
+            let (text, kind) = if answers_heartbeat {
+                (String::new(), ArrowKind::Routine)
             } else {
-                label(format!("a+ {through}"), ArrowKind::Append)
+                (format!("a+ {through}"), ArrowKind::Append)
+            };
+            ArrowLabel {
+                text,
+                kind,
+                matched: Some(*through),
             }
-        },
+        }
         Message::AppendEntriesResponse(AppendEntriesResponse::Diverged { .. }) => {
             label("a−".to_owned(), ArrowKind::Append)
         }
@@ -66,14 +71,14 @@ pub(super) fn label_of(envelope: &Envelope, known: Option<LogIndex>) -> ArrowLab
         Message::ForwardResponse(_) => label("f".to_owned(), ArrowKind::Other),
         Message::Gossip(_) => label(String::new(), ArrowKind::Routine),
         message => {
-            let result = message
+            let sign = message
                 .result()
-                .map_or("", |result| if result { "+" } else { "−" });
+                .map_or("", |is_success| if is_success { "+" } else { "−" });
             let kind = match message {
                 Message::RequestVoteResponse(_) | Message::RequestPreVoteResponse(_) => ArrowKind::Vote,
                 _ => ArrowKind::Other,
             };
-            label(format!("{}{result}", message.kind().letter()), kind)
+            label(format!("{}{sign}", message.kind().letter()), kind)
         }
     }
 }
