@@ -7,16 +7,16 @@ use raft_consensus::{ReadWay, Rule};
 use super::{Command, DiskFault, DiskSettings, LinkSettings, Load, MessageId};
 use crate::playground::Switch;
 
-/// Any of 25 nodes.
+/// Returns a strategy for the IDs of 25 nodes.
 pub fn any_node() -> impl Strategy<Value = NodeId> {
     (1..=25u64).prop_map(NodeId::new)
 }
 
-fn any_message() -> impl Strategy<Value = MessageId> {
+fn any_message_id() -> impl Strategy<Value = MessageId> {
     any::<u64>().prop_map(MessageId)
 }
 
-fn any_link() -> impl Strategy<Value = LinkSettings> {
+fn any_link_settings() -> impl Strategy<Value = LinkSettings> {
     let share = || 0..=1_000_000u32;
     (share(), share(), share(), share()).prop_map(
         |(loss_ppm, duplication_ppm, reordering_ppm, straggling_ppm)| LinkSettings {
@@ -29,7 +29,7 @@ fn any_link() -> impl Strategy<Value = LinkSettings> {
     )
 }
 
-fn any_fault() -> impl Strategy<Value = DiskFault> {
+fn any_disk_fault() -> impl Strategy<Value = DiskFault> {
     prop_oneof![
         Just(DiskFault::SyncsFail),
         any::<u64>().prop_map(DiskFault::Full),
@@ -37,7 +37,7 @@ fn any_fault() -> impl Strategy<Value = DiskFault> {
     ]
 }
 
-fn any_way() -> impl Strategy<Value = ReadWay> {
+fn any_read_way() -> impl Strategy<Value = ReadWay> {
     proptest::sample::select(vec![ReadWay::Log, ReadWay::Index, ReadWay::Lease])
 }
 
@@ -45,7 +45,7 @@ fn any_switch() -> impl Strategy<Value = Switch> {
     proptest::sample::select(vec![Switch::Off, Switch::On])
 }
 
-fn any_change() -> impl Strategy<Value = Command> {
+fn any_reconfiguration() -> impl Strategy<Value = Command> {
     let nodes = || proptest::collection::vec(any_node(), 0..9);
     (nodes(), nodes(), any::<bool>()).prop_map(|(voters, learners, is_forced)| {
         if is_forced {
@@ -56,25 +56,26 @@ fn any_change() -> impl Strategy<Value = Command> {
     })
 }
 
-/// Any command, valid or not.
+/// Returns a strategy for any command, valid or not.
 pub fn any_command() -> impl Strategy<Value = Command> {
-    let at_a_node = (any_node(), any_plain_command().boxed()).prop_map(|(node, command)| {
+    let via_node = (any_node(), any_direct_command().boxed()).prop_map(|(node, command)| {
         let command = Box::new(command);
         Command::Via { node, command }
     });
-    prop_oneof![9 => any_plain_command().boxed(), 1 => at_a_node.boxed()]
+    prop_oneof![9 => any_direct_command().boxed(), 1 => via_node.boxed()]
 }
 
-fn any_plain_command() -> impl Strategy<Value = Command> {
-    let some_node = || proptest::option::of(any_node());
+/// Returns a strategy for any command except [`Command::Via`].
+fn any_direct_command() -> impl Strategy<Value = Command> {
+    let optional_node = || proptest::option::of(any_node());
     prop_oneof![
-        (some_node(), ".{0,40}").prop_map(|(to, command)| Command::Propose { to, command }),
-        (some_node(), 0..99_999u64).prop_map(|(to, timeout_ms)| Command::OpenSession { to, timeout_ms }),
-        (some_node(), 0..9u64).prop_map(|(to, session)| Command::CloseSession {
+        (optional_node(), ".{0,40}").prop_map(|(to, command)| Command::Propose { to, command }),
+        (optional_node(), 0..99_999u64).prop_map(|(to, timeout_ms)| Command::OpenSession { to, timeout_ms }),
+        (optional_node(), 0..9u64).prop_map(|(to, session)| Command::CloseSession {
             to,
             session: SessionId::new(session),
         }),
-        (some_node(), 0..9u64, proptest::option::of(0..9u64), ".{0,40}").prop_map(
+        (optional_node(), 0..9u64, proptest::option::of(0..9u64), ".{0,40}").prop_map(
             |(to, session, serial, command)| Command::ProposeIn {
                 to,
                 session: SessionId::new(session),
@@ -82,11 +83,11 @@ fn any_plain_command() -> impl Strategy<Value = Command> {
                 command,
             }
         ),
-        some_node().prop_map(|to| Command::Retry { to }),
+        optional_node().prop_map(|to| Command::Retry { to }),
         any_node().prop_map(Command::Crash),
         any_node().prop_map(Command::CutPower),
         any_node().prop_map(Command::Tear),
-        (any_node(), any_fault()).prop_map(|(node, fault)| Command::DiskFault { node, fault }),
+        (any_node(), any_disk_fault()).prop_map(|(node, fault)| Command::DiskFault { node, fault }),
         any_node().prop_map(Command::Restart),
         any_node().prop_map(Command::Freeze),
         any_node().prop_map(Command::Thaw),
@@ -101,12 +102,9 @@ fn any_plain_command() -> impl Strategy<Value = Command> {
         (any_node(), any_node()).prop_map(|(from, to)| Command::CutOneWay { from, to }),
         (any_node(), any_node()).prop_map(|(from, to)| Command::MendOneWay { from, to }),
         Just(Command::Heal),
-        (some_node(), some_node(), any_link()).prop_map(|(from, to, settings)| Command::Link {
-            from,
-            to,
-            settings
-        }),
-        some_node().prop_map(|node| Command::Disk {
+        (optional_node(), optional_node(), any_link_settings())
+            .prop_map(|(from, to, settings)| Command::Link { from, to, settings }),
+        optional_node().prop_map(|node| Command::Disk {
             node,
             settings: DiskSettings::default(),
         }),
@@ -124,7 +122,11 @@ fn any_plain_command() -> impl Strategy<Value = Command> {
             .prop_map(|(entries, bytes, keep)| Command::Compact { entries, bytes, keep }),
         any::<u64>().prop_map(|bytes| Command::Chunk { bytes }),
         any_node().prop_map(Command::Transfer),
-        (some_node(), ".{0,40}", any_way()).prop_map(|(at, query, way)| Command::Read { at, query, way }),
+        (optional_node(), ".{0,40}", any_read_way()).prop_map(|(at, query, way)| Command::Read {
+            at,
+            query,
+            way
+        }),
         any_switch().prop_map(Command::Lease),
         Just(Command::Join),
         any_node().prop_map(Command::JoinVia),
@@ -135,18 +137,18 @@ fn any_plain_command() -> impl Strategy<Value = Command> {
         any_node().prop_map(Command::ForcePromote),
         any_node().prop_map(Command::Demote),
         any_node().prop_map(Command::Remove),
-        any_change(),
+        any_reconfiguration(),
         any_switch().prop_map(Command::AutoPromote),
         any_switch().prop_map(Command::Reroute),
         any_switch().prop_map(Command::PreVote),
         any_switch().prop_map(Command::CheckQuorum),
         proptest::sample::select(Rule::ALL).prop_map(Command::Break),
         proptest::sample::select(Rule::ALL).prop_map(Command::Keep),
-        any_message().prop_map(Command::Drop),
-        any_message().prop_map(Command::Hold),
-        any_message().prop_map(Command::Release),
-        any_message().prop_map(Command::Deliver),
-        any_message().prop_map(Command::Duplicate),
+        any_message_id().prop_map(Command::Drop),
+        any_message_id().prop_map(Command::Hold),
+        any_message_id().prop_map(Command::Release),
+        any_message_id().prop_map(Command::Deliver),
+        any_message_id().prop_map(Command::Duplicate),
         any_switch().prop_map(Command::Manual),
         any_node().prop_map(Command::FinishWrite),
         any_node().prop_map(Command::FinishSnapshot),

@@ -37,27 +37,28 @@ impl ClusterView {
     /// Returns all events that can happen next, ordered by the time at which they are scheduled.
     /// Frozen nodes and held messages have none.
     pub fn choices(&self) -> Vec<(VirtualTime, Choice)> {
-        let on_the_wire = |message: &&super::MessageView| message.whereabouts == Whereabouts::OnTheWire;
-        let messages = self.messages.iter().filter(on_the_wire);
+        let is_on_the_wire = |message: &&super::MessageView| message.whereabouts == Whereabouts::OnTheWire;
+        let messages = self.messages.iter().filter(is_on_the_wire);
         let mut choices: Vec<(VirtualTime, Choice)> = messages
             .map(|message| (message.due, Choice::Message(message.id)))
             .collect();
-        let up = self.nodes.iter().filter(|node| node.condition == Condition::Up);
-        for node in up {
-            choices.extend(self.choices_of(node));
+
+        let running_nodes = self.nodes.iter().filter(|node| node.condition == Condition::Up);
+        for node in running_nodes {
+            choices.extend(self.node_choices(node));
         }
         choices.sort_unstable();
         choices
     }
 
-    fn choices_of(&self, node: &NodeView) -> impl Iterator<Item = (VirtualTime, Choice)> {
+    fn node_choices(&self, node: &NodeView) -> impl Iterator<Item = (VirtualTime, Choice)> {
         let id = node.id;
         let timer = node.timer.map(|timer| (timer.deadline, Choice::Timer(id)));
         let write = node.writes.first().map(|(_, due)| (*due, Choice::Write(id)));
-        let taking = node
+        let snapshot = node
             .taking
             .and_then(|(_, due)| Some((due?, Choice::Snapshot(id))));
         let gossip = self.gossip.get(&id).map(|due| (*due, Choice::Gossip(id)));
-        [timer, write, taking, gossip].into_iter().flatten()
+        [timer, write, snapshot, gossip].into_iter().flatten()
     }
 }

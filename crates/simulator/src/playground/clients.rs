@@ -17,11 +17,11 @@ use super::world::{Asked, Call, Calls, RequestOutcome, World};
 use crate::check::Property;
 
 /// Maximum number of requests that are shown, the latest first.
-const SHOWN: usize = 256;
+const SHOWN_REQUESTS: usize = 256;
 /// Maximum number of operations that are searched, so that a frame is not delayed.
-const SEARCHED: usize = 2_000;
+const SEARCHED_OPERATIONS: usize = 2_000;
 /// Limits of the search for each key, so that a frame is not delayed.
-const LIMITS: Limits = Limits {
+const SEARCH_LIMITS: Limits = Limits {
     bytes: 16 << 20,
     steps: 200_000,
 };
@@ -109,7 +109,7 @@ pub enum BarEnd {
 }
 
 impl BarEnd {
-    fn of<M: Inspect>(call: &Call) -> Self {
+    fn from_call<M: Inspect>(call: &Call) -> Self {
         match (call.received(), call.ended()) {
             (RequestOutcome::Answer { at, answer }, _) => Self::Answered {
                 at,
@@ -142,7 +142,7 @@ impl ClientsView {
     /// Returns up to `count` of the latest requests, oldest first. It checks nothing, so it is cheap.
     pub fn latest<M: Inspect + Default>(world: &World<M>, count: usize) -> Vec<ClientBar> {
         let latest = world.calls().map(|calls| calls.latest(count));
-        latest.into_iter().flatten().map(bar::<M>).collect()
+        latest.into_iter().flatten().map(to_bar::<M>).collect()
     }
 
     /// Returns the view of a world's clients. It is empty unless the world
@@ -151,29 +151,31 @@ impl ClientsView {
         let Some(calls) = world.calls() else {
             return Self::unkept("what clients see is not kept");
         };
+
         let mut violations = world.violations().iter();
-        let seen = violations.find(|violation| violation.property == Property::ClientsSeeOneLog);
-        let is_open = |call: &&Call| call.told() == RequestOutcome::Nothing;
+        let violation = violations.find(|violation| violation.property == Property::ClientsSeeOneLog);
+        let has_unknown_outcome = |call: &&Call| call.told() == RequestOutcome::Nothing;
         Self {
-            lanes: lanes::<M>(calls, world),
+            lanes: group_into_lanes::<M>(calls, world),
             calls: calls.calls.len(),
-            unknown: calls.calls.iter().filter(is_open).count(),
-            verdict: verdict::<M>(calls),
-            witness: seen.map(|violation| violation.detail.clone()),
+            unknown: calls.calls.iter().filter(has_unknown_outcome).count(),
+            verdict: check_linearizability::<M>(calls),
+            witness: violation.map(|violation| violation.detail.clone()),
         }
     }
 }
 
-fn verdict<M: Inspect>(calls: &Calls) -> ClientsVerdict {
+fn check_linearizability<M: Inspect>(calls: &Calls) -> ClientsVerdict {
     if calls.calls.is_empty() {
         return ClientsVerdict::Nothing;
     }
     // The search knows only the key-value store.
-    if M::machine_name().is_some() || calls.calls.len() + calls.earlier.len() > SEARCHED {
+    if M::machine_name().is_some() || calls.calls.len() + calls.earlier.len() > SEARCHED_OPERATIONS {
         return ClientsVerdict::Undecided;
     }
+
     let history = history_of(calls);
-    let report = judge(&history, LIMITS);
+    let report = judge(&history, SEARCH_LIMITS);
     match (report.verdict(), report.failures.first()) {
         (Verdict::NotLinearizable, Some(failure)) => {
             ClientsVerdict::NotLinearizable(tell_briefly(&history, failure))
@@ -183,39 +185,40 @@ fn verdict<M: Inspect>(calls: &Calls) -> ClientsVerdict {
     }
 }
 
-/// Groups the requests by client.
-fn lanes<M: Inspect + Default>(calls: &Calls, world: &World<M>) -> Vec<ClientLane> {
+/// Groups the latest requests by client. A request without a session goes to the first idle client.
+fn group_into_lanes<M: Inspect + Default>(calls: &Calls, world: &World<M>) -> Vec<ClientLane> {
     let mut in_sessions: BTreeMap<SessionId, Vec<ClientBar>> = BTreeMap::new();
-    let mut outside: Vec<Vec<ClientBar>> = Vec::new();
-    for call in calls.calls.iter().rev().take(SHOWN).rev() {
-        let bar = bar::<M>(call);
+    let mut without_session: Vec<Vec<ClientBar>> = Vec::new();
+    for call in calls.calls.iter().rev().take(SHOWN_REQUESTS).rev() {
+        let bar = to_bar::<M>(call);
         if let Some((session, _)) = call.place {
             in_sessions.entry(session).or_default().push(bar);
         } else {
-            match first_idle(&outside, call.called) {
-                Some(lane) => outside[lane].push(bar),
-                None => outside.push(vec![bar]),
+            match first_idle_lane(&without_session, call.called) {
+                Some(lane) => without_session[lane].push(bar),
+                None => without_session.push(vec![bar]),
             }
         }
     }
+
     let clients = world.clients();
     let in_sessions = in_sessions.into_iter().map(|(session, bars)| ClientLane {
         session: Some(session),
         number: 0,
-        next: clients.sessions.get(&session).map(|known| known.next),
+        next: clients.sessions.get(&session).map(|client| client.next),
         bars,
     });
-    let outside = (1..).zip(outside).map(|(number, bars)| ClientLane {
+    let without_session = (1..).zip(without_session).map(|(number, bars)| ClientLane {
         session: None,
         number,
         next: None,
         bars,
     });
-    in_sessions.chain(outside).collect()
+    in_sessions.chain(without_session).collect()
 }
 
-/// Returns the first client without a pending request at this time.
-fn first_idle(lanes: &[Vec<ClientBar>], at: VirtualTime) -> Option<usize> {
+/// Returns the position of the first lane whose client has no pending request at this time.
+fn first_idle_lane(lanes: &[Vec<ClientBar>], at: VirtualTime) -> Option<usize> {
     let is_idle = |bars: &Vec<ClientBar>| {
         let end = bars.last().and_then(|bar| bar.end.at());
         end.is_some_and(|end| end <= at)
@@ -223,7 +226,7 @@ fn first_idle(lanes: &[Vec<ClientBar>], at: VirtualTime) -> Option<usize> {
     lanes.iter().position(is_idle)
 }
 
-fn bar<M: Inspect>(call: &Call) -> ClientBar {
+fn to_bar<M: Inspect>(call: &Call) -> ClientBar {
     let words = match &call.asked {
         // The Story names a command in the same way.
         Asked::Command(command) if M::machine_name().is_some() => without_field_names(M::describe(command)),
@@ -241,6 +244,6 @@ fn bar<M: Inspect>(call: &Call) -> ClientBar {
         is_repeated: call.is_repeated,
         called: call.called,
         tries: call.tries.clone(),
-        end: BarEnd::of::<M>(call),
+        end: BarEnd::from_call::<M>(call),
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use raft_consensus::types::{LocalTime, VirtualTime};
 use serde::{Deserialize, Serialize};
 
-/// Parts per million in a whole.
+/// The rate of a clock without drift, in parts per million.
 const MILLION: i64 = 1_000_000;
 
 /// A node's local clock. It runs at a constant rate from a known reading, and never goes back.
@@ -58,18 +58,21 @@ impl Clock {
         self.drift_ppm.unsigned_abs() <= Self::MOST_PPM.unsigned_abs()
     }
 
+    /// Returns the speed relative to virtual time, in parts per million.
     fn rate(self) -> i64 {
         MILLION + i64::from(self.drift_ppm)
     }
 }
 
-/// Returns `duration * times / over`. Both factors must be positive.
-fn scaled(duration: Duration, times: i64, over: i64) -> Duration {
-    if times == over {
+/// Returns `duration * numerator / denominator`. Both factors must be positive.
+fn scaled(duration: Duration, numerator: i64, denominator: i64) -> Duration {
+    if numerator == denominator {
         return duration;
     }
-    let (times, over) = (u128::from(times.unsigned_abs()), u128::from(over.unsigned_abs()));
-    let nanos = duration.as_nanos() * times / over;
+
+    let numerator = u128::from(numerator.unsigned_abs());
+    let denominator = u128::from(denominator.unsigned_abs());
+    let nanos = duration.as_nanos() * numerator / denominator;
     Duration::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
 }
 

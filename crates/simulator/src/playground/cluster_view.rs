@@ -35,7 +35,7 @@ pub struct ClusterView {
     pub cut: BTreeSet<(NodeId, NodeId)>,
     /// Groups of the partition. Empty if the network is not partitioned.
     pub partition: Vec<BTreeSet<NodeId>>,
-    /// Settings of the links that have their own.
+    /// Individual settings of links. All other links use [`Settings::link`].
     pub links: BTreeMap<(NodeId, NodeId), LinkSettings>,
     /// Hash of the trace so far.
     pub trace_hash: u128,
@@ -66,18 +66,18 @@ impl ClusterView {
     /// Returns the leaders, the highest term first. Includes frozen nodes, but no stopped or
     /// unreachable ones.
     pub fn leaders(&self) -> Vec<&NodeView> {
-        let leads = |node: &&NodeView| {
-            let is_known = node.condition != Condition::Down && node.unreachable.is_none();
-            matches!(node.role, RoleView::Leader { .. }) && is_known
+        let is_leader = |node: &&NodeView| {
+            let is_reachable = node.condition != Condition::Down && node.unreachable.is_none();
+            matches!(node.role, RoleView::Leader { .. }) && is_reachable
         };
-        let mut leaders: Vec<_> = self.nodes.iter().filter(leads).collect();
+        let mut leaders: Vec<_> = self.nodes.iter().filter(is_leader).collect();
         leaders.sort_by_key(|node| std::cmp::Reverse(node.term));
         leaders
     }
 
     /// Returns the leader whose log the others must take over: the one with the highest term. A
-    /// superseded leader does not count, even if its successor is down. Its successor's entries are
-    /// in another log then, and have a later term.
+    /// superseded leader does not count, even if its successor is down. A leader is superseded if another
+    /// node has an entry of a later term.
     pub fn current_leader(&self) -> Option<&NodeView> {
         let leader = self.leaders().first().copied()?;
         let is_superseded = |node: &NodeView| node.log.last_position().term > leader.term;
@@ -88,8 +88,8 @@ impl ClusterView {
     /// leader](Self::current_leader), or else the node with the most up-to-date log (§5.4.1). Its log
     /// contains all committed entries.
     pub fn reference(&self) -> Option<&NodeView> {
-        let newest = || self.nodes.iter().max_by_key(|node| node.log.last_position());
-        self.current_leader().or_else(newest)
+        let most_up_to_date = || self.nodes.iter().max_by_key(|node| node.log.last_position());
+        self.current_leader().or_else(most_up_to_date)
     }
 
     /// Returns true if the entry of `node` at `index` is committed, whether the node knows it or not.
@@ -108,12 +108,17 @@ impl ClusterView {
             .committed
             .term_at(index)
             .is_some_and(|committed| Some(committed) != term);
-        let has = |other: &NodeView| match other.log.term_at(index) {
-            None => other.log.base().index > index && !is_replaced,
-            own => own == term,
+        let has_entry = |holder: &NodeView| match holder.log.term_at(index) {
+            None => holder.log.base().index > index && !is_replaced,
+            holder_term => holder_term == term,
         };
-        let holds = |other: &&NodeView| term.is_some() && other.durable >= index && has(other);
-        self.nodes.iter().filter(holds).map(|node| node.id).collect()
+        let has_durable_entry =
+            |holder: &&NodeView| term.is_some() && holder.durable >= index && has_entry(holder);
+        self.nodes
+            .iter()
+            .filter(has_durable_entry)
+            .map(|node| node.id)
+            .collect()
     }
 
     /// Returns the number of disks that durably contain the entry of `node` at `index`. Counts only
@@ -128,10 +133,11 @@ impl ClusterView {
     /// Returns the configuration of the [reference](Self::reference) node. `None` if no configuration
     /// is known.
     pub fn configuration(&self) -> Option<&Configuration> {
-        self.own_configuration(self.reference()?)
+        self.stored_configuration(self.reference()?)
     }
 
-    fn own_configuration<'a>(&self, node: &'a NodeView) -> Option<&'a Configuration> {
+    /// Returns the configuration that a node takes from its log, or `None` if that has no voters.
+    fn stored_configuration<'a>(&self, node: &'a NodeView) -> Option<&'a Configuration> {
         let configuration = if self.settings.rules.keeps(Rule::ConfigurationAtAppend) {
             node.log.configuration()
         } else {
@@ -141,9 +147,9 @@ impl ClusterView {
     }
 
     /// Returns the configuration that a node uses: the latest in its log, committed or not (§6). If
-    /// it has none, returns that of the [cluster](Self::configuration).
+    /// it has none, returns the [cluster's configuration](Self::configuration).
     pub fn configuration_of<'a>(&'a self, node: &'a NodeView) -> Option<&'a Configuration> {
-        self.own_configuration(node).or_else(|| self.configuration())
+        self.stored_configuration(node).or_else(|| self.configuration())
     }
 
     /// Returns the number of voters in a majority.
@@ -154,12 +160,12 @@ impl ClusterView {
 
     /// Returns a node's membership in the [cluster's configuration](Self::configuration).
     pub fn place(&self, id: NodeId) -> Place {
-        Place::of(id, self.configuration())
+        Place::in_configuration(id, self.configuration())
     }
 
     /// Returns a node's membership in the configuration that the node `by` uses.
     pub fn place_in(&self, id: NodeId, by: &NodeView) -> Place {
-        Place::of(id, self.configuration_of(by))
+        Place::in_configuration(id, self.configuration_of(by))
     }
 }
 
@@ -176,7 +182,7 @@ pub enum Place {
 
 impl Place {
     /// Returns a node's membership. Without a configuration every node is a voter.
-    fn of(id: NodeId, configuration: Option<&Configuration>) -> Self {
+    fn in_configuration(id: NodeId, configuration: Option<&Configuration>) -> Self {
         match configuration {
             Some(configuration) if configuration.is_voter(id) => Self::Voter,
             Some(configuration) if configuration.is_member(id) => Self::Learner,

@@ -14,7 +14,8 @@ use crate::playground::Switch;
 /// A command to the world. Keys, the command line of the screen, scripts and tests all use it. Any
 /// node in it can be [`NodeId::LEADER`].
 ///
-/// The numbers of the variants are part of the trace hash, so they never change.
+/// The numbers of the variants are part of the trace hash, so they never change. New variants must be added
+/// at the end.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[repr(isize)]
 #[serde(deny_unknown_fields)]
@@ -267,8 +268,6 @@ pub enum Command {
         /// The command.
         command: Box<Command>,
     } = 50,
-    // The hash of the trace contains the position of each variant. New variants must be added at
-    // the end.
     /// Drops a message in flight.
     Drop(MessageId) = 51,
     /// Holds a message in flight until it is released. Meanwhile no cut link loses it, and later
@@ -294,7 +293,7 @@ pub enum Command {
     GossipNow(NodeId) = 59,
     /// Sets the workload of simulated clients. `None` stops it.
     #[serde(rename = "Workload", alias = "Load")]
-    Load(#[serde(deserialize_with = "super::load::in_any_brackets")] Option<Load>) = 60,
+    Load(#[serde(deserialize_with = "super::load::deserialize_optional_load")] Option<Load>) = 60,
     /// Makes a learner a voter, even if it is stopped or far behind.
     ForcePromote(NodeId) = 61,
     /// Changes the configuration, even if a new voter is stopped or far behind.
@@ -394,23 +393,30 @@ fn default_session_timeout() -> u64 {
 }
 
 impl Command {
-    /// The same command with the leader's ID in place of [`NodeId::LEADER`].
+    /// Returns the command with the leader's ID in place of [`NodeId::LEADER`].
     ///
     /// # Errors
     ///
     /// [`CommandError::NoLeader`] if the command names the leader, but no server leads.
     pub(super) fn resolved(mut self, leader: Option<NodeId>) -> Result<Self, CommandError> {
         let mut is_resolved = true;
-        self.for_each_server(&mut |id| {
+        self.for_each_node_id(&mut |id| {
             if *id == NodeId::LEADER {
-                is_resolved &= leader.is_some();
-                *id = leader.unwrap_or(*id);
+                match leader {
+                    Some(leader) => *id = leader,
+                    None => is_resolved = false,
+                }
             }
         });
-        is_resolved.then_some(self).ok_or(CommandError::NoLeader)
+        if is_resolved {
+            Ok(self)
+        } else {
+            Err(CommandError::NoLeader)
+        }
     }
 
-    fn for_each_server(&mut self, change: &mut impl FnMut(&mut NodeId)) {
+    /// Calls `visit` with each node ID that the command names.
+    fn for_each_node_id(&mut self, visit: &mut impl FnMut(&mut NodeId)) {
         match self {
             Self::Crash(id)
             | Self::CutPower(id)
@@ -431,7 +437,7 @@ impl Command {
             | Self::Readdress(id)
             | Self::FinishWrite(id)
             | Self::FinishSnapshot(id)
-            | Self::GossipNow(id) => change(id),
+            | Self::GossipNow(id) => visit(id),
             Self::Propose { to, .. }
             | Self::OpenSession { to, .. }
             | Self::CloseSession { to, .. }
@@ -439,25 +445,25 @@ impl Command {
             | Self::Retry { to }
             | Self::Read { at: to, .. }
             | Self::Disk { node: to, .. }
-            | Self::Load(Some(Load { at: to, .. })) => to.iter_mut().for_each(change),
+            | Self::Load(Some(Load { at: to, .. })) => to.iter_mut().for_each(visit),
             Self::Cut { from, to }
             | Self::Mend { from, to }
             | Self::CutOneWay { from, to }
             | Self::MendOneWay { from, to }
-            | Self::LoseRoute { at: from, of: to } => [from, to].into_iter().for_each(change),
-            Self::Link { from, to, .. } => from.iter_mut().chain(to).for_each(change),
-            Self::TieTimers(ids) => ids.iter_mut().for_each(change),
-            Self::Partition(groups) => groups.iter_mut().flatten().for_each(change),
+            | Self::LoseRoute { at: from, of: to } => [from, to].into_iter().for_each(visit),
+            Self::Link { from, to, .. } => from.iter_mut().chain(to).for_each(visit),
+            Self::TieTimers(ids) => ids.iter_mut().for_each(visit),
+            Self::Partition(groups) => groups.iter_mut().flatten().for_each(visit),
             Self::CutOnly(links) => links.iter_mut().for_each(|(from, to)| {
-                change(from);
-                change(to);
+                visit(from);
+                visit(to);
             }),
             Self::Reconfigure { voters, learners } | Self::ForceReconfigure { voters, learners } => {
-                voters.iter_mut().chain(learners).for_each(change);
+                voters.iter_mut().chain(learners).for_each(visit);
             }
             Self::Via { node, command } => {
-                change(node);
-                command.for_each_server(change);
+                visit(node);
+                command.for_each_node_id(visit);
             }
             Self::SpreadTimers
             | Self::Heal

@@ -1,4 +1,7 @@
 //! The data directory: one folder for each node, and a file that describes the cluster.
+//!
+//! The cluster file also marks the folder as usable. It is removed while a save is written into the nodes'
+//! folders, and written again afterwards.
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -13,15 +16,15 @@ use serde::{Deserialize, Serialize};
 use super::machine_vtable::MachineVtable;
 
 /// Name of the file that describes the cluster.
-const NOTE: &str = "cluster.ron";
+const CLUSTER_FILE: &str = "cluster.ron";
 /// An empty file that marks a cluster with plain Figure 2. Earlier releases refuse a new field in the
 /// description, but they ignore a further file.
-const FIGURE_2: &str = "figure-2";
+const FIGURE_2_MARKER: &str = "figure-2";
 
 /// The latest version of the directory's layout. It names a state machine other than the key-value store.
 const VERSION: u32 = 2;
 /// The version for the key-value store, which earlier releases can read.
-const PLAIN_VERSION: u32 = 1;
+const KEY_VALUE_VERSION: u32 = 1;
 
 /// Folder with the files that mirror the nodes' disks.
 #[derive(Clone, Debug)]
@@ -42,13 +45,14 @@ impl DataDir {
         }
     }
 
+    /// True if the files are synced, so that a later run can continue from them.
     pub(super) fn is_lasting(&self) -> bool {
         !matches!(self.syncing, Syncing::Never)
     }
 
-    /// True if it has the description of its cluster.
+    /// True if the folder contains the cluster file.
     pub(super) fn is_marked(&self) -> bool {
-        self.path.join(NOTE).exists()
+        self.path.join(CLUSTER_FILE).exists()
     }
 }
 
@@ -74,7 +78,7 @@ struct ClusterFile {
 pub(super) struct ClusterFoundingInfo {
     /// Number of nodes at the cluster's foundation.
     pub founders: u64,
-    /// True if the nodes can be without files.
+    /// True if the cluster is still being founded, so that a node without files is new.
     pub is_founding: bool,
 }
 
@@ -151,58 +155,62 @@ pub fn stored_nodes(folder: &Path) -> Result<Option<u64>, DataDirError> {
 
 /// Like [`stored_nodes`], for a folder of the state machine `vtable`.
 pub fn stored_nodes_of(vtable: &MachineVtable, folder: &Path) -> Result<Option<u64>, DataDirError> {
-    Ok(stored_note(vtable, folder)?.map(|cluster_file| cluster_file.nodes))
+    Ok(read_cluster_file(vtable, folder)?.map(|cluster_file| cluster_file.nodes))
 }
 
 /// True if the cluster in a data directory last ran with plain Figure 2.
 pub fn has_figure_2(folder: &Path) -> bool {
-    folder.join(FIGURE_2).exists()
+    folder.join(FIGURE_2_MARKER).exists()
 }
 
-/// Notes whether the cluster runs with plain Figure 2.
+/// Durably creates or removes the marker file that says that the cluster runs with plain Figure 2.
 pub(super) fn note_rules(data_dir: &DataDir, rules: RuleSet) -> Result<(), DataDirError> {
-    let path = data_dir.path.join(FIGURE_2);
-    let changed = match (is_plain_figure_2(rules), path.exists()) {
+    let path = data_dir.path.join(FIGURE_2_MARKER);
+    let update = match (is_plain_figure_2(rules), path.exists()) {
         (true, false) => fs::write(&path, ""),
         (false, true) => fs::remove_file(&path),
         (true, true) | (false, false) => return Ok(()),
     };
 
-    let synced = changed.and_then(|()| data_dir.syncing.folder(&data_dir.path));
+    let synced = update.and_then(|()| data_dir.syncing.folder(&data_dir.path));
     synced
         .map(drop)
         .map_err(|source| DataDirError::Io { path, source })
 }
 
-fn stored_note(vtable: &MachineVtable, folder: &Path) -> Result<Option<ClusterFile>, DataDirError> {
-    let failed = |source| DataDirError::Io {
+/// Reads the cluster file. Returns `None` if the folder is empty or missing.
+fn read_cluster_file(vtable: &MachineVtable, folder: &Path) -> Result<Option<ClusterFile>, DataDirError> {
+    let io_error = |source| DataDirError::Io {
         path: folder.to_owned(),
         source,
     };
-    let path = folder.join(NOTE);
+    let path = folder.join(CLUSTER_FILE);
     match fs::read_to_string(&path) {
-        Ok(text) => return read_note(vtable, &path, &text).map(Some),
+        Ok(text) => return parse_cluster_file(vtable, &path, &text).map(Some),
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(source) => return Err(DataDirError::Io { path, source }),
     }
+
+    // Without a cluster file, any file in the folder belongs to something else.
     match fs::read_dir(folder).map(Iterator::count) {
         Ok(0) => Ok(None),
         Ok(_) => Err(DataDirError::Foreign {
             path: folder.to_owned(),
         }),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-        Err(source) => Err(failed(source)),
+        Err(source) => Err(io_error(source)),
     }
 }
 
-fn read_note(vtable: &MachineVtable, path: &Path, text: &str) -> Result<ClusterFile, DataDirError> {
+/// Parses the cluster file, and checks its version and its state machine.
+fn parse_cluster_file(vtable: &MachineVtable, path: &Path, text: &str) -> Result<ClusterFile, DataDirError> {
     #[derive(Deserialize)]
     struct Head {
         version: u32,
     }
     // A later version can have other fields.
     if let Ok(Head { version: found }) = ron::from_str(text)
-        && !(PLAIN_VERSION..=VERSION).contains(&found)
+        && !(KEY_VALUE_VERSION..=VERSION).contains(&found)
     {
         return Err(DataDirError::Version {
             path: path.to_owned(),
@@ -210,16 +218,16 @@ fn read_note(vtable: &MachineVtable, path: &Path, text: &str) -> Result<ClusterF
         });
     }
 
-    let wrong = |problem| DataDirError::Note {
+    let invalid_file = |problem| DataDirError::Note {
         path: path.to_owned(),
         problem,
     };
     let cluster_file = ron::from_str::<ClusterFile>(text);
     let cluster_file =
-        cluster_file.map_err(|error| wrong(format!("{}: {}", error.span.start, error.code)))?;
+        cluster_file.map_err(|error| invalid_file(format!("{}: {}", error.span.start, error.code)))?;
     vtable
         .check_name(cluster_file.machine.as_deref())
-        .map_err(|error| wrong(format!(" {error}")))?;
+        .map_err(|error| invalid_file(format!(" {error}")))?;
     Ok(cluster_file)
 }
 
@@ -227,13 +235,14 @@ fn read_note(vtable: &MachineVtable, path: &Path, text: &str) -> Result<ClusterF
 /// cluster must be [marked](mark) as complete when all its nodes have started.
 pub(super) fn power_on(data_dir: &DataDir, nodes: u64) -> Result<ClusterFoundingInfo, DataDirError> {
     let folder = &data_dir.path;
-    match stored_note(data_dir.machine_vtable, folder)? {
+    match read_cluster_file(data_dir.machine_vtable, folder)? {
         None => {
-            let stored = ClusterFoundingInfo {
+            let founding = ClusterFoundingInfo {
                 founders: nodes,
                 is_founding: true,
             };
-            write_note(data_dir, nodes, stored).map(|()| stored)
+            write_cluster_file(data_dir, nodes, founding)?;
+            Ok(founding)
         }
         Some(cluster_file) if cluster_file.nodes == nodes => Ok(ClusterFoundingInfo {
             founders: cluster_file.founders.unwrap_or(nodes).clamp(1, nodes),
@@ -250,7 +259,7 @@ pub(super) fn power_on(data_dir: &DataDir, nodes: u64) -> Result<ClusterFounding
 /// Checks that a folder is empty or missing, so that a save can be loaded into it.
 pub(super) fn check_vacant(data_dir: &DataDir) -> Result<(), DataDirError> {
     let folder = &data_dir.path;
-    match stored_note(data_dir.machine_vtable, folder)? {
+    match read_cluster_file(data_dir.machine_vtable, folder)? {
         None => Ok(()),
         Some(_) => Err(DataDirError::Occupied {
             path: folder.to_owned(),
@@ -261,15 +270,15 @@ pub(super) fn check_vacant(data_dir: &DataDir) -> Result<(), DataDirError> {
 /// Durably removes the description of the cluster while the nodes' files are written.
 pub(super) fn unmark(data_dir: &DataDir) -> Result<(), DataDirError> {
     let folder = &data_dir.path;
-    let unmark = || {
+    let remove_cluster_file = || {
         fs::create_dir_all(folder)?;
-        match fs::remove_file(folder.join(NOTE)) {
+        match fs::remove_file(folder.join(CLUSTER_FILE)) {
             Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
             Ok(()) | Err(_) => {}
         }
         data_dir.syncing.folder(folder).map(drop)
     };
-    unmark().map_err(|source| DataDirError::Io {
+    remove_cluster_file().map_err(|source| DataDirError::Io {
         path: folder.to_owned(),
         source,
     })
@@ -277,33 +286,35 @@ pub(super) fn unmark(data_dir: &DataDir) -> Result<(), DataDirError> {
 
 /// Atomically writes the description of a complete cluster.
 pub(super) fn mark(data_dir: &DataDir, nodes: u64, founders: u64) -> Result<(), DataDirError> {
-    let is_founding = false;
-    write_note(
-        data_dir,
-        nodes,
-        ClusterFoundingInfo {
-            founders,
-            is_founding,
-        },
-    )
+    let founding = ClusterFoundingInfo {
+        founders,
+        is_founding: false,
+    };
+    write_cluster_file(data_dir, nodes, founding)
 }
 
-fn write_note(data_dir: &DataDir, nodes: u64, stored: ClusterFoundingInfo) -> Result<(), DataDirError> {
+/// Replaces the cluster file atomically: it syncs a temporary file, renames it, and syncs the folder.
+fn write_cluster_file(
+    data_dir: &DataDir,
+    nodes: u64,
+    founding: ClusterFoundingInfo,
+) -> Result<(), DataDirError> {
     let folder = &data_dir.path;
     let ClusterFoundingInfo {
         founders,
         is_founding,
-    } = stored;
-    let failed = |source| DataDirError::Io {
+    } = founding;
+    let io_error = |source| DataDirError::Io {
         path: folder.to_owned(),
         source,
     };
-    fs::create_dir_all(folder).map_err(failed)?;
+    fs::create_dir_all(folder).map_err(io_error)?;
+
     let text = ron::to_string(&ClusterFile {
         version: if data_dir.machine_vtable.is_own() {
             VERSION
         } else {
-            PLAIN_VERSION
+            KEY_VALUE_VERSION
         },
         machine: data_dir.machine_vtable.name.map(str::to_owned),
         nodes,
@@ -311,14 +322,15 @@ fn write_note(data_dir: &DataDir, nodes: u64, stored: ClusterFoundingInfo) -> Re
         is_founding,
     })
     .expect("a note of numbers can be serialized");
+
     let write = || {
         let mut file = tempfile::NamedTempFile::new_in(folder)?;
         file.write_all(text.as_bytes())?;
         data_dir.syncing.file(file.as_file())?;
-        file.persist(folder.join(NOTE))?;
+        file.persist(folder.join(CLUSTER_FILE))?;
         data_dir.syncing.folder(folder).map(drop)
     };
-    write().map_err(failed)
+    write().map_err(io_error)
 }
 
 #[cfg(test)]
@@ -336,7 +348,7 @@ mod tests {
         let counter = MachineVtable::named("counter");
         let parent = tempfile::tempdir().unwrap();
         let folder = |name: &str| parent.path().join(name);
-        let note = |name: &str| fs::read_to_string(folder(name).join(NOTE)).unwrap();
+        let note = |name: &str| fs::read_to_string(folder(name).join(CLUSTER_FILE)).unwrap();
         let options = |name: &str| WorldOptions {
             nodes: 1,
             seed: 1,
@@ -399,13 +411,13 @@ mod tests {
             ),
             Err(DataDirError::Foreign { .. })
         ));
-        assert!(!folder.path().join(NOTE).exists());
+        assert!(!folder.path().join(CLUSTER_FILE).exists());
     }
 
     #[test]
-    fn invalid_and_newer_notes_are_rejected() {
+    fn invalid_and_newer_cluster_files_are_rejected() {
         let folder = tempfile::tempdir().unwrap();
-        let note = folder.path().join(NOTE);
+        let note = folder.path().join(CLUSTER_FILE);
         fs::write(&note, "(version: 1,\n nodes: x)").unwrap();
         let error = stored_nodes(folder.path()).unwrap_err().to_string();
         assert!(error.contains("cluster.ron:2:"), "{error}");

@@ -27,8 +27,8 @@ pub struct DiskRecords {
 /// One write to the log store of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WrittenBatch {
-    /// Number of the write. `None` if it was made before the last start, because the numbers start
-    /// anew then.
+    /// Number of the write. `None` if it was made before the last start, because the numbers begin
+    /// again at each start.
     pub sequence: Option<WriteSequence>,
     /// Number of its segment.
     pub segment: u64,
@@ -57,19 +57,21 @@ pub enum Fate {
 }
 
 impl DiskRecords {
-    /// Creates the list of writes. `begun` is the number of the last write if the node is running.
+    /// Creates the list of writes. `last_begun` is the number of the last write if the node is running.
     pub(super) fn of(
         node: NodeId,
         disk: &SimulatedDisk,
         listing: Listing,
-        begun: Option<WriteSequence>,
+        last_begun: Option<WriteSequence>,
     ) -> Self {
+        // The newest write has the number `last_begun`. Counting back gives none to writes before the start.
         let count = listing.batches.len() as u64;
-        let numbered = (1..=count).map(|place| {
-            let number = begun?.number().checked_sub(count - place)?;
+        let sequences = (1..=count).map(|place| {
+            let number = last_begun?.number().checked_sub(count - place)?;
             (number > 0).then(|| WriteSequence::new(number))
         });
-        let batches = listing.batches.into_iter().zip(numbered);
+
+        let batches = listing.batches.into_iter().zip(sequences);
         let writes = batches.map(|(batch, sequence)| {
             let is_safe = batch.end() <= disk.durable_bytes(&batch.segment.file_name());
             WrittenBatch {
@@ -105,11 +107,11 @@ impl DiskRecords {
         }
     }
 
-    /// Adds the time at which each sync completes.
-    pub(super) fn note_syncs(&mut self, due: impl Fn(WriteSequence) -> Option<VirtualTime>) {
+    /// Sets the time at which the sync of each write at risk completes.
+    pub(super) fn note_syncs(&mut self, sync_time: impl Fn(WriteSequence) -> Option<VirtualTime>) {
         for write in &mut self.writes {
             if let (Fate::AtRisk { until }, Some(sequence)) = (&mut write.fate, write.sequence) {
-                *until = due(sequence);
+                *until = sync_time(sequence);
             }
         }
     }

@@ -19,7 +19,7 @@ pub fn history_in<M: Inspect + Default>(world: &World<M>) -> Option<History> {
 impl World<KeyValue> {
     /// Returns the history of the clients, or `None` unless the world
     /// [records it](Self::keep_calls). Times are virtual nanoseconds. Requests without effect, and
-    /// requests that are no operation of the store, are left out.
+    /// requests that are not an operation of the store, are left out.
     pub fn history(&self) -> Option<History> {
         history_in(self)
     }
@@ -27,14 +27,19 @@ impl World<KeyValue> {
 
 /// Returns the history of recorded requests.
 pub(super) fn history_of(calls: &Calls) -> History {
-    let earlier = calls
+    // Commands from before the recording began are operations without an answer.
+    let mut operations: Vec<Operation> = calls
         .earlier
         .iter()
-        .filter_map(|command| KeyValueCommand::parse(command).ok());
-    let earlier = earlier.map(|command| operation(command, calls.since));
-    let called = calls.calls.iter().filter_map(|call| Some((call, asked(call)?)));
-    let mut operations: Vec<Operation> = earlier.collect();
-    for (call, mut operation) in called {
+        .filter_map(|command| KeyValueCommand::parse(command).ok())
+        .map(|command| command_operation(command, calls.since))
+        .collect();
+
+    let requests = calls
+        .calls
+        .iter()
+        .filter_map(|call| Some((call, parse_operation(call)?)));
+    for (call, mut operation) in requests {
         match call.told() {
             RequestOutcome::NoEffect => continue,
             RequestOutcome::Nothing => {}
@@ -45,6 +50,7 @@ pub(super) fn history_of(calls: &Calls) -> History {
         }
         operations.push(operation);
     }
+
     ignore_ambiguous_answers(calls, &mut operations);
     assign_clients(&mut operations);
     History {
@@ -54,24 +60,26 @@ pub(super) fn history_of(calls: &Calls) -> History {
     }
 }
 
-fn asked(call: &Call) -> Option<Operation> {
+/// Returns the operation that a request asks for, without its answer. Returns `None` if the key-value store
+/// has no such operation.
+fn parse_operation(call: &Call) -> Option<Operation> {
     match &call.asked {
         Asked::Command(command) => {
             let command = KeyValueCommand::parse(command).ok()?;
-            Some(operation(command, call.called))
+            Some(command_operation(command, call.called))
         }
         Asked::Query(query) => {
             let text = String::from_utf8_lossy(query);
             let words: Vec<&str> = text.split_whitespace().collect();
             match words[..] {
                 ["get", key] | [key] => Some(Operation::of(0, key, Action::Get).called(call.called.nanos())),
-                [] | [..] => None,
+                _ => None,
             }
         }
     }
 }
 
-fn operation(command: KeyValueCommand, at: VirtualTime) -> Operation {
+fn command_operation(command: KeyValueCommand, at: VirtualTime) -> Operation {
     let (key, action) = match command {
         KeyValueCommand::Set(key, value) => (key, Action::Set(value)),
         KeyValueCommand::Get(key) => (key, Action::Get),
@@ -98,21 +106,24 @@ fn parse_answer(action: &Action, answer: &str) -> Answer {
 /// Ignores ambiguous answers. The store returns `none` for a missing key, and for a key with the
 /// value `none`. If a client could have written that value, such an answer proves nothing.
 fn ignore_ambiguous_answers(calls: &Calls, operations: &mut [Operation]) {
-    let may_become = |text: &String| !text.is_empty() && NONE.starts_with(text.as_str());
-    let begun = calls.contents.iter();
-    let mut ambiguous: BTreeSet<String> = begun
-        .filter(|(_, value)| may_become(value))
+    // A prefix such as `no` counts, too, because appends can complete it.
+    let may_become_none = |value: &String| !value.is_empty() && NONE.starts_with(value.as_str());
+    let mut ambiguous_keys: BTreeSet<String> = calls
+        .contents
+        .iter()
+        .filter(|(_, value)| may_become_none(value))
         .map(|(key, _)| key.clone())
         .collect();
-    let written = |operation: &Operation| match &operation.action {
-        Action::Set(new) | Action::Append(new) | Action::CompareAndSet { new, .. } => may_become(new),
+    let may_write_none = |operation: &Operation| match &operation.action {
+        Action::Set(new) | Action::Append(new) | Action::CompareAndSet { new, .. } => may_become_none(new),
         Action::Get | Action::Delete => false,
     };
-    let writes = operations.iter().filter(|operation| written(operation));
-    ambiguous.extend(writes.map(|operation| operation.key.clone()));
+    let writes = operations.iter().filter(|operation| may_write_none(operation));
+    ambiguous_keys.extend(writes.map(|operation| operation.key.clone()));
+
     for operation in operations {
-        let is_none = operation.action == Action::Get && operation.answer() == Some(&Answer::Value(None));
-        if is_none && ambiguous.contains(&operation.key) {
+        let reads_none = operation.action == Action::Get && operation.answer() == Some(&Answer::Value(None));
+        if reads_none && ambiguous_keys.contains(&operation.key) {
             operation.outcome = Outcome::Unknown;
         }
     }
@@ -122,22 +133,25 @@ fn ignore_ambiguous_answers(calls: &Calls, operations: &mut [Operation]) {
 /// no answer sends no more.
 fn assign_clients(operations: &mut [Operation]) {
     operations.sort_by_key(|operation| operation.called);
+
     let mut idle: BTreeSet<u64> = BTreeSet::new();
     let mut busy: BTreeSet<(Moment, u64)> = BTreeSet::new();
-    let mut clients = 0;
+    let mut client_count = 0;
     for operation in operations {
-        while let Some(&(until, client)) = busy.first()
-            && until < operation.called
+        while let Some(&(busy_until, client)) = busy.first()
+            && busy_until < operation.called
         {
             busy.pop_first();
             idle.insert(client);
         }
+
+        // Reuse the idle client with the lowest number, or add a client.
         operation.process = idle.pop_first().unwrap_or_else(|| {
-            clients += 1;
-            clients
+            client_count += 1;
+            client_count
         });
-        if let Some(until) = operation.answered_at() {
-            busy.insert((until, operation.process));
+        if let Some(busy_until) = operation.answered_at() {
+            busy.insert((busy_until, operation.process));
         }
     }
 }

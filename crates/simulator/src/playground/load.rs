@@ -66,20 +66,22 @@ impl Load {
         Ok(())
     }
 
-    /// Returns the range of the pause between two requests.
+    /// Returns the range of the pause between two requests. It is uniform up to twice the average pause.
     pub(super) fn pause(&self) -> Span {
         let longest = Duration::from_secs(2) / self.per_second.max(1);
         Span::new(Duration::ZERO, longest).expect("two seconds are less than the hour that a span can last")
     }
 }
 
-/// Reads `Workload(keys: 1)`, `Workload((keys: 1))` and `Workload(Some((keys: 1)))`. Each of them is the
-/// form of some file.
-pub(super) fn in_any_brackets<'de, D: Deserializer<'de>>(source: D) -> Result<Option<Load>, D::Error> {
-    if source.is_human_readable() {
-        source.deserialize_any(OptionalWorkloadVisitor)
+/// Deserializes `Workload(keys: 1)`, `Workload((keys: 1))` and `Workload(Some((keys: 1)))`. Each form
+/// occurs in some file.
+pub(super) fn deserialize_optional_load<'de, D: Deserializer<'de>>(
+    deserializer: D,
+) -> Result<Option<Load>, D::Error> {
+    if deserializer.is_human_readable() {
+        deserializer.deserialize_any(OptionalWorkloadVisitor)
     } else {
-        Option::deserialize(source)
+        Option::deserialize(deserializer)
     }
 }
 
@@ -96,8 +98,8 @@ impl<'de> Visitor<'de> for OptionalWorkloadVisitor {
         Ok(None)
     }
 
-    fn visit_some<D: Deserializer<'de>>(self, source: D) -> Result<Self::Value, D::Error> {
-        source.deserialize_any(self)
+    fn visit_some<D: Deserializer<'de>>(self, deserializer: D) -> Result<Self::Value, D::Error> {
+        deserializer.deserialize_any(self)
     }
 
     fn visit_unit<E: Error>(self) -> Result<Self::Value, E> {

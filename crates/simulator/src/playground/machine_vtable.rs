@@ -11,7 +11,7 @@ use raft_server::machine::{Inspect, KeyValue, plain};
 
 use super::{Command, CommandError, HostKind, ImageError, World, WorldImage};
 
-/// Says why a command can never be executed in a cluster.
+/// Returns why a command can never be executed in a cluster, or `None` if it can be.
 type CommandValidator = Box<dyn Fn(&Command) -> Option<CommandError>>;
 
 /// The functions of a state machine, without its type.
@@ -23,15 +23,15 @@ pub struct MachineVtable {
     pub program: &'static str,
     /// Describes a command.
     pub describe: fn(&[u8]) -> String,
-    /// Returns the example of a command with this number, from 1.
+    /// Returns the example command with this number. Numbers start at 1.
     pub example: fn(u64) -> String,
-    /// Checks that a cluster can continue from an image.
+    /// Checks that a cluster can continue from an image, and returns a validator for its commands.
     pub try_image: fn(WorldImage) -> Result<CommandValidator, ImageError>,
     parse_command: fn(&str) -> Result<Bytes, Box<dyn Error>>,
     describe_answer: fn(&[u8]) -> String,
 }
 
-/// A typed line is no command of the state machine.
+/// A typed line is not a command of the state machine.
 #[derive(Debug, thiserror::Error)]
 #[error("`{line}` is no command: {reason}")]
 pub struct InvalidCommandError {
@@ -41,13 +41,13 @@ pub struct InvalidCommandError {
 
 /// A file belongs to another state machine.
 #[derive(Debug, thiserror::Error)]
-#[error("it belongs to {}, but this program plays {}", title(.found.as_deref()), title(*.own))]
+#[error("it belongs to {}, but this program plays {}", machine_label(.found.as_deref()), machine_label(*.own))]
 pub struct WrongMachineError {
     found: Option<String>,
     own: Option<&'static str>,
 }
 
-fn title(name: Option<&str>) -> String {
+fn machine_label(name: Option<&str>) -> String {
     name.map_or_else(
         || "the key-value store of raft-play".to_owned(),
         |name| format!("the state machine `{}`", plain(name)),
@@ -72,7 +72,7 @@ impl Default for &'static MachineVtable {
 impl MachineVtable {
     /// Returns the key-value store of raft-play.
     pub const fn key_value() -> &'static Self {
-        static KEY_VALUE: MachineVtable = MachineVtable::with::<KeyValue>(None, "raft-play", |number| {
+        static KEY_VALUE: MachineVtable = MachineVtable::new::<KeyValue>(None, "raft-play", |number| {
             KeyValue::sample_command(0, number).unwrap_or_default()
         });
         &KEY_VALUE
@@ -80,7 +80,7 @@ impl MachineVtable {
 
     /// Collects the functions of a user's state machine. A program does this once, so the result is never freed.
     pub fn of<M: Inspect + Default>(program: String, example: fn(u64) -> String) -> &'static Self {
-        Box::leak(Box::new(Self::with::<M>(
+        Box::leak(Box::new(Self::new::<M>(
             M::machine_name(),
             program.leak(),
             example,
@@ -90,12 +90,12 @@ impl MachineVtable {
     /// Returns the key-value store under the name of a user's state machine.
     #[cfg(test)]
     pub(super) fn named(name: &'static str) -> &'static Self {
-        Box::leak(Box::new(Self::with::<KeyValue>(Some(name), name, |_| {
+        Box::leak(Box::new(Self::new::<KeyValue>(Some(name), name, |_| {
             String::new()
         })))
     }
 
-    const fn with<M: Inspect + Default>(
+    const fn new<M: Inspect + Default>(
         name: Option<&'static str>,
         program: &'static str,
         example: fn(u64) -> String,
@@ -114,7 +114,8 @@ impl MachineVtable {
         }
     }
 
-    /// True unless this is the key-value store, which scenes, lessons, tasks and the course need.
+    /// True for a user's state machine. Scenes, lessons, tasks and the course need the key-value store
+    /// instead.
     pub fn is_own(&self) -> bool {
         self.name.is_some()
     }
@@ -128,7 +129,7 @@ impl MachineVtable {
         }
     }
 
-    /// Checks a line that a user has typed.
+    /// Checks that a typed line is a command of the state machine.
     pub fn check_command(&self, line: &str) -> Result<(), InvalidCommandError> {
         (self.parse_command)(line)
             .map(drop)
@@ -138,7 +139,7 @@ impl MachineVtable {
             })
     }
 
-    /// Checks the name of the state machine that a file contains.
+    /// Checks that a file belongs to this state machine. `found` is the name that the file contains.
     pub fn check_name(&self, found: Option<&str>) -> Result<(), WrongMachineError> {
         if found == self.name {
             return Ok(());
@@ -149,11 +150,12 @@ impl MachineVtable {
         })
     }
 
-    /// Returns the command that a typed line means.
+    /// Encodes a typed line as a command. If the line can't be parsed, its bytes are the command.
     pub(crate) fn command(&self, line: &str) -> Bytes {
         (self.parse_command)(line).unwrap_or_else(|_| Bytes::copy_from_slice(line.as_bytes()))
     }
 
+    /// Describes an answer of the state machine as plain text.
     pub(crate) fn answer(&self, answer: &[u8]) -> String {
         plain(&(self.describe_answer)(answer))
     }

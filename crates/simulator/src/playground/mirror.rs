@@ -1,4 +1,7 @@
 //! Real files that mirror a node's simulated disk. A run never depends on them.
+//!
+//! So an I/O error does not fail the node. The methods return it as a message for the user, and mirroring
+//! stops until the files are written again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
@@ -37,33 +40,33 @@ impl DiskFileMirror {
     /// Writes the contents of a disk to the files, and resumes mirroring after a failure. The files
     /// are durable after the next [`sync`](Self::sync).
     pub(super) fn write_all(&mut self, contents: &BTreeMap<String, Vec<u8>>) -> Option<String> {
-        let result = storage::contents(&self.disk).and_then(|before| {
-            let mut changes = storage::difference(&before, contents).into_iter();
+        let result = storage::contents(&self.disk).and_then(|on_disk| {
+            let mut changes = storage::difference(&on_disk, contents).into_iter();
             changes.try_for_each(|change| self.apply(&change))
         });
         self.failure = None;
-        self.error_text(result)
+        self.record_failure(result)
     }
 
-    /// Writes those files of a disk again that another program has deleted or changed, and then returns a
-    /// message. Other files stay.
+    /// Rewrites the files that another program has deleted or changed, and returns a message if there were
+    /// any. Files that do not belong to the disk stay.
     pub(super) fn mend(&mut self, disk: &mut SimulatedDisk) -> Option<String> {
-        let failure = self.apply_changes(disk.drain_journal());
+        let failure_message = self.apply_changes(disk.drain_journal());
 
         let contents = disk.contents();
         let differs = |(name, bytes): (&String, &Vec<u8>)| self.disk.read(name).ok().as_ref() != Some(bytes);
-        let is_touched = match self.failure {
-            // After any other failure, such as a full disk, the files differ by themselves.
+        let was_changed_outside = match self.failure {
+            // After any other failure, such as a full disk, the files differ without outside changes.
             Some(kind) => kind == io::ErrorKind::NotFound,
             None => contents.iter().any(differs),
         };
-        if !is_touched {
-            return failure;
+        if !was_changed_outside {
+            return failure_message;
         }
 
         self.failure = None;
-        let written = self.write_again(&contents);
-        self.error_text(written).or_else(|| {
+        let written = self.reopen_and_rewrite(&contents);
+        self.record_failure(written).or_else(|| {
             Some(format!(
                 "Files in {} were deleted or changed. They are only copies of a simulated disk, so nothing \
                  is lost, and they are written again",
@@ -72,8 +75,8 @@ impl DiskFileMirror {
         })
     }
 
-    fn write_again(&mut self, contents: &BTreeMap<String, Vec<u8>>) -> io::Result<()> {
-        // The open files may be the deleted ones. If the folder still has its lock, that is our own.
+    fn reopen_and_rewrite(&mut self, contents: &BTreeMap<String, Vec<u8>>) -> io::Result<()> {
+        // The open files may be the deleted ones. If the folder is still locked, this mirror holds the lock.
         self.disk = match RealDisk::open_with(self.disk.directory(), Syncing::IfPossible) {
             Ok(disk) => disk,
             Err(DirectoryError::InUse { .. }) => self.disk.share().ok_or(io::ErrorKind::Unsupported)?,
@@ -81,9 +84,9 @@ impl DiskFileMirror {
         };
         self.unsynced.retain(|name| contents.contains_key(name));
 
-        let mut found = storage::contents(&self.disk)?;
-        found.retain(|name, _| contents.contains_key(name));
-        storage::difference(&found, contents)
+        let mut on_disk = storage::contents(&self.disk)?;
+        on_disk.retain(|name, _| contents.contains_key(name));
+        storage::difference(&on_disk, contents)
             .iter()
             .try_for_each(|change| self.apply(change))
     }
@@ -95,7 +98,7 @@ impl DiskFileMirror {
             return None;
         }
         let result = changes.into_iter().try_for_each(|change| self.apply(&change));
-        self.error_text(result)
+        self.record_failure(result)
     }
 
     /// Makes all changes durable.
@@ -106,9 +109,10 @@ impl DiskFileMirror {
         let names = std::mem::take(&mut self.unsynced);
         let result = names.iter().try_for_each(|name| self.disk.sync_now(name));
         let result = result.and_then(|()| self.disk.sync_directory());
-        self.error_text(result)
+        self.record_failure(result)
     }
 
+    /// Applies a change to the files, and remembers which of them need a sync.
     fn apply(&mut self, change: &DiskOp) -> io::Result<()> {
         change.apply(&mut self.disk)?;
         match change {
@@ -126,7 +130,8 @@ impl DiskFileMirror {
         Ok(())
     }
 
-    fn error_text(&mut self, result: io::Result<()>) -> Option<String> {
+    /// Stops mirroring if `result` is an error, and returns a message about it.
+    fn record_failure(&mut self, result: io::Result<()>) -> Option<String> {
         let error = result.err()?;
         self.failure = Some(error.kind());
 

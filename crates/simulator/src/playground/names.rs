@@ -1,4 +1,4 @@
-//! A lecturer's own names for the servers, such as `S0`, `P1` or `(a)`.
+//! A lecturer's custom names for the servers, such as `S0`, `P1` or `(a)`.
 
 pub(crate) mod released_texts;
 
@@ -27,7 +27,7 @@ pub struct ServerName<'a> {
 }
 
 impl<'a> ServerName<'a> {
-    fn listed(self) -> Option<&'a str> {
+    fn listed_name(self) -> Option<&'a str> {
         let place = usize::try_from(self.id.number()).ok()?.checked_sub(1)?;
         self.names.0.get(place).map(String::as_str)
     }
@@ -35,9 +35,9 @@ impl<'a> ServerName<'a> {
 
 impl fmt::Display for ServerName<'_> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.listed() {
-            Some(own) => formatter.pad(own),
-            None => self.names.after_the_list(self.id).fmt(formatter),
+        match self.listed_name() {
+            Some(name) => formatter.pad(name),
+            None => self.names.display_id_of_joined(self.id).fmt(formatter),
         }
     }
 }
@@ -46,7 +46,7 @@ impl FromIterator<Option<String>> for ServerNames {
     /// `None` means the usual name.
     fn from_iter<I: IntoIterator<Item = Option<String>>>(names: I) -> Self {
         let or_usual = |(name, id): (Option<String>, NodeId)| name.unwrap_or_else(|| id.to_string());
-        let names = Self(names.into_iter().zip(ids()).map(or_usual).collect());
+        let names = Self(names.into_iter().zip(all_ids()).map(or_usual).collect());
         if names.own().next().is_some() {
             names
         } else {
@@ -60,7 +60,7 @@ impl TryFrom<Vec<String>> for ServerNames {
 
     fn try_from(names: Vec<String>) -> Result<Self, &'static str> {
         let are_valid =
-            names.len() as u64 <= NODES_MAX && names.iter().all(|name| is_name(name)) && differ(&names);
+            names.len() as u64 <= NODES_MAX && names.iter().all(|name| is_name(name)) && are_distinct(&names);
         if !are_valid {
             return Err("each server needs a name of its own: one word of up to 20 letters and digits");
         }
@@ -75,16 +75,19 @@ impl ServerNames {
         &USUAL
     }
 
-    /// Returns the name of a server. One that has joined later has a usual name.
+    /// Returns the name of a server. A server that has joined later has a usual name.
     pub fn of(&self, id: NodeId) -> ServerName<'_> {
         ServerName { id, names: self }
     }
 
-    /// Returns the ID whose usual name a server gets that has joined later. After `S2`, `S3` and `S4`, the fourth
-    /// server must be called `S5`.
-    fn after_the_list(&self, id: NodeId) -> NodeId {
-        let taken = self.0.iter().filter_map(|name| usual_id(&name.to_uppercase()));
-        let highest = taken.max().map_or(0, NodeId::number);
+    /// Returns the ID whose usual name is given to a server that joined later, so that it clashes with no
+    /// listed name. After `S2`, `S3` and `S4`, the fourth server must be called `S5`.
+    fn display_id_of_joined(&self, id: NodeId) -> NodeId {
+        let taken_ids = self
+            .0
+            .iter()
+            .filter_map(|name| parse_usual_name(&name.to_uppercase()));
+        let highest = taken_ids.max().map_or(0, NodeId::number);
         let shift = highest.saturating_sub(self.0.len() as u64);
         if id == NodeId::LEADER {
             id
@@ -100,7 +103,7 @@ impl ServerNames {
 
     /// Returns each server with its name, or none if all have their usual names.
     pub fn all(&self) -> impl Iterator<Item = (NodeId, &str)> {
-        ids().zip(self.0.iter().map(String::as_str))
+        all_ids().zip(self.0.iter().map(String::as_str))
     }
 
     /// Returns each server whose name is not the usual one.
@@ -110,13 +113,14 @@ impl ServerNames {
 
     /// Returns the name of a server, unless it is the usual one.
     pub fn own_name(&self, id: NodeId) -> Option<&str> {
-        self.own().find(|(own, _)| *own == id).map(|(_, name)| name)
+        self.own().find(|(server, _)| *server == id).map(|(_, name)| name)
     }
 
-    /// Returns the server with a name. Capitals and brackets do not count.
+    /// Returns the server with a name. Case and parentheses are ignored.
     pub fn find(&self, name: &str) -> Option<NodeId> {
-        let mut all = ids().zip(&self.0);
-        all.find(|(_, own)| plain(own) == plain(name)).map(|(id, _)| id)
+        let mut all = all_ids().zip(&self.0);
+        all.find(|(_, candidate)| normalized(candidate) == normalized(name))
+            .map(|(id, _)| id)
     }
 
     /// Replaces `S1` and so on in a sentence whose words are fixed, such as a released error.
@@ -125,7 +129,7 @@ impl ServerNames {
     pub fn apply(&self, text: &str) -> String {
         let rename = |piece: &str| {
             let word = piece.trim_end_matches(|letter: char| !letter.is_alphanumeric());
-            match usual_id(word) {
+            match parse_usual_name(word) {
                 Some(id) => format!("{}{}", self.of(id), &piece[word.len()..]),
                 None => piece.to_owned(),
             }
@@ -135,43 +139,57 @@ impl ServerNames {
             .collect()
     }
 
-    /// Returns the short forms of the names, which commands accept, too: `Sa`
-    /// for `(a)`, `n0` for `node0`, `Al` for `Alice`. If two would be equal, all keep their usual names.
+    /// Returns the short forms of the names, which commands accept, too: `Sa` for `(a)`, `n0` for `node0`,
+    /// `Al` for `Alice`. If a name has no short form, or if two would be equal, all servers keep their
+    /// usual names.
     #[must_use]
     pub fn shortened(&self) -> Self {
-        let short = |(id, name): (NodeId, &String)| {
-            let name = name.trim_matches(['(', ')']);
-            let letters = name.trim_end_matches(|sign: char| sign.is_ascii_digit());
-            let short = match letters.len() {
-                _ if !name.bytes().all(|byte| byte.is_ascii_alphanumeric()) => return None,
-                _ if name.len() == 1 || letters.is_empty() => format!("S{name}"),
-                count if count < name.len() => format!("{}{}", &name[..1], &name[count..]),
-                _ => name[..2].to_owned(),
-            };
-            (short.len() <= id.to_string().len()).then_some(short)
-        };
-
-        let names: Option<Vec<String>> = ids().zip(&self.0).map(short).collect();
-        let names = names.filter(|names| differ(names)).unwrap_or_default();
+        let names: Option<Vec<String>> = all_ids()
+            .zip(&self.0)
+            .map(|(id, name)| short_name(id, name))
+            .collect();
+        let names = names.filter(|names| are_distinct(names)).unwrap_or_default();
         names.into_iter().map(Some).collect()
     }
 }
 
+/// Returns the short form of a name. Returns `None` if the name has other characters than ASCII letters and
+/// digits, or if its short form is longer than the usual name of `id`.
+fn short_name(id: NodeId, name: &str) -> Option<String> {
+    let name = name.trim_matches(['(', ')']);
+    if !name.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+        return None;
+    }
+
+    let letters = name.trim_end_matches(|character: char| character.is_ascii_digit());
+    let digits = &name[letters.len()..];
+    let short = if name.len() == 1 || letters.is_empty() {
+        format!("S{name}")
+    } else if digits.is_empty() {
+        name[..2].to_owned()
+    } else {
+        format!("{}{digits}", &name[..1])
+    };
+    (short.len() <= id.to_string().len()).then_some(short)
+}
+
 /// Returns the server whose usual name is this word.
-fn usual_id(word: &str) -> Option<NodeId> {
+fn parse_usual_name(word: &str) -> Option<NodeId> {
     let id = NodeId::new(word.strip_prefix('S')?.parse().ok()?);
     (id.to_string() == word).then_some(id)
 }
 
-fn ids() -> impl Iterator<Item = NodeId> {
+fn all_ids() -> impl Iterator<Item = NodeId> {
     (1..).map(NodeId::new)
 }
 
-fn plain(name: &str) -> String {
+/// Returns a name in lower case and without parentheses, for comparisons.
+fn normalized(name: &str) -> String {
     name.to_lowercase().replace(['(', ')'], "")
 }
 
-fn differ(names: &[String]) -> bool {
+/// True if no two names are equal, ignoring case.
+fn are_distinct(names: &[String]) -> bool {
     let distinct: BTreeSet<String> = names.iter().map(|name| name.to_lowercase()).collect();
     distinct.len() == names.len()
 }

@@ -7,14 +7,16 @@ use std::panic::{AssertUnwindSafe, PanicHookInfo, catch_unwind};
 use raft_server::machine::plain;
 
 thread_local! {
-    static IS_CAUGHT: Cell<bool> = const { Cell::new(false) };
-    static PLACE: RefCell<Option<String>> = const { RefCell::new(None) };
+    /// True while this thread runs inside [`caught`].
+    static IS_CATCHING: Cell<bool> = const { Cell::new(false) };
+    /// File and line of the panic that is unwinding. The panic hook sets it, because the payload lacks it.
+    static LOCATION: RefCell<Option<String>> = const { RefCell::new(None) };
 }
 
 /// A panic that was caught.
 #[derive(Debug)]
 pub struct CaughtPanic {
-    /// Its message, if that is a text.
+    /// The panic message, or `None` if the payload is not a string.
     pub message: Option<String>,
     /// Its file and line. Only a hook that calls [`note_if_caught`] learns them.
     place: Option<String>,
@@ -23,23 +25,24 @@ pub struct CaughtPanic {
 impl fmt::Display for CaughtPanic {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&plain(self.message.as_deref().unwrap_or("no message")))?;
-        self.place
-            .iter()
-            .try_for_each(|place| write!(formatter, " ({place})"))
+        if let Some(place) = &self.place {
+            write!(formatter, " ({place})")?;
+        }
+        Ok(())
     }
 }
 
-/// Calls a function that can panic.
+/// Calls `work`, and returns its panic as an error.
 pub fn caught<T>(work: impl FnOnce() -> T) -> Result<T, CaughtPanic> {
-    let was_caught = IS_CAUGHT.replace(true);
+    let was_catching = IS_CATCHING.replace(true);
     let result = catch_unwind(AssertUnwindSafe(work));
-    IS_CAUGHT.set(was_caught);
+    IS_CATCHING.set(was_catching);
 
     result.map_err(|payload| {
         let literal = payload.downcast_ref::<&str>().map(|text| (*text).to_owned());
         CaughtPanic {
             message: literal.or_else(|| payload.downcast_ref::<String>().cloned()),
-            place: PLACE.take(),
+            place: LOCATION.take(),
         }
     })
 }
@@ -47,12 +50,9 @@ pub fn caught<T>(work: impl FnOnce() -> T) -> Result<T, CaughtPanic> {
 /// For a panic hook: returns true if the simulator will report this panic, so that the hook must print
 /// nothing.
 pub fn note_if_caught(panic: &PanicHookInfo<'_>) -> bool {
-    if IS_CAUGHT.get() {
-        PLACE.set(
-            panic
-                .location()
-                .map(|place| format!("{}:{}", place.file(), place.line())),
-        );
+    if IS_CATCHING.get() {
+        let location = panic.location();
+        LOCATION.set(location.map(|location| format!("{}:{}", location.file(), location.line())));
     }
-    IS_CAUGHT.get()
+    IS_CATCHING.get()
 }

@@ -69,7 +69,8 @@ impl RandomSource {
     pub(super) fn duration(self, purpose: RandomPurpose, key: &[u64], span: Span) -> Duration {
         let nanos =
             |duration: Duration| u64::try_from(duration.as_nanos()).expect("a span is at most an hour");
-        let (min, max) = (nanos(span.min()), nanos(span.max()));
+        let min = nanos(span.min());
+        let max = nanos(span.max());
         Duration::from_nanos(min + self.word(purpose, key) % (max - min + 1))
     }
 
@@ -89,6 +90,7 @@ impl RandomSource {
         }
     }
 
+    /// Returns 64 random bits that depend only on the seed, `purpose` and `key`.
     pub(super) fn word(self, purpose: RandomPurpose, key: &[u64]) -> u64 {
         let start = mix(self.seed ^ mix(purpose as u64));
         key.iter().fold(start, |state, &word| mix(state ^ mix(word)))

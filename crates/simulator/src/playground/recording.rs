@@ -34,23 +34,27 @@ pub struct Recording {
 impl Recording {
     /// True if the log contains the facts that the check of a property needs, at one of its steps.
     pub fn checks(&self, property: Property, step: &RecordedStep) -> bool {
-        let (own, any) = (step.unknown, self.unknown);
-        let needed: &[bool] = match property {
-            Property::ElectionSafety => &[own.role, own.term],
-            Property::VoteUnique => &[own.term, own.vote],
-            Property::TermMonotonic => &[own.term],
-            Property::LogMatching => &[own.log],
-            Property::LeaderAppendOnly => &[own.role, own.term, own.log],
+        // Some checks need only the state of this step, and others the states of all servers.
+        let unknown_here = step.unknown;
+        let unknown_anywhere = self.unknown;
+        let is_missing: &[bool] = match property {
+            Property::ElectionSafety => &[unknown_here.role, unknown_here.term],
+            Property::VoteUnique => &[unknown_here.term, unknown_here.vote],
+            Property::TermMonotonic => &[unknown_here.term],
+            Property::LogMatching => &[unknown_here.log],
+            Property::LeaderAppendOnly => &[unknown_here.role, unknown_here.term, unknown_here.log],
             Property::StateMachineSafety | Property::IndexOrder | Property::SnapshotEqualsPrefix => {
-                &[own.log, own.commit]
+                &[unknown_here.log, unknown_here.commit]
             }
-            Property::LeaderCompleteness => &[own.term, own.log],
-            Property::CommitOnDurableQuorum => &[own.commit, any.term, any.log],
+            Property::LeaderCompleteness => &[unknown_here.term, unknown_here.log],
+            Property::CommitOnDurableQuorum => {
+                &[unknown_here.commit, unknown_anywhere.term, unknown_anywhere.log]
+            }
             Property::DurableBeforeSent | Property::AcknowledgedDurable => &[!self.is_complete],
             // Logs say nothing about clients and disks, and can begin at any moment.
             _ => &[true],
         };
-        !needed.contains(&true)
+        !is_missing.contains(&true)
     }
 }
 
@@ -90,11 +94,13 @@ pub struct RecordedPrint {
     pub text: String,
     /// `Some` if the line describes a mistake of its server.
     pub(super) mistake: Option<RecordedRaftMistake>,
-    /// `Some` if the line describes a change of the network. Each running server has those that it reaches.
+    /// `Some` if the line describes a change of the network. Maps each running server to the servers that it
+    /// can reach.
     pub(super) reached: Option<BTreeMap<NodeId, BTreeSet<NodeId>>>,
 }
 
-/// Makes a line the description of a network in which each running server reaches these, with itself.
+/// Marks a line as describing a change of the network. `reached` maps each running server to the servers
+/// that it can reach, including itself.
 pub fn with_network(print: RecordedPrint, reached: BTreeMap<NodeId, BTreeSet<NodeId>>) -> RecordedPrint {
     RecordedPrint {
         reached: Some(reached),
@@ -112,7 +118,7 @@ pub enum RecordedRaftMistake {
 }
 
 impl RecordedRaftMistake {
-    /// Makes a line the description of this mistake.
+    /// Marks a line as describing this mistake.
     pub fn of(self, print: RecordedPrint) -> RecordedPrint {
         RecordedPrint {
             mistake: Some(self),
@@ -122,10 +128,10 @@ impl RecordedRaftMistake {
 }
 
 impl RecordedPrint {
-    /// Stands for `None` where a server is needed.
+    /// Placeholder for a line without a server, for records that must name one.
     pub(crate) const NOBODY: NodeId = NodeId::new(0);
 
-    /// Creates a line.
+    /// Creates a line that was printed at the time `at`, after `after` steps.
     pub fn new(at: VirtualTime, after: usize, node: Option<NodeId>, text: String) -> Self {
         Self {
             at,
@@ -155,7 +161,7 @@ pub enum Cause {
     Snapshot,
     /// The server received a message. The number is that of the [`RecordedMessage`].
     Receive(usize),
-    /// The log does not say it.
+    /// The log does not name the cause.
     Unknown,
 }
 
@@ -226,14 +232,17 @@ impl Unknown {
     }
 }
 
-/// The servers of a recording, in the place of programs.
+/// A [`ProgramSource`] whose servers replay a recording instead of running programs.
 #[derive(Clone, Debug)]
 pub struct RecordedServers(pub Arc<Recording>);
 
 impl RecordedServers {
-    /// Returns these servers with what they have printed.
+    /// Returns a source of these servers that also supplies the lines that they printed.
     pub fn printing(&self, prints: Arc<[RecordedPrint]>) -> Arc<dyn ProgramSource> {
-        Arc::new(RecordingStubProgram(Arc::clone(&self.0), prints))
+        Arc::new(RecordingStubProgram {
+            recording: Arc::clone(&self.0),
+            prints,
+        })
     }
 }
 
@@ -251,13 +260,17 @@ impl ProgramSource for RecordedServers {
     }
 }
 
+/// Stands in for the program of a recorded server. It only answers a start, and supplies the recording.
 #[derive(Clone, Debug)]
-struct RecordingStubProgram(Arc<Recording>, Arc<[RecordedPrint]>);
+struct RecordingStubProgram {
+    recording: Arc<Recording>,
+    prints: Arc<[RecordedPrint]>,
+}
 
 impl ProgramSource for RecordingStubProgram {
     fn start(&self, _: u64) -> Result<BTreeMap<NodeId, Box<dyn Program>>, String> {
-        let servers =
-            (1..=self.0.servers).map(|id| (NodeId::new(id), Box::new(self.clone()) as Box<dyn Program>));
+        let servers = (1..=self.recording.servers)
+            .map(|id| (NodeId::new(id), Box::new(self.clone()) as Box<dyn Program>));
         Ok(servers.collect())
     }
 
@@ -277,8 +290,9 @@ impl Program for RecordingStubProgram {
         event: &ProgramEvent,
     ) -> Result<(EventId, Arc<ProgramAnswer>), ProgramFailure> {
         if !matches!(event, ProgramEvent::Start { .. }) {
-            return Err(format!("{} is a log, which can't answer new events", self.0.name).into());
+            return Err(format!("{} is a log, which can't answer new events", self.recording.name).into());
         }
+
         // Before its first line, nothing is known about a server.
         let state = ReportedState {
             role: RoleName::Follower,
@@ -293,10 +307,10 @@ impl Program for RecordingStubProgram {
     }
 
     fn recording(&self) -> Option<Arc<Recording>> {
-        Some(Arc::clone(&self.0))
+        Some(Arc::clone(&self.recording))
     }
 
     fn prints(&self) -> Arc<[RecordedPrint]> {
-        Arc::clone(&self.1)
+        Arc::clone(&self.prints)
     }
 }

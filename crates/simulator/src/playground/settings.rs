@@ -46,9 +46,9 @@ pub struct Settings {
     pub election_timeout: Span,
     /// Interval between a leader's heartbeats.
     pub heartbeat: Duration,
-    /// Settings of all links without their own.
+    /// Settings of all links that have no individual settings.
     pub link: LinkSettings,
-    /// Settings of all disks without their own.
+    /// Settings of all disks that have no individual settings.
     pub disk: DiskSettings,
     /// Extensions of the paper's Raft, such as PreVote. All are off by default.
     pub protections: Protections,
@@ -97,36 +97,32 @@ impl Settings {
     ///
     /// Describes the invalid setting.
     pub fn check(&self) -> Result<(), &'static str> {
-        let limits = &self.limits;
-        let problems = [
-            (
-                !self.link.is_valid(),
-                "a share of messages is at most 1000000 ppm",
-            ),
-            (
-                limits.entries_per_request == 0
-                    || limits.in_flight.requests == 0
-                    || limits.in_flight.weight == 0
-                    || limits.chunk_bytes == 0,
-                "limits must let something through",
-            ),
-            (
-                limits.compaction.entries == Some(0) || limits.compaction.weight == Some(0),
-                "snapshots are at least one entry apart",
-            ),
-            (self.heartbeat.is_zero(), "heartbeats must be some time apart"),
-            (
-                self.election_timeout.max().is_zero(),
-                "election timeouts must take some time",
-            ),
-        ];
         if let Some(load) = &self.load {
             load.check()?;
         }
-        match problems.into_iter().find(|(is_wrong, _)| *is_wrong) {
-            Some((_, problem)) => Err(problem),
-            None => Ok(()),
+        if !self.link.is_valid() {
+            return Err("a share of messages is at most 1000000 ppm");
         }
+
+        let limits = &self.limits;
+        let blocks_replication = limits.entries_per_request == 0
+            || limits.in_flight.requests == 0
+            || limits.in_flight.weight == 0
+            || limits.chunk_bytes == 0;
+        if blocks_replication {
+            return Err("limits must let something through");
+        }
+        if limits.compaction.entries == Some(0) || limits.compaction.weight == Some(0) {
+            return Err("snapshots are at least one entry apart");
+        }
+
+        if self.heartbeat.is_zero() {
+            return Err("heartbeats must be some time apart");
+        }
+        if self.election_timeout.max().is_zero() {
+            return Err("election timeouts must take some time");
+        }
+        Ok(())
     }
 }
 
@@ -229,7 +225,7 @@ impl Default for LinkSettings {
 }
 
 impl LinkSettings {
-    /// Parts per million in a whole.
+    /// A probability of 1, in parts per million.
     pub const ALL_PPM: u32 = 1_000_000;
 
     /// True if every probability is at most 1.

@@ -13,12 +13,12 @@ use super::record::{Record, TraceEvent};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct TraceBuffer {
     uncollected: Vec<Record>,
-    /// The ID of each request among them, by the ordinal of its record. It is no part of the hash.
+    /// The ID of each request in `uncollected`, with the ordinal of its record. It is not part of the hash.
     requests: Vec<(u64, ProposalId)>,
     /// True if records are not stored. The hash is still computed.
     discards_records: bool,
     next_ordinal: u64,
-    hash: TraceHasher,
+    hasher: TraceHasher,
 }
 
 impl TraceBuffer {
@@ -26,17 +26,20 @@ impl TraceBuffer {
     pub(super) fn resume(next_ordinal: u64, hash: u128) -> Self {
         Self {
             next_ordinal,
-            hash: TraceHasher::from_hash(hash),
+            hasher: TraceHasher::from_hash(hash),
             ..Self::default()
         }
     }
 
+    /// Adds an event to the trace and to its hash.
     pub(super) fn record(&mut self, at: VirtualTime, what: TraceEvent) {
         let ordinal = self.next_ordinal;
         self.next_ordinal += 1;
+
         // Hashes the same values as `Record`, which is only created if records are stored.
-        (at, ordinal).hash(&mut self.hash);
-        what.hash(&mut self.hash);
+        (at, ordinal).hash(&mut self.hasher);
+        what.hash(&mut self.hasher);
+
         if !self.discards_records {
             self.uncollected.push(Record { at, ordinal, what });
         }
@@ -57,18 +60,20 @@ impl TraceBuffer {
         self.uncollected = Vec::new();
     }
 
+    /// Removes and returns the uncollected records.
     pub(super) fn collect(&mut self) -> Vec<Record> {
         self.requests.clear();
         std::mem::take(&mut self.uncollected)
     }
 
-    /// Notes the ID of the request that was recorded last.
+    /// Attaches a request's ID to the last record.
     pub(super) fn note_request(&mut self, id: ProposalId) {
         if let Some(record) = self.uncollected.last() {
             self.requests.push((record.ordinal, id));
         }
     }
 
+    /// Returns the ordinal and the ID of each request among the uncollected records.
     pub(super) fn requests(&self) -> &[(u64, ProposalId)] {
         &self.requests
     }
@@ -85,6 +90,6 @@ impl TraceBuffer {
     }
 
     pub(super) fn hash(&self) -> u128 {
-        self.hash.hash()
+        self.hasher.hash()
     }
 }

@@ -1,4 +1,4 @@
-//! Texts whose released forms must keep `S1`, with the names of the servers instead.
+//! Puts custom server names into texts whose released forms must keep `S1`.
 
 use std::collections::BTreeSet;
 
@@ -8,14 +8,15 @@ use super::ServerNames;
 use crate::check::Property;
 use crate::playground::CommandError;
 
-/// Words the detail of a violation. Saves contain details, so the checks write them with the usual names.
+/// Returns the detail of a violation with custom names. Saves contain details, so the checks write them with
+/// the usual names.
 pub fn detail_with_names(property: Property, detail: &str, names: &ServerNames) -> String {
     // A detail about servers begins with one. The others quote a user's commands, states or files.
     let Some((subject, rest)) = detail.split_once(' ').filter(|(word, _)| is_server(word)) else {
         return detail.to_owned();
     };
 
-    // These go on with a client's request and its answer, or with a line of a program.
+    // These details go on to quote a client's request and its answer, or a line of a program.
     let quotes_user = matches!(property, Property::ClientsSeeOneLog | Property::ProgramAnswers);
     if quotes_user {
         return format!("{} {rest}", names.apply(subject));
@@ -29,10 +30,10 @@ fn is_server(word: &str) -> bool {
     number.is_some_and(|number| number.parse::<u64>().is_ok())
 }
 
-/// Words the reason why a command was refused.
+/// Returns the reason why a command was refused, with custom names.
 pub fn error_with_names(error: &CommandError, names: &ServerNames) -> String {
     match error {
-        // Own names have no range.
+        // Custom names can't be written as a range, so they are listed.
         CommandError::NoSuchNode(id, count) if !names.is_empty() => {
             let servers = (1..).map(NodeId::new).take(*count);
             let servers: Vec<String> = servers.map(|id| names.of(id).to_string()).collect();
@@ -48,18 +49,18 @@ pub fn error_with_names(error: &CommandError, names: &ServerNames) -> String {
     }
 }
 
-/// Words a configuration: `{Ann Bob}+Eve`. With the usual names, it has only numbers: `{1 2}+3`.
+/// Formats a configuration: `{Ann Bob}+Eve`. With the usual names, it has only numbers: `{1 2}+3`.
 pub fn configuration_with_names(configuration: &Configuration, names: &ServerNames) -> String {
     if names.is_empty() {
         return configuration.to_string();
     }
 
-    let listed = |ids: &BTreeSet<NodeId>| {
+    let join_names = |ids: &BTreeSet<NodeId>| {
         let servers: Vec<String> = ids.iter().map(|id| names.of(*id).to_string()).collect();
         servers.join(" ")
     };
     let outgoing = configuration.outgoing.as_ref();
-    let outgoing = outgoing.map_or_else(String::new, |old| format!("{{{}}}>", listed(old)));
+    let outgoing = outgoing.map_or_else(String::new, |old| format!("{{{}}}>", join_names(old)));
     let plus = if configuration.learners.is_empty() {
         ""
     } else {
@@ -67,7 +68,7 @@ pub fn configuration_with_names(configuration: &Configuration, names: &ServerNam
     };
     format!(
         "{outgoing}{{{}}}{plus}{}",
-        listed(&configuration.voters),
-        listed(&configuration.learners)
+        join_names(&configuration.voters),
+        join_names(&configuration.learners)
     )
 }

@@ -38,7 +38,7 @@ impl TraceHasher {
     }
 
     #[inline]
-    const fn word(&mut self, word: u64) {
+    const fn mix_in(&mut self, word: u64) {
         let product = (self.next ^ word) as u128 * FACTOR as u128;
         let (high, low) = halves(product);
         // Without the factor, a zero word would not change a zero state.
@@ -60,47 +60,47 @@ impl Hasher for TraceHasher {
     fn write(&mut self, bytes: &[u8]) {
         let (words, rest) = bytes.as_chunks::<8>();
         for word in words {
-            self.word(u64::from_le_bytes(*word));
+            self.mix_in(u64::from_le_bytes(*word));
         }
         if !rest.is_empty() {
             let mut last = [0; 8];
             last[..rest.len()].copy_from_slice(rest);
-            // The last byte is the number of bytes, because there are at most seven.
+            // There are at most seven bytes, so the last one is free to hold their number.
             last[7] = u8::try_from(rest.len()).expect("a remainder has fewer than eight bytes");
-            self.word(u64::from_le_bytes(last));
+            self.mix_in(u64::from_le_bytes(last));
         }
     }
 
     #[inline]
     fn write_u8(&mut self, number: u8) {
-        self.word(u64::from(number));
+        self.mix_in(u64::from(number));
     }
 
     #[inline]
     fn write_u16(&mut self, number: u16) {
-        self.word(u64::from(number));
+        self.mix_in(u64::from(number));
     }
 
     #[inline]
     fn write_u32(&mut self, number: u32) {
-        self.word(u64::from(number));
+        self.mix_in(u64::from(number));
     }
 
     #[inline]
     fn write_u64(&mut self, number: u64) {
-        self.word(number);
+        self.mix_in(number);
     }
 
     #[inline]
     fn write_u128(&mut self, number: u128) {
         let (high, low) = halves(number);
-        self.word(low);
-        self.word(high);
+        self.mix_in(low);
+        self.mix_in(high);
     }
 
     #[inline]
     fn write_usize(&mut self, number: usize) {
-        self.word(number as u64);
+        self.mix_in(number as u64);
     }
 
     #[inline]
@@ -120,7 +120,7 @@ impl Hasher for TraceHasher {
 
     #[inline]
     fn write_i64(&mut self, number: i64) {
-        self.word(number.cast_unsigned());
+        self.mix_in(number.cast_unsigned());
     }
 
     #[inline]
@@ -141,7 +141,7 @@ mod tests {
 
     use super::*;
 
-    fn of(value: impl Hash) -> u128 {
+    fn hash_of(value: impl Hash) -> u128 {
         let mut hasher = TraceHasher::default();
         value.hash(&mut hasher);
         hasher.hash()
@@ -151,7 +151,7 @@ mod tests {
     /// it.
     #[test]
     fn the_hash_never_changes() {
-        let pinned = of((1_u8, 2_u64, -3_i32, "four", [5_u8, 6].as_slice(), Some(7_u128)));
+        let pinned = hash_of((1_u8, 2_u64, -3_i32, "four", [5_u8, 6].as_slice(), Some(7_u128)));
         assert_eq!(pinned, 0xbf1d_69f1_16b5_ab96_13e8_f80c_9bda_b2e8, "{pinned:#x}");
         assert_eq!(TraceHasher::from_hash(pinned).hash(), pinned);
     }
@@ -163,14 +163,14 @@ mod tests {
             for bit in 0..length * 8 {
                 let mut bytes = vec![0_u8; length];
                 bytes[bit / 8] = 1 << (bit % 8);
-                assert!(seen.insert(of(&bytes)), "bit {bit} of {length}");
+                assert!(seen.insert(hash_of(&bytes)), "bit {bit} of {length}");
             }
-            assert!(seen.insert(of(vec![0_u8; length])), "{length} zeros");
+            assert!(seen.insert(hash_of(vec![0_u8; length])), "{length} zeros");
         }
         let mut seen = BTreeSet::new();
         for first in 0..100_u64 {
             for second in 0..100_u64 {
-                assert!(seen.insert(of((first, second))), "{first}, {second}");
+                assert!(seen.insert(hash_of((first, second))), "{first}, {second}");
             }
         }
     }
@@ -178,7 +178,7 @@ mod tests {
     #[test]
     fn every_bit_changes_about_half_of_the_hash() {
         for bit in 0..64 {
-            let (one, other) = (of([0_u64; 4]), of([1_u64 << bit, 0, 0, 0]));
+            let (one, other) = (hash_of([0_u64; 4]), hash_of([1_u64 << bit, 0, 0, 0]));
             let changed = (one ^ other).count_ones();
             assert!((32..96).contains(&changed), "bit {bit} changes {changed}");
         }
