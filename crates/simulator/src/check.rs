@@ -51,7 +51,16 @@ struct ConfigurationChange {
     term: Term,
     index: LogIndex,
     /// Position of the previous configuration, if it is in the log.
-    before: Option<LogPosition>,
+    previous: Option<LogPosition>,
+}
+
+/// The first snapshot that the checker saw with a given last index.
+#[derive(Clone, Copy, Debug)]
+struct FirstSnapshot {
+    /// Hash of the state in the snapshot.
+    digest: u64,
+    /// The server that had the snapshot.
+    node: NodeId,
 }
 
 /// Checks the events of a cluster.
@@ -59,39 +68,42 @@ struct ConfigurationChange {
 /// It continues after a violation. Further violations can then be consequences of the first one.
 #[derive(Clone, Debug)]
 pub struct Checker {
+    /// Configuration of servers whose logs contain none.
     genesis: Arc<Configuration>,
     /// All configurations that were ever in a log.
     configurations: BTreeMap<LogPosition, Arc<Configuration>>,
+    /// Violations of other properties are not reported.
     watched: BTreeSet<Property>,
     servers: NodeMap<ObservedServer>,
     /// The leader of each term.
     leaders: BTreeMap<Term, NodeId>,
     /// The vote of each server in each term.
     votes: BTreeMap<(Term, NodeId), NodeId>,
-    archive: SeenEntryDigests,
+    entry_digests: SeenEntryDigests,
     committed: CommittedEntries,
-    /// Hash of the state in each snapshot by its last index, and the first server that had it.
-    states: BTreeMap<LogIndex, (u64, NodeId)>,
+    /// The first snapshot with each last index. All later ones must contain the same state.
+    first_snapshots: BTreeMap<LogIndex, FirstSnapshot>,
     /// Highest index that a client knows to be committed, from an acknowledgement or a read.
     acknowledged: LogIndex,
     /// Value of `acknowledged` when each pending read began.
-    reads: BTreeMap<ProposalId, LogIndex>,
+    pending_reads: BTreeMap<ProposalId, LogIndex>,
     /// Value of `acknowledged` when each pending command was sent.
-    writes: BTreeMap<ProposalId, LogIndex>,
+    pending_writes: BTreeMap<ProposalId, LogIndex>,
     /// Effects of the commands in sessions.
-    ledger: SessionEffectChecker,
+    sessions: SessionEffectChecker,
     /// Number of requests and effects of each command.
     requests: RequestEffectChecker,
     /// The last change of the configuration. It is checked after the step that made it, because
     /// that step can also commit entries.
-    change: Option<ConfigurationChange>,
-    beginning: CheckerStartPoint,
-    /// Servers that are programs. Their disks hold bytes of their own, so only their reports are known.
+    unchecked_change: Option<ConfigurationChange>,
+    start_point: CheckerStartPoint,
+    /// Servers that are programs of the user. They save in their own format, so the checker knows only
+    /// what they report.
     programs: BTreeSet<NodeId>,
     /// True after the first violation. Later ones can follow from it.
     has_reported: bool,
     /// The first violation by the current fact.
-    found: Option<Violation>,
+    first_violation: Option<Violation>,
 }
 
 impl Checker {
@@ -104,36 +116,36 @@ impl Checker {
             servers: NodeMap::new(),
             leaders: BTreeMap::new(),
             votes: BTreeMap::new(),
-            archive: SeenEntryDigests::default(),
+            entry_digests: SeenEntryDigests::default(),
             committed: CommittedEntries::default(),
-            states: BTreeMap::new(),
+            first_snapshots: BTreeMap::new(),
             acknowledged: LogIndex::GENESIS,
-            reads: BTreeMap::new(),
-            writes: BTreeMap::new(),
-            ledger: SessionEffectChecker::default(),
+            pending_reads: BTreeMap::new(),
+            pending_writes: BTreeMap::new(),
+            sessions: SessionEffectChecker::default(),
             requests: RequestEffectChecker::default(),
-            change: None,
-            beginning: CheckerStartPoint::WithCluster,
+            unchecked_change: None,
+            start_point: CheckerStartPoint::WithCluster,
             programs: BTreeSet::new(),
             has_reported: false,
-            found: None,
+            first_violation: None,
         }
     }
 
-    /// Limits the checker to some properties. This shows which harm a broken rule causes later,
-    /// after the first violation.
+    /// Reports only violations of these properties. Use it to see which later harm a broken rule
+    /// causes, after its first violation.
     #[must_use]
     pub fn watching(mut self, properties: impl IntoIterator<Item = Property>) -> Self {
         self.watched = properties.into_iter().collect();
         self
     }
 
-    /// Like [`watching`](Self::watching), for the next facts.
+    /// Like [`watching`](Self::watching), but in place. Applies from the next fact on.
     pub(crate) fn watch(&mut self, is_watched: impl Fn(Property) -> bool) {
-        if Property::ALL
+        let has_changed = Property::ALL
             .iter()
-            .any(|property| is_watched(*property) != self.watched.contains(property))
-        {
+            .any(|property| is_watched(*property) != self.watched.contains(property));
+        if has_changed {
             self.watched = Property::ALL
                 .iter()
                 .copied()
@@ -142,7 +154,7 @@ impl Checker {
         }
     }
 
-    /// Notes that a server is a program.
+    /// Records that a server is a program of the user.
     pub(crate) fn note_program(&mut self, node: NodeId) {
         self.programs.insert(node);
     }
@@ -153,9 +165,10 @@ impl Checker {
     ///
     /// The first property that the fact violates.
     pub fn observe(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
-        if self.change.is_some() {
-            self.check_last_change(fact);
+        if self.unchecked_change.is_some() {
+            self.check_change_preconditions(fact);
         }
+
         match *fact {
             Fact::Started {
                 node,
@@ -164,10 +177,10 @@ impl Checker {
                 log,
             } => self.on_started(node, ballot, base, log),
             Fact::Found(found) => {
-                self.beginning = CheckerStartPoint::Late;
+                self.start_point = CheckerStartPoint::Late;
                 self.on_found(&found);
             }
-            Fact::Stopped { node } => self.server(node).leads = None,
+            Fact::Stopped { node } => self.server(node).leader_term = None,
             Fact::Wrote {
                 node,
                 sequence,
@@ -177,10 +190,10 @@ impl Checker {
                 truncate,
                 append,
             } => {
-                let removals = self.prepare_write(node, ballot, snapshot, compact, truncate);
+                let removals = self.check_write_removals(node, ballot, snapshot, compact, truncate);
                 self.on_wrote(node, sequence, removals, append);
             }
-            Fact::Durable { node, through } => self.server(node).sync(through),
+            Fact::Durable { node, through } => self.server(node).make_durable(through),
             Fact::Sent(envelope) => self.on_sent(envelope),
             Fact::Led { node, term } => self.on_led(node, term),
             Fact::Committed { node, through } => self.on_committed(node, through),
@@ -196,7 +209,7 @@ impl Checker {
             } => {
                 self.on_applied(node, position, payload);
                 if let Payload::Command(command) = payload {
-                    self.count_effect(node, position.index, command);
+                    self.count_execution(node, position.index, command);
                 }
             }
             Fact::Executed {
@@ -206,9 +219,9 @@ impl Checker {
                 effect,
                 answer,
             } => {
-                self.on_executed((node, index), guarded, effect, answer);
+                self.on_executed(node, index, guarded, effect, answer);
                 if effect == Effect::First {
-                    self.count_effect(node, index, &guarded.command);
+                    self.count_execution(node, index, &guarded.command);
                 }
             }
             Fact::SessionClosed {
@@ -216,17 +229,18 @@ impl Checker {
                 index,
                 session,
                 effect,
-            } => self.on_session_closed((node, index), session, effect),
+            } => self.on_session_closed(node, index, session, effect),
             Fact::Acknowledged { index } => self.acknowledged = self.acknowledged.max(index),
-            Fact::WriteBegan { write } => drop(self.writes.insert(write, self.acknowledged)),
+            Fact::WriteBegan { write } => drop(self.pending_writes.insert(write, self.acknowledged)),
             Fact::CommandSent { request, command } => self.on_command_sent(request, command),
             Fact::CommandRefused { node, request } => self.on_command_refused(node, request),
             Fact::WriteDone { node, write, index } => self.on_write_done(node, write, index),
             Fact::Replayed { node, index, wrong } => self.on_replayed(node, index, wrong),
-            Fact::ReadBegan { read } => drop(self.reads.insert(read, self.acknowledged)),
+            Fact::ReadBegan { read } => drop(self.pending_reads.insert(read, self.acknowledged)),
             Fact::ReadServed { node, read, applied } => self.on_read_served(node, read, applied),
         }
-        self.found.take().map_or(Ok(()), Err)
+
+        self.first_violation.take().map_or(Ok(()), Err)
     }
 
     /// Returns the committed entries, as the first server committed them. A server that has crashed
@@ -239,34 +253,35 @@ impl Checker {
     /// with it until it is [found](Fact::Found) again.
     pub fn forget(&mut self, node: NodeId) {
         self.servers.remove(&node);
-        self.change = self.change.filter(|change| change.leader != node);
+        self.unchecked_change = self.unchecked_change.filter(|change| change.leader != node);
     }
 
-    /// Forgets the states in snapshots that end before `first`. Later snapshots there are compared
-    /// only with each other.
+    /// Forgets the states of snapshots that end before `first`. If such snapshots are observed
+    /// afterwards, they are compared only with each other.
     pub fn forget_states_before(&mut self, first: LogIndex) {
         while self
-            .states
+            .first_snapshots
             .first_key_value()
             .is_some_and(|(index, _)| *index < first)
         {
-            self.states.pop_first();
+            self.first_snapshots.pop_first();
         }
     }
 
+    /// Keeps a violation as the result of the current fact, if it is the first one of a watched property.
     fn report(&mut self, violation: Violation) {
-        if self.found.is_none() && self.watched.contains(&violation.property) {
-            self.found = Some(violation);
+        if self.first_violation.is_none() && self.watched.contains(&violation.property) {
+            self.first_violation = Some(violation);
             self.has_reported = true;
         }
     }
 
-    /// Takes note of violations that were found before the checker began.
+    /// Records that a violation was found before the checker began.
     pub(crate) fn note_earlier_violation(&mut self) {
         self.has_reported = true;
     }
 
-    /// Returns the state of a server, which is empty if the server is unknown.
+    /// Returns the checker's copy of a server. Creates an empty one if the server is unknown.
     #[inline]
     fn server(&mut self, node: NodeId) -> &mut ObservedServer {
         self.servers.get_or_insert_with(node, ObservedServer::default)

@@ -31,51 +31,56 @@ pub(super) enum EntryComparison {
 
 impl SeenEntryDigests {
     /// Adds the entry after `previous`, or compares it with the known one.
-    pub(super) fn add(&mut self, previous: LogPosition, entry: &Entry) -> EntryComparison {
+    pub(super) fn insert_or_compare(&mut self, previous: LogPosition, entry: &Entry) -> EntryComparison {
         let index = previous.index.next();
-        let own = self.digest(previous, (entry.term, &entry.payload));
-        let of_term = self.by_term.entry(entry.term).or_default();
-        if let Some(known) = of_term.get(index) {
-            return known.map_or(EntryComparison::Same, |known| fit(known, own));
+        let digest = self.compute_digest(previous, (entry.term, &entry.payload));
+        let term_digests = self.by_term.entry(entry.term).or_default();
+
+        if let Some(recorded) = term_digests.get(index) {
+            return recorded.map_or(EntryComparison::Same, |recorded| {
+                compare_digests(recorded, digest)
+            });
         }
-        of_term.insert_if_absent(index, || Some(own));
+        term_digests.insert_if_absent(index, || Some(digest));
         EntryComparison::Same
     }
 
     /// Records the entry after which a log begins. If it was never seen, every later comparison
     /// with it succeeds.
-    pub(super) fn begin_after(&mut self, base: LogPosition) {
+    pub(super) fn record_base(&mut self, base: LogPosition) {
         if base.index != LogIndex::GENESIS {
-            let of_term = self.by_term.entry(base.term).or_default();
-            of_term.insert_if_absent(base.index, || None);
+            let term_digests = self.by_term.entry(base.term).or_default();
+            term_digests.insert_if_absent(base.index, || None);
         }
     }
 
     /// Compares the entry after `previous` with the known one. An unknown entry counts as
     /// different.
     pub(super) fn compare(&self, previous: LogPosition, entry: (Term, &Payload)) -> EntryComparison {
-        match self.find(LogPosition::new(previous.index.next(), entry.0)) {
-            Some(Some(known)) => fit(known, self.digest(previous, entry)),
+        let (term, _) = entry;
+        match self.digest_at(LogPosition::new(previous.index.next(), term)) {
+            Some(Some(recorded)) => compare_digests(recorded, self.compute_digest(previous, entry)),
+            // A log began after this entry, so its content was never seen.
             Some(None) => EntryComparison::Same,
             None => EntryComparison::Different,
         }
     }
 
     /// Returns the hash of the log that ends with the entry after `previous`.
-    fn digest(&self, previous: LogPosition, entry: (Term, &Payload)) -> u64 {
+    fn compute_digest(&self, previous: LogPosition, entry: (Term, &Payload)) -> u64 {
         let mut hasher = FixedState::default().build_hasher();
-        self.find(previous).flatten().hash(&mut hasher);
+        self.digest_at(previous).flatten().hash(&mut hasher);
         entry.hash(&mut hasher);
         hasher.finish()
     }
 
-    fn find(&self, position: LogPosition) -> Option<LogDigest> {
+    fn digest_at(&self, position: LogPosition) -> Option<LogDigest> {
         self.by_term.get(&position.term)?.get(position.index).copied()
     }
 }
 
-fn fit(known: u64, own: u64) -> EntryComparison {
-    if known == own {
+fn compare_digests(recorded: u64, digest: u64) -> EntryComparison {
+    if recorded == digest {
         EntryComparison::Same
     } else {
         EntryComparison::Different
@@ -86,7 +91,7 @@ fn fit(known: u64, own: u64) -> EntryComparison {
 #[derive(Clone, Debug, Default)]
 pub(super) struct CommittedEntries {
     log: Outline,
-    /// Term in which entries were committed, with the first index of that range.
+    /// Ranges of entries that were committed in the same term: the first index of each, and that term.
     committed_in: Vec<(LogIndex, Term)>,
 }
 
@@ -102,9 +107,14 @@ impl CommittedEntries {
     /// Adds the entries of `log` up to `through`, which were committed in `term`.
     pub(super) fn extend(&mut self, log: &Outline, through: LogIndex, term: Term) {
         let first = self.last_index().next();
-        if self.committed_in.last().is_none_or(|(_, before)| *before != term) {
+        if self
+            .committed_in
+            .last()
+            .is_none_or(|(_, last_term)| *last_term != term)
+        {
             self.committed_in.push((first, term));
         }
+
         if log.knows(first.previous()) {
             self.log.extend(log.terms(first, through));
         } else {
@@ -115,13 +125,13 @@ impl CommittedEntries {
     }
 
     /// Returns the last entry that was committed before `term`.
-    pub(super) fn last_before(&self, term: Term) -> LogIndex {
-        let first_later = self
+    pub(super) fn last_committed_before(&self, term: Term) -> LogIndex {
+        let first_later_range = self
             .committed_in
             .iter()
             .rev()
             .take_while(|(_, committed_in)| *committed_in >= term)
             .last();
-        first_later.map_or(self.last_index(), |(first, _)| first.previous())
+        first_later_range.map_or(self.last_index(), |(first, _)| first.previous())
     }
 }

@@ -9,84 +9,89 @@ use super::Checker;
 /// The moment from which a checker has seen everything.
 #[derive(Clone, Debug)]
 pub(super) enum CheckerStartPoint {
+    /// The checker has seen the whole history of the cluster.
     WithCluster,
+    /// The checker began at a save, and knows bounds for what happened before it.
     AtSave(UnobservedHistoryBounds),
-    /// It has found running servers, but not their messages and their clients. These can have effects at
-    /// any later time.
+    /// The checker has found running servers, but not their messages and their clients. These can have
+    /// effects at any later time.
     Late,
 }
 
-/// The bounds of all that had begun before a save.
+/// Upper bounds for the elections and entries that began before a save.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct UnobservedHistoryBounds {
     /// For each server, the highest term in which it can have been given a vote.
-    campaigns: BTreeMap<NodeId, Term>,
-    /// No later entry can have been committed.
+    highest_campaign_terms: BTreeMap<NodeId, Term>,
+    /// Highest index that can have been committed before the save.
     last_entry: LogIndex,
     /// For each term whose leader the checker has seen, the end of its log at that moment.
-    led_from: BTreeMap<Term, LogIndex>,
+    log_end_when_leader_seen: BTreeMap<Term, LogIndex>,
 }
 
 impl UnobservedHistoryBounds {
-    /// Notes that a server can have been given votes in this term.
+    /// Records that a server may have received votes in this term.
     pub(crate) fn note_campaign(&mut self, candidate: NodeId, term: Term) {
-        let highest = self.campaigns.entry(candidate).or_default();
+        let highest = self.highest_campaign_terms.entry(candidate).or_default();
         *highest = term.max(*highest);
     }
 
-    /// Notes that an entry with this index has existed.
+    /// Records that an entry with this index existed.
     pub(crate) fn note_entry(&mut self, index: LogIndex) {
         self.last_entry = self.last_entry.max(index);
     }
 
-    /// Notes that the checker sees how the entries of a term after `last` are created.
-    pub(super) fn note_leader(&mut self, term: Term, last: LogIndex) {
-        let from = self.led_from.entry(term).or_default();
-        *from = last.max(*from);
+    /// Records that the leader of `term` has a log up to `last`. The checker sees it create all later
+    /// entries.
+    pub(super) fn record_leader(&mut self, term: Term, last: LogIndex) {
+        let log_end = self.log_end_when_leader_seen.entry(term).or_default();
+        *log_end = last.max(*log_end);
     }
 }
 
 impl Checker {
     /// Declares that the checker has found all servers of a save, and sees everything from now on.
-    /// `loaded` must have the bounds of the messages that are under way, and each waiting request must follow
-    /// as a fact.
-    pub(crate) fn begin_at_save(&mut self, mut loaded: UnobservedHistoryBounds) {
+    ///
+    /// `bounds` must cover the messages in flight. The caller must then report each pending request as a
+    /// fact.
+    pub(crate) fn begin_at_save(&mut self, mut bounds: UnobservedHistoryBounds) {
         for (id, server) in self.servers.iter() {
-            loaded.note_campaign(*id, server.ballot.term);
-            loaded.note_entry(server.log.last_index());
-            if let Some(term) = server.leads {
-                loaded.note_leader(term, server.log.last_index());
+            bounds.note_campaign(*id, server.ballot.term);
+            bounds.note_entry(server.log.last_index());
+            if let Some(term) = server.leader_term {
+                bounds.record_leader(term, server.log.last_index());
             }
         }
-        self.beginning = CheckerStartPoint::AtSave(loaded);
+        self.start_point = CheckerStartPoint::AtSave(bounds);
     }
 
     /// True if the checker has seen all votes that a server was given in a term.
     pub(super) fn has_seen_election(&self, candidate: NodeId, term: Term) -> bool {
-        match &self.beginning {
+        match &self.start_point {
             CheckerStartPoint::WithCluster => true,
-            CheckerStartPoint::AtSave(loaded) => loaded.campaigns.get(&candidate) < Some(&term),
+            // `None` is less than every term: the server never campaigned before the save.
+            CheckerStartPoint::AtSave(bounds) => bounds.highest_campaign_terms.get(&candidate) < Some(&term),
             CheckerStartPoint::Late => false,
         }
     }
 
     /// True if the checker would know that the entry at this index is committed.
     pub(super) fn would_see_commit(&self, index: LogIndex) -> bool {
-        match &self.beginning {
+        match &self.start_point {
             CheckerStartPoint::WithCluster => true,
-            CheckerStartPoint::AtSave(loaded) => index > loaded.last_entry,
+            CheckerStartPoint::AtSave(bounds) => index > bounds.last_entry,
             CheckerStartPoint::Late => false,
         }
     }
 
     /// True if the checker knows the request behind the committed entry at this index.
     pub(super) fn has_seen_request(&self, index: LogIndex) -> bool {
-        match &self.beginning {
+        match &self.start_point {
             CheckerStartPoint::WithCluster => true,
-            CheckerStartPoint::AtSave(loaded) => {
+            CheckerStartPoint::AtSave(bounds) => {
                 let term = self.committed.log().term_at(index);
-                let from = term.and_then(|term| loaded.led_from.get(&term));
-                from.is_some_and(|from| index > *from)
+                let log_end = term.and_then(|term| bounds.log_end_when_leader_seen.get(&term));
+                log_end.is_some_and(|log_end| index > *log_end)
             }
             CheckerStartPoint::Late => false,
         }

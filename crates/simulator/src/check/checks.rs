@@ -25,45 +25,56 @@ impl Checker {
     #[cold]
     pub(super) fn on_started(&mut self, node: NodeId, ballot: Ballot, base: Base<'_>, log: &Entries) {
         let outline = self.covered_log(base.position).followed_by(log);
-        let (mut highest_sent_term, mut acknowledged) = (Term::default(), LogPosition::GENESIS);
-        let before = self.servers.remove(&node);
-        let is_new = before.is_none();
-        if let Some(before) = before {
-            (highest_sent_term, acknowledged) = (before.highest_sent_term, before.acknowledged);
+
+        // At a restart, compare the recovered state with the state before.
+        let mut highest_sent_term = Term::default();
+        let mut acknowledged = LogPosition::GENESIS;
+        let before_restart = self.servers.remove(&node);
+        let is_new = before_restart.is_none();
+        if let Some(before) = before_restart {
+            highest_sent_term = before.highest_sent_term;
+            acknowledged = before.acknowledged;
             self.check_recovered_ballot(node, &before, ballot);
             self.check_recovered_log(node, &before, &outline);
             self.check_recovered_acknowledgement(node, acknowledged, &outline);
         }
+
         self.check_terms_of_log(node, ballot, &outline);
-        self.note_base(node, base);
-        self.record_log(node, base.position, log);
-        let snapshot = base.snapshot.map(|snapshot| snapshot.last.index);
-        let snapshot = snapshot.unwrap_or_default();
-        let mut server = ObservedServer::started(ballot, outline, highest_sent_term, snapshot);
+        self.record_log_base(node, base);
+        self.check_and_record_entries(node, base.position, log);
+
+        let snapshot_index = base
+            .snapshot
+            .map(|snapshot| snapshot.last.index)
+            .unwrap_or_default();
+        let mut server = ObservedServer::from_disk(ballot, outline, highest_sent_term, snapshot_index);
         server.acknowledged = acknowledged;
         self.servers.insert(node, server);
-        self.note_vote(node, ballot);
+        self.check_and_record_vote(node, ballot);
+
         if is_new {
             // The server was down when the cluster was saved. Its snapshot shows what was
             // committed, possibly under an earlier configuration.
-            self.commit_through(node, snapshot, CommitSource::Loaded);
+            self.commit_through(node, snapshot_index, CommitSource::Loaded);
         }
     }
 
     #[cold]
     pub(super) fn on_found(&mut self, found: &Found<'_>) {
-        let server = ObservedServer::found(found, &self.covered_log(found.base.position));
+        let server = ObservedServer::from_save(found, &self.covered_log(found.base.position));
         self.check_terms_of_log(found.node, found.ballot, &server.log);
-        self.note_base(found.node, found.base);
-        self.record_log(found.node, found.base.position, found.log);
-        let on_disk = server.disk.ballot;
+        self.record_log_base(found.node, found.base);
+        self.check_and_record_entries(found.node, found.base.position, found.log);
+
+        let durable_ballot = server.disk.ballot;
         self.servers.insert(found.node, server);
-        if let Some(ballot) = on_disk {
-            self.note_vote(found.node, ballot);
+        if let Some(ballot) = durable_ballot {
+            self.check_and_record_vote(found.node, ballot);
         }
         self.commit_through(found.node, found.commit, CommitSource::Loaded);
     }
 
+    /// Checks that a restart has lost neither a term that was sent, nor a term or vote that was durable.
     fn check_recovered_ballot(&mut self, node: NodeId, before: &ObservedServer, recovered: Ballot) {
         if recovered.term < before.highest_sent_term {
             let detail = format!(
@@ -73,10 +84,11 @@ impl Checker {
             let violation = Violation::new(Property::TermMonotonic, node, detail);
             self.report(
                 violation
-                    .in_term(recovered.term)
-                    .in_term(before.highest_sent_term),
+                    .with_term(recovered.term)
+                    .with_term(before.highest_sent_term),
             );
         }
+
         let Some(on_disk) = before.disk.ballot else {
             return;
         };
@@ -84,16 +96,18 @@ impl Checker {
         if recovered.term < on_disk.term || (recovered.term == on_disk.term && is_vote_lost) {
             let detail = format!(
                 "{node} restarted with {}, but {} {}",
-                describe(recovered),
-                describe(on_disk),
-                self.was_saved(node)
+                describe_ballot(recovered),
+                describe_ballot(on_disk),
+                self.describe_durability(node)
             );
             let violation = Violation::new(Property::SyncedSurvives, node, detail);
-            self.report(violation.in_term(recovered.term).in_term(on_disk.term));
+            self.report(violation.with_term(recovered.term).with_term(on_disk.term));
         }
     }
 
-    fn was_saved(&self, node: NodeId) -> &'static str {
+    /// Returns the end of a message about lost data. For a program, it also says where to look for the
+    /// bug.
+    fn describe_durability(&self, node: NodeId) -> &'static str {
         if self.programs.contains(&node) {
             "was its state at its last `save`. Either `save` lacks it, or `start` does not restore it"
         } else {
@@ -101,21 +115,24 @@ impl Checker {
         }
     }
 
+    /// Checks that a restart has lost no durable entry, except those that a pending write removes.
     fn check_recovered_log(&mut self, node: NodeId, before: &ObservedServer, recovered: &Outline) {
-        let Some(safe) = before.safe_from_restart() else {
+        let Some(required) = before.last_entry_safe_from_restart() else {
             return;
         };
-        if safe.index <= recovered.last_index() && recovered.holds(safe) {
+        if required.index <= recovered.last_index() && recovered.may_contain(required) {
             return;
         }
-        let missing = before.disk.log.first_missing_in(recovered, safe.index);
-        let missing = missing.unwrap_or(safe);
+
+        let missing = before.disk.log.first_missing_in(recovered, required.index);
+
+        let missing = missing.unwrap_or(required);
         let detail = format!(
             "{node} restarted without entry {missing}, which {}",
-            self.was_saved(node)
+            self.describe_durability(node)
         );
         let violation = Violation::new(Property::SyncedSurvives, node, detail);
-        self.report(violation.at(missing.index).in_term(missing.term));
+        self.report(violation.with_index(missing.index).with_term(missing.term));
     }
 
     /// Checks that a restarted server still has all entries that it acknowledged.
@@ -125,69 +142,83 @@ impl Checker {
         acknowledged: LogPosition,
         recovered: &Outline,
     ) {
-        if acknowledged.index <= recovered.last_index() && recovered.holds(acknowledged) {
+        if acknowledged.index <= recovered.last_index() && recovered.may_contain(acknowledged) {
             return;
         }
         let detail = format!("{node} restarted without entry {acknowledged}, which it had acknowledged");
         let violation = Violation::new(Property::AcknowledgedDurable, node, detail);
-        self.report(violation.at(acknowledged.index).in_term(acknowledged.term));
+        self.report(
+            violation
+                .with_index(acknowledged.index)
+                .with_term(acknowledged.term),
+        );
     }
 
+    /// Checks that the last entry's term does not exceed the server's term.
     fn check_terms_of_log(&mut self, node: NodeId, ballot: Ballot, log: &Outline) {
         let last = log.last_position();
         if last.term > ballot.term {
             let detail = format!("{node} has entry {last}, though its term is {}", ballot.term);
             let violation = Violation::new(Property::TermMonotonic, node, detail);
-            self.report(violation.at(last.index).in_term(last.term));
+            self.report(violation.with_index(last.index).with_term(last.term));
         }
     }
 }
 
 /// Leaders.
 impl Checker {
+    /// Checks a new leader: it is the only one of its term, has a majority of votes, and has all
+    /// committed entries.
     pub(super) fn on_led(&mut self, node: NodeId, term: Term) {
-        if self.server(node).leads == Some(term) {
+        if self.server(node).leader_term == Some(term) {
             return;
         }
-        let first = *self.leaders.entry(term).or_insert(node);
-        if first != node {
-            let detail = format!("{node} and {first} were both elected leader of term {term}");
+        let first_leader = *self.leaders.entry(term).or_insert(node);
+        if first_leader != node {
+            let detail = format!("{node} and {first_leader} were both elected leader of term {term}");
             let violation = Violation::new(Property::ElectionSafety, node, detail);
-            self.report(violation.and(first).in_term(term));
+            self.report(violation.with_node(first_leader).with_term(term));
         }
-        self.server(node).lead(term);
-        if let CheckerStartPoint::AtSave(loaded) = &mut self.beginning {
-            loaded.note_leader(term, self.servers[&node].log.last_index());
+
+        self.server(node).become_leader(term);
+        if let CheckerStartPoint::AtSave(bounds) = &mut self.start_point {
+            bounds.record_leader(term, self.servers[&node].log.last_index());
         }
 
         let vote = Some(node);
-        self.note_vote(node, Ballot { term, vote });
+        self.check_and_record_vote(node, Ballot { term, vote });
         self.check_election(node, term);
-        self.check_completeness(node, term);
+        self.check_leader_completeness(node, term);
     }
 
     /// Checks that the leader of `term` has all entries that were committed in earlier terms.
     /// Entries that were committed in this term or later are not required, because the leader can
     /// be superseded.
-    pub(super) fn check_completeness(&mut self, node: NodeId, term: Term) {
-        let through = self.committed.last_before(term);
+    pub(super) fn check_leader_completeness(&mut self, node: NodeId, term: Term) {
+        let through = self.committed.last_committed_before(term);
         let log = &self.servers[&node].log;
         let committed = self.committed.log();
-        let Some(expected) = committed.term_at(through) else {
+        let Some(expected_term) = committed.term_at(through) else {
             return;
         };
-        let expected = LogPosition::new(through, expected);
-        if log.holds(expected) {
+        let expected = LogPosition::new(through, expected_term);
+        if log.may_contain(expected) {
             return;
         }
+
         let missing = committed.first_missing_in(log, through).unwrap_or(expected);
         let detail = format!("{node} leads term {term} without entry {missing}, which was committed");
         let violation = Violation::new(Property::LeaderCompleteness, node, detail);
-        self.report(violation.in_term(term).in_term(missing.term).at(missing.index));
+        self.report(
+            violation
+                .with_term(term)
+                .with_term(missing.term)
+                .with_index(missing.index),
+        );
     }
 }
 
-/// Whether a commitment is checked.
+/// How the checker learned of a commitment. It decides whether the commitment is checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum CommitSource {
     /// It was made before the checker began, and is assumed to be correct.
@@ -200,74 +231,93 @@ enum CommitSource {
 impl Checker {
     pub(super) fn on_committed(&mut self, node: NodeId, through: LogIndex) {
         let server = self.server(node);
-        let before = std::mem::replace(&mut server.commit, through);
-        if through < before {
-            let detail = format!("{node}'s commit index decreased from {before} to {through}");
+        let old_commit = std::mem::replace(&mut server.commit, through);
+        if through < old_commit {
+            let detail = format!("{node}'s commit index decreased from {old_commit} to {through}");
             let violation = Violation::new(Property::IndexOrder, node, detail);
-            self.report(violation.at(before).at(through));
+            self.report(violation.with_index(old_commit).with_index(through));
         }
-        if through > before {
+        if through > old_commit {
             self.commit_through(node, through, CommitSource::Observed);
         }
     }
 
+    /// Checks a server's entries up to `through` against the committed ones, and adds the new ones to
+    /// them.
     fn commit_through(&mut self, node: NodeId, through: LogIndex, source: CommitSource) {
-        let last = self.servers[&node].log.last_index();
-        if through > last {
-            let detail = format!("{node} committed entries up to {through}, but its log ends at {last}");
+        let last_index = self.servers[&node].log.last_index();
+        if through > last_index {
+            let detail =
+                format!("{node} committed entries up to {through}, but its log ends at {last_index}");
             let violation = Violation::new(Property::IndexOrder, node, detail);
-            self.report(violation.at(through).at(last));
+            self.report(violation.with_index(through).with_index(last_index));
         }
-        let through = through.min(last);
-        if let Some(violation) = self.check_agreement(node, &self.servers[&node].log, through) {
+
+        let through = through.min(last_index);
+        if let Some(violation) = self.find_conflicting_commit(node, &self.servers[&node].log, through) {
             self.report(violation);
         }
+
         if through <= self.committed.last_index() {
             return;
         }
+
         let ObservedServer { log, ballot, .. } = &self.servers[&node];
         let term = ballot.term;
         if source == CommitSource::Observed {
-            let left = self.left_in_this_step(node, log);
-            let left = left.and_then(|(joint, index)| self.check_quorum(node, log, index, &joint));
-            let latest = self.check_quorum(node, log, through, self.configuration_of(log));
-            for violation in left.into_iter().chain(latest) {
+            let joint = self.joint_configuration_left_in_this_step(node, log);
+            let joint_violation =
+                joint.and_then(|(joint, index)| self.find_missing_quorum(node, log, index, &joint));
+            let latest_violation = self.find_missing_quorum(node, log, through, self.configuration_of(log));
+            for violation in joint_violation.into_iter().chain(latest_violation) {
                 self.report(violation);
             }
         }
+
         self.committed.extend(&self.servers[&node].log, through, term);
-        // Usually no server leads a later term while a leader commits.
-        let leads_later =
-            |(id, server): (&NodeId, &ObservedServer)| Some((*id, server.leads.filter(|led| *led > term)?));
-        let leaders: Vec<_> = self.servers.iter().filter_map(leads_later).collect();
-        for (leader, led) in leaders {
-            self.check_completeness(leader, led);
+
+        // Leaders of later terms must have these entries too. Usually there is no such leader.
+        let as_later_leader = |(id, server): (&NodeId, &ObservedServer)| {
+            let leader_term = server.leader_term?;
+            (leader_term > term).then_some((*id, leader_term))
+        };
+        let later_leaders: Vec<_> = self.servers.iter().filter_map(as_later_leader).collect();
+        for (leader, leader_term) in later_leaders {
+            self.check_leader_completeness(leader, leader_term);
         }
     }
 
-    /// Checks that a server commits the same entries as all others.
-    fn check_agreement(&self, node: NodeId, log: &Outline, through: LogIndex) -> Option<Violation> {
+    /// Returns a violation if a server commits other entries than those that were committed before.
+    fn find_conflicting_commit(&self, node: NodeId, log: &Outline, through: LogIndex) -> Option<Violation> {
         let committed = self.committed.log();
         let shared = through.min(committed.last_index());
         if !committed.knows(shared) {
             return None;
         }
-        let differing = || committed.first_missing_in(log, shared);
-        let theirs = LogPosition::new(shared, committed.term_at(shared).unwrap_or_default());
-        if log.holds(theirs) {
+
+        // By Log Matching, the last shared entry stands for all entries before it.
+        let last_shared = LogPosition::new(shared, committed.term_at(shared).unwrap_or_default());
+        if log.may_contain(last_shared) {
             return None;
         }
-        let theirs = differing().unwrap_or(theirs);
-        let own = log.term_at(theirs.index).unwrap_or_default();
+
+        let expected = committed.first_missing_in(log, shared).unwrap_or(last_shared);
+        let actual_term = log.term_at(expected.index).unwrap_or_default();
         let detail = format!(
-            "{node} committed entry {} of term {own}, but the entry of term {} was committed before",
-            theirs.index, theirs.term
+            "{node} committed entry {} of term {actual_term}, but the entry of term {} was committed before",
+            expected.index, expected.term
         );
         let violation = Violation::new(Property::StateMachineSafety, node, detail);
-        Some(violation.at(theirs.index).in_term(own).in_term(theirs.term))
+        Some(
+            violation
+                .with_index(expected.index)
+                .with_term(actual_term)
+                .with_term(expected.term),
+        )
     }
 
-    fn check_quorum(
+    /// Returns a violation unless a majority of each voter set has the entry at `through` on disk.
+    fn find_missing_quorum(
         &self,
         node: NodeId,
         log: &Outline,
@@ -276,60 +326,69 @@ impl Checker {
     ) -> Option<Violation> {
         let term = log.term_at(through)?;
         let position = LogPosition::new(through, term);
+
+        // A server that the checker does not know is assumed to have the entry.
         let has_copy = |id: &NodeId| {
             self.servers.get(id).is_none_or(|server| {
-                through <= server.disk.log.last_index() && server.disk.log.holds(position)
+                through <= server.disk.log.last_index() && server.disk.log.may_contain(position)
             })
         };
-        let lacking = |electorate: &&BTreeSet<NodeId>| {
-            electorate.iter().filter(|id| has_copy(id)).count() < majority_of(electorate)
+        let lacks_majority = |voters: &&BTreeSet<NodeId>| {
+            voters.iter().filter(|id| has_copy(id)).count() < majority_of(voters)
         };
-        let electorate = configuration.electorates().find(lacking)?;
-        let (holders, others): (Vec<NodeId>, Vec<NodeId>) = electorate.iter().partition(|id| has_copy(id));
-        let which = match &configuration.outgoing {
+        let voters = configuration.electorates().find(lacks_majority)?;
+
+        let (holders, without_copy): (Vec<NodeId>, Vec<NodeId>) = voters.iter().partition(|id| has_copy(id));
+        let old_or_new = match &configuration.outgoing {
             None => "",
-            Some(outgoing) if outgoing == electorate => "old ",
+            Some(outgoing) if outgoing == voters => "old ",
             Some(_) => "new ",
         };
         let detail = format!(
-            "{node} committed entry {position}, which only {} of {} {which}voters have on disk",
+            "{node} committed entry {position}, which only {} of {} {old_or_new}voters have on disk",
             holders.len(),
-            electorate.len()
+            voters.len()
         );
         let violation = Violation::new(Property::CommitOnDurableQuorum, node, detail);
-        let violation = violation.at(through).in_term(position.term);
-        let violation = others
+        let violation = violation.with_index(through).with_term(position.term);
+        let violation = without_copy
             .into_iter()
             .filter(|&id| id != node)
-            .fold(violation, Violation::and);
+            .fold(violation, Violation::with_node);
         Some(violation)
     }
 
-    /// Returns the joint configuration that a leader has left in the current step, and its index. A
-    /// leader leaves it in the step that commits it, and the write comes first. But only both
-    /// majorities together can commit the joint configuration.
-    fn left_in_this_step(&self, node: NodeId, log: &Outline) -> Option<(Configuration, LogIndex)> {
-        let change = self.change.filter(|change| change.leader == node)?;
-        let before = change.before?;
-        let joint = self
-            .configurations
-            .get(&before)
-            .filter(|before| before.is_joint())?;
-        let is_left = !self.configuration_of(log).is_joint();
-        is_left.then(|| (Configuration::clone(joint), before.index))
+    /// Returns the joint configuration that a leader has left in the current step, and its index.
+    ///
+    /// A leader leaves a joint configuration in the step that commits it, and the checker sees the write
+    /// first. So the log already ends with the new configuration, but the joint one still needs both
+    /// majorities.
+    fn joint_configuration_left_in_this_step(
+        &self,
+        node: NodeId,
+        log: &Outline,
+    ) -> Option<(Configuration, LogIndex)> {
+        let change = self.unchecked_change.filter(|change| change.leader == node)?;
+        let previous_position = change.previous?;
+        let previous = self.configurations.get(&previous_position)?;
+        let has_left_joint = previous.is_joint() && !self.configuration_of(log).is_joint();
+        has_left_joint.then(|| (Configuration::clone(previous), previous_position.index))
     }
 
-    /// Checks that a majority has confirmed a leader for its reads (thesis §6.4). `appended` is a
-    /// configuration that the leader has not written yet.
+    /// Returns a violation unless a majority has confirmed a leader for its reads (thesis §6.4).
+    /// `appended` is a configuration that the leader has not written yet.
     pub(crate) fn check_confirmation(
         &self,
         node: NodeId,
-        by: &BTreeSet<NodeId>,
+        confirmed_by: &BTreeSet<NodeId>,
         appended: Option<&Configuration>,
     ) -> Option<Violation> {
-        let configuration =
-            appended.or_else(|| Some(self.configuration_of(&self.servers.get(&node)?.log)))?;
-        let lacks_majority = |voters: &BTreeSet<NodeId>| 2 * voters.intersection(by).count() <= voters.len();
+        let configuration = match appended {
+            Some(configuration) => configuration,
+            None => self.configuration_of(&self.servers.get(&node)?.log),
+        };
+        let lacks_majority =
+            |voters: &BTreeSet<NodeId>| 2 * voters.intersection(confirmed_by).count() <= voters.len();
         configuration.electorates().any(lacks_majority).then(|| {
             let detail = format!("{node} confirmed a read without a majority of {configuration}");
             Violation::new(Property::ReadsSeeAcknowledged, node, detail)
@@ -347,18 +406,22 @@ impl Checker {
         latest.map_or(&*self.genesis, |(_, configuration)| configuration)
     }
 
-    /// Returns the latest configuration in a log that meets a condition.
+    /// Returns the latest configuration in a log among those whose position is eligible.
     pub(super) fn latest_configuration(
         &self,
         log: &Outline,
-        counts: impl Fn(LogPosition) -> bool,
+        is_eligible: impl Fn(LogPosition) -> bool,
     ) -> Option<(LogPosition, &Configuration)> {
-        let known = self.configurations.iter();
-        let in_log = known.filter(|(position, _)| counts(**position) && log.holds(**position));
-        let latest = in_log.max_by_key(|(position, _)| position.index);
+        let latest = self
+            .configurations
+            .iter()
+            .filter(|(position, _)| is_eligible(**position) && log.may_contain(**position))
+            .max_by_key(|(position, _)| position.index);
         latest.map(|(position, configuration)| (*position, &**configuration))
     }
 
+    /// Checks that a server applies its entries in order, and applies the same entries that were
+    /// committed.
     pub(super) fn on_applied(&mut self, node: NodeId, position: LogPosition, payload: &Payload) {
         let LogPosition { term, index } = position;
         let server = self.server(node);
@@ -370,24 +433,31 @@ impl Checker {
                 "{node} applied entry {index}, but the next one is {expected} and the commit index is {commit}"
             );
             let violation = Violation::new(Property::IndexOrder, node, detail);
-            self.report(violation.at(index).at(commit));
+            self.report(violation.with_index(index).with_index(commit));
         }
+
         let committed = self.committed.log();
-        let before = index.previous();
-        let previous = LogPosition::new(before, committed.term_at(before).unwrap_or_default());
-        if !committed.knows(before) {
+        let previous_index = index.previous();
+        let previous = LogPosition::new(
+            previous_index,
+            committed.term_at(previous_index).unwrap_or_default(),
+        );
+        if !committed.knows(previous_index) {
             return;
         }
+
         let is_same_term = committed.term_at(index) == Some(term);
-        if !is_same_term || self.archive.compare(previous, (term, payload)) == EntryComparison::Different {
+        if !is_same_term
+            || self.entry_digests.compare(previous, (term, payload)) == EntryComparison::Different
+        {
             let detail = format!("{node} applied a different entry at {index} than the committed one");
             let violation = Violation::new(Property::StateMachineSafety, node, detail);
-            self.report(violation.at(index).in_term(term));
+            self.report(violation.with_index(index).with_term(term));
         }
     }
 }
 
-fn describe(ballot: Ballot) -> String {
+fn describe_ballot(ballot: Ballot) -> String {
     match ballot.vote {
         Some(vote) => format!("term {} and its vote for {vote}", ballot.term),
         None => format!("term {} and no vote", ballot.term),

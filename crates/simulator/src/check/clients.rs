@@ -10,32 +10,43 @@ impl Checker {
     /// Checks that a read sees all entries that were acknowledged before it began (§8). Reads that
     /// began before the checker are not checked.
     pub(super) fn on_read_served(&mut self, node: NodeId, read: ProposalId, applied: LogIndex) {
-        let before = self.reads.remove(&read);
+        let acknowledged_at_start = self.pending_reads.remove(&read);
         self.acknowledged = self.acknowledged.max(applied);
-        let Some(before) = before.filter(|before| *before > applied) else {
+
+        let Some(acknowledged) = acknowledged_at_start else {
             return;
         };
+        if applied >= acknowledged {
+            return;
+        }
+
         let detail = format!(
-            "{node} answered a read from entries up to {applied}, but {before} had been acknowledged before the read"
+            "{node} answered a read from entries up to {applied}, but {acknowledged} had been acknowledged before the read"
         );
         let violation = Violation::new(Property::ReadsSeeAcknowledged, node, detail);
-        self.report(violation.at(applied).at(before));
+        self.report(violation.with_index(applied).with_index(acknowledged));
     }
 
     /// Checks that a command comes after all entries that were acknowledged before it was sent.
     pub(super) fn on_write_done(&mut self, node: NodeId, write: ProposalId, index: LogIndex) {
-        let before = self.writes.remove(&write);
+        let acknowledged_at_start = self.pending_writes.remove(&write);
         self.acknowledged = self.acknowledged.max(index);
-        let Some(before) = before.filter(|before| *before >= index) else {
+
+        let Some(acknowledged) = acknowledged_at_start else {
             return;
         };
+        if index > acknowledged {
+            return;
+        }
+
         let detail = format!(
-            "{node} acknowledged a command at {index}, but {before} had been acknowledged before the command was sent"
+            "{node} acknowledged a command at {index}, but {acknowledged} had been acknowledged before the command was sent"
         );
         let violation = Violation::new(Property::ClientsSeeOneLog, node, detail);
-        self.report(violation.at(index).at(before));
+        self.report(violation.with_index(index).with_index(acknowledged));
     }
 
+    /// Reports an answer that differs from the answer of a replay of the committed entries.
     pub(super) fn on_replayed(&mut self, node: NodeId, index: LogIndex, wrong: Option<&WrongAnswer>) {
         if let Some(WrongAnswer {
             request,
@@ -54,7 +65,7 @@ impl Checker {
                  {index} gives {replayed}. {cause}"
             );
             let violation = Violation::new(Property::ClientsSeeOneLog, node, detail);
-            self.report(violation.at(index));
+            self.report(violation.with_index(index));
         }
     }
 }

@@ -17,7 +17,7 @@ pub struct Ballot {
     pub vote: Option<NodeId>,
 }
 
-/// Beginning of a log. It is after entry 0, or after a snapshot.
+/// The point after which a log begins: index 0, or an entry that a snapshot covers.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Base<'a> {
     /// Last entry before the log.
@@ -204,7 +204,7 @@ pub enum Fact<'a> {
     },
 }
 
-/// An answer to a client that differs from that of a replay. The texts are for people.
+/// An answer to a client that differs from the answer of a replay. The fields are human-readable text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WrongAnswer {
     /// The command or the query.

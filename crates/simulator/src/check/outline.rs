@@ -8,8 +8,8 @@ use raft_consensus::types::{Entries, LogIndex, LogPosition, Term};
 
 /// The term of each entry in a log.
 ///
-/// If a snapshot existed before the checker, only its last entry is known. Every comparison with an
-/// unknown entry succeeds.
+/// Of a snapshot that is older than the checker, only the last entry is known. Every comparison with
+/// an unknown entry succeeds.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outline {
     /// First known index.
@@ -22,13 +22,14 @@ pub struct Outline {
 impl Outline {
     /// Creates an outline of which only the last entry is known.
     pub(super) fn unknown_through(last: LogPosition) -> Self {
-        let is_genesis = last.index == LogIndex::GENESIS;
+        let ranges = if last.index == LogIndex::GENESIS {
+            Vec::new()
+        } else {
+            vec![(last.index, last.term)]
+        };
         Self {
             known_from: last.index,
-            ranges: (!is_genesis)
-                .then_some((last.index, last.term))
-                .into_iter()
-                .collect(),
+            ranges,
             last: last.index,
         }
     }
@@ -59,24 +60,27 @@ impl Outline {
         if index > self.last || !self.knows(index) {
             return None;
         }
+
         // Most callers ask for the last range.
         if let Some((first, term)) = self.ranges.last()
             && *first <= index
         {
             return Some(*term);
         }
-        let later = self.ranges.partition_point(|(first, _)| *first <= index);
-        let range = later.checked_sub(1).map(|at| self.ranges[at]);
+
+        let started_ranges = self.ranges.partition_point(|(first, _)| *first <= index);
+        let range = started_ranges.checked_sub(1).map(|place| self.ranges[place]);
         Some(range.map_or(Term::default(), |(_, term)| term))
     }
 
-    pub(super) fn holds(&self, position: LogPosition) -> bool {
+    /// True if the log has an entry with this index and term, or if the entry at this index is unknown.
+    pub(super) fn may_contain(&self, position: LogPosition) -> bool {
         !self.knows(position.index) || self.term_at(position.index) == Some(position.term)
     }
 
     pub(super) fn push(&mut self, term: Term) {
         self.last = self.last.next();
-        if self.ranges.last().is_none_or(|(_, before)| *before != term) {
+        if self.ranges.last().is_none_or(|(_, last_term)| *last_term != term) {
             self.ranges.push((self.last, term));
         }
     }
@@ -109,7 +113,7 @@ impl Outline {
         (self.known_from.number().max(1)..=through.min(self.last).number())
             .map(LogIndex::new)
             .filter_map(|index| Some(LogPosition::new(index, self.term_at(index)?)))
-            .find(|position| !other.holds(*position))
+            .find(|position| !other.may_contain(*position))
     }
 }
 

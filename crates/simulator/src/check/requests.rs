@@ -17,9 +17,9 @@ use super::violation::{Property, Violation};
 pub(super) struct RequestEffectChecker {
     commands: BTreeMap<Bytes, RequestCounts>,
     /// Commands of the requests that were not refused.
-    open: BTreeMap<ProposalId, Bytes>,
+    unrefused: BTreeMap<ProposalId, Bytes>,
     /// Last index that was counted. Every server applies each entry, but it counts only once.
-    counted: LogIndex,
+    counted_through: LogIndex,
 }
 
 /// Number of requests with the same command.
@@ -30,10 +30,11 @@ struct RequestCounts {
     /// Number of executions.
     applied: u64,
     /// Index of the last execution.
-    last: LogIndex,
+    last_index: LogIndex,
 }
 
 impl RequestCounts {
+    /// True if each execution can belong to a request of its own that was not refused.
     fn is_possible(self) -> bool {
         self.applied + self.refused <= self.sent
     }
@@ -42,56 +43,59 @@ impl RequestCounts {
 impl Checker {
     /// Declares that each entry after `last` comes from a request that the checker will see.
     pub(crate) fn count_requests_after(&mut self, last: LogIndex) {
-        self.requests.counted = last;
+        self.requests.counted_through = last;
     }
 
     pub(super) fn on_command_sent(&mut self, request: ProposalId, command: &Bytes) {
         self.requests.commands.entry(command.clone()).or_default().sent += 1;
-        self.requests.open.insert(request, command.clone());
+        self.requests.unrefused.insert(request, command.clone());
     }
 
     pub(super) fn on_command_refused(&mut self, node: NodeId, request: ProposalId) {
-        let Some(command) = self.requests.open.remove(&request) else {
+        let Some(command) = self.requests.unrefused.remove(&request) else {
             return;
         };
         let counts = self.requests.commands.entry(command.clone()).or_default();
         counts.refused += 1;
         let counts = *counts;
-        self.check_requests(node, &command, counts);
+        self.check_request_counts(node, &command, counts);
     }
 
     /// Counts an execution. A command of a session can be in the log several times, but is executed
     /// only once.
-    pub(super) fn count_effect(&mut self, node: NodeId, index: LogIndex, command: &Bytes) {
-        if index <= self.requests.counted {
+    pub(super) fn count_execution(&mut self, node: NodeId, index: LogIndex, command: &Bytes) {
+        if index <= self.requests.counted_through {
             return;
         }
-        self.requests.counted = index;
+        self.requests.counted_through = index;
+
         if self.has_seen_request(index)
             && let Some(counts) = self.requests.commands.get_mut(command)
         {
-            (counts.applied, counts.last) = (counts.applied + 1, index);
+            counts.applied += 1;
+            counts.last_index = index;
             let counts = *counts;
-            self.check_requests(node, command, counts);
+            self.check_request_counts(node, command, counts);
         }
     }
 
-    /// Checks the numbers of a command.
-    fn check_requests(&mut self, node: NodeId, command: &Bytes, counts: RequestCounts) {
+    /// Checks that a command was not executed more often than it was sent without a refusal.
+    fn check_request_counts(&mut self, node: NodeId, command: &Bytes, counts: RequestCounts) {
         if counts.is_possible() {
             return;
         }
+
         let RequestCounts {
             sent,
             refused,
             applied,
-            last,
+            last_index,
         } = counts;
         let detail = format!(
-            "`{}` was applied {applied} times, the last time at {last}; clients sent it {sent} times, and {refused} of these requests were refused",
+            "`{}` was applied {applied} times, the last time at {last_index}; clients sent it {sent} times, and {refused} of these requests were refused",
             command.escape_ascii()
         );
         let violation = Violation::new(Property::RefusedHasNoEffect, node, detail);
-        self.report(violation.at(last));
+        self.report(violation.with_index(last_index));
     }
 }

@@ -18,7 +18,7 @@ pub(super) struct ObservedServer {
     /// The durable part of its state.
     pub(super) disk: DurableState,
     /// Term of its leadership, if it is the leader.
-    pub(super) leads: Option<Term>,
+    pub(super) leader_term: Option<Term>,
     /// Commit index.
     pub(super) commit: LogIndex,
     /// Index of the last applied entry.
@@ -33,8 +33,9 @@ pub(super) struct ObservedServer {
     /// may lose it.
     pub(super) acknowledged: LogPosition,
     /// Match indices, if the server is the leader.
-    pub(super) matched: NodeMap<LogIndex>,
-    under_way: VecDeque<PendingWrite>,
+    pub(super) match_indices: NodeMap<LogIndex>,
+    /// Writes that are not durable yet, oldest first.
+    pending_writes: VecDeque<PendingWrite>,
 }
 
 /// The durable state of a server.
@@ -52,7 +53,8 @@ struct PendingWrite {
     sequence: WriteSequence,
     removals: DestructiveWriteParts,
     append: SmallVec<[Term; 2]>,
-    /// True if it installs a snapshot, and is from a save. That lacks the entries of the writes before it.
+    /// True if the write comes from a save and installs a snapshot. Such a save lacks the entries of
+    /// the earlier writes.
     hides_earlier_writes: bool,
 }
 
@@ -61,20 +63,35 @@ struct PendingWrite {
 pub(super) struct DestructiveWriteParts {
     /// New term and vote.
     pub(super) ballot: Option<Ballot>,
-    /// Last entry removed from the beginning of the log, and the log that the snapshot covers.
-    pub(super) compact: Option<Box<(LogPosition, Outline)>>,
+    /// Entries removed from the beginning of the log.
+    pub(super) compact: Option<Box<Compaction>>,
     /// First entry removed from the end of the log.
     pub(super) truncate: Option<LogIndex>,
+}
+
+/// The replacement of the beginning of a log by a snapshot.
+#[derive(Clone, Debug)]
+pub(super) struct Compaction {
+    /// Last entry that is removed.
+    pub(super) base: LogPosition,
+    /// The log up to `base`, which the snapshot covers.
+    pub(super) covered_log: Outline,
+}
+
+impl Compaction {
+    /// True if `log` has the entry at `base`, so that its later entries stay.
+    fn matches(&self, log: &Outline) -> bool {
+        log.last_index() >= self.base.index && log.may_contain(self.base)
+    }
 }
 
 impl DestructiveWriteParts {
     /// Applies the write to a log. Entries that a snapshot covers stay known.
     fn apply(&self, log: &mut Outline) {
-        if let Some(compacted) = &self.compact
-            && let (base, stands_for) = &**compacted
-            && (log.last_index() < base.index || !log.holds(*base))
+        if let Some(compaction) = &self.compact
+            && !compaction.matches(log)
         {
-            log.clone_from(stands_for);
+            log.clone_from(&compaction.covered_log);
         }
         if let Some(from) = self.truncate {
             log.truncate_from(from);
@@ -83,24 +100,32 @@ impl DestructiveWriteParts {
 
     /// Returns the last index that is unchanged, whether the write succeeds or not.
     fn last_unchanged(&self, log: &Outline) -> LogIndex {
-        let compacted = self.compact.as_ref().map(|compacted| {
-            let (base, stands_for) = &**compacted;
-            if log.last_index() >= base.index && log.holds(*base) {
-                return log.last_index();
-            }
-            let missing = log.first_missing_in(stands_for, base.index);
-            missing.map_or(base.index, |missing| missing.index.previous())
-        });
-        let truncated = self.truncate.map(LogIndex::previous);
-        let kept = compacted.into_iter().chain(truncated);
-        kept.fold(log.last_index(), LogIndex::min)
+        let mut last_unchanged = log.last_index();
+        if let Some(compaction) = &self.compact
+            && !compaction.matches(log)
+        {
+            // The snapshot replaces the whole log. Only the entries that both share are unchanged.
+            let base = compaction.base.index;
+            let missing = log.first_missing_in(&compaction.covered_log, base);
+            let last_shared = missing.map_or(base, |missing| missing.index.previous());
+            last_unchanged = last_unchanged.min(last_shared);
+        }
+        if let Some(from) = self.truncate {
+            last_unchanged = last_unchanged.min(from.previous());
+        }
+        last_unchanged
     }
 }
 
 impl ObservedServer {
     /// Creates a server that has started from this disk. `highest_sent_term` comes from its earlier
     /// messages. `snapshot` is the last entry that its snapshot covers.
-    pub(super) fn started(ballot: Ballot, log: Outline, highest_sent_term: Term, snapshot: LogIndex) -> Self {
+    pub(super) fn from_disk(
+        ballot: Ballot,
+        log: Outline,
+        highest_sent_term: Term,
+        snapshot: LogIndex,
+    ) -> Self {
         Self {
             ballot,
             commit: snapshot,
@@ -119,32 +144,45 @@ impl ObservedServer {
 
     /// Creates a running server from a save. The earlier contents of its disk are unknown and not
     /// checked.
-    pub(super) fn found(found: &Found<'_>, before: &Outline) -> Self {
+    pub(super) fn from_save(found: &Found<'_>, covered_log: &Outline) -> Self {
         let base = found.base.position;
-        let log = before.clone().followed_by(found.log);
-        let on_disk = found.ballot_write.is_none().then_some(found.ballot);
-        let mut reached = found.on_disk;
-        let under_way = found.under_way.iter().map(|&(sequence, last)| {
+        let log = covered_log.clone().followed_by(found.log);
+        let durable_ballot = found.ballot_write.is_none().then_some(found.ballot);
+
+        // Each pending write appends the entries after those of the write before it.
+        let mut written_through = found.on_disk;
+        let pending_writes = found.under_way.iter().map(|&(sequence, last)| {
             // If the log begins after the last durable entry, this write installs a snapshot.
-            let installs = reached < base.index && last >= base.index;
-            let first = if installs { base.index } else { reached }.next();
-            reached = reached.max(last);
+            let installs_snapshot = written_through < base.index && last >= base.index;
+            let first = if installs_snapshot {
+                base.index
+            } else {
+                written_through
+            }
+            .next();
+            written_through = written_through.max(last);
             PendingWrite {
                 sequence,
                 removals: DestructiveWriteParts {
                     ballot: (found.ballot_write == Some(sequence)).then_some(found.ballot),
-                    compact: installs.then(|| Box::new((base, before.clone()))),
+                    compact: installs_snapshot.then(|| {
+                        Box::new(Compaction {
+                            base,
+                            covered_log: covered_log.clone(),
+                        })
+                    }),
                     ..DestructiveWriteParts::default()
                 },
                 append: log.terms(first, last).collect(),
-                hides_earlier_writes: installs,
+                hides_earlier_writes: installs_snapshot,
             }
         });
-        let under_way = under_way.collect();
+        let pending_writes = pending_writes.collect();
+
         Self {
             ballot: found.ballot,
             disk: DurableState {
-                ballot: on_disk,
+                ballot: durable_ballot,
                 log: log.through(found.on_disk),
             },
             commit: found.commit,
@@ -155,23 +193,26 @@ impl ObservedServer {
                 .map(|snapshot| snapshot.last.index)
                 .unwrap_or_default(),
             log,
-            under_way,
+            pending_writes,
             ..Self::default()
         }
     }
 
     /// Adds a pending write, without its new entries. The memory changes at once.
-    pub(super) fn write(&mut self, sequence: WriteSequence, removals: DestructiveWriteParts) {
+    pub(super) fn begin_write(&mut self, sequence: WriteSequence, removals: DestructiveWriteParts) {
         if let Some(ballot) = removals.ballot {
             self.ballot = ballot;
         }
-        let kept = removals.last_unchanged(&self.log);
-        if kept < self.acknowledged.index {
-            let term = self.log.term_at(kept).unwrap_or_default();
-            self.acknowledged = LogPosition::new(kept, term);
+
+        // An acknowledged entry that this write removes need not survive a restart any more.
+        let last_kept = removals.last_unchanged(&self.log);
+        if last_kept < self.acknowledged.index {
+            let term = self.log.term_at(last_kept).unwrap_or_default();
+            self.acknowledged = LogPosition::new(last_kept, term);
         }
+
         removals.apply(&mut self.log);
-        self.under_way.push_back(PendingWrite {
+        self.pending_writes.push_back(PendingWrite {
             sequence,
             removals,
             append: SmallVec::new(),
@@ -183,16 +224,16 @@ impl ObservedServer {
     pub(super) fn append_to_write(&mut self, entries: &Entries) {
         let terms = entries.as_slice().iter().map(|entry| entry.term);
         self.log.extend(terms.clone());
-        if let Some(write) = self.under_way.back_mut() {
+        if let Some(write) = self.pending_writes.back_mut() {
             write.append.extend(terms);
         }
     }
 
     /// Applies all writes up to `through` to the disk.
-    pub(super) fn sync(&mut self, through: WriteSequence) {
+    pub(super) fn make_durable(&mut self, through: WriteSequence) {
         let is_finished = |write: &PendingWrite| write.sequence <= through;
-        while self.under_way.front().is_some_and(is_finished)
-            && let Some(write) = self.under_way.pop_front()
+        while self.pending_writes.front().is_some_and(is_finished)
+            && let Some(write) = self.pending_writes.pop_front()
         {
             if write.removals.ballot.is_some() {
                 self.disk.ballot = write.removals.ballot;
@@ -205,7 +246,7 @@ impl ObservedServer {
     /// True if it is known whether the disk has an entry at this index.
     pub(super) fn knows_disk(&self, index: LogIndex) -> bool {
         let is_hidden =
-            index < self.snapshot && self.under_way.iter().any(|write| write.hides_earlier_writes);
+            index < self.snapshot && self.pending_writes.iter().any(|write| write.hides_earlier_writes);
         self.disk.log.knows(index) && !is_hidden
     }
 
@@ -219,20 +260,20 @@ impl ObservedServer {
     }
 
     /// Makes the server the leader of a term. It starts without match indices.
-    pub(super) fn lead(&mut self, term: Term) {
-        self.leads = Some(term);
-        self.matched.clear();
+    pub(super) fn become_leader(&mut self, term: Term) {
+        self.leader_term = Some(term);
+        self.match_indices.clear();
     }
 
     /// Returns the last entry that every restart must recover: the last durable one that no pending
     /// write removes. Returns `None` if it is unknown.
-    pub(super) fn safe_from_restart(&self) -> Option<LogPosition> {
-        let kept = self
-            .under_way
+    pub(super) fn last_entry_safe_from_restart(&self) -> Option<LogPosition> {
+        let last_kept = self
+            .pending_writes
             .iter()
-            .map(|write| write.removals.last_unchanged(&self.disk.log));
-        let kept = kept.fold(self.disk.log.last_index(), LogIndex::min);
-        let term = self.disk.log.term_at(kept)?;
-        Some(LogPosition::new(kept, term))
+            .map(|write| write.removals.last_unchanged(&self.disk.log))
+            .fold(self.disk.log.last_index(), LogIndex::min);
+        let term = self.disk.log.term_at(last_kept)?;
+        Some(LogPosition::new(last_kept, term))
     }
 }

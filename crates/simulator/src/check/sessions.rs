@@ -13,11 +13,17 @@ use super::violation::{Property, Violation};
 #[derive(Clone, Debug, Default)]
 pub(super) struct SessionEffectChecker {
     /// First execution of each command.
-    effects: BTreeMap<(SessionId, SerialNumber), FirstCommandExecution>,
+    first_executions: BTreeMap<(SessionId, SerialNumber), FirstCommandExecution>,
     /// Effect of each entry on the first server that applied it.
     operations: BTreeMap<LogIndex, AppliedSessionOperation>,
-    /// First server that closed each session, and the index.
-    closed: BTreeMap<SessionId, (NodeId, LogIndex)>,
+    closed: BTreeMap<SessionId, SessionClosure>,
+}
+
+/// Where a session was closed first.
+#[derive(Clone, Copy, Debug)]
+struct SessionClosure {
+    node: NodeId,
+    index: LogIndex,
 }
 
 /// Execution of a command.
@@ -55,24 +61,29 @@ impl Checker {
     /// unknown.
     pub(super) fn on_executed(
         &mut self,
-        (node, index): (NodeId, LogIndex),
-        guarded: &SessionCommand,
+        node: NodeId,
+        index: LogIndex,
+        command: &SessionCommand,
         effect: Effect,
         answer: &[u8],
     ) {
         let operation = AppliedSessionOperation {
             node,
-            session: guarded.session,
-            request: SessionRequest::Command(guarded.serial),
+            session: command.session,
+            request: SessionRequest::Command(command.serial),
             effect,
         };
-        if let Some(violation) = self.ledger.check_operation(index, operation) {
+        if let Some(violation) = self.sessions.check_same_effect_everywhere(index, operation) {
             self.report(violation);
         }
+
         let violation = match effect {
             Effect::First | Effect::Repeat => {
-                let late = self.ledger.check_late(index, operation);
-                late.or_else(|| self.ledger.check_effect(index, operation, guarded.serial, answer))
+                let after_close = self.sessions.check_session_not_closed(index, operation);
+                after_close.or_else(|| {
+                    self.sessions
+                        .check_executed_once(index, operation, command.serial, answer)
+                })
             }
             Effect::Refused => None,
         };
@@ -85,29 +96,36 @@ impl Checker {
     /// afterwards.
     pub(super) fn on_session_closed(
         &mut self,
-        (node, index): (NodeId, LogIndex),
+        node: NodeId,
+        index: LogIndex,
         session: SessionId,
         effect: Effect,
     ) {
-        let request = SessionRequest::Close;
         let operation = AppliedSessionOperation {
             node,
             session,
-            request,
+            request: SessionRequest::Close,
             effect,
         };
-        if let Some(violation) = self.ledger.check_operation(index, operation) {
+        if let Some(violation) = self.sessions.check_same_effect_everywhere(index, operation) {
             self.report(violation);
         }
         if effect == Effect::First {
-            self.ledger.closed.entry(session).or_insert((node, index));
+            self.sessions
+                .closed
+                .entry(session)
+                .or_insert(SessionClosure { node, index });
         }
     }
 }
 
 impl SessionEffectChecker {
     /// Checks that an entry has the same effect on all servers.
-    fn check_operation(&mut self, index: LogIndex, operation: AppliedSessionOperation) -> Option<Violation> {
+    fn check_same_effect_everywhere(
+        &mut self,
+        index: LogIndex,
+        operation: AppliedSessionOperation,
+    ) -> Option<Violation> {
         let first = *self.operations.entry(index).or_insert(operation);
         let AppliedSessionOperation {
             node,
@@ -115,40 +133,56 @@ impl SessionEffectChecker {
             request,
             effect,
         } = operation;
-        let is_same = (first.session, first.request) == (session, request);
-        if !is_same || first.effect == effect {
+        let is_same_request = (first.session, first.request) == (session, request);
+        if !is_same_request || first.effect == effect {
             return None;
         }
+
         let name = match request {
             SessionRequest::Command(serial) => format!("{session}{serial}"),
             SessionRequest::Close => format!("session {session}"),
         };
-        let what = format!(
+        let detail = format!(
             "{node} {} {name} at {index}, but {} {} it there",
             effect.description(request),
             first.node,
             first.effect.description(request)
         );
-        let violation = Violation::new(Property::ExactlyOnce, node, what);
-        Some(violation.and(first.node).at(index))
+        let violation = Violation::new(Property::ExactlyOnce, node, detail);
+        Some(violation.with_node(first.node).with_index(index))
     }
 
     /// Checks that a command of a closed session is refused. The session's answers are deleted, so
     /// the server can't know if the command was executed.
-    fn check_late(&self, index: LogIndex, operation: AppliedSessionOperation) -> Option<Violation> {
+    fn check_session_not_closed(
+        &self,
+        index: LogIndex,
+        operation: AppliedSessionOperation,
+    ) -> Option<Violation> {
         let AppliedSessionOperation { node, session, .. } = operation;
-        let &(by, at) = self.closed.get(&session)?;
-        if index <= at {
+        let &SessionClosure {
+            node: closed_by,
+            index: closed_at,
+        } = self.closed.get(&session)?;
+        if index <= closed_at {
             return None;
         }
-        let what = format!(
-            "{node} executed a command of session {session} at {index}, but {by} had closed the session at {at}"
+
+        let detail = format!(
+            "{node} executed a command of session {session} at {index}, but {closed_by} had closed the session at {closed_at}"
         );
-        let violation = Violation::new(Property::ExactlyOnce, node, what);
-        Some(violation.and(by).at(at).at(index))
+        let violation = Violation::new(Property::ExactlyOnce, node, detail);
+        Some(
+            violation
+                .with_node(closed_by)
+                .with_index(closed_at)
+                .with_index(index),
+        )
     }
 
-    fn check_effect(
+    /// Checks that a command is executed at only one index, and always gets the same answer. Records its
+    /// first execution.
+    fn check_executed_once(
         &mut self,
         index: LogIndex,
         operation: AppliedSessionOperation,
@@ -161,15 +195,16 @@ impl SessionEffectChecker {
             effect,
             ..
         } = operation;
-        let Some(first) = self.effects.get(&(session, serial)) else {
+        let Some(first) = self.first_executions.get(&(session, serial)) else {
             if effect == Effect::First {
                 let answer = Bytes::copy_from_slice(answer);
-                let taken = FirstCommandExecution { node, index, answer };
-                self.effects.insert((session, serial), taken);
+                let execution = FirstCommandExecution { node, index, answer };
+                self.first_executions.insert((session, serial), execution);
             }
             return None;
         };
-        let what = if effect == Effect::First && first.index != index {
+
+        let detail = if effect == Effect::First && first.index != index {
             format!(
                 "{node} executed {session}{serial} at {index}, but {} had executed it at {}",
                 first.node, first.index
@@ -182,8 +217,13 @@ impl SessionEffectChecker {
         } else {
             return None;
         };
-        let violation = Violation::new(Property::ExactlyOnce, node, what);
-        Some(violation.and(first.node).at(first.index).at(index))
+        let violation = Violation::new(Property::ExactlyOnce, node, detail);
+        Some(
+            violation
+                .with_node(first.node)
+                .with_index(first.index)
+                .with_index(index),
+        )
     }
 }
 

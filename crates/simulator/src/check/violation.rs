@@ -18,12 +18,12 @@ macro_rules! properties {
             /// All properties.
             pub const ALL: &[Self] = &[$(Self::$name,)*];
 
-            /// Returns the name for command lines and saves.
+            /// Returns the name for command lines and saves, such as `ElectionSafety`.
             pub const fn name(self) -> &'static str {
                 match self { $(Self::$name => stringify!($name),)* }
             }
 
-            /// Returns the name for people.
+            /// Returns the name to display, such as "Election Safety".
             pub const fn title(self) -> &'static str {
                 match self { $(Self::$name => $title,)* }
             }
@@ -81,7 +81,7 @@ properties! {
 }
 
 impl Property {
-    /// Returns the property with this name.
+    /// Returns the property with this [`name`](Self::name), or `None` if there is none.
     pub fn of_name(name: &str) -> Option<Self> {
         Self::ALL.iter().copied().find(|property| property.name() == name)
     }
@@ -117,7 +117,7 @@ impl fmt::Display for Property {
 pub struct Violation {
     /// The property.
     pub property: Property,
-    /// Description for people, without a full stop at the end.
+    /// Human-readable description, without a full stop at the end.
     pub detail: String,
     /// The servers that the violation concerns. The first one caused it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -131,6 +131,7 @@ pub struct Violation {
 }
 
 impl Violation {
+    /// Creates a violation that `node` caused.
     pub(super) fn new(property: Property, node: NodeId, detail: impl Into<String>) -> Self {
         Self {
             property,
@@ -141,17 +142,17 @@ impl Violation {
         }
     }
 
-    pub(super) fn and(mut self, node: NodeId) -> Self {
+    pub(super) fn with_node(mut self, node: NodeId) -> Self {
         self.nodes.push(node);
         self
     }
 
-    pub(super) fn in_term(mut self, term: Term) -> Self {
+    pub(super) fn with_term(mut self, term: Term) -> Self {
         self.terms.push(term);
         self
     }
 
-    pub(super) fn at(mut self, index: LogIndex) -> Self {
+    pub(super) fn with_index(mut self, index: LogIndex) -> Self {
         self.indices.push(index);
         self
     }

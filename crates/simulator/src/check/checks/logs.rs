@@ -10,11 +10,12 @@ use raft_consensus::types::{
 use crate::check::archive::EntryComparison;
 use crate::check::fact::{Ballot, Fact, Kept};
 use crate::check::outline::Outline;
-use crate::check::server::DestructiveWriteParts;
+use crate::check::server::{Compaction, DestructiveWriteParts};
 use crate::check::violation::{Property, Violation};
 use crate::check::{Checker, ConfigurationChange};
 
 impl Checker {
+    /// Checks the new entries of a write, and applies the write to the checker's copy of the server.
     pub(in crate::check) fn on_wrote(
         &mut self,
         node: NodeId,
@@ -22,20 +23,25 @@ impl Checker {
         removals: DestructiveWriteParts,
         append: &Entries,
     ) {
-        self.server(node).write(sequence, removals);
+        self.server(node).begin_write(sequence, removals);
         if !append.is_empty() {
             self.check_append_position(node, append);
-            self.check_terms(node, append);
-            self.note_change(node, append);
-            let before = append.first_index().previous();
-            let term = self.server(node).log.term_at(before);
-            self.record_log(node, LogPosition::new(before, term.unwrap_or_default()), append);
+            self.check_appended_terms(node, append);
+            self.check_and_record_configuration_change(node, append);
+            let previous_index = append.first_index().previous();
+            let previous_term = self.server(node).log.term_at(previous_index);
+            self.check_and_record_entries(
+                node,
+                LogPosition::new(previous_index, previous_term.unwrap_or_default()),
+                append,
+            );
         }
         self.server(node).append_to_write(append);
     }
 
-    /// Checks what a write removes or replaces. Its new entries are checked later.
-    pub(in crate::check) fn prepare_write(
+    /// Checks and returns what a write removes or replaces. [`on_wrote`](Self::on_wrote) checks its new
+    /// entries.
+    pub(in crate::check) fn check_write_removals(
         &mut self,
         node: NodeId,
         ballot: Option<Ballot>,
@@ -44,7 +50,7 @@ impl Checker {
         truncate: Option<LogIndex>,
     ) -> DestructiveWriteParts {
         if let Some(ballot) = ballot {
-            self.check_ballot(node, ballot);
+            self.check_ballot_change(node, ballot);
         }
         if let Some(kept) = snapshot {
             self.check_snapshot(node, kept);
@@ -55,149 +61,181 @@ impl Checker {
         if let Some(base) = compact {
             self.check_compaction(node, base.index);
         }
+
         DestructiveWriteParts {
             ballot,
-            compact: compact.map(|base| Box::new((base, self.covered_log(base)))),
+            compact: compact.map(|base| {
+                let covered_log = self.covered_log(base);
+                Box::new(Compaction { base, covered_log })
+            }),
             truncate,
         }
     }
 
-    /// Records and checks a leader's new configuration.
-    fn note_change(&mut self, leader: NodeId, append: &Entries) {
-        let Some(term) = self.server(leader).leads else {
+    /// If a leader appends a configuration, checks it, and records it for `check_change_preconditions`.
+    fn check_and_record_configuration_change(&mut self, leader: NodeId, append: &Entries) {
+        let Some(term) = self.server(leader).leader_term else {
             return;
         };
         let is_change = |entry: &Entry| matches!(entry.payload, Payload::Configuration(_));
         let Some((index, _)) = append.iter().find(|(_, entry)| is_change(entry)) else {
             return;
         };
+
         let log = self.server(leader).log.clone();
-        let before = self
+        let previous = self
             .latest_configuration(&log, |_| true)
             .map(|(position, _)| position);
-        if let Some(Payload::Configuration(after)) = append.entry(index).map(|entry| &entry.payload) {
-            self.check_overlap(leader, &log, index, after);
-            self.forget_changed_members(leader, &log, after);
+        if let Some(Payload::Configuration(new_configuration)) =
+            append.entry(index).map(|entry| &entry.payload)
+        {
+            self.check_majorities_overlap(leader, &log, index, new_configuration);
+            self.forget_changed_members(leader, &log, new_configuration);
         }
-        self.change = Some(ConfigurationChange {
+
+        self.unchecked_change = Some(ConfigurationChange {
             leader,
             term,
             index,
-            before,
+            previous,
         });
     }
 
-    /// Forgets the match indices of members that the change adds or removes. A leader starts anew
-    /// with a server that joins again.
-    fn forget_changed_members(&mut self, leader: NodeId, log: &Outline, after: &Configuration) {
-        let before = self.configuration_of(log).members();
-        let stays = |id: &NodeId| before.contains(id) && after.is_member(*id);
-        self.server(leader).matched.retain(|id, _| stays(id));
+    /// Forgets the match indices of members that the change adds or removes. If a server joins again,
+    /// the leader starts over with its match index.
+    fn forget_changed_members(&mut self, leader: NodeId, log: &Outline, new_configuration: &Configuration) {
+        let old_members = self.configuration_of(log).members();
+        let stays_member = |id: &NodeId| old_members.contains(id) && new_configuration.is_member(*id);
+        self.server(leader).match_indices.retain(|id, _| stays_member(id));
     }
 
     /// Checks that each majority of the old configuration shares a server with each majority of the
     /// new one (§6, thesis §4.1).
-    fn check_overlap(&mut self, leader: NodeId, log: &Outline, index: LogIndex, after: &Configuration) {
-        let before = self.configuration_of(log);
-        let shares_a_server = |one: &BTreeSet<NodeId>, other: &BTreeSet<NodeId>| {
-            majority_of(one) + majority_of(other) > one.union(other).count()
+    fn check_majorities_overlap(
+        &mut self,
+        leader: NodeId,
+        log: &Outline,
+        index: LogIndex,
+        new_configuration: &Configuration,
+    ) {
+        let old_configuration = self.configuration_of(log);
+        let majorities_overlap = |old: &BTreeSet<NodeId>, new: &BTreeSet<NodeId>| {
+            majority_of(old) + majority_of(new) > old.union(new).count()
         };
-        let shares_with = |one: &BTreeSet<NodeId>| {
-            let mut others = after.electorates();
-            others.any(|other| shares_a_server(one, other))
-        };
-        if before.electorates().any(shares_with) {
+        // A joint configuration needs a majority of both its voter sets, so one overlapping pair is enough.
+        let has_overlap = old_configuration.electorates().any(|old| {
+            new_configuration
+                .electorates()
+                .any(|new| majorities_overlap(old, new))
+        });
+        if has_overlap {
             return;
         }
+
         let detail = format!(
-            "{leader} changes the configuration at {index} from {before} to {after}, but their majorities need not overlap"
+            "{leader} changes the configuration at {index} from {old_configuration} to {new_configuration}, but their majorities need not overlap"
         );
         let violation = Violation::new(Property::ConfigurationSafety, leader, detail);
-        self.report(violation.at(index));
+        self.report(violation.with_index(index));
     }
 
-    /// Checks that a leader has committed the previous configuration and an entry of its own term
-    /// before it changes the configuration (thesis §4.1). The step that made the change can also
-    /// have committed them. That fact comes after the write, so the check waits for the next step.
-    pub(in crate::check) fn check_last_change(&mut self, next: &Fact<'_>) {
-        let leader = self.change.map(|change| change.leader);
-        let is_same_step = match *next {
+    /// Checks that a leader has committed the previous configuration and an entry of its own term before
+    /// it changes the configuration (thesis §4.1).
+    ///
+    /// The step that made the change can also have committed them. That fact comes after the write, so
+    /// the check waits until `next_fact` belongs to another step.
+    pub(in crate::check) fn check_change_preconditions(&mut self, next_fact: &Fact<'_>) {
+        let leader = self.unchecked_change.map(|change| change.leader);
+        let is_same_step = match *next_fact {
             Fact::Led { node, .. } | Fact::Committed { node, .. } => Some(node) == leader,
             _ => false,
         };
         if is_same_step {
             return;
         }
+
         let Some(ConfigurationChange {
             leader,
             term,
             index,
-            before,
-        }) = self.change.take()
+            previous,
+        }) = self.unchecked_change.take()
         else {
             return;
         };
+
         let committed = self.committed.log();
         let is_own_term_committed = committed.last_position().term >= term;
-        let lacking = match before.filter(|before| !committed.holds(*before)) {
-            Some(open) => format!("the previous one at {} is not committed", open.index),
+        let unmet_condition = match previous.filter(|previous| !committed.may_contain(*previous)) {
+            Some(uncommitted) => format!("the previous one at {} is not committed", uncommitted.index),
             None if is_own_term_committed => return,
             None => format!("no entry of its term {term} is committed"),
         };
-        let detail = format!("{leader} changes the configuration at {index}, but {lacking}");
+        let detail = format!("{leader} changes the configuration at {index}, but {unmet_condition}");
         let violation = Violation::new(Property::ConfigurationSafety, leader, detail);
-        self.report(violation.at(index).in_term(term));
+        self.report(violation.with_index(index).with_term(term));
     }
 
-    fn check_ballot(&mut self, node: NodeId, ballot: Ballot) {
+    /// Checks that the term does not decrease, and that a vote does not change within a term. A higher
+    /// term ends the leadership.
+    fn check_ballot_change(&mut self, node: NodeId, ballot: Ballot) {
         let server = self.server(node);
-        let before = server.ballot;
-        if ballot.term > before.term {
-            server.leads = None;
+        let old_ballot = server.ballot;
+        if ballot.term > old_ballot.term {
+            server.leader_term = None;
         }
-        if ballot.term < before.term {
-            let detail = format!("{node}'s term decreased from {} to {}", before.term, ballot.term);
+
+        if ballot.term < old_ballot.term {
+            let detail = format!(
+                "{node}'s term decreased from {} to {}",
+                old_ballot.term, ballot.term
+            );
             let violation = Violation::new(Property::TermMonotonic, node, detail);
-            self.report(violation.in_term(before.term).in_term(ballot.term));
+            self.report(violation.with_term(old_ballot.term).with_term(ballot.term));
         }
-        if ballot.term == before.term
-            && let Some(vote) = before.vote
+
+        if ballot.term == old_ballot.term
+            && let Some(vote) = old_ballot.vote
             && ballot.vote != Some(vote)
         {
             let detail = match ballot.vote {
-                Some(next) => voted_twice(node, vote, next, ballot.term),
+                Some(new_vote) => describe_double_vote(node, vote, new_vote, ballot.term),
                 None => format!("{node} forgot its vote for {vote} in term {}", ballot.term),
             };
             let violation = Violation::new(Property::VoteUnique, node, detail);
-            self.report(violation.and(vote).in_term(ballot.term));
+            self.report(violation.with_node(vote).with_term(ballot.term));
         }
     }
 
     /// Checks that a server only discards entries that its snapshot covers.
     fn check_compaction(&mut self, node: NodeId, through: LogIndex) {
-        let snapshot = self.server(node).snapshot;
-        if through > snapshot {
-            let detail =
-                format!("{node} discarded its log up to {through}, but its snapshot ends at {snapshot}");
+        let snapshot_index = self.server(node).snapshot;
+        if through > snapshot_index {
+            let detail = format!(
+                "{node} discarded its log up to {through}, but its snapshot ends at {snapshot_index}"
+            );
             let violation = Violation::new(Property::IndexOrder, node, detail);
-            self.report(violation.at(through).at(snapshot));
+            self.report(violation.with_index(through).with_index(snapshot_index));
         }
     }
 
+    /// Checks that a leader deletes no entries, and that no server deletes committed ones.
     fn check_truncation(&mut self, node: NodeId, from: LogIndex) {
         let server = self.server(node);
-        let (leads, commit) = (server.leads, server.commit);
-        if let Some(term) = leads {
+        let leader_term = server.leader_term;
+        let commit = server.commit;
+        if let Some(term) = leader_term {
             let detail = format!("{node} deleted its entries from {from} on while it led term {term}");
             let violation = Violation::new(Property::LeaderAppendOnly, node, detail);
-            self.report(violation.in_term(term).at(from));
+            self.report(violation.with_term(term).with_index(from));
         }
+
         if from <= commit {
             let detail = format!(
                 "{node} deleted its entries from {from} on, although entries up to {commit} are committed"
             );
             let violation = Violation::new(Property::IndexOrder, node, detail);
-            self.report(violation.at(from).at(commit));
+            self.report(violation.with_index(from).with_index(commit));
         }
     }
 
@@ -205,79 +243,87 @@ impl Checker {
     /// log.
     fn check_append_position(&mut self, node: NodeId, append: &Entries) {
         let server = self.server(node);
-        let (leads, last) = (server.leads, server.log.last_index());
+        let is_leader = server.leader_term.is_some();
+        let last = server.log.last_index();
         let first = append.first_index();
         if first == last.next() {
             return;
         }
-        let property = if leads.is_some() {
+
+        let property = if is_leader {
             Property::LeaderAppendOnly
         } else {
             Property::IndexOrder
         };
         let detail = format!("{node} wrote an entry at {first}, but its log ended at {last}");
-        self.report(Violation::new(property, node, detail).at(first).at(last));
+        self.report(
+            Violation::new(property, node, detail)
+                .with_index(first)
+                .with_index(last),
+        );
     }
 
-    fn check_terms(&mut self, node: NodeId, append: &Entries) {
+    /// Checks that the terms of new entries never decrease, and don't exceed the server's term.
+    fn check_appended_terms(&mut self, node: NodeId, append: &Entries) {
         let server = self.server(node);
-        let (last, current) = (server.log.last_position(), server.ballot.term);
-        let mut before = last.term;
+        let current_term = server.ballot.term;
+        let mut previous_term = server.log.last_position().term;
         for (index, entry) in append.iter() {
-            if entry.term < before || entry.term > current {
+            if entry.term < previous_term || entry.term > current_term {
                 let detail = format!(
-                    "{node} wrote entry {} in term {current}, after an entry of term {before}",
+                    "{node} wrote entry {} in term {current_term}, after an entry of term {previous_term}",
                     LogPosition::new(index, entry.term)
                 );
                 let violation = Violation::new(Property::TermMonotonic, node, detail);
-                return self.report(violation.at(index).in_term(entry.term));
+                return self.report(violation.with_index(index).with_term(entry.term));
             }
-            before = entry.term;
+            previous_term = entry.term;
         }
     }
 
-    /// Compares entries with all logs that ever existed (Log Matching).
-    pub(super) fn record_log(&mut self, node: NodeId, before: LogPosition, entries: &Entries) {
-        let mut previous = before;
+    /// Compares the entries after `base` with all logs that ever existed (Log Matching), and records the
+    /// configurations among them.
+    pub(super) fn check_and_record_entries(&mut self, node: NodeId, base: LogPosition, entries: &Entries) {
+        let mut previous = base;
         for (index, entry) in entries.iter() {
-            let comparison = self.archive.add(previous, entry);
+            let comparison = self.entry_digests.insert_or_compare(previous, entry);
             previous = LogPosition::new(index, entry.term);
             if let Payload::Configuration(configuration) = &entry.payload {
                 self.configurations.insert(previous, Arc::clone(configuration));
             }
             if comparison == EntryComparison::Different {
-                return self.report_mismatch(node, previous);
+                return self.report_log_mismatch(node, previous);
             }
         }
     }
 
-    fn report_mismatch(&mut self, node: NodeId, position: LogPosition) {
-        let has_it = |id: NodeId| id != node && self.servers[&id].log.holds(position);
-        let other = self.servers.keys().copied().find(|&id| has_it(id));
-        let whose = other.map_or_else(|| "a log that is gone".to_owned(), |other| other.to_string());
-        let detail = format!("{node} and {whose} have entry {position}, but not the same log up to it");
+    fn report_log_mismatch(&mut self, node: NodeId, position: LogPosition) {
+        let is_other_holder = |id: NodeId| id != node && self.servers[&id].log.may_contain(position);
+        let holder = self.servers.keys().copied().find(|&id| is_other_holder(id));
+        let holder_name = holder.map_or_else(|| "a log that is gone".to_owned(), |holder| holder.to_string());
+        let detail = format!("{node} and {holder_name} have entry {position}, but not the same log up to it");
         let violation = Violation::new(Property::LogMatching, node, detail);
-        let violation = other.into_iter().fold(violation, Violation::and);
-        self.report(violation.at(position.index).in_term(position.term));
+        let violation = holder.into_iter().fold(violation, Violation::with_node);
+        self.report(violation.with_index(position.index).with_term(position.term));
     }
 
     /// Records a vote, and compares it with the server's earlier votes in the same term.
-    pub(super) fn note_vote(&mut self, node: NodeId, ballot: Ballot) {
+    pub(super) fn check_and_record_vote(&mut self, node: NodeId, ballot: Ballot) {
         let Some(vote) = ballot.vote else {
             return;
         };
-        let first = *self.votes.entry((ballot.term, node)).or_insert(vote);
-        if first != vote {
-            let term: Term = ballot.term;
-            let detail = voted_twice(node, first, vote, term);
+        let first_vote = *self.votes.entry((ballot.term, node)).or_insert(vote);
+        if first_vote != vote {
+            let term = ballot.term;
+            let detail = describe_double_vote(node, first_vote, vote, term);
             let violation = Violation::new(Property::VoteUnique, node, detail);
-            self.report(violation.and(vote).and(first).in_term(term));
+            self.report(violation.with_node(vote).with_node(first_vote).with_term(term));
         }
     }
 }
 
-fn voted_twice(node: NodeId, first: NodeId, second: NodeId, term: Term) -> String {
-    let name = |vote: NodeId| {
+fn describe_double_vote(node: NodeId, first: NodeId, second: NodeId, term: Term) -> String {
+    let candidate_name = |vote: NodeId| {
         if vote == node {
             "itself".to_owned()
         } else {
@@ -286,7 +332,7 @@ fn voted_twice(node: NodeId, first: NodeId, second: NodeId, term: Term) -> Strin
     };
     format!(
         "{node} voted for {}, then for {}, in term {term}",
-        name(first),
-        name(second)
+        candidate_name(first),
+        candidate_name(second)
     )
 }

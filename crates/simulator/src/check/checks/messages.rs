@@ -18,10 +18,10 @@ impl Checker {
                 self.check_sent_vote(from, to, term);
             }
             Message::AppendEntries(request) => {
-                self.check_sent_append(from, term);
-                self.check_sent_from(from, to, term, request.previous.index);
+                self.check_sender_is_only_leader(from, term);
+                self.check_matched_entries_not_resent(from, to, term, request.previous.index);
             }
-            Message::InstallSnapshot(_) => self.check_sent_append(from, term),
+            Message::InstallSnapshot(_) => self.check_sender_is_only_leader(from, term),
             Message::AppendEntriesResponse(AppendEntriesResponse::Matched { through, .. }) => {
                 self.check_acknowledgement(from, to, term, *through);
             }
@@ -33,15 +33,17 @@ impl Checker {
     /// A delayed message of an earlier term is allowed.
     fn check_sent_term(&mut self, node: NodeId, term: Term) {
         let server = self.server(node);
-        let (started_in_term, highest_sent_term) = (server.started_in_term, server.highest_sent_term);
+        let started_in_term = server.started_in_term;
         let on_disk = server.disk.ballot;
-        server.highest_sent_term = highest_sent_term.max(term);
+        server.highest_sent_term = server.highest_sent_term.max(term);
+
         if term < started_in_term {
             let detail =
                 format!("{node} sent a message in term {term}, but it had started in term {started_in_term}");
             let violation = Violation::new(Property::TermMonotonic, node, detail);
-            self.report(violation.in_term(term).in_term(started_in_term));
+            self.report(violation.with_term(term).with_term(started_in_term));
         }
+
         if let Some(on_disk) = on_disk
             && term > on_disk.term
         {
@@ -50,13 +52,14 @@ impl Checker {
                 on_disk.term
             );
             let violation = Violation::new(Property::DurableBeforeSent, node, detail);
-            self.report(violation.in_term(term).in_term(on_disk.term));
+            self.report(violation.with_term(term).with_term(on_disk.term));
         }
     }
 
+    /// Checks that a vote is durable before it is sent, and is the only one of the voter in its term.
     fn check_sent_vote(&mut self, voter: NodeId, candidate: NodeId, term: Term) {
         let vote = Some(candidate);
-        self.note_vote(voter, Ballot { term, vote });
+        self.check_and_record_vote(voter, Ballot { term, vote });
         let on_disk = self.server(voter).disk.ballot;
         if let Some(on_disk) = on_disk
             && on_disk.term == term
@@ -64,18 +67,19 @@ impl Checker {
         {
             let detail = format!("{voter} sent its vote for {candidate} in term {term} before saving it");
             let violation = Violation::new(Property::DurableBeforeSent, voter, detail);
-            self.report(violation.and(candidate).in_term(term));
+            self.report(violation.with_node(candidate).with_term(term));
         }
     }
 
-    fn check_sent_append(&mut self, node: NodeId, term: Term) {
+    /// Checks that no other server leads the term in which `node` sends entries or a snapshot.
+    fn check_sender_is_only_leader(&mut self, node: NodeId, term: Term) {
         if let Some(&leader) = self.leaders.get(&term)
             && leader != node
         {
             let detail =
                 format!("{node} sent entries as the leader of term {term}, but {leader} leads this term");
             let violation = Violation::new(Property::ElectionSafety, node, detail);
-            self.report(violation.and(leader).in_term(term));
+            self.report(violation.with_node(leader).with_term(term));
         }
     }
 
@@ -87,32 +91,37 @@ impl Checker {
         if server.ballot.term == term {
             server.acknowledge(through);
         }
+
         let disk = &server.disk;
         if disk.ballot.is_none_or(|ballot| ballot.term != term) || !server.knows_disk(through) {
             return;
         }
-        let blame = |detail| {
+
+        let to_violation = |detail| {
             let violation = Violation::new(Property::AcknowledgedDurable, node, detail);
-            violation.and(leader).in_term(term).at(through)
+            violation.with_node(leader).with_term(term).with_index(through)
         };
-        let Some(own) = disk.log.term_at(through) else {
+        let Some(entry_term) = disk.log.term_at(through) else {
             let last = disk.log.last_index();
             let detail = format!(
                 "{node} acknowledged entries up to {through}, but has entries only up to {last} on disk"
             );
-            return self.report(blame(detail));
+            return self.report(to_violation(detail));
         };
-        let theirs = self
+
+        let current_leader = self
             .servers
             .get(&leader)
-            .filter(|server| server.leads == Some(term));
-        if let Some(theirs) = theirs
-            && !theirs.log.holds(LogPosition::new(through, own))
+            .filter(|server| server.leader_term == Some(term));
+        if let Some(current_leader) = current_leader
+            && !current_leader
+                .log
+                .may_contain(LogPosition::new(through, entry_term))
         {
             let detail = format!(
                 "{node} acknowledged entries up to {through}, but they differ from those of {leader}"
             );
-            self.report(blame(detail));
+            self.report(to_violation(detail));
         }
     }
 }

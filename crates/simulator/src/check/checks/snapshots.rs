@@ -5,17 +5,18 @@ use std::sync::Arc;
 
 use raft_consensus::types::{Configuration, LogIndex, LogPosition, NodeId, Snapshot};
 
-use crate::check::Checker;
 use crate::check::beginning::CheckerStartPoint;
 use crate::check::fact::{Base, Kept};
 use crate::check::outline::Outline;
 use crate::check::violation::{Property, Violation};
+use crate::check::{Checker, FirstSnapshot};
 
 impl Checker {
     /// Returns the log that a snapshot through `last` covers, as far as it is known.
     pub(in crate::check) fn covered_log(&self, last: LogPosition) -> Outline {
         let committed = self.committed.log();
-        if committed.last_index() >= last.index && committed.knows(last.index) && committed.holds(last) {
+        if committed.last_index() >= last.index && committed.knows(last.index) && committed.may_contain(last)
+        {
             committed.through(last.index)
         } else {
             Outline::unknown_through(last)
@@ -24,11 +25,12 @@ impl Checker {
 
     /// Records the beginning of a log that existed before the checker. Known facts are not
     /// replaced.
-    pub(super) fn note_base(&mut self, node: NodeId, base: Base<'_>) {
-        self.archive.begin_after(base.position);
+    pub(super) fn record_log_base(&mut self, node: NodeId, base: Base<'_>) {
+        self.entry_digests.record_base(base.position);
 
-        // A log can keep entries that its snapshot covers. After a restart, it takes the snapshot's
-        // configuration for the one before them, although one of them may have changed it.
+        // A log can keep entries that its snapshot covers. After a restart, the server uses the snapshot's
+        // configuration as the configuration before these entries, although one of them may have changed it.
+        // So with a snapshot, record the configuration at the snapshot's last entry.
         let (position, configuration) = match base.snapshot {
             Some(snapshot) => (snapshot.last, Some(&snapshot.configuration)),
             None => (base.position, base.configuration),
@@ -41,7 +43,7 @@ impl Checker {
         }
 
         if let Some(snapshot) = base.snapshot {
-            self.note_state(node, snapshot);
+            self.check_and_record_snapshot_state(node, snapshot);
         }
     }
 
@@ -51,6 +53,7 @@ impl Checker {
         let Kept { snapshot, replayed } = kept;
         let last = snapshot.last;
         self.check_covers_committed(node, last);
+
         if let Some(expected) = self.configuration_through(last.index)
             && *expected != *snapshot.configuration
         {
@@ -58,58 +61,71 @@ impl Checker {
                 "{node} has a snapshot up to {last} with the configuration {} instead of {expected}",
                 snapshot.configuration
             );
-            self.report_snapshot(node, last, detail);
+            self.report_wrong_snapshot(node, last, detail);
         }
+
         if replayed.is_some_and(|replayed| snapshot.data != *replayed) {
             let detail = format!(
                 "{node} has a snapshot up to {last} with a state that does not result from these entries"
             );
-            self.report_snapshot(node, last, detail);
+            self.report_wrong_snapshot(node, last, detail);
         }
-        self.note_state(node, snapshot);
+
+        self.check_and_record_snapshot_state(node, snapshot);
         let server = self.server(node);
         server.snapshot = server.snapshot.max(last.index);
         server.commit = server.commit.max(last.index);
         server.applied = server.applied.max(last.index);
     }
 
+    /// Checks that the last entry of a snapshot is a committed entry.
     fn check_covers_committed(&mut self, node: NodeId, last: LogPosition) {
         let committed = self.committed.log();
-        let end = committed.last_index();
+        let last_committed = committed.last_index();
+
         // If the checker joined a running cluster, entries can be committed of which it does not
         // know.
-        let may_be_committed = !self.would_see_commit(last.index) || end == LogIndex::GENESIS;
-        if !committed.knows(last.index) || (last.index > end && may_be_committed) {
+        let may_have_missed_commit =
+            !self.would_see_commit(last.index) || last_committed == LogIndex::GENESIS;
+        if !committed.knows(last.index) || (last.index > last_committed && may_have_missed_commit) {
             return;
         }
-        if last.index > end {
-            let detail =
-                format!("{node} has a snapshot up to {last}, but the log is committed only up to {end}");
-            self.report_snapshot(node, last, detail);
-        } else if !committed.holds(last) {
+
+        if last.index > last_committed {
+            let detail = format!(
+                "{node} has a snapshot up to {last}, but the log is committed only up to {last_committed}"
+            );
+            self.report_wrong_snapshot(node, last, detail);
+        } else if !committed.may_contain(last) {
             let detail =
                 format!("{node} has a snapshot up to {last}, but a different entry is committed there");
-            self.report_snapshot(node, last, detail);
+            self.report_wrong_snapshot(node, last, detail);
         }
     }
 
     /// Compares the state in a snapshot with other snapshots through the same entry.
-    fn note_state(&mut self, node: NodeId, snapshot: &Snapshot) {
+    fn check_and_record_snapshot_state(&mut self, node: NodeId, snapshot: &Snapshot) {
         let mut hasher = DefaultHasher::new();
         snapshot.data.hash(&mut hasher);
         let digest = hasher.finish();
+
         let last = snapshot.last;
-        let (first, whose) = *self.states.entry(last.index).or_insert((digest, node));
-        if first != digest {
-            let detail =
-                format!("{node} has a snapshot up to {last} with a different state than {whose} had there");
-            self.report_snapshot(node, last, detail);
+        let first = *self
+            .first_snapshots
+            .entry(last.index)
+            .or_insert(FirstSnapshot { digest, node });
+        if first.digest != digest {
+            let first_node = first.node;
+            let detail = format!(
+                "{node} has a snapshot up to {last} with a different state than {first_node} had there"
+            );
+            self.report_wrong_snapshot(node, last, detail);
         }
     }
 
-    fn report_snapshot(&mut self, node: NodeId, last: LogPosition, detail: String) {
+    fn report_wrong_snapshot(&mut self, node: NodeId, last: LogPosition, detail: String) {
         let violation = Violation::new(Property::SnapshotEqualsPrefix, node, detail);
-        self.report(violation.at(last.index).in_term(last.term));
+        self.report(violation.with_index(last.index).with_term(last.term));
     }
 
     /// Returns the configuration after the committed entries up to `index`, if it is known.
@@ -118,11 +134,11 @@ impl Checker {
         let latest = self.latest_configuration(committed, |position| position.index <= index);
 
         // A save can lack the first entries, but it has each configuration from its snapshots on.
-        let since = match (&self.beginning, latest) {
+        let needed_from = match (&self.start_point, latest) {
             (CheckerStartPoint::AtSave(_), Some((position, _))) => position.index,
             _ => LogIndex::GENESIS,
         };
-        let is_known = committed.knows(since) && committed.last_index() >= index;
+        let is_known = committed.knows(needed_from) && committed.last_index() >= index;
         is_known.then(|| latest.map_or(&*self.genesis, |(_, configuration)| configuration))
     }
 }

@@ -4,7 +4,7 @@ use super::*;
 
 /// S1 executes a command of a session. S3 refuses the same entry.
 #[test]
-fn all_servers_do_the_same_with_a_command_of_a_session() {
+fn a_session_command_has_the_same_effect_on_all_servers() {
     let execute = |scene: &mut Scene, node, effect, answer: &[u8]| {
         scene.checker.observe(&Fact::Executed {
             node,

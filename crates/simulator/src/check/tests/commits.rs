@@ -45,7 +45,7 @@ fn commit_on_a_durable_quorum() {
 }
 
 #[test]
-fn index_order() {
+fn commit_index_never_decreases_and_bounds_applies_and_deletions() {
     let mut scene = Scene::led_by_s1();
     scene.commit(S1, 2).unwrap();
     breaks(

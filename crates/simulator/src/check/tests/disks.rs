@@ -53,7 +53,7 @@ fn vote_unique_on_disk() {
 }
 
 #[test]
-fn term_monotonic() {
+fn a_term_never_decreases_in_writes_messages_or_entries() {
     let mut scene = Scene::led_by_s1();
     breaks(
         scene.vote(S2, 1, S1),
@@ -126,7 +126,7 @@ fn a_vote_is_durable_before_it_is_sent() {
 }
 
 #[test]
-fn acknowledged_is_durable() {
+fn entries_are_durable_before_they_are_acknowledged() {
     let mut scene = Scene::led_by_s1();
     for node in [S1, S2] {
         scene.append(node, 3, &[2]).unwrap();
@@ -142,7 +142,7 @@ fn acknowledged_is_durable() {
 }
 
 #[test]
-fn acknowledged_is_the_leaders() {
+fn acknowledged_entries_must_match_the_leaders_log() {
     let mut scene = Scene::of([(3, &[1, 3]), (3, &[1, 2]), (3, &[1])]);
     scene.led(S1, 3).unwrap();
     assert_eq!(scene.send(S2, S1, 3, matched(1)), Ok(()));

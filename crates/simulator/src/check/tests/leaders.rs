@@ -75,7 +75,7 @@ fn log_matching() {
 }
 
 #[test]
-fn log_matching_sees_contents() {
+fn log_matching_compares_the_payloads() {
     let mut scene = Scene::of([(1, &[1]), (1, &[]), (1, &[])]);
     let other = Entries::new(LogIndex::new(1), [Entry::noop(Term::new(1))]);
     let detail = "S2 and S1 have entry 1 (term 1), but not the same log up to it";
