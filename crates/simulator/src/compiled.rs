@@ -1,7 +1,7 @@
 //! Compiles the simulator for [`KeyValue`] once, in this crate.
 //!
-//! Each crate usually compiles the generic functions that it calls, at its own level of optimisation.
-//! But it uses the code of a dependency for functions with `#[inline(never)]`, if that has any.
+//! A crate usually compiles the generic functions that it calls, at its own level of optimisation. But if a
+//! dependency has already compiled a function with `#[inline(never)]`, the crate reuses that code.
 
 use std::hint::black_box;
 

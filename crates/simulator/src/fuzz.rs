@@ -4,7 +4,7 @@
 //! Each seed produces a [`Run`] with its own number of nodes and its own faults (swarm testing).
 //! Some faults react to events, for example to a new leader. All commands are recorded with their
 //! moments in a [`Plan`]. So a run can be repeated on any host, from a save in its middle, or with
-//! fewer commands. The last is how a failure is shrunk until people can understand it.
+//! fewer commands. Removing commands shrinks a failure until people can understand it.
 //!
 //! After the faults comes a recovery phase, which checks that the cluster makes progress. In
 //! practice most failures are missing answers, not wrong ones.
@@ -96,8 +96,9 @@ impl Workload for KeyValue {
     fn command(random: &mut Random) -> String {
         // With few values, comparisons succeed. With many, each answer shows which command was
         // executed.
-        let values = random.one_of(&[10, 10_000]);
-        let (key, value) = (random.one_of(&["x", "y", "z"]), random.below(values));
+        let value_count = random.one_of(&[10, 10_000]);
+        let key = random.one_of(&["x", "y", "z"]);
+        let value = random.below(value_count);
         match random.below(8) {
             0 => format!("delete {key}"),
             1 => format!("cas {key} {} {value}", random.below(10)),
@@ -115,11 +116,12 @@ impl Workload for KeyValue {
             return Judgement::default();
         };
         let report = judge(&history, LIMITS);
-        let failed = report.failures.first();
+        let first_failure = report.failures.first();
         Judgement {
             operations: (report.operations - report.unknown) as u64,
             undecided: report.undecided.len() as u64,
-            wrong: failed.map(|failure| tell(&history, failure).lines().collect::<Vec<_>>().join("; ")),
+            wrong: first_failure
+                .map(|failure| tell(&history, failure).lines().collect::<Vec<_>>().join("; ")),
         }
     }
 }

@@ -17,10 +17,11 @@ pub struct LastGoodState {
     pub then: Vec<TimedCommand>,
 }
 
-/// Returns the last state from which the failure still happens, although a save does not contain
-/// the memory of the checks. That is usually the state before the event that violates a property,
-/// otherwise before an earlier command. For missing progress it is the beginning of the recovery
-/// phase, with the commands of that phase.
+/// Returns the last state from which the failure of a shrunk run still happens.
+///
+/// That is usually the state before the event that violates a property. But a save does not contain the
+/// memory of the checks, so it can be the state before an earlier command. For missing progress it is the
+/// beginning of the recovery phase, with the commands of that phase.
 pub fn brink<M: Workload>(small: &Small) -> Option<LastGoodState> {
     brink_under::<M>(small, RuleSet::sound())
 }
@@ -33,25 +34,32 @@ pub fn brink_under<M: Workload>(small: &Small, rules: RuleSet) -> Option<LastGoo
         let then = small.recovery.clone();
         return Some(LastGoodState { image, then });
     }
+
+    // Each candidate is a number of executed commands and a moment. Try the latest first.
     let just_before = Moment {
         after: small.end.after.saturating_sub(1),
         ..small.end
     };
-    let last = commands.last().map(Moment::from).unwrap_or_default();
-    let at_the_end = [just_before, last]
+    let last_command = commands.last().map(Moment::from).unwrap_or_default();
+    let at_the_end = [just_before, last_command]
         .into_iter()
-        .filter(|moment| *moment >= last)
+        .filter(|moment| *moment >= last_command)
         .map(|moment| (commands.len(), moment));
     let before_commands = (0..commands.len())
         .rev()
         .map(|place| (place, Moment::from(&commands[place])));
-    at_the_end.chain(before_commands).find_map(|(done, moment)| {
-        let image = image_at::<M>(small, rules, &commands[..done], moment)?;
-        let then = commands[done..].to_vec();
-        breaks::<M>(&image, &then, small).then_some(LastGoodState { image, then })
-    })
+
+    at_the_end
+        .chain(before_commands)
+        .find_map(|(executed_count, moment)| {
+            let image = image_at::<M>(small, rules, &commands[..executed_count], moment)?;
+            let then = commands[executed_count..].to_vec();
+            still_fails::<M>(&image, &then, small).then_some(LastGoodState { image, then })
+        })
 }
 
+/// Executes commands and saves the world at `moment`. Returns `None` if a property is violated by then,
+/// or if the world can't be saved.
 fn image_at<M: Workload>(
     small: &Small,
     rules: RuleSet,
@@ -67,14 +75,17 @@ fn image_at<M: Workload>(
     world.image().ok()
 }
 
-fn breaks<M: Workload>(image: &WorldImage, then: &[TimedCommand], small: &Small) -> bool {
+/// True if the failure also happens when the commands `then` run on a loaded image.
+fn still_fails<M: Workload>(image: &WorldImage, then: &[TimedCommand], small: &Small) -> bool {
     let Ok(mut world) = World::<M>::restore(image.clone(), HostKind::Inline, None) else {
         return false;
     };
     execute(&mut world, then);
     world.run_until(small.end.at);
     match small.failure.broken {
-        Broken::Property(property) => world.violation().is_some_and(|found| found.property == property),
+        Broken::Property(property) => world
+            .violation()
+            .is_some_and(|violation| violation.property == property),
         // A save does not contain the earlier history of the clients.
         Broken::Clients
         | Broken::WrongStep(_)

@@ -29,45 +29,48 @@ pub struct Campaign {
 }
 
 impl Campaign {
-    /// Runs the seeds and passes each finished run to `take`, until it returns `Break` or all seeds
+    /// Runs the seeds and passes each finished run to `on_run`, until it returns `Break` or all seeds
     /// are done. Runs that are in progress are still completed and passed on.
     ///
     /// # Panics
     ///
     /// If the system can't start a thread.
-    pub fn run<M: Workload>(&self, mut take: impl FnMut(Run) -> ControlFlow<()>) {
-        let (next, is_over) = (AtomicU64::new(self.first), AtomicBool::new(false));
+    pub fn run<M: Workload>(&self, mut on_run: impl FnMut(Run) -> ControlFlow<()>) {
+        let next_seed = &AtomicU64::new(self.first);
+        let should_stop = &AtomicBool::new(false);
         let (sender, runs) = crossbeam_channel::bounded(64);
         thread::scope(|scope| {
             for number in 1..=self.threads.get() {
-                let (sender, next, is_over) = (sender.clone(), &next, &is_over);
-                let work = move || self.work::<M>(next, is_over, &sender);
+                let sender = sender.clone();
+                let work = move || self.run_seeds::<M>(next_seed, should_stop, &sender);
                 let thread = thread::Builder::new().name(format!("fuzz-{number}"));
                 thread
                     .spawn_scoped(scope, work)
                     .expect("the system can start a thread");
             }
+
+            // The loop ends when all threads have dropped their senders.
             drop(sender);
             for run in runs {
-                if take(run).is_break() {
-                    is_over.store(true, Ordering::Relaxed);
+                if on_run(run).is_break() {
+                    should_stop.store(true, Ordering::Relaxed);
                 }
             }
         });
     }
 
-    fn work<M: Workload>(&self, next: &AtomicU64, is_over: &AtomicBool, runs: &Sender<Run>) {
-        while !is_over.load(Ordering::Relaxed) {
-            let seed = next.fetch_add(1, Ordering::Relaxed);
+    /// Runs one seed after the other on this thread, until none is left or the campaign stops.
+    fn run_seeds<M: Workload>(&self, next_seed: &AtomicU64, should_stop: &AtomicBool, runs: &Sender<Run>) {
+        while !should_stop.load(Ordering::Relaxed) {
+            let seed = next_seed.fetch_add(1, Ordering::Relaxed);
             if self.end.is_some_and(|end| seed >= end) {
                 return;
             }
+
             let mut run = run::<M>(seed, &self.options);
-            if self.watch_every > 0 && seed.is_multiple_of(self.watch_every) {
-                run.failure = run
-                    .failure
-                    .take()
-                    .or_else(|| differs_under::<M>(&run, self.options.rules));
+            let checks_determinism = self.watch_every > 0 && seed.is_multiple_of(self.watch_every);
+            if checks_determinism && run.failure.is_none() {
+                run.failure = differs_under::<M>(&run, self.options.rules);
             }
             if runs.send(run).is_err() {
                 return;
@@ -82,12 +85,12 @@ pub fn differs<M: Workload>(run: &Run) -> Option<Failure> {
 }
 
 fn differs_under<M: Workload>(run: &Run, rules: RuleSet) -> Option<Failure> {
-    let ways = RepeatMethod::ALL.iter().copied();
-    let different = ways
-        .filter_map(|way| Some((way, twin_under::<M>(run, rules, way)?)))
-        .find(|(_, hash)| *hash != run.trace_hash);
-    different.map(|(way, hash)| Failure {
-        broken: Broken::Determinism(way),
+    let (method, hash) = RepeatMethod::ALL
+        .iter()
+        .filter_map(|&method| Some((method, twin_under::<M>(run, rules, method)?)))
+        .find(|(_, hash)| *hash != run.trace_hash)?;
+    Some(Failure {
+        broken: Broken::Determinism(method),
         at: run.end.at,
         detail: format!("its trace is {hash:032x}, and was {:032x}", run.trace_hash),
     })

@@ -15,7 +15,7 @@ use crate::playground::{Command, Loss, Stop, TraceEvent};
 
 /// Minimum travel time of a message that counts as late. It is longer than several election
 /// timeouts.
-const LATE: Duration = Duration::from_secs(1);
+const LATE_DELAY: Duration = Duration::from_secs(1);
 
 macro_rules! counters {
     ($($name:ident, $word:literal, $floor:literal;)*) => {
@@ -111,22 +111,22 @@ impl Coverage {
         self.counts[counter as usize]
     }
 
-    /// Counts an event.
-    pub fn note(&mut self, at: VirtualTime, what: &TraceEvent) {
-        if let Some(counter) = counter_of(at, what) {
+    /// Counts an event that happened at `at`, if it is of a counted kind.
+    pub fn note(&mut self, at: VirtualTime, event: &TraceEvent) {
+        if let Some(counter) = counter_of_trace_event(at, event) {
             self.count(counter, 1);
         }
     }
 
     /// Adds a number of events of a kind.
-    pub fn count(&mut self, counter: Counter, more: u64) {
-        self.counts[counter as usize] += more;
+    pub fn count(&mut self, counter: Counter, amount: u64) {
+        self.counts[counter as usize] += amount;
     }
 
     /// Adds all numbers of another run.
     pub fn add(&mut self, other: &Self) {
-        for (count, more) in self.counts.iter_mut().zip(&other.counts) {
-            *count += more;
+        for (count, other_count) in self.counts.iter_mut().zip(&other.counts) {
+            *count += other_count;
         }
         self.examined += other.examined;
     }
@@ -134,15 +134,17 @@ impl Coverage {
     /// Returns the kinds of events that occurred too rarely in this number of seeds. Returns none
     /// for fewer than a thousand seeds, because that is not conclusive.
     pub fn below_floor(&self, seeds: u64) -> Vec<Counter> {
+        if seeds < 1_000 {
+            return Vec::new();
+        }
+
         let is_below = |counter: &Counter| self.of(*counter) < counter.floor() * seeds / 1_000;
-        let all = Counter::ALL.iter().copied();
-        all.filter(|counter| seeds >= 1_000 && is_below(counter))
-            .collect()
+        Counter::ALL.iter().copied().filter(is_below).collect()
     }
 }
 
-fn counter_of(at: VirtualTime, what: &TraceEvent) -> Option<Counter> {
-    match what {
+fn counter_of_trace_event(at: VirtualTime, trace_event: &TraceEvent) -> Option<Counter> {
+    match trace_event {
         TraceEvent::Node { event, .. } => counter_of_event(event),
         TraceEvent::Stopped { how, .. } => match how {
             Stop::Crash { .. } => Some(Counter::Crashes),
@@ -163,7 +165,7 @@ fn counter_of(at: VirtualTime, what: &TraceEvent) -> Option<Counter> {
         TraceEvent::Answered { answer, .. } => counter_of_answer(answer),
         TraceEvent::Commanded(Command::Tear(_)) => Some(Counter::Torn),
         TraceEvent::Started { torn_bytes: 1.., .. } => Some(Counter::TornEnds),
-        TraceEvent::Sent { due: Some(due), .. } if *due > at.after(LATE) => Some(Counter::Late),
+        TraceEvent::Sent { due: Some(due), .. } if *due > at.after(LATE_DELAY) => Some(Counter::Late),
         TraceEvent::Applied { .. }
         | TraceEvent::Commanded(_)
         | TraceEvent::Started { .. }

@@ -3,6 +3,9 @@
 //! Some faults are much more effective at the right moment: a partition right after an election, or
 //! a power failure during a write. So the generator executes the world event by event. It records
 //! each command with its moment. The recorded run can be repeated without the generator.
+//!
+//! `give` executes a command at once, and the `plan` methods queue one for later. The order of the random
+//! draws defines the run of a seed, so reordering them changes what each seed tests.
 
 mod actions;
 mod messages;
@@ -31,7 +34,7 @@ use crate::playground::{
 };
 
 /// Maximum number of commands in sessions that are kept, to be repeated later.
-const REMEMBERED: usize = 16;
+const REMEMBERED_SESSION_COMMANDS: usize = 16;
 
 /// Beginning of the failure text of a node that panicked.
 const PANIC_PREFIX: &str = "a bug";
@@ -41,60 +44,77 @@ pub(super) struct FuzzCommandGenerator<'a, M> {
     pub(super) world: &'a mut World<M>,
     pub(super) random: Random,
     pub(super) profile: &'a FaultProfile,
+    /// The commands that the world has accepted, with their moments.
     given: &'a mut Vec<TimedCommand>,
     pub(super) coverage: Coverage,
     /// Nodes whose disks had a fault. They may stop because of it.
     pub(super) faulty_disks: BTreeSet<NodeId>,
-    /// A node that stopped without such a fault, and the reason.
-    pub(super) failed: Option<(NodeId, String)>,
+    /// A node that stopped without such a fault, or that panicked.
+    pub(super) node_failure: Option<NodeFailure>,
     /// True in the recovery phase and in replays: events cause no further faults.
     pub(super) ignores_events: bool,
     /// Number of acknowledged commands.
-    pub(super) done: u64,
+    pub(super) acknowledged_count: u64,
     /// Acknowledged entries.
     pub(super) acknowledged: BTreeMap<LogIndex, Term>,
     /// Time of the last vote that was refused because of another candidate or a newer term.
     pub(super) last_split_vote: VirtualTime,
     /// Last entry that each node applied.
-    applied: BTreeMap<NodeId, LogPosition>,
-    planned_fuzz_steps: BTreeMap<(VirtualTime, u64), PlannedFuzzStep>,
-    planned: u64,
-    /// Memory for the latest records, reused for every event.
+    last_applied: BTreeMap<NodeId, LogPosition>,
+    /// Future steps, ordered by time, then by the order in which they were planned.
+    planned_steps: BTreeMap<(VirtualTime, u64), PlannedFuzzStep>,
+    steps_planned: u64,
+    /// Buffer for the latest records, reused for every event.
     records: Vec<Record>,
     nodes: BTreeMap<NodeId, Condition>,
     sessions: Vec<SessionId>,
-    serials: BTreeMap<SessionId, SerialNumber>,
+    /// Serial number of the next command in each session.
+    next_serials: BTreeMap<SessionId, SerialNumber>,
     /// Latest commands in sessions.
-    sent: VecDeque<(SessionId, SerialNumber, String)>,
+    sent_in_sessions: VecDeque<SentSessionCommand>,
     /// No reaction to an event begins before this time, so that reactions don't overlap.
     next_reaction_at: VirtualTime,
     /// Messages that are held, to arrive late.
-    held: VecDeque<HeldMessage>,
+    held_messages: VecDeque<HeldMessage>,
     /// Number of the last copy of a message.
-    copied: Option<MessageId>,
+    last_copy: Option<MessageId>,
     /// Messages to hold as soon as they are sent.
-    collecting: Option<MessageHoldRule>,
-    /// Holds the next response of the first server to a request that the second forwarded.
+    hold_rule: Option<MessageHoldRule>,
+    /// Sender and receiver of a `ForwardResponse`. The next one on this link is held.
     answer_to_hold: Option<(NodeId, NodeId)>,
     /// The current partition.
     partition: Option<Vec<Vec<NodeId>>>,
     /// State of the attempt to get wrong answers from an old leader.
-    attempt: StaleLeaderProbe,
+    probe: StaleLeaderProbe,
     /// The messages that commands refer to.
-    pub(super) named: ReferencedMessages,
+    pub(super) referenced_messages: ReferencedMessages,
     /// Maps message numbers in the commands of another run to this run.
     renumbering: Option<MessageRenumbering>,
+}
+
+/// A node that stopped by itself.
+pub(super) struct NodeFailure {
+    pub(super) node: NodeId,
+    pub(super) reason: String,
+}
+
+/// A command that was sent in a session, and can be repeated.
+#[derive(Clone)]
+struct SentSessionCommand {
+    session: SessionId,
+    serial: SerialNumber,
+    command: String,
 }
 
 /// A planned step.
 #[derive(Clone, Debug)]
 enum PlannedFuzzStep {
     /// Select a random action at that time.
-    Choose,
+    ChooseAction,
     /// Give this command.
-    Do(Command),
+    Give(Command),
     /// Deliver the messages that are held for this server.
-    Deliver(NodeId),
+    DeliverHeld(NodeId),
 }
 
 impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
@@ -115,109 +135,117 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
             given,
             coverage: Coverage::default(),
             faulty_disks: BTreeSet::new(),
-            failed: None,
+            node_failure: None,
             ignores_events: false,
-            done: 0,
+            acknowledged_count: 0,
             acknowledged: BTreeMap::new(),
             last_split_vote: VirtualTime::default(),
-            applied: BTreeMap::new(),
-            planned_fuzz_steps: BTreeMap::new(),
-            planned: 0,
+            last_applied: BTreeMap::new(),
+            planned_steps: BTreeMap::new(),
+            steps_planned: 0,
             records: Vec::new(),
             nodes: BTreeMap::new(),
             sessions: Vec::new(),
-            serials: BTreeMap::new(),
-            sent: VecDeque::new(),
+            next_serials: BTreeMap::new(),
+            sent_in_sessions: VecDeque::new(),
             next_reaction_at: VirtualTime::default(),
-            held: VecDeque::new(),
-            copied: None,
-            collecting: None,
+            held_messages: VecDeque::new(),
+            last_copy: None,
+            hold_rule: None,
             answer_to_hold: None,
             partition: None,
-            attempt: StaleLeaderProbe::default(),
-            named: ReferencedMessages::default(),
+            probe: StaleLeaderProbe::default(),
+            referenced_messages: ReferencedMessages::default(),
             renumbering: None,
         }
     }
 
     /// Generates faults and requests until `end`, or until the first failure.
-    pub(super) fn run(&mut self, end: VirtualTime) {
-        for command in self.profile.beginning.clone() {
+    pub(super) fn run_fault_phase(&mut self, end: VirtualTime) {
+        for command in self.profile.initial_commands.clone() {
             self.give(command);
         }
-        self.plan(VirtualTime::default(), PlannedFuzzStep::Choose);
-        while !self.is_over() {
-            let Some((&(at, number), _)) = self.planned_fuzz_steps.first_key_value() else {
+
+        self.plan(VirtualTime::default(), PlannedFuzzStep::ChooseAction);
+        while !self.has_failed() {
+            let Some((&(at, number), _)) = self.planned_steps.first_key_value() else {
                 break;
             };
             if at >= end {
                 break;
             }
-            if !self.run_to(at) {
+            if !self.run_to_planned_step(at) {
                 // An event may have caused an earlier step.
                 continue;
             }
-            if let Some(step) = self.planned_fuzz_steps.remove(&(at, number)) {
-                self.take(step);
+            if let Some(step) = self.planned_steps.remove(&(at, number)) {
+                self.execute_step(step);
             }
         }
-        self.planned_fuzz_steps.clear();
-        while !self.is_over() && self.world.next_event_at().is_some_and(|at| at < end) {
-            self.step();
+
+        self.planned_steps.clear();
+        while !self.has_failed() && self.world.next_event_at().is_some_and(|at| at < end) {
+            self.step_world();
         }
     }
 
     /// Repeats the commands of another run at their moments without adding any, then runs to `end`.
-    pub(super) fn replay(&mut self, commands: &[TimedCommand], named: &ReferencedMessages, end: Moment) {
+    pub(super) fn replay(
+        &mut self,
+        commands: &[TimedCommand],
+        referenced_messages: &ReferencedMessages,
+        end: Moment,
+    ) {
         self.ignores_events = true;
-        self.renumbering = Some(MessageRenumbering::of(named.clone()));
-        self.look();
+        self.renumbering = Some(MessageRenumbering::new(referenced_messages.clone()));
+        self.process_new_records();
+
         for timed in commands {
-            self.go_to(timed.at, timed.after);
-            if self.is_over() {
+            self.run_to_moment(timed.at, timed.after);
+            if self.has_failed() {
                 return;
             }
-            self.give_again(&timed.command);
+            self.replay_command(&timed.command);
         }
-        self.go_to(end.at, end.after);
+
+        self.run_to_moment(end.at, end.after);
         self.renumbering = None;
     }
 
-    fn give_again(&mut self, command: &Command) {
-        let renumbering = self.renumbering.as_mut();
-        let now = renumbering.map_or_else(|| command.clone(), |renumbering| renumbering.translate(command));
-        self.copied = None;
-        self.give(now);
-        let copy = self.copied;
+    /// Gives a command of another run, with its message number translated to this run.
+    fn replay_command(&mut self, command: &Command) {
+        let translated = match &mut self.renumbering {
+            Some(renumbering) => renumbering.translate(command),
+            None => command.clone(),
+        };
+        self.last_copy = None;
+        self.give(translated);
+        let copy = self.last_copy;
         if let Some(renumbering) = &mut self.renumbering {
-            renumbering.note_copy(command, copy);
+            renumbering.record_copy(command, copy);
         }
     }
 
-    fn go_to(&mut self, at: VirtualTime, after: u32) {
+    fn run_to_moment(&mut self, at: VirtualTime, after: u32) {
         self.world.run_into(at, after);
-        self.look();
+        self.process_new_records();
     }
 
-    /// True after a failure.
-    pub(super) fn is_over(&self) -> bool {
-        self.failed.is_some() || self.world.violation().is_some()
+    /// True if a node has failed or a property was violated.
+    pub(super) fn has_failed(&self) -> bool {
+        self.node_failure.is_some() || self.world.violation().is_some()
     }
 
     /// Executes all events before `time`, and moves time there. Returns false if an earlier step
     /// was planned, or after a failure.
-    fn run_to(&mut self, time: VirtualTime) -> bool {
+    fn run_to_planned_step(&mut self, time: VirtualTime) -> bool {
         while self.world.next_event_at().is_some_and(|at| at < time) {
-            self.step();
-            let is_first = |planned_fuzz_steps: &BTreeMap<(VirtualTime, u64), PlannedFuzzStep>| {
-                planned_fuzz_steps
-                    .first_key_value()
-                    .is_some_and(|((at, _), _)| *at < time)
-            };
-            if self.is_over() || is_first(&self.planned_fuzz_steps) {
+            self.step_world();
+            if self.has_failed() || self.has_step_before(time) {
                 return false;
             }
         }
+
         // A step can be planned for a time that has passed. It is then executed now.
         if time > self.world.now() {
             self.world.run_into(time, 0);
@@ -225,19 +253,24 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
         true
     }
 
+    fn has_step_before(&self, time: VirtualTime) -> bool {
+        let first_step = self.planned_steps.first_key_value();
+        first_step.is_some_and(|((at, _), _)| *at < time)
+    }
+
     /// Runs for a duration without adding faults.
-    pub(super) fn run_for(&mut self, time: Duration) {
-        let end = self.world.now().after(time);
-        while !self.is_over() && self.world.next_event_at().is_some_and(|at| at <= end) {
-            self.step();
+    pub(super) fn run_for(&mut self, duration: Duration) {
+        let end = self.world.now().after(duration);
+        while !self.has_failed() && self.world.next_event_at().is_some_and(|at| at <= end) {
+            self.step_world();
         }
-        if !self.is_over() {
+        if !self.has_failed() {
             self.world.run_until(end);
         }
     }
 
     /// Returns the number of commands given.
-    pub(super) fn given_so_far(&self) -> usize {
+    pub(super) fn command_count(&self) -> usize {
         self.given.len()
     }
 
@@ -246,31 +279,32 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
         Moment::of(self.world)
     }
 
-    fn step(&mut self) {
+    fn step_world(&mut self) {
         self.world.step();
-        self.look();
+        self.process_new_records();
     }
 
     /// Processes the latest records, and can react to them with commands.
-    pub(super) fn look(&mut self) {
+    pub(super) fn process_new_records(&mut self) {
         let mut records = std::mem::take(&mut self.records);
         self.world.drain_records_into(&mut records);
         for record in &records {
             self.coverage.note(record.at, &record.what);
-            self.note(&record.what);
-            self.named.note(&record.what);
+            self.track_event(&record.what);
+            self.referenced_messages.record_event(&record.what);
             if let Some(renumbering) = &mut self.renumbering {
-                renumbering.note(&record.what);
+                renumbering.record_event(&record.what);
             }
-            if !self.is_over() && !self.ignores_events {
+            if !self.has_failed() && !self.ignores_events {
                 self.react(&record.what);
             }
         }
         self.records = records;
     }
 
-    fn note(&mut self, what: &TraceEvent) {
-        match what {
+    /// Updates the generator's view of the cluster with an event.
+    fn track_event(&mut self, event: &TraceEvent) {
+        match event {
             TraceEvent::Started { node, .. } | TraceEvent::Commanded(Command::Thaw(node)) => {
                 self.nodes.insert(*node, Condition::Up);
             }
@@ -279,7 +313,10 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
                 if let Stop::Failed { reason } = how
                     && (!self.faulty_disks.contains(node) || reason.contains(PANIC_PREFIX))
                 {
-                    self.failed = Some((*node, reason.clone()));
+                    self.node_failure = Some(NodeFailure {
+                        node: *node,
+                        reason: reason.clone(),
+                    });
                 }
             }
             TraceEvent::Commanded(Command::DiskFault { node, .. }) => drop(self.faulty_disks.insert(*node)),
@@ -291,16 +328,19 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
             TraceEvent::Handled {
                 how: Handling::Duplicated { copy },
                 ..
-            } => self.copied = Some(*copy),
-            TraceEvent::Applied { node, position, .. } => drop(self.applied.insert(*node, *position)),
+            } => self.last_copy = Some(*copy),
+            TraceEvent::Applied { node, position, .. } => drop(self.last_applied.insert(*node, *position)),
             TraceEvent::Answered {
                 node,
                 answer: ClientAnswer::Done { index, .. },
                 ..
             } => {
-                self.done += 1;
-                let last = self.applied.get(node).filter(|last| last.index == *index);
-                self.acknowledged.extend(last.map(|last| (last.index, last.term)));
+                self.acknowledged_count += 1;
+                if let Some(last) = self.last_applied.get(node)
+                    && last.index == *index
+                {
+                    self.acknowledged.insert(last.index, last.term);
+                }
             }
             TraceEvent::Node {
                 event:
@@ -330,57 +370,61 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
         }
     }
 
-    /// Gives a command now. Records it if it was possible, and returns whether it was.
+    /// Gives a command now. Returns true if the world accepted it. Only accepted commands are recorded.
     pub(super) fn give(&mut self, command: Command) -> bool {
-        let (at, after) = (self.world.now(), self.world.carried_out());
-        let is_done = self.world.command(command.clone()).is_ok();
-        if is_done {
+        let Moment { at, after } = self.moment();
+        let is_accepted = self.world.command(command.clone()).is_ok();
+        if is_accepted {
             self.given.push(TimedCommand { at, after, command });
-            self.look();
+            self.process_new_records();
         }
-        is_done
+        is_accepted
     }
 
+    /// Queues a step. A time in the past means now.
     fn plan(&mut self, at: VirtualTime, step: PlannedFuzzStep) {
-        self.planned += 1;
-        self.planned_fuzz_steps
-            .insert((at.max(self.world.now()), self.planned), step);
+        self.steps_planned += 1;
+        self.planned_steps
+            .insert((at.max(self.world.now()), self.steps_planned), step);
     }
 
     /// Plans a command after a random number of milliseconds from a range.
-    fn later(&mut self, millis: (u64, u64), command: Command) {
+    fn plan_after(&mut self, millis: (u64, u64), command: Command) {
         let at = self.random.within(self.world.now(), millis);
-        self.plan(at, PlannedFuzzStep::Do(command));
+        self.plan(at, PlannedFuzzStep::Give(command));
     }
 
     /// Plans the command that ends a fault, after a random time.
-    fn undo(&mut self, command: Command) {
-        let longest = self.random.one_of(&[10, 60, 200, 600, self.profile.longest]);
-        self.later((1, longest), command);
+    fn plan_fault_end(&mut self, command: Command) {
+        let longest = self
+            .random
+            .one_of(&[10, 60, 200, 600, self.profile.longest_fault_ms]);
+        self.plan_after((1, longest), command);
     }
 
-    fn take(&mut self, step: PlannedFuzzStep) {
+    fn execute_step(&mut self, step: PlannedFuzzStep) {
         match step {
-            PlannedFuzzStep::Do(command) => drop(self.give(command)),
-            PlannedFuzzStep::Deliver(to) => self.deliver_held(to),
-            PlannedFuzzStep::Choose => {
-                let action = self.choose();
+            PlannedFuzzStep::Give(command) => drop(self.give(command)),
+            PlannedFuzzStep::DeliverHeld(to) => self.deliver_held(to),
+            PlannedFuzzStep::ChooseAction => {
+                let action = self.choose_action();
                 self.perform(action);
-                let pause = (0, 2 * self.profile.pause);
+                let pause = (0, 2 * self.profile.mean_pause_ms);
                 let at = self.random.within(self.world.now(), pause);
-                self.plan(at, PlannedFuzzStep::Choose);
+                self.plan(at, PlannedFuzzStep::ChooseAction);
             }
         }
     }
 
-    fn choose(&mut self) -> FuzzActionKind {
-        let whole = self.profile.actions.iter().map(|(_, weight)| weight).sum();
-        let mut place = self.random.below(whole);
+    /// Selects an action of the profile at random, according to the weights.
+    fn choose_action(&mut self) -> FuzzActionKind {
+        let total_weight = self.profile.actions.iter().map(|(_, weight)| weight).sum();
+        let mut remaining = self.random.below(total_weight);
         for &(action, weight) in &self.profile.actions {
-            if place < weight {
+            if remaining < weight {
                 return action;
             }
-            place -= weight;
+            remaining -= weight;
         }
         FuzzActionKind::Propose
     }
@@ -392,26 +436,38 @@ impl<'a, M: Workload> FuzzCommandGenerator<'a, M> {
 
     /// Returns the nodes with this condition.
     fn nodes_in(&self, condition: Condition) -> Vec<NodeId> {
-        let nodes = self.nodes.iter();
-        nodes
-            .filter(|(_, found)| **found == condition)
+        self.nodes
+            .iter()
+            .filter(|(_, node_condition)| **node_condition == condition)
             .map(|(id, _)| *id)
             .collect()
     }
 
-    fn others(&self, than: NodeId) -> Vec<NodeId> {
-        self.nodes.keys().copied().filter(|id| *id != than).collect()
+    fn nodes_except(&self, excluded: NodeId) -> Vec<NodeId> {
+        self.nodes.keys().copied().filter(|id| *id != excluded).collect()
     }
 
     /// True if the maximum number of nodes is stopped or frozen.
-    fn is_limit_reached(&self) -> bool {
-        let well = self.nodes_in(Condition::Up).len();
-        (self.nodes.len() - well) as u64 >= self.profile.most_down.max(1)
+    fn is_down_limit_reached(&self) -> bool {
+        let up_count = self.nodes_in(Condition::Up).len();
+        (self.nodes.len() - up_count) as u64 >= self.profile.max_down.max(1)
+    }
+
+    /// Selects a node to stop or freeze. Returns `None` if too many nodes are down already.
+    fn choose_victim_within_limit(&mut self) -> Option<NodeId> {
+        let victim = self.choose_victim()?;
+        (!self.is_down_limit_reached()).then_some(victim)
+    }
+
+    /// Returns the leader with a probability of one half, if there is one.
+    fn maybe_leader(&mut self) -> Option<NodeId> {
+        let leader = self.world.leader()?;
+        self.random.one_in(2).then_some(leader)
     }
 
     /// Selects a running node: often the leader.
-    fn victim(&mut self) -> Option<NodeId> {
-        let leader = self.world.leader().filter(|_| self.random.one_in(2));
+    fn choose_victim(&mut self) -> Option<NodeId> {
+        let leader = self.maybe_leader();
         let up = self.nodes_in(Condition::Up);
         leader.or_else(|| self.random.any_of(&up))
     }

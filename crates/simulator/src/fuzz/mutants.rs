@@ -41,20 +41,21 @@ pub fn budget(rule: Rule) -> u64 {
     }
 }
 
-/// Returns the first run that detects a broken rule, or `None` if the budget is not enough.
-pub fn notice<M: Workload>(rule: Rule, first: u64, options: &Options) -> Option<Run> {
+/// Breaks a rule, and returns the first run from `first_seed` on that fails. Returns `None` if no run
+/// within the [`budget`] fails.
+pub fn notice<M: Workload>(rule: Rule, first_seed: u64, options: &Options) -> Option<Run> {
     let options = Options {
         rules: RuleSet::sound().without(rule),
         ..options.clone()
     };
-    let mut runs = (first..first + budget(rule)).map(|seed| run::<M>(seed, &options));
+    let mut runs = (first_seed..first_seed + budget(rule)).map(|seed| run::<M>(seed, &options));
     runs.find(|run| run.failure.is_some())
 }
 
 /// True if the failure is of the kind that the rule prevents: a wrong result, or missing progress.
-pub fn is_of_its_kind(rule: Rule, found: Broken) -> bool {
+pub fn is_of_its_kind(rule: Rule, failure: Broken) -> bool {
     match rule.label() {
-        RuleLabel::Safety => matches!(found, Broken::Property(_) | Broken::Clients),
-        RuleLabel::Liveness => matches!(found, Broken::Liveness(_)),
+        RuleLabel::Safety => matches!(failure, Broken::Property(_) | Broken::Clients),
+        RuleLabel::Liveness => matches!(failure, Broken::Liveness(_)),
     }
 }

@@ -60,7 +60,7 @@ impl Plan {
         self.begin_under(RuleSet::sound(), host)
     }
 
-    /// Like [`begin`](Self::begin), without those of the rules that no command can break.
+    /// Like [`begin`](Self::begin), but with the broken rules that a command can't break already broken.
     pub(super) fn begin_under<M: Inspect + Default>(&self, rules: RuleSet, host: HostKind) -> World<M> {
         self.begin_with(rules, host, BTreeMap::new())
     }
@@ -76,7 +76,7 @@ impl Plan {
             nodes: self.nodes,
             seed: self.seed,
             settings: Settings {
-                rules: at_start(rules),
+                rules: initial_rules(rules),
                 ..Settings::default()
             },
             host,
@@ -87,16 +87,17 @@ impl Plan {
     }
 }
 
-/// Returns the rules with which a run begins. Its first commands break the others.
-fn at_start(rules: RuleSet) -> RuleSet {
-    let parts = AnyRule::broken_in(rules).filter(|rule| matches!(rule, AnyRule::Part(_)));
-    let whole = with_plain_figure_2(RuleSet::sound(), is_plain_figure_2(rules));
-    parts.fold(whole, |rest, part| part.removed_from(rest))
+/// Returns the rules with which a run begins. Broken parts of rules and plain Figure 2 apply from the
+/// start. Whole rules are broken by the run's first commands.
+fn initial_rules(rules: RuleSet) -> RuleSet {
+    let broken_parts = AnyRule::broken_in(rules).filter(|rule| matches!(rule, AnyRule::Part(_)));
+    let intact = with_plain_figure_2(RuleSet::sound(), is_plain_figure_2(rules));
+    broken_parts.fold(intact, |remaining, part| part.removed_from(remaining))
 }
 
 /// Returns the world at the beginning of a plan, if the nodes and the seed do not describe it.
 pub fn unusual_start<M: Inspect + Default>(plan: &Plan, rules: RuleSet) -> Option<World<M>> {
-    (at_start(rules) != RuleSet::sound()).then(|| plan.begin_under(rules, HostKind::Inline))
+    (initial_rules(rules) != RuleSet::sound()).then(|| plan.begin_under(rules, HostKind::Inline))
 }
 
 impl From<&TimedCommand> for Moment {

@@ -92,15 +92,15 @@ pub(super) struct FaultProfile {
     /// Number of nodes at the beginning.
     pub(super) nodes: u64,
     /// Maximum number of nodes, including joined ones.
-    pub(super) most_nodes: u64,
+    pub(super) max_nodes: u64,
     /// Commands at the first moment.
-    pub(super) beginning: Vec<Command>,
+    pub(super) initial_commands: Vec<Command>,
     /// Settings of links without a fault.
     pub(super) link: LinkSettings,
     /// Settings of disks without a fault.
     pub(super) disk: DiskSettings,
     /// Average time between two actions, in milliseconds.
-    pub(super) pause: u64,
+    pub(super) mean_pause_ms: u64,
     /// Kinds of actions with their weights.
     pub(super) actions: Vec<(FuzzActionKind, u64)>,
     /// Probabilities of reactions.
@@ -108,23 +108,31 @@ pub(super) struct FaultProfile {
     /// Minimum election timeout at the beginning, in milliseconds.
     pub(super) election_ms: u64,
     /// Kinds of reads.
-    pub(super) ways: Vec<ReadWay>,
+    pub(super) read_ways: Vec<ReadWay>,
     /// Maximum clock drift, in parts per million. If there are lease reads, it stays within the
     /// drift that leases allow for.
     pub(super) drift_ppm: u64,
     /// Maximum duration of a fault, in milliseconds.
-    pub(super) longest: u64,
+    pub(super) longest_fault_ms: u64,
     /// True if half of the power failures tear a write, so that some unsynced data survives.
-    pub(super) tears: bool,
+    pub(super) tears_writes: bool,
     /// Number of stopped or frozen nodes beyond which no further ones are stopped.
-    pub(super) most_down: u64,
+    pub(super) max_down: u64,
+}
+
+/// The range of the election timeout, and the heartbeat interval, in milliseconds.
+#[derive(Clone, Copy)]
+struct Timers {
+    election_min: u64,
+    election_max: u64,
+    heartbeat: u64,
 }
 
 impl FaultProfile {
     /// Creates the fault profile of a seed.
-    pub(super) fn of(random: &mut Random, nodes: Option<u64>, rules: RuleSet) -> Self {
+    pub(super) fn generate(random: &mut Random, nodes: Option<u64>, rules: RuleSet) -> Self {
         let has_rivals = random.one_in(4);
-        let usual = Self::usual(random, nodes, rules, has_rivals);
+        let usual = Self::generate_usual(random, nodes, rules, has_rivals);
         if has_rivals {
             usual.with_rivals(random)
         } else {
@@ -136,7 +144,7 @@ impl FaultProfile {
     /// are fast, because such answers are possible only for some milliseconds.
     fn with_rivals(self, random: &mut Random) -> Self {
         Self {
-            pause: random.one_of(&[100, 300]),
+            mean_pause_ms: random.one_of(&[100, 300]),
             actions: vec![
                 (FuzzActionKind::Propose, 2),
                 (FuzzActionKind::Read, 1),
@@ -147,67 +155,65 @@ impl FaultProfile {
                 message: self.reactions.message,
                 ..FaultTriggerOdds::default()
             },
-            longest: 500,
+            longest_fault_ms: 500,
             ..self
         }
     }
 
-    fn usual(random: &mut Random, nodes: Option<u64>, rules: RuleSet, has_rivals: bool) -> Self {
+    fn generate_usual(random: &mut Random, nodes: Option<u64>, rules: RuleSet, has_rivals: bool) -> Self {
         let nodes = nodes.unwrap_or_else(|| random.one_of(&[1, 2, 3, 3, 3, 4, 5, 5, 5, 5, 7]));
-        let actions = actions(random);
-        let has = |action| actions.iter().any(|&(on, _)| on == action);
-        let leases = random.one_in(if has_rivals { 2 } else { 3 });
-        let mut ways = vec![ReadWay::Log, ReadWay::Index];
-        if leases {
+        let actions = choose_actions(random);
+        let has = |action| actions.iter().any(|&(kind, _)| kind == action);
+
+        let has_leases = random.one_in(if has_rivals { 2 } else { 3 });
+        let mut read_ways = vec![ReadWay::Log, ReadWay::Index];
+        if has_leases {
             // Lease reads are as frequent as both other kinds together.
-            ways.extend([ReadWay::Lease, ReadWay::Lease]);
+            read_ways.extend([ReadWay::Lease, ReadWay::Lease]);
         }
+
         let (link, disk) = if has_rivals {
             (FAST_LINK, FAST_DISK)
         } else {
-            (link(random), disk(random))
+            (choose_link_settings(random), choose_disk_settings(random))
         };
-        let timers = random.one_of(&[
-            (150, 300, 50),
-            (150, 300, 50),
-            (100, 150, 30),
-            (300, 600, 100),
-            (150, 160, 40),
-        ]);
-        let beginning = beginning(
+        let timers = choose_timers(random);
+        let initial_commands = choose_initial_commands(
             random,
-            (link, disk),
+            link,
+            disk,
             timers,
-            leases,
+            has_leases,
             has(FuzzActionKind::Routes),
             rules,
         );
+
         Self {
             nodes,
-            most_nodes: nodes + 3,
-            beginning,
+            max_nodes: nodes + 3,
+            initial_commands,
             link,
             disk,
-            pause: random.one_of(&[15, 40, 40, 100]),
-            reactions: reactions(random),
+            mean_pause_ms: random.one_of(&[15, 40, 40, 100]),
+            reactions: choose_reaction_odds(random),
             actions,
-            election_ms: timers.0,
-            ways,
-            drift_ppm: if leases { 47_500 } else { 400_000 },
-            longest: random.one_of(&[100, 500, 2_000]),
-            tears: random.one_in(2),
-            most_down: random.one_of(&[1, nodes / 2, nodes / 2, nodes]),
+            election_ms: timers.election_min,
+            read_ways,
+            drift_ppm: if has_leases { 47_500 } else { 400_000 },
+            longest_fault_ms: random.one_of(&[100, 500, 2_000]),
+            tears_writes: random.one_in(2),
+            max_down: random.one_of(&[1, nodes / 2, nodes / 2, nodes]),
         }
     }
 
     /// True if clients use lease reads.
     pub(super) fn reads_by_lease(&self) -> bool {
-        self.ways.contains(&ReadWay::Lease)
+        self.read_ways.contains(&ReadWay::Lease)
     }
 
     /// True if the profile contains this kind of action.
     pub(super) fn has(&self, action: FuzzActionKind) -> bool {
-        self.actions.iter().any(|&(on, _)| on == action)
+        self.actions.iter().any(|&(kind, _)| kind == action)
     }
 }
 
@@ -220,7 +226,8 @@ const FAST_DISK: DiskSettings = DiskSettings {
     latency: Span::of_millis(0, 1),
 };
 
-const OFTEN: &[FuzzActionKind] = &[
+/// Each of these is in half of the usual profiles.
+const COMMON_ACTIONS: &[FuzzActionKind] = &[
     FuzzActionKind::Session,
     FuzzActionKind::Read,
     FuzzActionKind::Crash,
@@ -239,7 +246,8 @@ const OFTEN: &[FuzzActionKind] = &[
     FuzzActionKind::Rival,
 ];
 
-const SELDOM: &[FuzzActionKind] = &[
+/// Each of these is in a quarter of the usual profiles.
+const RARE_ACTIONS: &[FuzzActionKind] = &[
     FuzzActionKind::Blackout,
     FuzzActionKind::Network,
     FuzzActionKind::Drift,
@@ -247,14 +255,14 @@ const SELDOM: &[FuzzActionKind] = &[
     FuzzActionKind::Routes,
 ];
 
-fn actions(random: &mut Random) -> Vec<(FuzzActionKind, u64)> {
+fn choose_actions(random: &mut Random) -> Vec<(FuzzActionKind, u64)> {
     let mut actions = vec![(FuzzActionKind::Propose, random.one_of(&[4, 8, 16]))];
-    for &action in OFTEN {
+    for &action in COMMON_ACTIONS {
         if random.one_in(2) {
             actions.push((action, random.one_of(&[1, 2, 4])));
         }
     }
-    for &action in SELDOM {
+    for &action in RARE_ACTIONS {
         if random.one_in(4) {
             actions.push((action, 1));
         }
@@ -262,21 +270,36 @@ fn actions(random: &mut Random) -> Vec<(FuzzActionKind, u64)> {
     actions
 }
 
-fn reactions(random: &mut Random) -> FaultTriggerOdds {
-    let mut chance = |chances: &[u64]| random.one_in(2).then(|| random.one_of(chances));
+fn choose_reaction_odds(random: &mut Random) -> FaultTriggerOdds {
+    let mut choose_odds = |options: &[u64]| random.one_in(2).then(|| random.one_of(options));
     FaultTriggerOdds {
-        leader: chance(&[1, 2, 4]),
-        commit: chance(&[10, 40, 100]),
-        configuration: chance(&[1, 2, 4]),
-        write: chance(&[20, 60]),
-        candidate: chance(&[4, 10]),
-        snapshot: chance(&[4, 20]),
-        transfer: chance(&[1, 2]),
-        message: chance(&[20, 100, 400]),
+        leader: choose_odds(&[1, 2, 4]),
+        commit: choose_odds(&[10, 40, 100]),
+        configuration: choose_odds(&[1, 2, 4]),
+        write: choose_odds(&[20, 60]),
+        candidate: choose_odds(&[4, 10]),
+        snapshot: choose_odds(&[4, 20]),
+        transfer: choose_odds(&[1, 2]),
+        message: choose_odds(&[20, 100, 400]),
     }
 }
 
-fn link(random: &mut Random) -> LinkSettings {
+fn choose_timers(random: &mut Random) -> Timers {
+    let (election_min, election_max, heartbeat) = random.one_of(&[
+        (150, 300, 50),
+        (150, 300, 50),
+        (100, 150, 30),
+        (300, 600, 100),
+        (150, 160, 40),
+    ]);
+    Timers {
+        election_min,
+        election_max,
+        heartbeat,
+    }
+}
+
+fn choose_link_settings(random: &mut Random) -> LinkSettings {
     let (min, max) = random.one_of(&[(1, 1), (1, 10), (1, 10), (5, 30), (10, 15), (1, 100), (1, 300)]);
     LinkSettings {
         latency: Span::of_millis(min, max),
@@ -287,7 +310,7 @@ fn link(random: &mut Random) -> LinkSettings {
     }
 }
 
-fn disk(random: &mut Random) -> DiskSettings {
+fn choose_disk_settings(random: &mut Random) -> DiskSettings {
     let (min, max) = random.one_of(&[(0, 0), (1, 3), (1, 3), (1, 20), (5, 150), (100, 500)]);
     DiskSettings {
         latency: Span::of_millis(min, max),
@@ -296,25 +319,35 @@ fn disk(random: &mut Random) -> DiskSettings {
 
 /// Returns the settings as commands at the first moment, so that the commands describe the whole
 /// run.
-fn beginning(
+fn choose_initial_commands(
     random: &mut Random,
-    (link, disk): (LinkSettings, DiskSettings),
-    (min_ms, max_ms, every_ms): (u64, u64, u64),
-    leases: bool,
-    gossip: bool,
+    link: LinkSettings,
+    disk: DiskSettings,
+    timers: Timers,
+    has_leases: bool,
+    has_gossip: bool,
     rules: RuleSet,
 ) -> Vec<Command> {
     let whole_rules = rules.broken().filter(|rule| !rules.keeps(*rule));
     let mut commands: Vec<Command> = whole_rules.map(Command::Break).collect();
-    let (from, to, node) = (None, None, None);
+
     commands.push(Command::Link {
-        from,
-        to,
+        from: None,
+        to: None,
         settings: link,
     });
-    commands.push(Command::Disk { node, settings: disk });
-    commands.push(Command::ElectionTimeout { min_ms, max_ms });
-    commands.push(Command::Heartbeat { every_ms });
+    commands.push(Command::Disk {
+        node: None,
+        settings: disk,
+    });
+    commands.push(Command::ElectionTimeout {
+        min_ms: timers.election_min,
+        max_ms: timers.election_max,
+    });
+    commands.push(Command::Heartbeat {
+        every_ms: timers.heartbeat,
+    });
+
     if random.one_in(2) {
         let entries = random.one_of(&[1, 1, 2]);
         commands.push(Command::Batch { entries });
@@ -338,15 +371,28 @@ fn beginning(
         let bytes = random.one_of(&[1, 100]);
         commands.push(Command::UncommittedLimit { bytes });
     }
-    commands.extend(random.one_in(2).then_some(Command::PreVote(Switch::On)));
-    commands.extend(random.one_in(3).then_some(Command::CheckQuorum(Switch::On)));
-    if leases {
-        commands.push(Command::Lease(Switch::On));
-        commands.extend(random.one_in(2).then_some(Command::CheckQuorum(Switch::Off)));
+
+    if random.one_in(2) {
+        commands.push(Command::PreVote(Switch::On));
     }
-    commands.extend(random.one_in(3).then_some(Command::Reroute(Switch::On)));
-    commands.extend(random.one_in(4).then_some(Command::AutoPromote(Switch::On)));
-    commands.extend(gossip.then_some(Command::Gossip(Switch::On)));
+    if random.one_in(3) {
+        commands.push(Command::CheckQuorum(Switch::On));
+    }
+    if has_leases {
+        commands.push(Command::Lease(Switch::On));
+        if random.one_in(2) {
+            commands.push(Command::CheckQuorum(Switch::Off));
+        }
+    }
+    if random.one_in(3) {
+        commands.push(Command::Reroute(Switch::On));
+    }
+    if random.one_in(4) {
+        commands.push(Command::AutoPromote(Switch::On));
+    }
+    if has_gossip {
+        commands.push(Command::Gossip(Switch::On));
+    }
     commands
 }
 

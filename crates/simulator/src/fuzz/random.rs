@@ -17,7 +17,7 @@ impl Random {
         random
     }
 
-    /// Returns a random word.
+    /// Returns 64 random bits.
     pub fn word(&mut self) -> u64 {
         self.0 = self.0.wrapping_add(0x9E37_79B9_7F4A_7C15);
         let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
@@ -25,7 +25,7 @@ impl Random {
         mixed ^ (mixed >> 31)
     }
 
-    /// Returns a random number below `bound`.
+    /// Returns a random number below `bound`, or 0 if `bound` is 0.
     pub fn below(&mut self, bound: u64) -> u64 {
         self.word() % bound.max(1)
     }
@@ -61,12 +61,12 @@ impl Random {
         values
     }
 
-    /// Returns each node with a probability of one half.
+    /// Returns a random subset, which contains each node with a probability of one half.
     pub fn some_of(&mut self, nodes: &[NodeId]) -> Vec<NodeId> {
         nodes.iter().copied().filter(|_| self.one_in(2)).collect()
     }
 
-    /// Returns a time that is a random number of milliseconds after `from`, to the microsecond.
+    /// Returns a random time from `min` to `max` milliseconds after `from`, in whole microseconds.
     pub fn within(&mut self, from: VirtualTime, (min, max): (u64, u64)) -> VirtualTime {
         from.after(Duration::from_micros(self.between((min * 1_000, max * 1_000))))
     }

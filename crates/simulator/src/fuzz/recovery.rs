@@ -22,32 +22,33 @@ use raft_consensus::types::{Configuration, NodeId, Term, VirtualTime};
 use super::Workload;
 use super::generator::FuzzCommandGenerator;
 use super::profile::{FuzzActionKind, RECOVERY_DISK, RECOVERY_LINK, RECOVERY_TIMEOUT};
+use super::random::Random;
 use crate::playground::{ClusterView, Command, Condition, DiskFault, NodeView, RoleView, Switch};
 
 /// Interval between two checks of the cluster's state.
-const LOOK: Duration = Duration::from_millis(25);
+const POLL_INTERVAL: Duration = Duration::from_millis(25);
 /// Time limit for electing a leader: ten times the maximum election timeout.
-const ELECTION: Duration = Duration::from_secs(3);
+const ELECTION_LIMIT: Duration = Duration::from_secs(3);
 /// Maximum duration of split votes. With bad luck, two candidates repeatedly take each other's
 /// votes.
-const CONTENTION: Duration = Duration::from_secs(6);
+const SPLIT_VOTE_LIMIT: Duration = Duration::from_secs(6);
 /// Time limit for completing changes of the configuration.
-const CHANGES: Duration = Duration::from_secs(6);
+const SETTLING_LIMIT: Duration = Duration::from_secs(6);
 /// Time after which a proposal is repeated.
-const RETRY: Duration = Duration::from_millis(300);
+const RETRY_INTERVAL: Duration = Duration::from_millis(300);
 /// Maximum number of attempts per proposal.
-const TRIES: u32 = 10;
+const PROPOSAL_ATTEMPTS: u32 = 10;
 /// Number of proposals that must be committed.
 const PROPOSALS: u32 = 3;
 /// Additional time that a program has for each entry of the longest log: two heartbeats to find the
 /// last common entry, two to send the next one, and as much again because messages can take longer.
-const PROGRAM_ENTRY: Duration = Duration::from_millis(8 * RECOVERY_HEARTBEAT_MS);
+const REPAIR_TIME_PER_ENTRY: Duration = Duration::from_millis(8 * RECOVERY_HEARTBEAT_MS);
 /// Heartbeat interval in the recovery phase, in milliseconds.
 const RECOVERY_HEARTBEAT_MS: u64 = 50;
 /// Time during which the term must not change.
-const STABLE: Duration = Duration::from_secs(1);
+const STABLE_TERM_DURATION: Duration = Duration::from_secs(1);
 /// Time limit for all nodes of the core to have the same state.
-const CONVERGENCE: Duration = Duration::from_secs(3);
+const CONVERGENCE_LIMIT: Duration = Duration::from_secs(3);
 
 /// A requirement in the recovery phase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -99,7 +100,7 @@ pub(super) struct UnmetLivenessRequirement {
 }
 
 impl UnmetLivenessRequirement {
-    fn of(demand: Demand, detail: impl Into<String>) -> Self {
+    fn new(demand: Demand, detail: impl Into<String>) -> Self {
         let detail = detail.into();
         Self { demand, detail }
     }
@@ -119,19 +120,20 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         self.await_convergence(&core, leader)
     }
 
+    /// Ends all faults, selects the core, and disconnects it from the other nodes.
     fn heal_core(&mut self) -> BTreeSet<NodeId> {
         // The empty partition loses all messages in flight, even very late ones.
         self.give(Command::Partition(Vec::new()));
         self.give(Command::Heal);
-        let (from, to, node) = (None, None, None);
+
         for command in [
             Command::Link {
-                from,
-                to,
+                from: None,
+                to: None,
                 settings: RECOVERY_LINK,
             },
             Command::Disk {
-                node,
+                node: None,
                 settings: RECOVERY_DISK,
             },
             Command::ElectionTimeout {
@@ -150,6 +152,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         ] {
             self.give(command);
         }
+
         for id in self.all_nodes() {
             if self.profile.has(FuzzActionKind::Drift) {
                 self.give(Command::Drift { node: id, ppm: 0 });
@@ -160,7 +163,8 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             }
             self.give(Command::Thaw(id));
         }
-        let core = core_of(&self.world.snapshot(), &mut self.random);
+
+        let core = choose_core(&self.world.snapshot(), &mut self.random);
         self.isolate_core(&core);
         self.restart_stuck(&core);
         core
@@ -174,9 +178,9 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     /// long.
     fn restart_stuck(&mut self, core: &BTreeSet<NodeId>) {
         let cluster = self.world.snapshot();
-        let soon = cluster.now.after(RECOVERY_TIMEOUT);
+        let latest_acceptable = cluster.now.after(RECOVERY_TIMEOUT);
         for node in cluster.nodes.iter().filter(|node| core.contains(&node.id)) {
-            let is_late = |due: &VirtualTime| *due > soon;
+            let is_late = |due: &VirtualTime| *due > latest_acceptable;
             let is_stuck = node.writes.iter().any(|(_, due)| is_late(due))
                 || node.timer.is_some_and(|timer| is_late(&timer.deadline))
                 || node
@@ -195,24 +199,28 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     fn await_leader(&mut self, core: &mut BTreeSet<NodeId>) -> Result<NodeId, UnmetLivenessRequirement> {
         let start = self.world.now();
         loop {
-            self.run_for(LOOK);
-            if self.is_over() {
-                return Err(UnmetLivenessRequirement::of(Demand::Leader, "the run ended"));
+            self.run_for(POLL_INTERVAL);
+            if self.has_failed() {
+                return Err(UnmetLivenessRequirement::new(Demand::Leader, "the run ended"));
             }
+
             let cluster = self.world.snapshot();
-            let Some(leader) = leader_among(&cluster, core) else {
-                if self.world.now() > self.settling_from(start).after(ELECTION)
-                    && !cluster.leaders().iter().any(|node| core.contains(&node.id))
-                {
-                    let core = names(core);
+            let Some(leader) = agreed_leader(&cluster, core) else {
+                let is_overdue = self.world.now() > self.time_limit_start(start).after(ELECTION_LIMIT);
+                if is_overdue && !cluster.leaders().iter().any(|node| core.contains(&node.id)) {
+                    let core = join_names(core);
                     let detail = format!("there is no leader, although {core} are up and reach each other");
-                    return Err(UnmetLivenessRequirement::of(Demand::Leader, detail));
+                    return Err(UnmetLivenessRequirement::new(Demand::Leader, detail));
                 }
-                self.check_settling(start, &cluster)?;
+                self.check_settling_deadline(start, &cluster)?;
                 continue;
             };
+
             let members = leader.log.configuration().members();
-            if is_committed(leader) && members.contains(&leader.id) && !core.is_subset(&members) {
+            if has_committed_final_configuration(leader)
+                && members.contains(&leader.id)
+                && !core.is_subset(&members)
+            {
                 // A removed server gets no heartbeats and would campaign forever.
                 core.retain(|id| members.contains(id));
                 let core = core.clone();
@@ -220,14 +228,14 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             } else if is_settled(&cluster, leader, core, self.world.has_programs()) {
                 return Ok(leader.id);
             }
-            self.check_settling(start, &cluster)?;
+            self.check_settling_deadline(start, &cluster)?;
         }
     }
 
-    /// Returns when the time limits begin: at the last split vote, but only up to [`CONTENTION`]
+    /// Returns when the time limits begin: at the last split vote, but only up to [`SPLIT_VOTE_LIMIT`]
     /// after `start`.
-    fn settling_from(&self, start: VirtualTime) -> VirtualTime {
-        self.last_split_vote.clamp(start, start.after(CONTENTION))
+    fn time_limit_start(&self, start: VirtualTime) -> VirtualTime {
+        self.last_split_vote.clamp(start, start.after(SPLIT_VOTE_LIMIT))
     }
 
     /// Returns the additional time that programs have to repair their logs.
@@ -235,64 +243,75 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         if !self.world.has_programs() {
             return Duration::ZERO;
         }
-        let entries = cluster.nodes.iter().map(|node| node.log.len());
-        let longest = entries.max().unwrap_or_default();
-        PROGRAM_ENTRY.saturating_mul(u32::try_from(longest).unwrap_or(u32::MAX))
+        let log_lengths = cluster.nodes.iter().map(|node| node.log.len());
+        let longest = log_lengths.max().unwrap_or_default();
+        REPAIR_TIME_PER_ENTRY.saturating_mul(u32::try_from(longest).unwrap_or(u32::MAX))
     }
 
-    fn check_settling(
+    /// Returns an error if the core has had enough time to agree on a leader and a configuration.
+    fn check_settling_deadline(
         &self,
         start: VirtualTime,
         cluster: &ClusterView,
     ) -> Result<(), UnmetLivenessRequirement> {
-        let limit = CHANGES + self.repair_time(cluster);
-        if self.world.now() <= self.settling_from(start).after(limit) {
+        let limit = SETTLING_LIMIT + self.repair_time(cluster);
+        if self.world.now() <= self.time_limit_start(start).after(limit) {
             return Ok(());
         }
+
         let leaders: Vec<String> = cluster.leaders().iter().map(|node| node.id.to_string()).collect();
         let detail = format!(
             "the servers still do not follow one leader. Leaders: {}",
             leaders.join(" ")
         );
-        Err(UnmetLivenessRequirement::of(Demand::Settled, detail))
+        Err(UnmetLivenessRequirement::new(Demand::Settled, detail))
     }
 
+    /// Proposes [`PROPOSALS`] commands, and repeats each until it is acknowledged.
     fn await_commits(&mut self) -> Result<(), UnmetLivenessRequirement> {
         let cluster = self.world.snapshot();
-        let more = self.repair_time(&cluster).as_millis() / RETRY.as_millis();
-        let most = TRIES.saturating_add(u32::try_from(more).unwrap_or(u32::MAX));
+        let extra_attempts = self.repair_time(&cluster).as_millis() / RETRY_INTERVAL.as_millis();
+        let max_attempts =
+            PROPOSAL_ATTEMPTS.saturating_add(u32::try_from(extra_attempts).unwrap_or(u32::MAX));
+
         for _ in 0..PROPOSALS {
-            let done = self.done;
+            let count_before = self.acknowledged_count;
             let command = M::command(&mut self.random);
-            let mut tries = 0;
-            while self.done == done {
-                if tries == most || self.is_over() {
-                    let detail = format!("`{command}` was proposed {tries} times, but is not committed");
-                    return Err(UnmetLivenessRequirement::of(Demand::Committed, detail));
+            let mut attempts = 0;
+            while self.acknowledged_count == count_before {
+                if attempts == max_attempts || self.has_failed() {
+                    let detail = format!("`{command}` was proposed {attempts} times, but is not committed");
+                    return Err(UnmetLivenessRequirement::new(Demand::Committed, detail));
                 }
-                tries += 1;
-                let (to, command) = (None, command.clone());
-                self.give(Command::Propose { to, command });
-                let end = self.world.now().after(RETRY);
-                while self.done == done && self.world.now() < end && !self.is_over() {
-                    self.run_for(LOOK);
+                attempts += 1;
+                self.give(Command::Propose {
+                    to: None,
+                    command: command.clone(),
+                });
+                let retry_at = self.world.now().after(RETRY_INTERVAL);
+                while self.acknowledged_count == count_before
+                    && self.world.now() < retry_at
+                    && !self.has_failed()
+                {
+                    self.run_for(POLL_INTERVAL);
                 }
             }
         }
         Ok(())
     }
 
+    /// Waits until all nodes of the core have the same log and state. They must stay in the leader's
+    /// term.
     fn await_convergence(
         &mut self,
         core: &BTreeSet<NodeId>,
         leader: NodeId,
     ) -> Result<(), UnmetLivenessRequirement> {
         let cluster = self.world.snapshot();
-        let (term, limit) = (
-            term_of(&cluster, leader),
-            CONVERGENCE + self.repair_time(&cluster),
-        );
-        self.run_for(STABLE);
+        let term = term_of(&cluster, leader);
+        let limit = CONVERGENCE_LIMIT + self.repair_time(&cluster);
+        self.run_for(STABLE_TERM_DURATION);
+
         let start = self.world.now();
         loop {
             let cluster = self.world.snapshot();
@@ -306,45 +325,53 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
                     "{} is in term {}, although {leader} led another term",
                     node.id, node.term
                 );
-                return Err(UnmetLivenessRequirement::of(Demand::TermStands, detail));
+                return Err(UnmetLivenessRequirement::new(Demand::TermStands, detail));
             }
-            match nodes.windows(2).find_map(|pair| difference(pair[0], pair[1])) {
+
+            match nodes
+                .windows(2)
+                .find_map(|pair| describe_difference(pair[0], pair[1]))
+            {
                 None => return self.check_acknowledged(&nodes),
-                Some(detail) if self.world.now() > start.after(limit) || self.is_over() => {
-                    return Err(UnmetLivenessRequirement::of(Demand::Converged, detail));
+                Some(detail) if self.world.now() > start.after(limit) || self.has_failed() => {
+                    return Err(UnmetLivenessRequirement::new(Demand::Converged, detail));
                 }
-                Some(_) => self.run_for(LOOK),
+                Some(_) => self.run_for(POLL_INTERVAL),
             }
         }
     }
 
+    /// Checks that all nodes have applied every acknowledged entry.
     fn check_acknowledged(&self, nodes: &[&NodeView]) -> Result<(), UnmetLivenessRequirement> {
-        let missing = self.acknowledged.iter().find_map(|(&index, &term)| {
-            let lacks = |node: &&&NodeView| {
-                node.applied < index || node.log.term_at(index).is_some_and(|found| found != term)
+        for (&index, &term) in &self.acknowledged {
+            let lacks_entry = |node: &NodeView| {
+                node.applied < index
+                    || node
+                        .log
+                        .term_at(index)
+                        .is_some_and(|entry_term| entry_term != term)
             };
-            let node = nodes.iter().find(lacks)?;
-            Some(format!(
-                "entry {index} of term {term} was acknowledged, but {} does not have it",
-                node.id
-            ))
-        });
-        match missing {
-            Some(detail) => Err(UnmetLivenessRequirement::of(Demand::Acknowledged, detail)),
-            None => Ok(()),
+            if let Some(node) = nodes.iter().find(|node| lacks_entry(node)) {
+                let detail = format!(
+                    "entry {index} of term {term} was acknowledged, but {} does not have it",
+                    node.id
+                );
+                return Err(UnmetLivenessRequirement::new(Demand::Acknowledged, detail));
+            }
         }
+        Ok(())
     }
 }
 
 /// Selects the nodes of the core at random, until it contains a majority of every configuration
 /// that its nodes use. The first one has the most up-to-date log, so the core contains all
 /// committed entries.
-fn core_of(cluster: &ClusterView, random: &mut super::random::Random) -> BTreeSet<NodeId> {
-    let most = cluster.nodes.iter().max_by_key(|node| {
+fn choose_core(cluster: &ClusterView, random: &mut Random) -> BTreeSet<NodeId> {
+    let most_up_to_date = cluster.nodes.iter().max_by_key(|node| {
         let last = node.log.last_position();
         (last.term, last.index)
     });
-    let mut core: BTreeSet<NodeId> = most.map(|node| node.id).into_iter().collect();
+    let mut core: BTreeSet<NodeId> = most_up_to_date.map(|node| node.id).into_iter().collect();
     loop {
         let configurations: Vec<Configuration> = cluster
             .nodes
@@ -352,15 +379,16 @@ fn core_of(cluster: &ClusterView, random: &mut super::random::Random) -> BTreeSe
             .filter(|node| core.contains(&node.id))
             .map(|node| Configuration::clone(node.log.configuration()))
             .collect();
-        let lacking = configurations
+        let without_majority = configurations
             .iter()
             .flat_map(Configuration::electorates)
-            .find(|electorate| 2 * electorate.intersection(&core).count() <= electorate.len());
-        let Some(electorate) = lacking else {
+            .find(|voters| 2 * voters.intersection(&core).count() <= voters.len());
+        let Some(voters) = without_majority else {
             return core;
         };
-        let out: Vec<NodeId> = electorate.difference(&core).copied().collect();
-        match random.any_of(&out) {
+
+        let outside_core: Vec<NodeId> = voters.difference(&core).copied().collect();
+        match random.any_of(&outside_core) {
             Some(id) => core.insert(id),
             None => return core,
         };
@@ -368,42 +396,49 @@ fn core_of(cluster: &ClusterView, random: &mut super::random::Random) -> BTreeSe
 }
 
 /// Returns the leader if all members of its configuration in the core follow it.
-fn leader_among<'a>(cluster: &'a ClusterView, core: &BTreeSet<NodeId>) -> Option<&'a NodeView> {
-    let leads = |node: &&NodeView| core.contains(&node.id) && matches!(node.role, RoleView::Leader { .. });
-    let leader = cluster.nodes.iter().filter(leads).max_by_key(|node| node.term)?;
+fn agreed_leader<'a>(cluster: &'a ClusterView, core: &BTreeSet<NodeId>) -> Option<&'a NodeView> {
+    let is_core_leader =
+        |node: &&NodeView| core.contains(&node.id) && matches!(node.role, RoleView::Leader { .. });
+    let leader = cluster
+        .nodes
+        .iter()
+        .filter(is_core_leader)
+        .max_by_key(|node| node.term)?;
     let members = leader.log.configuration().members();
-    let follows = |node: &NodeView| {
+    let follows_leader = |node: &NodeView| {
         node.id == leader.id
             || node.role
                 == RoleView::Follower {
                     leader: Some(leader.id),
                 }
     };
-    let mut others = cluster
+    let mut core_members = cluster
         .nodes
         .iter()
         .filter(|node| core.contains(&node.id) && members.contains(&node.id));
-    others.all(follows).then_some(leader)
+    core_members.all(follows_leader).then_some(leader)
 }
 
-/// True if no change is pending: the leader is a voter, and the whole core has committed the same
-/// configuration. A program needs no entry of its own term before the next proposal, and neither does plain
-/// Figure 2.
+/// True if no change is pending: the leader is a voter and has committed an entry of its term, and the
+/// whole core has committed the same configuration.
 fn is_settled(cluster: &ClusterView, leader: &NodeView, core: &BTreeSet<NodeId>, has_programs: bool) -> bool {
     let configuration = leader.log.configuration();
-    let knows = |node: &NodeView| is_committed(node) && node.log.configuration() == configuration;
-    let mut members = cluster.nodes.iter().filter(|node| core.contains(&node.id));
-    let lacks_no_op = has_programs || is_plain_figure_2(cluster.settings.rules);
+    let has_committed_it = |node: &NodeView| {
+        has_committed_final_configuration(node) && node.log.configuration() == configuration
+    };
+    let mut core_nodes = cluster.nodes.iter().filter(|node| core.contains(&node.id));
+    // Programs and plain Figure 2 need not append an entry of their own term before the next proposal.
+    let may_lack_no_op = has_programs || is_plain_figure_2(cluster.settings.rules);
     configuration.voters.contains(&leader.id)
-        && (lacks_no_op || leader.log.term_at(leader.commit) == Some(leader.term))
-        && members.all(knows)
+        && (may_lack_no_op || leader.log.term_at(leader.commit) == Some(leader.term))
+        && core_nodes.all(has_committed_it)
 }
 
 /// True if the node has committed its latest configuration, and that is not a joint one.
-fn is_committed(node: &NodeView) -> bool {
+fn has_committed_final_configuration(node: &NodeView) -> bool {
     let changes = node.log.configurations();
-    let last = changes.last().map(|(index, _)| *index).unwrap_or_default();
-    node.commit >= last && !node.log.configuration().is_joint()
+    let last_change = changes.last().map(|(index, _)| *index).unwrap_or_default();
+    node.commit >= last_change && !node.log.configuration().is_joint()
 }
 
 fn term_of(cluster: &ClusterView, id: NodeId) -> Option<Term> {
@@ -411,14 +446,14 @@ fn term_of(cluster: &ClusterView, id: NodeId) -> Option<Term> {
 }
 
 /// Returns the first difference between two nodes that must be equal.
-fn difference(one: &NodeView, other: &NodeView) -> Option<String> {
-    let what = if one.log.last_position() != other.log.last_position() {
+fn describe_difference(one: &NodeView, other: &NodeView) -> Option<String> {
+    let property = if one.log.last_position() != other.log.last_position() {
         "last entry"
     } else if one.commit != other.commit {
         "commit index"
     } else if one.applied != other.applied {
         "last applied entry"
-    } else if let Some(part) = different_part(one, other) {
+    } else if let Some(part) = describe_state_difference(one, other) {
         return Some(part);
     } else if one.sessions != other.sessions {
         "sessions"
@@ -431,20 +466,23 @@ fn difference(one: &NodeView, other: &NodeView) -> Option<String> {
             .any(|(index, entry)| other.log.entry(index) != Some(entry));
         if differs { "entries" } else { return None }
     };
-    Some(format!("{} and {} do not have the same {what}", one.id, other.id))
+    Some(format!(
+        "{} and {} do not have the same {property}",
+        one.id, other.id
+    ))
 }
 
 /// Describes the first part of the state in which two nodes differ.
-fn different_part(one: &NodeView, other: &NodeView) -> Option<String> {
+fn describe_state_difference(one: &NodeView, other: &NodeView) -> Option<String> {
     if one.contents == other.contents {
         return None;
     }
     let lacks = |node: &NodeView, part: &(String, String)| !node.contents.contains(part);
-    let (mut own, mut others) = (one.contents.iter(), other.contents.iter());
-    let different = own.find(|part| lacks(other, part));
-    let (name, _) = different.or_else(|| others.find(|part| lacks(one, part)))?;
+    let only_in_one = one.contents.iter().find(|part| lacks(other, part));
+    let (name, _) = only_in_one.or_else(|| other.contents.iter().find(|part| lacks(one, part)))?;
+
     let value_at = |node: &NodeView| {
-        let value = node.contents.iter().find(|(found, _)| found == name);
+        let value = node.contents.iter().find(|(part_name, _)| part_name == name);
         let value = value.map_or("missing".to_owned(), |(_, value)| format!("`{value}`"));
         format!("{value} at {}", node.id)
     };
@@ -455,6 +493,6 @@ fn different_part(one: &NodeView, other: &NodeView) -> Option<String> {
     ))
 }
 
-fn names(nodes: &BTreeSet<NodeId>) -> String {
+fn join_names(nodes: &BTreeSet<NodeId>) -> String {
     nodes.iter().map(NodeId::to_string).collect::<Vec<_>>().join(" ")
 }

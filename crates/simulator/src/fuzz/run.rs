@@ -11,7 +11,7 @@ use raft_server::machine::{Inspect, plain};
 
 use super::Workload;
 use super::coverage::{Counter, Coverage};
-use super::generator::FuzzCommandGenerator;
+use super::generator::{FuzzCommandGenerator, NodeFailure};
 use super::plan::{Moment, Plan};
 use super::profile::{FaultProfile, FuzzActionKind};
 use super::random::Random;
@@ -21,11 +21,11 @@ use super::watchdog::ApplyHangWatchdog;
 use crate::check::Property;
 use crate::playground::{HostKind, ProgramSource, StepRule, World, WrongStep};
 
-/// Purposes of a seed's random choices, which are independent.
-const PROFILE: u64 = 1;
-const ACTIONS: u64 = 2;
-pub(super) const RECOVERY: u64 = 3;
-const SAMPLES: u64 = 4;
+// Each purpose has its own independent random numbers (see `Random::new`).
+const PROFILE_PURPOSE: u64 = 1;
+const ACTIONS_PURPOSE: u64 = 2;
+pub(super) const RECOVERY_PURPOSE: u64 = 3;
+const SAMPLES_PURPOSE: u64 = 4;
 
 /// The number of commands with which each run tests its workload.
 const SAMPLE_COUNT: usize = 8;
@@ -42,8 +42,8 @@ pub struct Options {
     pub rules: RuleSet,
     /// Approximate duration in virtual time.
     pub length: Duration,
-    /// Programs of the user that run as servers. Commands that programs can't take part in are left
-    /// out.
+    /// Programs of the user that run as servers. The fuzzer leaves out commands that programs
+    /// don't support.
     pub programs: Option<Arc<dyn ProgramSource>>,
 }
 
@@ -60,9 +60,9 @@ impl Default for Options {
 
 impl Options {
     /// Returns the end of the fault phase.
-    fn recovery_from(&self) -> VirtualTime {
-        let faults = self.length.saturating_sub(RECOVERY_DURATION).max(self.length / 2);
-        VirtualTime::default().after(faults)
+    fn fault_phase_end(&self) -> VirtualTime {
+        let fault_phase = self.length.saturating_sub(RECOVERY_DURATION).max(self.length / 2);
+        VirtualTime::default().after(fault_phase)
     }
 
     /// Creates the world at the beginning of a plan.
@@ -112,7 +112,7 @@ impl fmt::Display for Broken {
             Self::WrongStep(rule) => write!(formatter, "a server {}", rule.short()),
             Self::NodeFailed => formatter.write_str("a server failed"),
             Self::Panicked => formatter.write_str("a panic"),
-            Self::Determinism(twin) => write!(formatter, "determinism: {twin}"),
+            Self::Determinism(method) => write!(formatter, "determinism: {method}"),
         }
     }
 }
@@ -130,7 +130,7 @@ pub struct Failure {
 
 impl Failure {
     /// Returns the failure of a program that breaks a rule of Figure 2.
-    pub(super) fn of(step: &WrongStep) -> Self {
+    pub(super) fn from_wrong_step(step: &WrongStep) -> Self {
         Self {
             broken: Broken::WrongStep(step.rule),
             at: step.at,
@@ -162,6 +162,17 @@ pub struct Run {
     pub trace_hash: u128,
 }
 
+/// The fields of a [`Run`] that are known only if the simulator does not panic.
+struct RunOutcome {
+    faults: usize,
+    calm_from: Option<Moment>,
+    end: Moment,
+    failure: Option<Failure>,
+    coverage: Coverage,
+    delivered: u64,
+    trace_hash: u128,
+}
+
 /// Runs a seed and checks the result.
 ///
 /// If a call of `apply` takes more than five seconds, this prints its command and ends the process with the
@@ -185,48 +196,71 @@ pub fn run<M: Workload>(seed: u64, options: &Options) -> Run {
         delivered: 0,
         trace_hash: 0,
     };
+
     let mut given = Vec::new();
     let mut world: World<M> = match options.begin(&run.plan) {
         Ok(world) => world,
         Err(detail) => {
-            let (broken, at) = (Broken::NodeFailed, VirtualTime::default());
-            run.failure = Some(Failure { broken, at, detail });
+            run.failure = Some(Failure {
+                broken: Broken::NodeFailed,
+                at: VirtualTime::default(),
+                detail,
+            });
             return run;
         }
     };
-    let over = catch_unwind(AssertUnwindSafe(|| {
-        let mut generator =
-            FuzzCommandGenerator::new(&mut world, Random::new(seed, ACTIONS), &profile, &mut given);
-        generator.look();
-        generator.run(options.recovery_from());
-        let calm_from = (!generator.is_over()).then(|| generator.moment());
-        let faults = generator.given_so_far();
+
+    let outcome = catch_unwind(AssertUnwindSafe(|| {
+        let mut generator = FuzzCommandGenerator::new(
+            &mut world,
+            Random::new(seed, ACTIONS_PURPOSE),
+            &profile,
+            &mut given,
+        );
+        generator.process_new_records();
+        generator.run_fault_phase(options.fault_phase_end());
+        let calm_from = (!generator.has_failed()).then(|| generator.moment());
+        let faults = generator.command_count();
+
         let must_progress = options.demands_progress() && !profile.has(FuzzActionKind::Routes);
-        let failure = judge(&mut generator, must_progress.then(|| Random::new(seed, RECOVERY)));
-        let failure = failure.or_else(|| generator.world.wrong_steps().first().map(Failure::of));
-        let failure = failure.or_else(|| refused_sample::<M>(seed));
-        let (mut coverage, end) = (generator.coverage, Moment::of(&world));
+        let failure = check_and_recover(
+            &mut generator,
+            must_progress.then(|| Random::new(seed, RECOVERY_PURPOSE)),
+        );
+        let failure = failure.or_else(|| {
+            generator
+                .world
+                .wrong_steps()
+                .first()
+                .map(Failure::from_wrong_step)
+        });
+        let failure = failure.or_else(|| find_refused_sample::<M>(seed));
+
+        let mut coverage = generator.coverage;
+        let end = Moment::of(&world);
         coverage.examined = world.examined();
-        (
-            failure,
-            (faults, calm_from),
-            coverage,
-            end,
-            world.delivered(),
-            world.trace_hash(),
-        )
-    }));
-    run.plan.commands = given;
-    run.wrong_steps = world.wrong_steps().to_vec();
-    match over {
-        Ok((failure, (faults, calm_from), coverage, end, delivered, trace_hash)) => Run {
+        RunOutcome {
             faults,
             calm_from,
             end,
             failure,
             coverage,
-            delivered,
-            trace_hash,
+            delivered: world.delivered(),
+            trace_hash: world.trace_hash(),
+        }
+    }));
+
+    run.plan.commands = given;
+    run.wrong_steps = world.wrong_steps().to_vec();
+    match outcome {
+        Ok(outcome) => Run {
+            faults: outcome.faults,
+            calm_from: outcome.calm_from,
+            end: outcome.end,
+            failure: outcome.failure,
+            coverage: outcome.coverage,
+            delivered: outcome.delivered,
+            trace_hash: outcome.trace_hash,
             ..run
         },
         Err(payload) => {
@@ -240,8 +274,8 @@ pub fn run<M: Workload>(seed: u64, options: &Options) -> Run {
 }
 
 /// Returns a failure if the workload has commands that never reach the state machine. They test nothing.
-fn refused_sample<M: Workload>(seed: u64) -> Option<Failure> {
-    let mut random = Random::new(seed, SAMPLES);
+fn find_refused_sample<M: Workload>(seed: u64) -> Option<Failure> {
+    let mut random = Random::new(seed, SAMPLES_PURPOSE);
     let mut lines = (0..SAMPLE_COUNT).map(|_| M::command(&mut random));
     lines.find_map(|line| {
         let refusal = M::substitute_for(&World::<M>::bytes_of(&line))?;
@@ -259,31 +293,38 @@ fn refused_sample<M: Workload>(seed: u64) -> Option<Failure> {
 
 /// Returns the fault profile of a seed.
 pub(super) fn profile_of(seed: u64, options: &Options) -> FaultProfile {
-    FaultProfile::of(&mut Random::new(seed, PROFILE), options.nodes, options.rules)
+    FaultProfile::generate(
+        &mut Random::new(seed, PROFILE_PURPOSE),
+        options.nodes,
+        options.rules,
+    )
 }
 
-/// Returns the failure of a run. Without one, and if `recovery` is given, runs the recovery phase
-/// and returns an unmet requirement.
-pub(super) fn judge<M: Workload>(
+/// Returns the failure of a run after its fault phase. If there is none yet and `recovery` is given, runs
+/// the recovery phase with these random numbers, and checks again.
+pub(super) fn check_and_recover<M: Workload>(
     generator: &mut FuzzCommandGenerator<'_, M>,
     recovery: Option<Random>,
 ) -> Option<Failure> {
-    if let Some(failure) = found(generator) {
+    if let Some(failure) = find_safety_failure(generator) {
         return Some(failure);
     }
+
     let unmet = recovery.and_then(|random| {
         generator.random = random;
         generator.recover().err()
     });
+
     // A violated property explains missing progress, so it is reported first.
-    let found = found(generator).or_else(|| judge_clients(generator));
-    found.or_else(|| {
-        let unmet = unmet?;
-        Some(Failure {
-            broken: Broken::Liveness(unmet.demand),
-            at: generator.world.now(),
-            detail: unmet.detail,
-        })
+    if let Some(failure) = find_safety_failure(generator).or_else(|| judge_clients(generator)) {
+        return Some(failure);
+    }
+
+    let unmet = unmet?;
+    Some(Failure {
+        broken: Broken::Liveness(unmet.demand),
+        at: generator.world.now(),
+        detail: unmet.detail,
     })
 }
 
@@ -294,22 +335,29 @@ fn judge_clients<M: Workload>(generator: &mut FuzzCommandGenerator<'_, M>) -> Op
     let coverage = &mut generator.coverage;
     coverage.count(Counter::Judged, judgement.operations);
     coverage.count(Counter::Undecided, judgement.undecided);
+
+    let detail = judgement
+        .wrong
+        .or_else(|| generator.world.wrong_answer().map(str::to_owned))?;
     Some(Failure {
         broken: Broken::Clients,
         at: generator.world.now(),
-        detail: judgement
-            .wrong
-            .or_else(|| generator.world.wrong_answer().map(str::to_owned))?,
+        detail,
     })
 }
 
-fn found<M: Workload>(generator: &FuzzCommandGenerator<'_, M>) -> Option<Failure> {
+/// Returns the violated property, or else the failure of a node.
+fn find_safety_failure<M: Workload>(generator: &FuzzCommandGenerator<'_, M>) -> Option<Failure> {
     let at = generator.world.now();
     if let Some(violation) = generator.world.violation() {
-        let (broken, detail) = (Broken::Property(violation.property), violation.detail.clone());
-        return Some(Failure { broken, at, detail });
+        return Some(Failure {
+            broken: Broken::Property(violation.property),
+            at,
+            detail: violation.detail.clone(),
+        });
     }
-    let (node, reason) = generator.failed.as_ref()?;
+
+    let NodeFailure { node, reason } = generator.node_failure.as_ref()?;
     Some(Failure {
         broken: Broken::NodeFailed,
         at,

@@ -21,14 +21,14 @@ use super::generator::{FuzzCommandGenerator, ReferencedMessages};
 use super::plan::{Moment, Plan};
 use super::profile::FaultProfile;
 use super::random::Random;
-use super::run::{Broken, Failure, Options, RECOVERY, Run, judge, profile_of};
+use super::run::{Broken, Failure, Options, RECOVERY_PURPOSE, Run, check_and_recover, profile_of};
 use super::watchdog::ApplyHangWatchdog;
 use crate::playground::{Command, LinkSettings, TimedCommand, World, WrongStep};
 
 /// Number of commands that people can understand. With at most this number, the seed is not
 /// changed.
-const FEW: usize = 10;
-/// Seeds to try if there are more commands.
+const UNDERSTANDABLE_COMMANDS: usize = 10;
+/// Seeds to try if more than [`UNDERSTANDABLE_COMMANDS`] remain.
 const OTHER_SEEDS: Range<u64> = 1..100;
 
 /// A failing run after shrinking.
@@ -50,10 +50,14 @@ pub struct Small {
     named: ReferencedMessages,
 }
 
-/// Shrinks a failing run as far as possible, or until `go_on` returns false. Returns `None` if
+/// Shrinks a failing run as far as possible, or until `should_continue` returns false. Returns `None` if
 /// repeating the commands does not reproduce the failure.
 #[inline(never)]
-pub fn shrink<M: Workload>(run: &Run, options: &Options, go_on: &dyn Fn() -> bool) -> Option<Small> {
+pub fn shrink<M: Workload>(
+    run: &Run,
+    options: &Options,
+    should_continue: &dyn Fn() -> bool,
+) -> Option<Small> {
     let failure = run.failure.as_ref()?;
     let _watchdog = ApplyHangWatchdog::start::<M>(run.plan.seed);
     let profile = profile_of(run.plan.seed, options);
@@ -61,8 +65,9 @@ pub fn shrink<M: Workload>(run: &Run, options: &Options, go_on: &dyn Fn() -> boo
         options,
         profile,
         broken: failure.broken,
-        go_on,
+        should_continue,
     };
+
     let calm_from = match failure.broken {
         Broken::Liveness(_) => run.calm_from,
         Broken::Property(_) | Broken::WrongStep(_) | Broken::NodeFailed | Broken::Clients => None,
@@ -70,31 +75,34 @@ pub fn shrink<M: Workload>(run: &Run, options: &Options, go_on: &dyn Fn() -> boo
     };
     let mut plan = run.plan.clone();
     if calm_from.is_some() {
-        // The commands of the recovery phase are generated anew.
+        // The commands of the recovery phase are generated again.
         plan.commands.truncate(run.faults);
     }
+
     let named = ReferencedMessages::default();
-    let mut small = shrinker.try_out::<M>(&plan, &named, calm_from, calm_from.unwrap_or(run.end))?;
+    let mut small = shrinker.reproduce::<M>(&plan, &named, calm_from, calm_from.unwrap_or(run.end))?;
+
     loop {
-        let before = small.clone();
+        let last_round = small.clone();
         shrinker.drop_commands::<M>(&mut small);
         shrinker.drop_nodes::<M>(&mut small);
-        shrinker.simplify::<M>(&mut small);
-        shrinker.move_together::<M>(&mut small);
-        if small.plan == before.plan && small.plan.commands.len() > FEW {
-            shrinker.drop_kinds::<M>(&mut small);
+        shrinker.simplify_commands::<M>(&mut small);
+        shrinker.shorten_gaps::<M>(&mut small);
+        if small.plan == last_round.plan && small.plan.commands.len() > UNDERSTANDABLE_COMMANDS {
+            shrinker.drop_command_kinds::<M>(&mut small);
         }
-        if small.plan == before.plan || !go_on() {
+        if small.plan == last_round.plan || !should_continue() {
             return Some(small);
         }
     }
 }
 
+/// Tries smaller plans, and keeps those that fail with the kind `broken`.
 struct RunShrinker<'a> {
     options: &'a Options,
     profile: FaultProfile,
     broken: Broken,
-    go_on: &'a dyn Fn() -> bool,
+    should_continue: &'a dyn Fn() -> bool,
 }
 
 impl Small {
@@ -106,7 +114,7 @@ impl Small {
 
 impl RunShrinker<'_> {
     /// Runs a plan, and returns it if it fails in the same way.
-    fn try_out<M: Workload>(
+    fn reproduce<M: Workload>(
         &self,
         plan: &Plan,
         named: &ReferencedMessages,
@@ -116,25 +124,28 @@ impl RunShrinker<'_> {
         let mut profile = self.profile.clone();
         profile.nodes = plan.nodes;
         let mut world: World<M> = self.options.begin(plan).ok()?;
-        let mut done = Vec::new();
-        let calm = calm_from.map(|_| Random::new(plan.seed, RECOVERY));
+        let mut given = Vec::new();
+        let recovery_random = calm_from.map(|_| Random::new(plan.seed, RECOVERY_PURPOSE));
         let random = Random::new(plan.seed, 0);
-        let mut generator = FuzzCommandGenerator::new(&mut world, random, &profile, &mut done);
+        let mut generator = FuzzCommandGenerator::new(&mut world, random, &profile, &mut given);
         generator.replay(&plan.commands, named, end);
-        let faults = generator.given_so_far();
-        let named = generator.named.clone();
-        let failure = judge(&mut generator, calm).or_else(|| self.wrong_step(generator.world));
+        let fault_command_count = generator.command_count();
+        let named = generator.referenced_messages.clone();
+
+        let failure = check_and_recover(&mut generator, recovery_random)
+            .or_else(|| self.find_same_wrong_step(generator.world));
         let failure = failure.filter(|failure| failure.broken == self.broken)?;
         let end = match failure.broken {
-            // Time did not stop at the step.
+            // A wrong step does not stop the run, so the current moment is later than the failure.
             Broken::WrongStep(_) => Moment::after(failure.at),
             _ => generator.moment(),
         };
-        let recovery = done.split_off(faults);
+
+        let recovery = given.split_off(fault_command_count);
         let wrong_steps = world.wrong_steps().to_vec();
         Some(Small {
             plan: Plan {
-                commands: done,
+                commands: given,
                 ..plan.clone()
             },
             recovery,
@@ -147,56 +158,64 @@ impl RunShrinker<'_> {
     }
 
     /// Returns the first step that breaks the same rule of Figure 2 as the original run.
-    fn wrong_step<M: Workload>(&self, world: &World<M>) -> Option<Failure> {
-        let mut failures = world.wrong_steps().iter().map(Failure::of);
+    fn find_same_wrong_step<M: Workload>(&self, world: &World<M>) -> Option<Failure> {
+        let mut failures = world.wrong_steps().iter().map(Failure::from_wrong_step);
         failures.find(|failure| failure.broken == self.broken)
     }
 
-    /// Replaces `small` by a plan if the plan fails in the same way, and not later.
+    /// Replaces `small` by a plan if the plan fails in the same way, and not later. Returns true if it
+    /// did.
     fn replace_if_failing<M: Workload>(&self, small: &mut Small, plan: &Plan) -> bool {
-        if !(self.go_on)() {
+        if !(self.should_continue)() {
             return false;
         }
-        let found = self.try_out::<M>(
+        let reproduced = self.reproduce::<M>(
             plan,
             &small.named,
             small.calm_from,
             small.calm_from.unwrap_or(small.end),
         );
-        let is_smaller = found.is_some();
-        if let Some(found) = found {
-            *small = found;
-        }
-        is_smaller
+        let Some(reproduced) = reproduced else {
+            return false;
+        };
+        *small = reproduced;
+        true
     }
 
+    /// Removes groups of commands: first halves, then ever smaller groups, down to single commands.
     fn drop_commands<M: Workload>(&self, small: &mut Small) {
-        let mut size = small.plan.commands.len().div_ceil(2);
-        while size > 0 {
+        let mut group_size = small.plan.commands.len().div_ceil(2);
+        while group_size > 0 {
             let mut from = 0;
             while from < small.plan.commands.len() {
-                let to = (from + size).min(small.plan.commands.len());
+                let to = (from + group_size).min(small.plan.commands.len());
                 let mut plan = small.plan.clone();
                 plan.commands.drain(from..to);
-                if !self.replace_if_failing::<M>(small, &plan) {
+                // After a success, the next group has moved to `from`.
+                let is_removed = self.replace_if_failing::<M>(small, &plan);
+                if !is_removed {
                     from = to;
                 }
-                if !(self.go_on)() {
+                if !(self.should_continue)() {
                     return;
                 }
             }
-            size = if size == 1 { 0 } else { size.div_ceil(2) };
+            group_size = if group_size == 1 {
+                0
+            } else {
+                group_size.div_ceil(2)
+            };
         }
     }
 
     /// Removes all commands of a kind, with the same seed or another one.
-    fn drop_kinds<M: Workload>(&self, small: &mut Small) {
+    fn drop_command_kinds<M: Workload>(&self, small: &mut Small) {
         let kind = |timed: &TimedCommand| discriminant(&timed.command);
         let mut kinds: Vec<_> = small.plan.commands.iter().map(kind).collect();
-        while let Some(gone) = kinds.pop() {
-            kinds.retain(|kind| *kind != gone);
+        while let Some(dropped_kind) = kinds.pop() {
+            kinds.retain(|kind| *kind != dropped_kind);
             let mut plan = small.plan.clone();
-            plan.commands.retain(|timed| kind(timed) != gone);
+            plan.commands.retain(|timed| kind(timed) != dropped_kind);
             let seeds = once(plan.seed).chain(OTHER_SEEDS);
             for seed in seeds {
                 plan.seed = seed;
@@ -207,6 +226,7 @@ impl RunShrinker<'_> {
         }
     }
 
+    /// Removes the last node as long as the failure stays.
     fn drop_nodes<M: Workload>(&self, small: &mut Small) {
         while small.plan.nodes > 1 {
             let last = NodeId::new(small.plan.nodes);
@@ -223,10 +243,11 @@ impl RunShrinker<'_> {
         }
     }
 
-    fn simplify<M: Workload>(&self, small: &mut Small) {
+    /// Replaces each command by the simplest variant that keeps the failure.
+    fn simplify_commands<M: Workload>(&self, small: &mut Small) {
         let mut place = 0;
         while place < small.plan.commands.len() {
-            let count = small.plan.commands.len();
+            let count_before = small.plan.commands.len();
             for timed in simpler_commands::<M>(&small.plan.commands[place]) {
                 let mut plan = small.plan.clone();
                 plan.commands[place] = timed;
@@ -236,23 +257,24 @@ impl RunShrinker<'_> {
                 }
             }
             // If a simpler command made another one impossible, the list is shorter.
-            if small.plan.commands.len() == count {
+            if small.plan.commands.len() == count_before {
                 place += 1;
             }
         }
     }
 
     /// Shortens the time before each command and before the end.
-    fn move_together<M: Workload>(&self, small: &mut Small) {
+    fn shorten_gaps<M: Workload>(&self, small: &mut Small) {
         let mut place = 0;
         while place < small.plan.commands.len() {
             let mut gap = gap_before(&small.plan, place);
             while gap > Duration::from_millis(20) {
                 let mut plan = small.plan.clone();
                 for timed in &mut plan.commands[place..] {
-                    timed.at = earlier(timed.at, gap);
+                    timed.at = time_before(timed.at, gap);
                 }
-                if !self.replace_if_failing::<M>(small, &plan) {
+                let is_shortened = self.replace_if_failing::<M>(small, &plan);
+                if !is_shortened {
                     gap /= 2;
                 } else if place < small.plan.commands.len() {
                     gap = gap.min(gap_before(&small.plan, place));
@@ -265,38 +287,39 @@ impl RunShrinker<'_> {
     }
 }
 
+/// Returns the time between the command at `place` and the previous one, or the start of the run.
 fn gap_before(plan: &Plan, place: usize) -> Duration {
-    let before = place
+    let previous = place
         .checked_sub(1)
-        .map(|before| plan.commands[before].at)
+        .map(|previous| plan.commands[previous].at)
         .unwrap_or_default();
-    plan.commands[place].at.since(before)
+    plan.commands[place].at.since(previous)
 }
 
-fn earlier(at: VirtualTime, by: Duration) -> VirtualTime {
+fn time_before(at: VirtualTime, by: Duration) -> VirtualTime {
     let nanos = u64::try_from(by.as_nanos()).unwrap_or(u64::MAX);
     VirtualTime::from_nanos(at.nanos().saturating_sub(nanos))
 }
 
 /// Removes a node from the lists in a command. A command that needs this node becomes impossible,
 /// and is then removed.
-fn without_node(timed: TimedCommand, gone: NodeId) -> TimedCommand {
-    let kept = |ids: Vec<NodeId>| ids.into_iter().filter(|id| *id != gone).collect::<Vec<_>>();
+fn without_node(timed: TimedCommand, removed: NodeId) -> TimedCommand {
+    let without_removed = |ids: Vec<NodeId>| ids.into_iter().filter(|id| *id != removed).collect::<Vec<_>>();
     let TimedCommand { at, after, command } = timed;
     let command = match command {
-        Command::Partition(groups) => Command::Partition(groups.into_iter().map(kept).collect()),
+        Command::Partition(groups) => Command::Partition(groups.into_iter().map(without_removed).collect()),
         Command::CutOnly(links) => {
-            let is_kept = |&(from, to): &(NodeId, NodeId)| from != gone && to != gone;
+            let is_kept = |&(from, to): &(NodeId, NodeId)| from != removed && to != removed;
             Command::CutOnly(links.into_iter().filter(is_kept).collect())
         }
-        Command::TieTimers(ids) => Command::TieTimers(kept(ids)),
+        Command::TieTimers(ids) => Command::TieTimers(without_removed(ids)),
         Command::Reconfigure { voters, learners } => Command::Reconfigure {
-            voters: kept(voters),
-            learners: kept(learners),
+            voters: without_removed(voters),
+            learners: without_removed(learners),
         },
         Command::ForceReconfigure { voters, learners } => Command::ForceReconfigure {
-            voters: kept(voters),
-            learners: kept(learners),
+            voters: without_removed(voters),
+            learners: without_removed(learners),
         },
         other => other,
     };
@@ -305,36 +328,39 @@ fn without_node(timed: TimedCommand, gone: NodeId) -> TimedCommand {
 
 /// Returns simpler commands to try, the simplest first.
 fn simpler_commands<M: Workload>(timed: &TimedCommand) -> Vec<TimedCommand> {
-    let at_whole = |nanos: u64| TimedCommand {
+    let rounded_down_to = |nanos: u64| TimedCommand {
         at: VirtualTime::from_nanos(timed.at.nanos() / nanos * nanos),
         after: 0,
         command: timed.command.clone(),
     };
-    let of = |command: Command| TimedCommand {
+    let with_command = |command: Command| TimedCommand {
         command,
         ..timed.clone()
     };
+
     let mut simpler_commands = Vec::new();
     for nanos in [10_000_000, 1_000_000] {
         if !timed.at.nanos().is_multiple_of(nanos) || timed.after > 0 {
-            simpler_commands.push(at_whole(nanos));
+            simpler_commands.push(rounded_down_to(nanos));
         }
     }
     if let Command::Propose { to, command } = &timed.command
         && let Some(simple) = M::sample_command(0, 1).filter(|simple| simple != command)
     {
-        let (to, command) = (*to, simple);
-        simpler_commands.push(of(Command::Propose { to, command }));
+        simpler_commands.push(with_command(Command::Propose {
+            to: *to,
+            command: simple,
+        }));
     }
     if let Command::Tear(id) = timed.command {
-        simpler_commands.push(of(Command::CutPower(id)));
+        simpler_commands.push(with_command(Command::CutPower(id)));
     }
     if let Command::CutPower(id) | Command::Tear(id) = timed.command {
-        simpler_commands.push(of(Command::Crash(id)));
+        simpler_commands.push(with_command(Command::Crash(id)));
     }
     if let Command::Link { from, to, settings } = timed.command {
         let simpler = simpler_links(settings).into_iter();
-        simpler_commands.extend(simpler.map(|settings| of(Command::Link { from, to, settings })));
+        simpler_commands.extend(simpler.map(|settings| with_command(Command::Link { from, to, settings })));
     }
     simpler_commands
 }
@@ -343,21 +369,23 @@ fn simpler_commands<M: Workload>(timed: &TimedCommand) -> Vec<TimedCommand> {
 fn simpler_links(settings: LinkSettings) -> Vec<LinkSettings> {
     let usual = LinkSettings::default();
     let latency = settings.latency;
-    let (loss_ppm, duplication_ppm, reordering_ppm, straggling_ppm) = (0, 0, 0, 0);
     let mut simpler = vec![
         usual,
         LinkSettings { latency, ..usual },
-        LinkSettings { loss_ppm, ..settings },
         LinkSettings {
-            duplication_ppm,
+            loss_ppm: 0,
             ..settings
         },
         LinkSettings {
-            reordering_ppm,
+            duplication_ppm: 0,
             ..settings
         },
         LinkSettings {
-            straggling_ppm,
+            reordering_ppm: 0,
+            ..settings
+        },
+        LinkSettings {
+            straggling_ppm: 0,
             ..settings
         },
     ];

@@ -21,7 +21,7 @@ pub enum RepeatMethod {
 }
 
 impl RepeatMethod {
-    /// All ways.
+    /// All methods.
     pub const ALL: &[Self] = &[Self::Again, Self::OnThreads, Self::Restored];
 }
 
@@ -38,53 +38,56 @@ impl fmt::Display for RepeatMethod {
 /// Repeats a run and returns the hash of its trace. Returns `None` if this is impossible: a save
 /// does not contain the memory of the checks, so a run with a violation can't be repeated from it.
 #[inline(never)]
-pub fn twin<M: Workload>(run: &Run, way: RepeatMethod) -> Option<u128> {
-    twin_under::<M>(run, RuleSet::sound(), way)
+pub fn twin<M: Workload>(run: &Run, method: RepeatMethod) -> Option<u128> {
+    twin_under::<M>(run, RuleSet::sound(), method)
 }
 
 /// Like [`twin`], for a run that can have begun without a rule.
 #[inline(never)]
-pub(super) fn twin_under<M: Workload>(run: &Run, rules: RuleSet, way: RepeatMethod) -> Option<u128> {
-    match way {
-        RepeatMethod::Again => Some(replayed::<M>(run, rules, HostKind::Inline)),
-        RepeatMethod::OnThreads => Some(replayed::<M>(run, rules, HostKind::Threads)),
-        RepeatMethod::Restored => run.failure.is_none().then(|| restored::<M>(run, rules)).flatten(),
+pub(super) fn twin_under<M: Workload>(run: &Run, rules: RuleSet, method: RepeatMethod) -> Option<u128> {
+    match method {
+        RepeatMethod::Again => Some(hash_of_replay::<M>(run, rules, HostKind::Inline)),
+        RepeatMethod::OnThreads => Some(hash_of_replay::<M>(run, rules, HostKind::Threads)),
+        RepeatMethod::Restored if run.failure.is_some() => None,
+        RepeatMethod::Restored => hash_after_restore::<M>(run, rules),
     }
 }
 
-fn replayed<M: Workload>(run: &Run, rules: RuleSet, host: HostKind) -> u128 {
+fn hash_of_replay<M: Workload>(run: &Run, rules: RuleSet, host: HostKind) -> u128 {
     let mut world: World<M> = run.plan.begin_under(rules, host);
-    finish(&mut world, &run.plan.commands, run.end)
+    run_to_end_and_hash(&mut world, &run.plan.commands, run.end)
 }
 
-fn finish<M: Workload>(world: &mut World<M>, commands: &[TimedCommand], end: Moment) -> u128 {
+fn run_to_end_and_hash<M: Workload>(world: &mut World<M>, commands: &[TimedCommand], end: Moment) -> u128 {
     execute(world, commands);
     world.run_into(end.at, end.after);
     world.trace_hash()
 }
 
-fn restored<M: Workload>(run: &Run, rules: RuleSet) -> Option<u128> {
+/// Repeats half of a run, saves and loads the world, and repeats the rest. Returns `None` if the world
+/// can't be saved.
+fn hash_after_restore<M: Workload>(run: &Run, rules: RuleSet) -> Option<u128> {
     let commands = &run.plan.commands;
-    let (before, after) = commands.split_at(commands.len() / 2);
+    let (first_half, second_half) = commands.split_at(commands.len() / 2);
     let mut world: World<M> = run.plan.begin_under(rules, HostKind::Inline);
-    execute(&mut world, before);
+    execute(&mut world, first_half);
     let image = world.image().ok()?;
 
     // A loaded world counts the events of its first moment from zero.
-    let saved = Moment::of(&world);
-    let counted = |at, after: u32| {
-        if at == saved.at {
-            after.saturating_sub(saved.after)
+    let saved_at = Moment::of(&world);
+    let recount_events = |at, after: u32| {
+        if at == saved_at.at {
+            after.saturating_sub(saved_at.after)
         } else {
             after
         }
     };
-    let mut after = after.to_vec();
-    for timed in &mut after {
-        timed.after = counted(timed.at, timed.after);
+    let mut second_half = second_half.to_vec();
+    for timed in &mut second_half {
+        timed.after = recount_events(timed.at, timed.after);
     }
     let end = Moment {
-        after: counted(run.end.at, run.end.after),
+        after: recount_events(run.end.at, run.end.after),
         ..run.end
     };
 
@@ -92,5 +95,5 @@ fn restored<M: Workload>(run: &Run, rules: RuleSet) -> Option<u128> {
     let Ok(mut world) = World::<M>::restore(image, HostKind::Inline, None) else {
         return Some(0);
     };
-    Some(finish(&mut world, &after, end))
+    Some(run_to_end_and_hash(&mut world, &second_half, end))
 }

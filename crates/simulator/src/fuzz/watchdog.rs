@@ -13,14 +13,14 @@ use crossbeam_channel::{Receiver, RecvTimeoutError, Sender};
 use raft_server::__private::{MachineCallMonitor, RunningMachineCall};
 use raft_server::machine::{Inspect, KeyValue, plain};
 
-/// The time between two looks at a run.
-const INTERVAL: Duration = Duration::from_millis(250);
-/// A call hangs if this many looks find it. Unlike a clock, the count does not advance in a paused process.
-const LOOKS: u32 = 20;
+/// Time between two checks of the running call.
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+/// A call hangs if it lasts this many checks. Unlike a clock, the count does not advance in a paused process.
+const POLLS_UNTIL_HANG: u32 = 20;
 
 /// Watches the state machines on this thread until it is dropped.
 pub(super) struct ApplyHangWatchdog {
-    /// The other thread ends with this channel.
+    /// Dropping this sender ends the watchdog's thread.
     _running: Sender<()>,
 }
 
@@ -32,12 +32,13 @@ impl ApplyHangWatchdog {
         }
 
         let (running, ended) = crossbeam_channel::bounded(0);
-        let progress = MachineCallMonitor::default();
-        let watched = progress.clone();
+        let monitor = MachineCallMonitor::default();
+        let thread_monitor = monitor.clone();
         let watch = move || {
-            if let Some(call) = wait_for_hang(&watched, &ended) {
-                let report = report(&call, &watched, M::describe);
-                // The run's caller can have locked standard output. The message is lost if this is closed.
+            if let Some(call) = wait_for_hang(&thread_monitor, &ended) {
+                let report = describe_hang(&call, &thread_monitor, M::describe);
+                // The run's caller can have locked standard output, so use standard error. If that is
+                // closed, the message is lost.
                 let _ = writeln!(io::stderr(), "\nseed {seed}: {report}");
                 std::process::exit(1);
             }
@@ -47,7 +48,7 @@ impl ApplyHangWatchdog {
             .spawn(watch)
             .ok()?;
 
-        progress.follow_this_thread();
+        monitor.follow_this_thread();
         Some(Self { _running: running })
     }
 }
@@ -58,36 +59,47 @@ impl Drop for ApplyHangWatchdog {
     }
 }
 
-/// Returns `None` when the run has ended.
-fn wait_for_hang(progress: &MachineCallMonitor, ended: &Receiver<()>) -> Option<RunningMachineCall> {
-    let mut last = None;
-    let mut looks = 0;
-    while ended.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
-        let running = progress.running();
-        let is_same_call = running.is_some() && running == last;
-        looks = if is_same_call { looks + 1 } else { 0 };
-        if looks == LOOKS {
+/// Waits until a call hangs, and returns it. Returns `None` if the run ends first.
+fn wait_for_hang(monitor: &MachineCallMonitor, ended: &Receiver<()>) -> Option<RunningMachineCall> {
+    let mut previous_call = None;
+    let mut polls = 0;
+    while ended.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+        let running = monitor.running();
+        let is_same_call = running.is_some() && running == previous_call;
+        polls = if is_same_call { polls + 1 } else { 0 };
+        if polls == POLLS_UNTIL_HANG {
             return running;
         }
-        last = running;
+        previous_call = running;
     }
     None
 }
 
-fn report(call: &RunningMachineCall, progress: &MachineCallMonitor, describe: fn(&[u8]) -> String) -> String {
+fn describe_hang(
+    call: &RunningMachineCall,
+    monitor: &MachineCallMonitor,
+    describe: fn(&[u8]) -> String,
+) -> String {
     let index = call.index;
-    let what = match &call.command {
+    let subject = match &call.command {
         Some(command) => format!("At entry {index} ({}), `apply`", plain(&describe(command))),
         None => format!("At entry {index}, `advance_time`"),
     };
-    let seconds = (INTERVAL * LOOKS).as_secs();
-    let problem =
-        format!("{what} has not returned after {seconds} s. Look for an endless loop, or a call that blocks");
+    let seconds = (POLL_INTERVAL * POLLS_UNTIL_HANG).as_secs();
+    let problem = format!(
+        "{subject} has not returned after {seconds} s. Look for an endless loop, or a call that blocks"
+    );
 
-    let earlier = progress.commands_before(index);
-    if earlier.is_empty() {
+    let earlier_commands = monitor.commands_before(index);
+    if earlier_commands.is_empty() {
         return problem;
     }
-    let earlier: Vec<String> = earlier.iter().map(|command| plain(&describe(command))).collect();
-    format!("{problem}\n  the last commands before it: {}", earlier.join(", "))
+    let earlier_commands: Vec<String> = earlier_commands
+        .iter()
+        .map(|command| plain(&describe(command)))
+        .collect();
+    format!(
+        "{problem}\n  the last commands before it: {}",
+        earlier_commands.join(", ")
+    )
 }

@@ -3,7 +3,7 @@
 use raft_consensus::ReadWay;
 use raft_consensus::types::{NodeId, SerialNumber};
 
-use super::{FuzzCommandGenerator, REMEMBERED};
+use super::{FuzzCommandGenerator, REMEMBERED_SESSION_COMMANDS, SentSessionCommand};
 use crate::fuzz::Workload;
 use crate::fuzz::profile::FuzzActionKind;
 use crate::playground::{Command, Condition, DiskFault, DiskSettings, LinkSettings, Span, Switch};
@@ -14,33 +14,33 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             FuzzActionKind::Propose => self.propose(),
             FuzzActionKind::Session => self.use_session(),
             FuzzActionKind::Read => self.read_somewhere(),
-            FuzzActionKind::Crash => self.take_down(Command::Crash),
+            FuzzActionKind::Crash => self.stop_and_restart_node(Command::Crash),
             FuzzActionKind::PowerCut => {
-                let how = self.power_cut();
-                self.take_down(how);
+                let stop = self.choose_power_cut();
+                self.stop_and_restart_node(stop);
             }
             FuzzActionKind::Blackout => self.black_out(),
-            FuzzActionKind::Freeze => self.freeze(),
+            FuzzActionKind::Freeze => self.freeze_node(),
             FuzzActionKind::Partition => self.partition_network(),
             FuzzActionKind::OneWay => self.cut_one_way(),
-            FuzzActionKind::Bridge => self.bridge(),
-            FuzzActionKind::Hold => self.hold(),
+            FuzzActionKind::Bridge => self.partition_with_bridge(),
+            FuzzActionKind::Hold => self.delay_messages(),
             FuzzActionKind::Network => self.change_network(),
-            FuzzActionKind::SlowDisk => self.slow_disk(),
+            FuzzActionKind::SlowDisk => self.slow_down_disk(),
             FuzzActionKind::BadDisk => self.break_disk(),
-            FuzzActionKind::Drift => self.drift(),
-            FuzzActionKind::Change => drop(self.change()),
-            FuzzActionKind::Transfer => self.transfer(),
-            FuzzActionKind::Snapshot => self.snapshot(),
-            FuzzActionKind::Timers => self.timers(),
-            FuzzActionKind::Switches => self.switch(),
+            FuzzActionKind::Drift => self.drift_clock(),
+            FuzzActionKind::Change => drop(self.change_configuration()),
+            FuzzActionKind::Transfer => self.transfer_leadership(),
+            FuzzActionKind::Snapshot => self.take_snapshot(),
+            FuzzActionKind::Timers => self.change_timers(),
+            FuzzActionKind::Switches => self.toggle_option(),
             FuzzActionKind::Rival => self.set_up_rival(),
-            FuzzActionKind::Routes => self.routes(),
+            FuzzActionKind::Routes => self.disturb_routes(),
         }
     }
 
     /// Selects the receiver of a request. `None` means the leader.
-    fn receiver(&mut self) -> Option<NodeId> {
+    fn choose_receiver(&mut self) -> Option<NodeId> {
         if self.random.one_in(4) {
             let up = self.nodes_in(Condition::Up);
             self.random.any_of(&up)
@@ -51,113 +51,125 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
     fn propose(&mut self) {
         for _ in 0..self.random.one_of(&[1, 1, 1, 2, 5]) {
-            let (to, command) = (self.receiver(), M::command(&mut self.random));
+            let to = self.choose_receiver();
+            let command = M::command(&mut self.random);
             self.give(Command::Propose { to, command });
         }
     }
 
+    /// Opens or closes a session, or sends or repeats a command in one.
     fn use_session(&mut self) {
-        let to = self.receiver();
-        let sent: Vec<_> = self.sent.iter().cloned().collect();
+        let to = self.choose_receiver();
         if self.sessions.is_empty() || self.random.one_in(12) {
             let timeout_ms = self.random.one_of(&[500, 3_000, 60_000]);
             self.give(Command::OpenSession { to, timeout_ms });
-        } else if self.random.one_in(3) && !sent.is_empty() {
-            let place = usize::try_from(self.random.below(sent.len() as u64))
-                .expect("the value is below the length of a list");
-            let (session, serial, command) = sent[place].clone();
-            let serial = Some(serial);
-            self.give(Command::ProposeIn {
-                to,
-                session,
-                serial,
-                command,
-            });
+        } else if self.random.one_in(3) && !self.sent_in_sessions.is_empty() {
+            self.repeat_session_command(to);
         } else {
             match self.random.below(24) {
                 0..3 => drop(self.give(Command::Retry { to })),
                 3 => self.close_session(to),
-                4.. => self.propose_in(to),
+                4.. => self.propose_in_session(to),
             }
         }
+    }
+
+    /// Sends one of the latest session commands again, with the same serial number.
+    fn repeat_session_command(&mut self, to: Option<NodeId>) {
+        let place = usize::try_from(self.random.below(self.sent_in_sessions.len() as u64))
+            .expect("the value is below the length of a list");
+        let sent = self.sent_in_sessions[place].clone();
+        self.give(Command::ProposeIn {
+            to,
+            session: sent.session,
+            serial: Some(sent.serial),
+            command: sent.command,
+        });
     }
 
     /// Closes a session. Its latest commands can still be repeated, and must then be refused.
     fn close_session(&mut self, to: Option<NodeId>) {
         let session = self.random.one_of(&self.sessions);
         if self.give(Command::CloseSession { to, session }) {
-            self.sessions.retain(|other| *other != session);
+            self.sessions.retain(|open_session| *open_session != session);
         }
     }
 
-    fn propose_in(&mut self, to: Option<NodeId>) {
+    fn propose_in_session(&mut self, to: Option<NodeId>) {
         let session = self.random.one_of(&self.sessions);
-        let next = self.serials.entry(session).or_insert(SerialNumber::new(1));
-        let serial = *next;
-        *next = next.next();
+        let next_serial = self.next_serials.entry(session).or_insert(SerialNumber::new(1));
+        let serial = *next_serial;
+        *next_serial = next_serial.next();
+
         let command = M::command(&mut self.random);
-        self.sent.push_back((session, serial, command.clone()));
-        if self.sent.len() > REMEMBERED {
-            self.sent.pop_front();
+        self.sent_in_sessions.push_back(SentSessionCommand {
+            session,
+            serial,
+            command: command.clone(),
+        });
+        if self.sent_in_sessions.len() > REMEMBERED_SESSION_COMMANDS {
+            self.sent_in_sessions.pop_front();
         }
-        let serial = Some(serial);
+
         self.give(Command::ProposeIn {
             to,
             session,
-            serial,
+            serial: Some(serial),
             command,
         });
     }
 
     fn read_somewhere(&mut self) {
-        let at = self.receiver();
+        let at = self.choose_receiver();
         self.read(at);
     }
 
     pub(super) fn read(&mut self, at: Option<NodeId>) {
-        let way: ReadWay = self.random.one_of(&self.profile.ways);
+        let way: ReadWay = self.random.one_of(&self.profile.read_ways);
         let query = M::question(&mut self.random);
         self.give(Command::Read { at, query, way });
     }
 
-    /// Selects the kind of a power failure.
-    pub(super) fn power_cut(&mut self) -> fn(NodeId) -> Command {
-        if self.profile.tears && self.random.one_in(2) {
+    /// Selects the command for a power failure: with or without a torn write.
+    pub(super) fn choose_power_cut(&mut self) -> fn(NodeId) -> Command {
+        if self.profile.tears_writes && self.random.one_in(2) {
             Command::Tear
         } else {
             Command::CutPower
         }
     }
 
-    fn take_down(&mut self, how: fn(NodeId) -> Command) {
-        let victim = self.victim().filter(|_| !self.is_limit_reached());
-        let Some(victim) = victim else {
+    /// Stops a node with the command `stop`, and plans its restart. Proposes instead if no node may be
+    /// stopped.
+    fn stop_and_restart_node(&mut self, stop: fn(NodeId) -> Command) {
+        let Some(victim) = self.choose_victim_within_limit() else {
             return self.propose();
         };
-        self.give(how(victim));
+        self.give(stop(victim));
         if self.random.one_in(6) {
             // After a crash, a second failure can lose writes that were not synced.
-            let again = self.power_cut();
-            self.give(again(victim));
+            let second_stop = self.choose_power_cut();
+            self.give(second_stop(victim));
         }
-        self.undo(Command::Restart(victim));
+        self.plan_fault_end(Command::Restart(victim));
     }
 
+    /// Stops all nodes at once, and plans their restarts.
     fn black_out(&mut self) {
-        let cut = self.power_cut();
-        let how = self
+        let power_cut = self.choose_power_cut();
+        let stop = self
             .random
-            .one_of(&[Command::Crash as fn(NodeId) -> Command, cut]);
+            .one_of(&[Command::Crash as fn(NodeId) -> Command, power_cut]);
         for id in self.all_nodes() {
-            self.give(how(id));
-            self.undo(Command::Restart(id));
+            self.give(stop(id));
+            self.plan_fault_end(Command::Restart(id));
         }
     }
 
-    fn freeze(&mut self) {
-        if let Some(victim) = self.victim().filter(|_| !self.is_limit_reached()) {
+    fn freeze_node(&mut self) {
+        if let Some(victim) = self.choose_victim_within_limit() {
             self.give(Command::Freeze(victim));
-            self.undo(Command::Thaw(victim));
+            self.plan_fault_end(Command::Thaw(victim));
         }
     }
 
@@ -165,57 +177,64 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         let all = self.all_nodes();
         let leader = self.world.leader();
         let groups = match (self.random.below(4), leader) {
-            (0, Some(leader)) => vec![vec![leader], self.others(leader)],
+            (0, Some(leader)) => vec![vec![leader], self.nodes_except(leader)],
             (1, Some(leader)) => {
                 // The leader with a minority.
-                let others = self.others(leader);
+                let others = self.nodes_except(leader);
                 let mut others = self.random.shuffled(others);
-                let few = others.split_off(others.len().saturating_sub(all.len() / 4));
-                vec![few.into_iter().chain([leader]).collect(), others]
+                let minority = others.split_off(others.len().saturating_sub(all.len() / 4));
+                vec![minority.into_iter().chain([leader]).collect(), others]
             }
             (2, _) => Vec::new(),
             (0 | 1 | 3.., _) => {
-                let some = self.random.some_of(&all);
-                let rest = all.iter().copied().filter(|id| !some.contains(id)).collect();
-                vec![some, rest]
+                let group = self.random.some_of(&all);
+                let rest = all.iter().copied().filter(|id| !group.contains(id)).collect();
+                vec![group, rest]
             }
         };
         self.give(Command::Partition(groups));
-        self.undo(Command::Heal);
+        self.plan_fault_end(Command::Heal);
     }
 
+    /// Cuts all or some of the links of a node, either the incoming or the outgoing ones.
     fn cut_one_way(&mut self) {
-        let Some(one) = self.victim() else {
+        let Some(victim) = self.choose_victim() else {
             return;
         };
-        let is_deaf = self.random.one_in(2);
-        let all = self.others(one);
-        let others = if self.random.one_in(2) {
-            all
+        let cuts_incoming = self.random.one_in(2);
+        let all_peers = self.nodes_except(victim);
+        let peers = if self.random.one_in(2) {
+            all_peers
         } else {
-            self.random.some_of(&all)
+            self.random.some_of(&all_peers)
         };
-        for other in others {
-            let (from, to) = if is_deaf { (other, one) } else { (one, other) };
+
+        for peer in peers {
+            let (from, to) = if cuts_incoming {
+                (peer, victim)
+            } else {
+                (victim, peer)
+            };
             self.give(Command::CutOneWay { from, to });
-            self.undo(Command::MendOneWay { from, to });
+            self.plan_fault_end(Command::MendOneWay { from, to });
         }
     }
 
-    fn bridge(&mut self) {
+    /// Cuts the links between two halves of the nodes, except for one node that still reaches both.
+    fn partition_with_bridge(&mut self) {
         let all = self.all_nodes();
         let all = self.random.shuffled(all);
-        let (one, other) = all.split_at(all.len() / 2);
-        for &from in one.iter().skip(1) {
-            for &to in other {
+        let (first_half, second_half) = all.split_at(all.len() / 2);
+        for &from in first_half.iter().skip(1) {
+            for &to in second_half {
                 self.give(Command::Cut { from, to });
             }
         }
-        self.undo(Command::Heal);
+        self.plan_fault_end(Command::Heal);
     }
 
     /// For a short time, delays all messages of a node or a link for several election timeouts.
-    fn hold(&mut self) {
+    fn delay_messages(&mut self) {
         let all = self.all_nodes();
         let settings = LinkSettings {
             latency: self.random.one_of(&[
@@ -226,7 +245,8 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             reordering_ppm: LinkSettings::ALL_PPM,
             ..self.profile.link
         };
-        let from = self.victim();
+
+        let from = self.choose_victim();
         let to = if self.random.one_in(2) {
             self.random.any_of(&all)
         } else {
@@ -237,7 +257,7 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         }
         self.give(Command::Link { from, to, settings });
         let settings = self.profile.link;
-        self.later((1, 60), Command::Link { from, to, settings });
+        self.plan_after((1, 60), Command::Link { from, to, settings });
     }
 
     fn change_network(&mut self) {
@@ -252,14 +272,21 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             reordering_ppm: self.random.one_of(&[0, 100_000, 700_000]),
             straggling_ppm: self.random.one_of(&[0, 20_000, 200_000]),
         };
-        let (from, to) = (None, None);
-        self.give(Command::Link { from, to, settings });
+        self.give(Command::Link {
+            from: None,
+            to: None,
+            settings,
+        });
         let settings = self.profile.link;
-        self.undo(Command::Link { from, to, settings });
+        self.plan_fault_end(Command::Link {
+            from: None,
+            to: None,
+            settings,
+        });
     }
 
-    fn slow_disk(&mut self) {
-        let node = self.victim();
+    fn slow_down_disk(&mut self) {
+        let node = self.choose_victim();
         let settings = DiskSettings {
             latency: self.random.one_of(&[
                 Span::of_millis(20, 100),
@@ -269,13 +296,13 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         };
         self.give(Command::Disk { node, settings });
         let settings = self.profile.disk;
-        self.undo(Command::Disk { node, settings });
+        self.plan_fault_end(Command::Disk { node, settings });
     }
 
     /// Makes a disk fail or run full, so that its node stops. Repairs the disk and restarts the
     /// node later.
     fn break_disk(&mut self) {
-        let Some(node) = self.victim().filter(|_| !self.is_limit_reached()) else {
+        let Some(node) = self.choose_victim_within_limit() else {
             return;
         };
         let fault = match self.random.below(3) {
@@ -284,19 +311,21 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             2.. => DiskFault::Full(self.random.below(600)),
         };
         self.give(Command::DiskFault { node, fault });
-        let longest = self.profile.longest;
+
+        let longest = self.profile.longest_fault_ms;
         let fault = DiskFault::Mended;
-        self.later((5, longest), Command::DiskFault { node, fault });
+        self.plan_after((5, longest), Command::DiskFault { node, fault });
         // One restart can come before the repair.
-        self.undo(Command::Restart(node));
-        self.later((longest, longest + 200), Command::Restart(node));
+        self.plan_fault_end(Command::Restart(node));
+        self.plan_after((longest, longest + 200), Command::Restart(node));
     }
 
-    fn drift(&mut self) {
+    fn drift_clock(&mut self) {
         let all = self.all_nodes();
         let bound = self.profile.drift_ppm;
-        let off = self.random.between((0, 2 * bound));
-        let ppm = i32::try_from(off).expect("a drift is below a million ppm")
+        // The drift is between `-bound` and `bound`.
+        let shifted_drift = self.random.between((0, 2 * bound));
+        let ppm = i32::try_from(shifted_drift).expect("a drift is below a million ppm")
             - i32::try_from(bound).expect("a drift is below a million ppm");
         if let Some(node) = self.random.any_of(&all) {
             self.give(Command::Drift { node, ppm });
@@ -305,17 +334,17 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
     /// Changes the configuration. Returns false if that was impossible, for example without a
     /// leader.
-    pub(super) fn change(&mut self) -> bool {
+    pub(super) fn change_configuration(&mut self) -> bool {
         let all = self.all_nodes();
-        let one = self.random.one_of(&all);
-        let has_room = (all.len() as u64) < self.profile.most_nodes;
+        let node = self.random.one_of(&all);
+        let has_room = (all.len() as u64) < self.profile.max_nodes;
         let command = match self.random.below(10) {
             0 if has_room => Command::Join,
-            1 if has_room && self.profile.has(FuzzActionKind::Routes) => Command::JoinVia(one),
-            2 => Command::Promote(one),
-            3 => Command::ForcePromote(one),
-            4 => Command::Demote(one),
-            5 => Command::Remove(one),
+            1 if has_room && self.profile.has(FuzzActionKind::Routes) => Command::JoinVia(node),
+            2 => Command::Promote(node),
+            3 => Command::ForcePromote(node),
+            4 => Command::Demote(node),
+            5 => Command::Remove(node),
             0 | 1 | 6.. => {
                 let voters = self.random.some_of(&all);
                 let rest: Vec<NodeId> = all.iter().copied().filter(|id| !voters.contains(id)).collect();
@@ -330,19 +359,19 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         self.give(command)
     }
 
-    fn transfer(&mut self) {
+    fn transfer_leadership(&mut self) {
         let all = self.all_nodes();
         let target = self.random.one_of(&all);
         self.give(Command::Transfer(target));
     }
 
-    fn snapshot(&mut self) {
-        if let Some(id) = self.victim() {
+    fn take_snapshot(&mut self) {
+        if let Some(id) = self.choose_victim() {
             self.give(Command::Snapshot(id));
         }
     }
 
-    fn timers(&mut self) {
+    fn change_timers(&mut self) {
         let up = self.nodes_in(Condition::Up);
         let command = match self.random.below(6) {
             0 => Command::TieTimers(Vec::new()),
@@ -356,21 +385,23 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
         self.give(command);
     }
 
-    fn switch(&mut self) {
+    fn toggle_option(&mut self) {
         let switch = self.random.one_of(&[Switch::Off, Switch::On]);
         let command = match self.random.below(5) {
             0 => Command::PreVote(switch),
             1 => Command::CheckQuorum(switch),
-            2 if self.profile.ways.contains(&ReadWay::Lease) => Command::Lease(switch),
+            2 if self.profile.reads_by_lease() => Command::Lease(switch),
             3 => Command::AutoPromote(switch),
             2 | 4.. => Command::Reroute(switch),
         };
         self.give(command);
     }
 
-    fn routes(&mut self) {
+    /// Makes a node lose a route, or gives a node a new address.
+    fn disturb_routes(&mut self) {
         let all = self.all_nodes();
-        let (at, of) = (self.random.one_of(&all), self.random.one_of(&all));
+        let at = self.random.one_of(&all);
+        let of = self.random.one_of(&all);
         if self.random.one_in(2) {
             self.give(Command::LoseRoute { at, of });
         } else {

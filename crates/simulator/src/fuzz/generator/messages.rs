@@ -3,6 +3,8 @@
 //! A response matters most after an election or a restart of its receiver. So the fuzzer holds some
 //! messages and delivers them at these events, even across a partition.
 
+use std::collections::VecDeque;
+
 use raft_consensus::types::{Envelope, MessageKind, NodeId};
 
 use super::{FuzzCommandGenerator, PlannedFuzzStep};
@@ -20,84 +22,89 @@ pub(super) struct HeldMessage {
 }
 
 impl<M: Workload> FuzzCommandGenerator<'_, M> {
-    /// Drops, duplicates or holds some of the messages that were just sent.
+    /// Decides at random whether to drop, duplicate or hold a message that was just sent.
     pub(super) fn react_to_message(&mut self, id: MessageId, envelope: &Envelope) {
         let kind = envelope.message.kind();
-        let (from, to) = (envelope.from, envelope.to);
-        if self.is_collected(from, to, kind) {
-            return self.hold_back(id, to);
+        let Envelope { from, to, .. } = *envelope;
+        if self.apply_hold_rules(from, to, kind) {
+            return self.hold_message(id, to);
         }
         if kind == MessageKind::TimeoutNow && self.is_watching_old_leader() && self.random.one_in(2) {
-            return self.hold_back(id, to);
+            return self.hold_message(id, to);
         }
-        let Some(chance) = self.profile.reactions.message else {
+
+        let Some(odds) = self.profile.reactions.message else {
             return;
         };
+        // Forwarded requests, their responses, `TimeoutNow` and votes are chosen more often than the rest.
         let is_chosen = match kind {
-            MessageKind::Forward if self.random.one_in(chance.div_ceil(8)) => {
+            MessageKind::Forward if self.random.one_in(odds.div_ceil(8)) => {
                 return self.forward_twice(id, envelope);
             }
             MessageKind::Forward
             | MessageKind::ForwardResponse
             | MessageKind::TimeoutNow
-            | MessageKind::RequestVoteResponse => self.random.one_in(chance.div_ceil(8)),
-            _ => self.random.one_in(chance),
+            | MessageKind::RequestVoteResponse => self.random.one_in(odds.div_ceil(8)),
+            _ => self.random.one_in(odds),
         };
         if !is_chosen {
             return;
         }
+
         match self.random.below(4) {
-            0 => self.now(Command::Drop(id)),
+            0 => self.plan_now(Command::Drop(id)),
             1 => {
-                self.now(Command::Duplicate(id));
-                self.hold_back(id, to);
+                self.plan_now(Command::Duplicate(id));
+                self.hold_message(id, to);
             }
-            2.. => self.hold_back(id, to),
+            2.. => self.hold_message(id, to),
         }
     }
 
     /// Holds a message until an event at its receiver, but at most for some seconds.
-    pub(super) fn hold_back(&mut self, id: MessageId, to: NodeId) {
-        if self.held.len() < MOST_HELD {
-            self.held.push_back(HeldMessage { id, to });
-            self.now(Command::Hold(id));
-            self.later((20, 3_000), Command::Deliver(id));
+    pub(super) fn hold_message(&mut self, id: MessageId, to: NodeId) {
+        if self.held_messages.len() < MOST_HELD {
+            self.held_messages.push_back(HeldMessage { id, to });
+            self.plan_now(Command::Hold(id));
+            self.plan_after((20, 3_000), Command::Deliver(id));
         }
     }
 
     /// Delivers a forwarded request twice, the second time after a restart of the leader. The first
     /// response is held.
     fn forward_twice(&mut self, id: MessageId, envelope: &Envelope) {
-        let (from, leader) = (envelope.from, envelope.to);
-        self.now(Command::Duplicate(id));
-        self.hold_back(id, leader);
+        let Envelope { from, to: leader, .. } = *envelope;
+        self.plan_now(Command::Duplicate(id));
+        self.hold_message(id, leader);
         self.answer_to_hold = Some((leader, from));
+
         let at = self.random.within(self.world.now(), (2, 60));
-        self.plan(at, PlannedFuzzStep::Do(Command::Crash(leader)));
-        self.plan(at, PlannedFuzzStep::Do(Command::Restart(leader)));
-        self.plan(at, PlannedFuzzStep::Deliver(leader));
+        self.plan(at, PlannedFuzzStep::Give(Command::Crash(leader)));
+        self.plan(at, PlannedFuzzStep::Give(Command::Restart(leader)));
+        self.plan(at, PlannedFuzzStep::DeliverHeld(leader));
     }
 
     /// Delivers all messages that are held for a server, even across a partition. Half of them are
     /// duplicated, so that they arrive again later.
     pub(super) fn deliver_held(&mut self, to: NodeId) {
-        let (due, rest) = std::mem::take(&mut self.held)
+        let (due, rest): (VecDeque<_>, VecDeque<_>) = std::mem::take(&mut self.held_messages)
             .into_iter()
             .partition(|message: &HeldMessage| message.to == to);
-        self.held = rest;
-        let due: std::collections::VecDeque<HeldMessage> = due;
+        self.held_messages = rest;
         if due.is_empty() {
             return;
         }
+
         let partition = self.partition.clone();
         if partition.is_some() {
             self.give(Command::Heal);
         }
         for message in due {
-            if self.random.one_in(2) && self.give(Command::Duplicate(message.id)) {
+            if self.random.one_in(2) {
                 // The copy is also held, and replaces the message.
-                if let Some(id) = self.copied.take() {
-                    self.held.push_back(HeldMessage { id, to });
+                let is_duplicated = self.give(Command::Duplicate(message.id));
+                if is_duplicated && let Some(id) = self.last_copy.take() {
+                    self.held_messages.push_back(HeldMessage { id, to });
                 }
             }
             self.give(Command::Deliver(message.id));
@@ -108,11 +115,11 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     }
 
     /// Plans to deliver the messages that are held for a server, now and several times later.
-    pub(super) fn deliver_soon(&mut self, to: NodeId) {
-        if self.held.iter().any(|message| message.to == to) {
-            for span in [(0, 5), (5, 60), (60, 400), (400, 1_500)] {
-                let at = self.random.within(self.world.now(), span);
-                self.plan(at, PlannedFuzzStep::Deliver(to));
+    pub(super) fn plan_held_deliveries(&mut self, to: NodeId) {
+        if self.held_messages.iter().any(|message| message.to == to) {
+            for delay_ms in [(0, 5), (5, 60), (60, 400), (400, 1_500)] {
+                let at = self.random.within(self.world.now(), delay_ms);
+                self.plan(at, PlannedFuzzStep::DeliverHeld(to));
             }
         }
     }

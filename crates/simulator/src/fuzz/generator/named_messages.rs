@@ -24,18 +24,21 @@ pub(in crate::fuzz) struct ReferencedMessages {
 /// Maps message numbers of an earlier run to this one.
 #[derive(Clone, Debug, Default)]
 pub(super) struct MessageRenumbering {
-    before: ReferencedMessages,
+    /// The messages of the earlier run.
+    earlier_run: ReferencedMessages,
+    /// The latest message of each kind on each link in this run.
     latest: BTreeMap<RouteAndKind, MessageId>,
+    /// The number in this run for each number of the earlier run that was translated.
     numbers: BTreeMap<MessageId, MessageId>,
 }
 
-fn route(envelope: &Envelope) -> RouteAndKind {
+fn route_and_kind(envelope: &Envelope) -> RouteAndKind {
     (envelope.from, envelope.to, envelope.message.kind())
 }
 
 impl ReferencedMessages {
-    pub(super) fn note(&mut self, what: &TraceEvent) {
-        let (message, envelope) = match what {
+    pub(super) fn record_event(&mut self, event: &TraceEvent) {
+        let (message, envelope) = match event {
             TraceEvent::Handled {
                 message,
                 envelope,
@@ -53,55 +56,57 @@ impl ReferencedMessages {
             } => (*message, envelope),
             _ => return,
         };
-        self.routes.insert(message, route(envelope));
+        self.routes.insert(message, route_and_kind(envelope));
     }
 }
 
 impl MessageRenumbering {
-    pub(super) fn of(before: ReferencedMessages) -> Self {
+    pub(super) fn new(earlier_run: ReferencedMessages) -> Self {
         Self {
-            before,
+            earlier_run,
             ..Self::default()
         }
     }
 
-    pub(super) fn note(&mut self, what: &TraceEvent) {
+    pub(super) fn record_event(&mut self, event: &TraceEvent) {
         if let TraceEvent::Sent {
             message, envelope, ..
-        } = what
+        } = event
         {
-            self.latest.insert(route(envelope), *message);
+            self.latest.insert(route_and_kind(envelope), *message);
         }
     }
 
     /// Returns the command with the message number of this run.
     pub(super) fn translate(&mut self, command: &Command) -> Command {
         match *command {
-            Command::Drop(id) => Command::Drop(self.number(id)),
-            Command::Hold(id) => Command::Hold(self.number(id)),
-            Command::Release(id) => Command::Release(self.number(id)),
-            Command::Deliver(id) => Command::Deliver(self.number(id)),
-            Command::Duplicate(id) => Command::Duplicate(self.number(id)),
+            Command::Drop(id) => Command::Drop(self.translate_id(id)),
+            Command::Hold(id) => Command::Hold(self.translate_id(id)),
+            Command::Release(id) => Command::Release(self.translate_id(id)),
+            Command::Deliver(id) => Command::Deliver(self.translate_id(id)),
+            Command::Duplicate(id) => Command::Duplicate(self.translate_id(id)),
             _ => command.clone(),
         }
     }
 
     /// Records the copy that a command made, because later commands can refer to it.
-    pub(super) fn note_copy(&mut self, command: &Command, copy: Option<MessageId>) {
+    pub(super) fn record_copy(&mut self, command: &Command, copy: Option<MessageId>) {
         if let Command::Duplicate(original) = command
-            && let Some((&before, now)) = self.before.copies.get(original).zip(copy)
+            && let Some((&earlier_id, current_id)) = self.earlier_run.copies.get(original).zip(copy)
         {
-            self.numbers.insert(before, now);
+            self.numbers.insert(earlier_id, current_id);
         }
     }
 
-    fn number(&mut self, before: MessageId) -> MessageId {
+    /// Returns this run's number for a message of the earlier run. The first translation is kept, so that
+    /// all commands about one message refer to the same message again.
+    fn translate_id(&mut self, earlier_id: MessageId) -> MessageId {
         let latest = self
-            .before
+            .earlier_run
             .routes
-            .get(&before)
+            .get(&earlier_id)
             .and_then(|route| self.latest.get(route));
-        let now = latest.copied().unwrap_or(before);
-        *self.numbers.entry(before).or_insert(now)
+        let current_id = latest.copied().unwrap_or(earlier_id);
+        *self.numbers.entry(earlier_id).or_insert(current_id)
     }
 }

@@ -15,16 +15,16 @@ use crate::fuzz::profile::FuzzActionKind;
 use crate::playground::{Command, Condition, Switch};
 
 /// Minimum time before a timer is made to expire again.
-const SOON: Duration = Duration::from_micros(100);
+const MIN_TIMER_DELAY: Duration = Duration::from_micros(100);
 /// Duration for which a disconnected leader is observed.
-const WATCHED: Duration = Duration::from_millis(1_500);
+const PROBE_DURATION: Duration = Duration::from_millis(1_500);
 /// Duration for which responses to a leader are held. At least one heartbeat is answered in this
 /// time.
-const COLLECTED: Duration = Duration::from_millis(110);
+const HOLD_DURATION: Duration = Duration::from_millis(110);
 /// Minimum time between two reads at an old leader.
 const BETWEEN_READS: Duration = Duration::from_millis(3);
 
-/// Messages to one server that are held as soon as they are sent.
+/// Selects `AppendEntries` responses to one server, which are held as soon as they are sent.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct MessageHoldRule {
     /// Sender of the messages. `None` means all senders.
@@ -38,36 +38,40 @@ pub(super) struct MessageHoldRule {
 /// State of the attempt to get wrong answers from an old leader.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct StaleLeaderProbe {
+    /// End of the attempt.
     until: VirtualTime,
+    /// Earliest time of the next read at an old leader.
     next_read: VirtualTime,
     /// Earliest time at which a server that ignored its timeout is made to campaign again.
     next_try: VirtualTime,
 }
 
 impl<M: Workload> FuzzCommandGenerator<'_, M> {
-    /// True if a message must be held: a collected response, or the answer to a forwarded request.
-    pub(super) fn is_collected(&mut self, from: NodeId, to: NodeId, kind: MessageKind) -> bool {
+    /// Returns true if a message must be held, because it matches `answer_to_hold` or `hold_rule`. The
+    /// first message that matches the rule also starts the campaign of the rule's rival.
+    pub(super) fn apply_hold_rules(&mut self, from: NodeId, to: NodeId, kind: MessageKind) -> bool {
         if kind == MessageKind::ForwardResponse && self.answer_to_hold == Some((from, to)) {
             self.answer_to_hold = None;
             return true;
         }
+
         let now = self.world.now();
-        let Some(collecting) = &mut self.collecting else {
+        let Some(rule) = &mut self.hold_rule else {
             return false;
         };
-        let is_one = kind == MessageKind::AppendEntriesResponse
-            && collecting.to == to
-            && collecting.from.is_none_or(|one| one == from)
-            && now <= collecting.until;
-        if let Some(rival) = collecting.rival.take_if(|_| is_one) {
+        let must_hold = kind == MessageKind::AppendEntriesResponse
+            && rule.to == to
+            && rule.from.is_none_or(|sender| sender == from)
+            && now <= rule.until;
+        if must_hold && let Some(rival) = rule.rival.take() {
             let at = self.random.within(now, (0, 5));
             self.replace_leader(at, to, rival);
         }
-        is_one
+        must_hold
     }
 
     pub(super) fn is_watching_old_leader(&self) -> bool {
-        self.world.now() < self.attempt.until
+        self.world.now() < self.probe.until
     }
 
     /// Disconnects the leader, and lets another server win an election as soon as leader stickiness
@@ -77,25 +81,27 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             return;
         };
         let up = self.nodes_in(Condition::Up);
-        let others = self.others(leader);
-        let able: Vec<NodeId> = others.iter().copied().filter(|id| up.contains(id)).collect();
-        let Some(rival) = self.random.any_of(&able) else {
+        let others = self.nodes_except(leader);
+        let running_others: Vec<NodeId> = others.iter().copied().filter(|id| up.contains(id)).collect();
+        let Some(rival) = self.random.any_of(&running_others) else {
             return;
         };
-        self.attempt.until = self.world.now().after(WATCHED);
+
+        self.probe.until = self.world.now().after(PROBE_DURATION);
         if self.profile.reads_by_lease() {
             self.stretch_leases(leader, &others);
         }
+
         match self.random.below(6) {
-            0 if able.len() > 2 => return self.bring_back(leader),
+            0 if running_others.len() > 2 => return self.depose_and_reinstate(leader),
             1 | 2 => {
                 let transfer = Command::Transfer(rival);
-                return self.later((0, 20), transfer);
+                return self.plan_after((0, 20), transfer);
             }
             0 | 3.. => {}
         }
         if self.random.one_in(2) {
-            self.collect(None, leader, Some(rival));
+            self.start_holding_responses(None, leader, Some(rival));
         } else {
             self.replace_leader(self.world.now(), leader, rival);
         }
@@ -103,31 +109,33 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
     /// Plans to disconnect a leader, and to let another server campaign.
     fn replace_leader(&mut self, at: VirtualTime, leader: NodeId, rival: NodeId) {
-        let others = self.others(leader);
+        let others = self.nodes_except(leader);
         self.plan(
             at,
-            PlannedFuzzStep::Do(Command::Partition(vec![vec![leader], others.clone()])),
+            PlannedFuzzStep::Give(Command::Partition(vec![vec![leader], others.clone()])),
         );
         if self.random.one_in(4) {
             for id in others {
-                self.plan(at, PlannedFuzzStep::Do(Command::Crash(id)));
-                self.plan(at, PlannedFuzzStep::Do(Command::Restart(id)));
+                self.plan(at, PlannedFuzzStep::Give(Command::Crash(id)));
+                self.plan(at, PlannedFuzzStep::Give(Command::Restart(id)));
             }
         }
-        self.plan(at, PlannedFuzzStep::Do(Command::FireTimer(rival)));
+        self.plan(at, PlannedFuzzStep::Give(Command::FireTimer(rival)));
+
         let timeout = self.profile.election_ms;
         if self.random.one_in(2) {
             // The leader receives the last responses only now.
             let at = self.random.within(at, (timeout / 4, timeout));
-            self.plan(at, PlannedFuzzStep::Deliver(leader));
+            self.plan(at, PlannedFuzzStep::DeliverHeld(leader));
         }
         let at = self.random.within(at, (2 * timeout, 4 * timeout));
-        self.plan(at, PlannedFuzzStep::Do(Command::Heal));
+        self.plan(at, PlannedFuzzStep::Give(Command::Heal));
     }
 
-    fn collect(&mut self, from: Option<NodeId>, to: NodeId, rival: Option<NodeId>) {
-        let until = self.world.now().after(COLLECTED);
-        self.collecting = Some(MessageHoldRule {
+    /// Holds the `AppendEntries` responses to a leader for [`HOLD_DURATION`].
+    fn start_holding_responses(&mut self, from: Option<NodeId>, to: NodeId, rival: Option<NodeId>) {
+        let until = self.world.now().after(HOLD_DURATION);
+        self.hold_rule = Some(MessageHoldRule {
             from,
             to,
             until,
@@ -156,13 +164,19 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
     fn change_stickiness(&mut self) {
         let timeout = self.profile.election_ms;
         match self.random.below(6) {
-            0 | 1 => self.now(Command::CheckQuorum(Switch::On)),
-            2 => self.now(Command::Lease(Switch::On)),
+            0 | 1 => self.plan_now(Command::CheckQuorum(Switch::On)),
+            2 => self.plan_now(Command::Lease(Switch::On)),
             3 => {
-                let (min_ms, max_ms) = (4 * timeout, 8 * timeout);
-                self.now(Command::ElectionTimeout { min_ms, max_ms });
-                let (min_ms, max_ms) = (timeout, 2 * timeout);
-                self.later((10, 100), Command::ElectionTimeout { min_ms, max_ms });
+                let extended = Command::ElectionTimeout {
+                    min_ms: 4 * timeout,
+                    max_ms: 8 * timeout,
+                };
+                self.plan_now(extended);
+                let usual = Command::ElectionTimeout {
+                    min_ms: timeout,
+                    max_ms: 2 * timeout,
+                };
+                self.plan_after((10, 100), usual);
             }
             4.. => {}
         }
@@ -170,40 +184,48 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
 
     /// Lets a leader replicate entries to a single follower, and lose them to another leader. Then
     /// the first one leads again, while that follower knows nothing of the second.
-    fn bring_back(&mut self, leader: NodeId) {
-        let others = self.others(leader);
+    fn depose_and_reinstate(&mut self, leader: NodeId) {
+        let others = self.nodes_except(leader);
         let mut others = self.random.shuffled(others);
         let (Some(partner), Some(rival)) = (others.pop(), others.last().copied()) else {
             return;
         };
         let all = self.all_nodes();
-        let rest = |apart: &[NodeId]| -> Vec<NodeId> {
-            all.iter().copied().filter(|id| !apart.contains(id)).collect()
+        let all_except = |excluded: &[NodeId]| -> Vec<NodeId> {
+            all.iter().copied().filter(|id| !excluded.contains(id)).collect()
         };
-        let (minority, alone) = ([leader, partner], [partner]);
-        self.collect(Some(partner), leader, None);
-        self.give(Command::Partition(vec![minority.to_vec(), rest(&minority)]));
+
+        // The leader replicates two entries to its partner only, while the rival campaigns.
+        let minority = [leader, partner];
+        self.start_holding_responses(Some(partner), leader, None);
+        self.give(Command::Partition(vec![minority.to_vec(), all_except(&minority)]));
         for _ in 0..2 {
-            let (to, command) = (Some(leader), M::command(&mut self.random));
-            self.give(Command::Propose { to, command });
+            let command = M::command(&mut self.random);
+            self.give(Command::Propose {
+                to: Some(leader),
+                command,
+            });
         }
-        self.later((1, 20), Command::FireTimer(rival));
+        self.plan_after((1, 20), Command::FireTimer(rival));
+
+        // Then the partner is alone, and the leadership goes back to the first leader.
+        let alone = [partner];
         let at = self.random.within(self.world.now(), (100, 500));
         self.plan(
             at,
-            PlannedFuzzStep::Do(Command::Partition(vec![alone.to_vec(), rest(&alone)])),
+            PlannedFuzzStep::Give(Command::Partition(vec![alone.to_vec(), all_except(&alone)])),
         );
-        for span in [(30, 100), (100, 200), (200, 400)] {
-            let at = self.random.within(at, span);
-            self.plan(at, PlannedFuzzStep::Do(Command::Transfer(leader)));
+        for delay_ms in [(30, 100), (100, 200), (200, 400)] {
+            let at = self.random.within(at, delay_ms);
+            self.plan(at, PlannedFuzzStep::Give(Command::Transfer(leader)));
         }
         let at = self.random.within(at, (400, 1_500));
-        self.plan(at, PlannedFuzzStep::Do(Command::Heal));
+        self.plan(at, PlannedFuzzStep::Give(Command::Heal));
     }
 
     /// Makes a server campaign again when leader stickiness no longer prevents it.
-    pub(super) fn react_to_quiet(&mut self, node: NodeId, reason: Quiet) {
-        let left = match reason {
+    pub(super) fn react_to_prevented_election(&mut self, node: NodeId, reason: Quiet) {
+        let remaining_nanos = match reason {
             Quiet::HeardLeader {
                 ago_nanos,
                 promise_nanos,
@@ -214,73 +236,89 @@ impl<M: Workload> FuzzCommandGenerator<'_, M> {
             } => promise_nanos.saturating_sub(ago_nanos),
             Quiet::Leads | Quiet::NoVoter | Quiet::NoTermLeft | Quiet::Installing => return,
         };
+
         let now = self.world.now();
-        if !self.is_watching_old_leader() || self.partition.is_none() || now < self.attempt.next_try {
+        if !self.is_watching_old_leader() || self.partition.is_none() || now < self.probe.next_try {
             return;
         }
-        // If the server's clock runs fast, the time ends earlier. The next reaction waits for the
-        // rest.
-        let early = Duration::from_nanos(left - left / 20).max(SOON);
-        let late = self.random.within(now.after(Duration::from_nanos(left)), (5, 15));
-        self.attempt.next_try = now.after(early);
-        for at in [self.attempt.next_try, late] {
-            self.plan(at, PlannedFuzzStep::Do(Command::FireTimer(node)));
+
+        // If the server's clock runs fast, the stickiness ends earlier. So try a little early. If that is
+        // too early, the next reaction waits for the remaining time.
+        let early = Duration::from_nanos(remaining_nanos - remaining_nanos / 20).max(MIN_TIMER_DELAY);
+        let late = self
+            .random
+            .within(now.after(Duration::from_nanos(remaining_nanos)), (5, 15));
+        self.probe.next_try = now.after(early);
+        for at in [self.probe.next_try, late] {
+            self.plan(at, PlannedFuzzStep::Give(Command::FireTimer(node)));
         }
     }
 
     /// Disconnects the old leader when the target of its transfer campaigns.
     pub(super) fn react_to_handover(&mut self, candidate: NodeId) {
-        let old = self.world.leader().filter(|leader| *leader != candidate);
-        if let Some(old) = old.filter(|_| self.is_watching_old_leader() || self.random.one_in(4)) {
-            self.attempt.until = self.world.now().after(WATCHED);
-            let others = self.others(old);
-            self.now(Command::Partition(vec![vec![old], others]));
-            self.later((100, 600), Command::Heal);
+        let Some(old_leader) = self.world.leader().filter(|leader| *leader != candidate) else {
+            return;
+        };
+        if self.is_watching_old_leader() || self.random.one_in(4) {
+            self.probe.until = self.world.now().after(PROBE_DURATION);
+            let others = self.nodes_except(old_leader);
+            self.plan_now(Command::Partition(vec![vec![old_leader], others]));
+            self.plan_after((100, 600), Command::Heal);
         }
     }
 
-    /// Gives the new leader commands if there is still an old one.
+    /// Sends commands to a new leader if an old one still leads. Sometimes deposes and reinstates the new
+    /// leader instead.
     pub(super) fn challenge_old_leader(&mut self, leader: NodeId) {
         if self.profile.has(FuzzActionKind::Rival) && self.nodes.len() > 3 && self.random.one_in(8) {
             // In a new term, responses can be confused with those of the next term.
-            return self.bring_back(leader);
+            return self.depose_and_reinstate(leader);
         }
-        if self.old_leader(leader).is_some() {
-            for span in [(0, 0), (1, 6), (6, 30)] {
-                let (to, command) = (Some(leader), M::command(&mut self.random));
-                self.later(span, Command::Propose { to, command });
+        if self.world.leaders().any(|id| id != leader) {
+            for delay_ms in [(0, 0), (1, 6), (6, 30)] {
+                let command = M::command(&mut self.random);
+                self.plan_after(
+                    delay_ms,
+                    Command::Propose {
+                        to: Some(leader),
+                        command,
+                    },
+                );
             }
         }
     }
 
-    fn old_leader(&self, new: NodeId) -> Option<NodeId> {
-        self.world.leaders().find(|id| *id != new)
-    }
-
-    /// A command was acknowledged, so a read at an old leader must see it.
+    /// Reads at an old leader, if there is one. Call it after a command was acknowledged: the read must
+    /// see that command.
     pub(super) fn read_at_old_leader(&mut self, answered_by: NodeId) {
         let now = self.world.now();
-        if now < self.attempt.next_read {
+        if now < self.probe.next_read {
             return;
         }
-        let newest = self.world.leader();
-        let Some(old) = self
+
+        let newest_leader = self.world.leader();
+        let Some(old_leader) = self
             .world
             .leaders()
-            .find(|id| Some(*id) != newest && *id != answered_by)
+            .find(|id| Some(*id) != newest_leader && *id != answered_by)
         else {
             return;
         };
-        self.attempt.next_read = now.after(BETWEEN_READS);
+
+        self.probe.next_read = now.after(BETWEEN_READS);
         if self.profile.reads_by_lease() {
             self.change_stickiness();
         }
         for way in [ReadWay::Lease, ReadWay::Index] {
-            if self.profile.ways.contains(&way) {
-                let (at, query) = (Some(old), M::question(&mut self.random));
-                self.now(Command::Read { at, query, way });
+            if self.profile.read_ways.contains(&way) {
+                let query = M::question(&mut self.random);
+                self.plan_now(Command::Read {
+                    at: Some(old_leader),
+                    query,
+                    way,
+                });
             }
         }
-        self.plan(now, PlannedFuzzStep::Deliver(old));
+        self.plan(now, PlannedFuzzStep::DeliverHeld(old_leader));
     }
 }
