@@ -2,13 +2,14 @@
 
 use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs, UdpSocket};
 
-/// True for an address such as `0.0.0.0:7101`. A server can listen on it, but it leads each other computer to
-/// itself.
+/// True for an address such as `0.0.0.0:7101`. A server can listen on it, but another computer that
+/// connects to it reaches only itself.
 pub fn is_wildcard(address: &str) -> bool {
     loopback_for_wildcard(address).is_some()
 }
 
-/// Returns the address at which this computer reaches its own server that listens on a wildcard.
+/// Returns the loopback address for a wildcard, e.g. `127.0.0.1:7101` for `0.0.0.0:7101`. Returns `None` for
+/// any other address.
 pub(crate) fn loopback_for_wildcard(address: &str) -> Option<SocketAddr> {
     let address: SocketAddr = address.parse().ok()?;
     let loopback = match address {
@@ -23,17 +24,21 @@ pub(crate) fn loopback_for_wildcard(address: &str) -> Option<SocketAddr> {
 
 /// True if the host is this computer. Only then can a socket be bound to it.
 pub(crate) fn is_on_this_computer(address: &str) -> bool {
-    sockets_of(address).any(|socket| UdpSocket::bind((socket.ip(), 0)).is_ok())
+    resolve(address).any(|socket| UdpSocket::bind((socket.ip(), 0)).is_ok())
 }
 
 /// True if both addresses lead to the same port of the same computer, possibly under different names.
 pub fn is_same_socket(one: &str, other: &str) -> bool {
-    // Looking up a name can be slow.
+    if one == other {
+        return true;
+    }
+
+    // Resolving a name can be slow, so compare the ports first.
     let has_same_port = one.rsplit(':').next() == other.rsplit(':').next();
-    one == other
-        || (has_same_port && sockets_of(one).any(|own| sockets_of(other).any(|theirs| own == theirs)))
+    has_same_port && resolve(one).any(|socket| resolve(other).any(|other_socket| socket == other_socket))
 }
 
-fn sockets_of(address: &str) -> impl Iterator<Item = SocketAddr> {
+/// Returns the socket addresses of `host:port`, or none if the name can't be resolved.
+fn resolve(address: &str) -> impl Iterator<Item = SocketAddr> {
     address.to_socket_addrs().into_iter().flatten()
 }

@@ -11,7 +11,7 @@ use raft_consensus::types::{ClusterId, LocalTime, NodeId};
 use crate::engine::mailbox::{LinkId, Mailbox};
 use crate::wire::{Decoder, Fault, Hello, HelloFault, Limits, Versions, WireError};
 
-/// A frame may pause for two election timeouts, and a second more for this many bytes of its length.
+/// A frame may stall for two election timeouts, plus one second per this many bytes of its length.
 const BYTES_PER_SECOND_OF_PAUSE: u64 = 1 << 20;
 
 /// A frame makes progress when it has grown by this many bytes. If its length is wrong, it swallows
@@ -49,7 +49,7 @@ impl ClosedLinkErrors {
     }
 }
 
-/// Versions of the protocol that the servers support, for the links to them.
+/// The protocol versions that each server supports. They decide the version of a link to it.
 #[derive(Clone, Debug)]
 pub(crate) struct PeerVersions {
     /// Versions that this server supports.
@@ -67,13 +67,13 @@ impl PeerVersions {
         Self { own, peers }
     }
 
-    /// Returns the version for a link to this server.
+    /// Returns the protocol version for a link to the server `to`.
     pub(crate) fn choose(&self, to: NodeId) -> u16 {
         let peers = self.peers.read().unwrap_or_else(PoisonError::into_inner);
         self.own.choose(peers.get(&to).copied())
     }
 
-    fn learn(&self, hello: &Hello) {
+    fn record_hello(&self, hello: &Hello) {
         let mut peers = self.peers.write().unwrap_or_else(PoisonError::into_inner);
         peers.insert(hello.from, hello.supported);
     }
@@ -93,7 +93,7 @@ pub struct LinkError {
 /// All links to a server.
 pub(crate) struct IncomingLinks {
     cluster: ClusterId,
-    own: NodeId,
+    node: NodeId,
     election_timeout: Duration,
     open: BTreeMap<LinkId, IncomingLink>,
     /// The computers that opened the links.
@@ -115,10 +115,12 @@ pub(crate) struct IncomingLink {
     incomplete: Option<IncompleteFrame>,
 }
 
-/// The frame at the end of a link, as it was at its last progress.
+/// A frame that has only partly arrived, as it was when it last made progress.
 #[derive(Clone, Copy)]
 struct IncompleteFrame {
+    /// Position of the frame in the bytes of the link. It identifies the frame.
     offset: u64,
+    /// Number of its bytes that had arrived.
     bytes: usize,
     time: LocalTime,
 }
@@ -133,7 +135,7 @@ impl IncomingLinks {
     pub(crate) fn new(mailbox: &Mailbox, election_timeout: Duration) -> Self {
         Self {
             cluster: mailbox.cluster,
-            own: mailbox.node,
+            node: mailbox.node,
             election_timeout,
             open: BTreeMap::new(),
             hosts: BTreeMap::new(),
@@ -153,12 +155,13 @@ impl IncomingLinks {
     /// Takes a link out of the map to decode its messages, after adding the received bytes. Returns
     /// `None` if the link was closed because of invalid bytes.
     pub(crate) fn take(&mut self, link: LinkId, chunks: Vec<Bytes>) -> Option<IncomingLink> {
-        let known = self.open.remove(&link);
-        if known.is_none() && self.closed.error(link).is_some() {
+        let existing = self.open.remove(&link);
+        if existing.is_none() && self.closed.error(link).is_some() {
             return None;
         }
-        let mut incoming = known.unwrap_or_else(|| IncomingLink {
-            decoder: Decoder::new(self.cluster, self.own, Limits::default())
+
+        let mut incoming = existing.unwrap_or_else(|| IncomingLink {
+            decoder: Decoder::new(self.cluster, self.node, Limits::default())
                 .with_versions(self.versions.own)
                 .following_cluster(),
             is_new: true,
@@ -170,8 +173,8 @@ impl IncomingLinks {
         Some(incoming)
     }
 
-    /// Puts a link back into the map after all complete messages were taken. Returns its sender if a
-    /// long frame makes progress, up to ten times in an election timeout.
+    /// Puts a link back into the map after all complete messages were taken. Returns the link's sender if a
+    /// long frame is making progress, but at most ten times per election timeout.
     ///
     /// # Errors
     ///
@@ -183,11 +186,15 @@ impl IncomingLinks {
         mut incoming: IncomingLink,
         now: LocalTime,
     ) -> Result<Option<NodeId>, LinkError> {
-        if let Some(hello) = incoming.decoder.hello().filter(|_| incoming.is_new) {
-            self.versions.learn(hello);
+        if incoming.is_new
+            && let Some(hello) = incoming.decoder.hello()
+        {
+            self.versions.record_hello(hello);
             incoming.is_new = false;
         }
-        let (before, mut arriving) = (incoming.incomplete.take(), None);
+
+        let last_progress = incoming.incomplete.take();
+        let mut progressing_sender = None;
         if let Some((offset, length)) = incoming.decoder.incomplete() {
             let bytes = incoming.decoder.incomplete_bytes();
             let current = IncompleteFrame {
@@ -195,20 +202,31 @@ impl IncomingLinks {
                 bytes,
                 time: now,
             };
-            let before = before.filter(|before| before.offset == offset).unwrap_or(current);
-            let waited = now.since(before.time);
-            if bytes >= before.bytes + PROGRESS_BYTES && waited >= self.election_timeout / 10 {
-                arriving = incoming.sender();
-            } else if waited
-                > 2 * self.election_timeout + Duration::from_secs(length / BYTES_PER_SECOND_OF_PAUSE)
-            {
+            let last_progress = last_progress
+                .filter(|last_progress| last_progress.offset == offset)
+                .unwrap_or(current);
+
+            let waited = now.since(last_progress.time);
+            if bytes >= last_progress.bytes + PROGRESS_BYTES && waited >= self.election_timeout / 10 {
+                progressing_sender = incoming.sender();
+            } else if waited > self.stall_limit(length) {
                 let fault = Fault::Stalled(waited);
                 return Err(self.refuse(link, &incoming, WireError { offset, fault }));
             }
-            incoming.incomplete = Some(if arriving.is_some() { current } else { before });
+            incoming.incomplete = Some(if progressing_sender.is_some() {
+                current
+            } else {
+                last_progress
+            });
         }
+
         self.open.insert(link, incoming);
-        Ok(arriving)
+        Ok(progressing_sender)
+    }
+
+    /// Returns how long a frame of this length may go without progress.
+    fn stall_limit(&self, frame_length: u64) -> Duration {
+        2 * self.election_timeout + Duration::from_secs(frame_length / BYTES_PER_SECOND_OF_PAUSE)
     }
 
     /// Closes a link because of invalid bytes. Later bytes of the link are ignored.
@@ -222,25 +240,27 @@ impl IncomingLinks {
     /// if there were any.
     pub(crate) fn close_removed(&mut self, node: NodeId) -> bool {
         self.unreachable.remove(&node);
-        let is_from = |incoming: &IncomingLink| incoming.sender() == Some(node);
+
+        let is_from_node = |incoming: &IncomingLink| incoming.sender() == Some(node);
         let error = WireError {
             offset: 0,
             fault: HelloFault::Removed(node).into(),
         };
-        for (&link, _) in self.open.iter().filter(|(_, incoming)| is_from(incoming)) {
+        for (&link, _) in self.open.iter().filter(|(_, incoming)| is_from_node(incoming)) {
             self.closed.insert(link, error.clone());
         }
-        let before = self.open.len();
-        self.open.retain(|_, incoming| !is_from(incoming));
-        self.open.len() < before
+
+        let count_before = self.open.len();
+        self.open.retain(|_, incoming| !is_from_node(incoming));
+        self.open.len() < count_before
     }
 
-    /// Returns the server that opened a link. Returns `None` if it has another link to this server.
+    /// Returns the server that opened a link, if this is that server's only link to this one.
     pub(crate) fn sender_of_last(&self, link: LinkId) -> Option<NodeId> {
         let sender = self.open.get(&link)?.sender()?;
-        let mut others = self.open.iter().filter(|(other, _)| **other != link);
-        let is_last = others.all(|(_, other)| other.sender() != Some(sender));
-        is_last.then_some(sender)
+        let mut other_links = self.open.iter().filter(|(other, _)| **other != link);
+        let is_only_link = other_links.all(|(_, other)| other.sender() != Some(sender));
+        is_only_link.then_some(sender)
     }
 
     /// Removes a link that the transport has closed.
@@ -254,41 +274,44 @@ impl IncomingLinks {
         let Some(incoming) = self.open.remove(&link) else {
             return Ok(());
         };
-        let ended = incoming.decoder.end();
-        ended.map_err(|error| self.note(host, incoming.sender(), error))
+        incoming
+            .decoder
+            .end()
+            .map_err(|error| self.note(host, incoming.sender(), error))
     }
 
-    /// Records that the link to another server has failed or works again. Returns true if that is
-    /// news.
+    /// Records that the link to another server has failed or works again. Returns true if that is a
+    /// change.
     pub(crate) fn note_outgoing(&mut self, to: NodeId, failure: Option<&str>) -> bool {
         match failure {
             Some(failure) => {
-                let before = self.unreachable.insert(to, failure.to_owned());
-                before.as_deref() != Some(failure)
+                let previous_failure = self.unreachable.insert(to, failure.to_owned());
+                previous_failure.as_deref() != Some(failure)
             }
             None => self.unreachable.remove(&to).is_some(),
         }
     }
 
-    /// Records whether the address of another server is known. Returns true if that is news.
+    /// Records whether the address of another server is known. Returns true if that is a change.
     pub(crate) fn note_address(&mut self, to: NodeId, is_known: bool) -> bool {
-        let had_none = self
+        let was_unknown = self
             .unreachable
             .get(&to)
             .is_some_and(|reason| reason == NO_ADDRESS);
-        let is_news = had_none == is_known;
-        if is_news {
+        let has_changed = was_unknown == is_known;
+        if has_changed {
             self.note_outgoing(to, (!is_known).then_some(NO_ADDRESS));
         }
-        is_news
+        has_changed
     }
 
     /// Records a connection that could not be secured.
     pub(crate) fn note_insecure(&mut self, host: IpAddr, reason: String) -> LinkError {
-        let (offset, fault) = (0, Fault::Insecure(reason));
-        self.note(Some(host), None, WireError { offset, fault })
+        let fault = Fault::Insecure(reason);
+        self.note(Some(host), None, WireError { offset: 0, fault })
     }
 
+    /// Counts an error and keeps it as the latest one, for the status. Returns it for the log.
     pub(crate) fn note(&mut self, host: Option<IpAddr>, from: Option<NodeId>, error: WireError) -> LinkError {
         let error = LinkError { host, from, error };
         self.errors += 1;

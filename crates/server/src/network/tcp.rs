@@ -30,7 +30,8 @@ use crate::network::transport::Transport;
 use crate::node::Sent;
 use crate::wire::{Encoder, Limits};
 
-/// The address on which a server accepts links, before the server runs.
+/// A TCP listener for a server that is not running yet. [`open`](Self::open) turns it into the
+/// server's transport.
 ///
 /// ```no_run
 /// use raft_server::machine::KeyValue;
@@ -78,7 +79,7 @@ impl TcpLinks {
 }
 
 impl<L: StreamLayer> TcpLinks<L> {
-    /// Does the same as [`bind`](TcpLinks::bind), with connections that `layer` makes secure.
+    /// Like [`bind`](TcpLinks::bind), but `layer` secures each connection, for example with TLS.
     ///
     /// # Errors
     ///
@@ -93,12 +94,12 @@ impl<L: StreamLayer> TcpLinks<L> {
         })
     }
 
-    /// The address on which it listens, with the actual port.
+    /// Returns the address of the listener. If it was bound to port 0, this has the actual port.
     pub fn local_address(&self) -> SocketAddr {
         self.acceptor.address
     }
 
-    /// Opens the links of the server with this mailbox.
+    /// Starts accepting links for the server with this mailbox, and returns its transport.
     pub fn open(self, mailbox: Mailbox) -> TcpTransport<L> {
         let encoder = Encoder::new(mailbox.node, Limits::default());
         let mut acceptor = self.acceptor;
@@ -106,7 +107,7 @@ impl<L: StreamLayer> TcpLinks<L> {
         TcpTransport {
             _acceptor: acceptor,
             layer: self.layer,
-            own: mailbox,
+            mailbox,
             encoder,
             links: BTreeMap::new(),
         }
@@ -116,10 +117,10 @@ impl<L: StreamLayer> TcpLinks<L> {
 /// The TCP links of a running server. They close when it is dropped.
 #[derive(Debug)]
 pub struct TcpTransport<L = PlainTcp> {
-    /// Stops to accept links when it is dropped.
+    /// Stops accepting links when it is dropped.
     _acceptor: LinkAcceptor,
     layer: Arc<L>,
-    own: Mailbox,
+    mailbox: Mailbox,
     encoder: Encoder,
     links: BTreeMap<NodeId, OutgoingLink>,
 }
@@ -137,17 +138,18 @@ impl<L: StreamLayer> Transport for TcpTransport<L> {
         let Ok(frame) = self.encoder.encode(&sent.message) else {
             return;
         };
-        let hello = self.own.hello(sent.message.get().to);
+
+        let hello = self.mailbox.hello(sent.message.get().to);
         let is_usable = |link: &OutgoingLink| link.version == hello.version && link.address == address;
         if self.links.get(&hello.to).is_some_and(|link| !is_usable(link)) {
-            // Its thread sends what is waiting, and closes the connection.
+            // The link's thread still sends the queued frames, and then closes the connection.
             self.links.remove(&hello.to);
         }
-        let (own, layer) = (&self.own, &self.layer);
+
         let link = self
             .links
             .entry(hello.to)
-            .or_insert_with(|| OutgoingLink::start(own, hello, address, Arc::clone(layer)));
+            .or_insert_with(|| OutgoingLink::start(&self.mailbox, hello, address, Arc::clone(&self.layer)));
         link.push(cluster, frame);
     }
 

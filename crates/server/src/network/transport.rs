@@ -1,7 +1,7 @@
 //! Sending messages between servers.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 
 use bytes::Bytes;
 use raft_consensus::types::{Address, ClusterId, NodeId};
@@ -28,10 +28,11 @@ pub trait Transport: Send + 'static {
     /// connection is too slow.
     fn send(&mut self, cluster: ClusterId, sent: Sent);
 
-    /// True if each receiver learns the `cluster` that [`send`](Self::send) got. It can change at the
-    /// founding. A link with bytes then sends its hello again, with the new cluster.
+    /// True if the transport passes the `cluster` of each [`send`](Self::send) on to the receiver. That ID
+    /// can change while the cluster is founded. A transport of bytes then sends its hello again, with the
+    /// new ID.
     ///
-    /// Otherwise the [`Encoder`] adds the number to each frame of a new cluster, which costs 14 bytes and
+    /// Otherwise the [`Encoder`] adds the ID to each frame of a new cluster, which costs 14 bytes and
     /// a copy.
     fn follows_cluster(&self) -> bool {
         false
@@ -65,28 +66,19 @@ impl LocalNetwork {
 
     /// Delivers messages for `address` to this mailbox from now on.
     pub fn connect(&self, address: Address, mailbox: Mailbox) {
-        let mut directory = self
-            .directory
-            .write()
-            .unwrap_or_else(std::sync::PoisonError::into_inner);
+        let mut directory = self.directory.write().unwrap_or_else(PoisonError::into_inner);
         directory.insert(address, mailbox);
     }
 
     /// Drops messages for `address` from now on.
     pub fn disconnect(&self, address: &Address) {
-        let mut directory = self
-            .directory
-            .write()
-            .unwrap_or_else(std::sync::PoisonError::into_inner);
+        let mut directory = self.directory.write().unwrap_or_else(PoisonError::into_inner);
         directory.remove(address);
     }
 
     /// Returns the mailbox for an address.
-    fn find(&self, address: &Address) -> Option<Mailbox> {
-        let directory = self
-            .directory
-            .read()
-            .unwrap_or_else(std::sync::PoisonError::into_inner);
+    fn mailbox_at(&self, address: &Address) -> Option<Mailbox> {
+        let directory = self.directory.read().unwrap_or_else(PoisonError::into_inner);
         directory.get(address).cloned()
     }
 }
@@ -95,8 +87,9 @@ impl Transport for LocalNetwork {
     fn follows_cluster(&self) -> bool {
         true
     }
+
     fn send(&mut self, cluster: ClusterId, sent: Sent) {
-        if let Some(receiver) = sent.address.as_ref().and_then(|address| self.find(address)) {
+        if let Some(receiver) = sent.address.as_ref().and_then(|address| self.mailbox_at(address)) {
             receiver.deliver(cluster, sent.message);
         }
     }
@@ -107,12 +100,12 @@ impl Transport for LocalNetwork {
 #[derive(Debug)]
 pub struct ByteLinks {
     network: LocalNetwork,
-    own: Mailbox,
+    mailbox: Mailbox,
     encoder: Encoder,
     links: BTreeMap<NodeId, InProcessByteLink>,
 }
 
-/// A link to one start of a server.
+/// A link to a server. It is valid until that server restarts.
 #[derive(Debug)]
 struct InProcessByteLink {
     id: LinkId,
@@ -123,12 +116,12 @@ struct InProcessByteLink {
 }
 
 impl ByteLinks {
-    /// Creates the transport of the server that owns the mailbox `own`.
-    pub fn new(network: LocalNetwork, own: Mailbox) -> Self {
-        let encoder = Encoder::new(own.node, Limits::default());
+    /// Creates the transport of the server that owns `mailbox`.
+    pub fn new(network: LocalNetwork, mailbox: Mailbox) -> Self {
+        let encoder = Encoder::new(mailbox.node, Limits::default());
         Self {
             network,
-            own,
+            mailbox,
             encoder,
             links: BTreeMap::new(),
         }
@@ -136,10 +129,10 @@ impl ByteLinks {
 
     /// Returns the link to a server. If the receiver was restarted or has closed the link, opens a
     /// new one that begins with a hello.
-    fn link(&mut self, cluster: ClusterId, node: NodeId, to: Mailbox) -> &mut InProcessByteLink {
+    fn link_to(&mut self, cluster: ClusterId, node: NodeId, to: Mailbox) -> &mut InProcessByteLink {
         let hello = Hello {
             cluster,
-            ..self.own.hello(node)
+            ..self.mailbox.hello(node)
         };
         let is_usable = |link: &InProcessByteLink| link.hello.version == hello.version && link.reaches(&to);
         if self.links.get(&node).is_some_and(|link| !is_usable(link)) {
@@ -151,7 +144,10 @@ impl ByteLinks {
             to,
             chunks: vec![hello.encode()],
         });
-        if std::mem::replace(&mut link.hello, hello) != hello {
+
+        // The cluster can change at the founding. The receiver learns that from another hello.
+        if link.hello != hello {
+            link.hello = hello;
             link.chunks.push(hello.encode());
         }
         link
@@ -167,13 +163,15 @@ impl Transport for ByteLinks {
         let Some(to) = sent
             .address
             .as_ref()
-            .and_then(|address| self.network.find(address))
+            .and_then(|address| self.network.mailbox_at(address))
         else {
             return;
         };
         // Messages that are too large are dropped.
         if let Ok(frame) = self.encoder.encode(&sent.message) {
-            self.link(cluster, sent.message.get().to, to).chunks.push(frame);
+            self.link_to(cluster, sent.message.get().to, to)
+                .chunks
+                .push(frame);
         }
     }
 
@@ -198,7 +196,7 @@ impl Transport for ByteLinks {
 impl InProcessByteLink {
     /// True if bytes sent now can still reach this mailbox.
     fn reaches(&self, to: &Mailbox) -> bool {
-        // If messages wait for the next flush, the link was checked before.
+        // If frames are waiting for the next flush, the link was checked for errors before the first one.
         self.to.is_same(to) && (!self.chunks.is_empty() || to.link_error(self.id).is_none())
     }
 }

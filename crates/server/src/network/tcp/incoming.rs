@@ -23,8 +23,8 @@ const READ_MAX: usize = 256 << 10;
 /// While the server has not looked at more than this many bytes, nothing is read.
 const UNREAD_MAX: usize = 64 << 20;
 
-/// Time between two looks at whether the server has refused a link on which nothing arrives.
-const LOOK: Duration = Duration::from_millis(500);
+/// While nothing arrives on a link, its thread checks this often whether the server has refused the link.
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Maximum time for each step of the handshake of a [`StreamLayer`].
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
@@ -33,7 +33,7 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(3);
 /// something to send.
 const IDLE_MAX: Duration = Duration::from_secs(600);
 
-/// Takes connections that begin with an HTTP request.
+/// Handles connections that begin with an HTTP request.
 #[derive(Clone)]
 pub(super) struct HttpHandler(Arc<dyn Fn(TcpStream) + Send + Sync>);
 
@@ -42,12 +42,15 @@ impl HttpHandler {
         Self(Arc::new(handler))
     }
 
-    /// Returns the connection if it does not begin with an HTTP request.
-    fn take(&self, socket: TcpStream) -> Option<TcpStream> {
-        let is_taken = is_http(&socket)
-            && socket.set_read_timeout(None).is_ok()
-            && socket.set_write_timeout(None).is_ok();
-        if is_taken {
+    /// Passes a connection to the handler if it begins with an HTTP request. Otherwise returns it.
+    fn handle_if_http(&self, socket: TcpStream) -> Option<TcpStream> {
+        if !is_http(&socket) {
+            return Some(socket);
+        }
+
+        let has_cleared_timeouts =
+            socket.set_read_timeout(None).is_ok() && socket.set_write_timeout(None).is_ok();
+        if has_cleared_timeouts {
             (self.0)(socket);
             return None;
         }
@@ -66,10 +69,10 @@ impl fmt::Debug for HttpHandler {
 fn is_http(socket: &TcpStream) -> bool {
     const METHODS: [&[u8; 4]; 5] = [b"GET ", b"HEAD", b"PUT ", b"POST", b"DELE"];
     let begun = Instant::now();
-    let mut first = [0; 4];
+    let mut first_bytes = [0; 4];
     while begun.elapsed() < HANDSHAKE_TIMEOUT {
-        match socket.peek(&mut first) {
-            Ok(4) => return METHODS.contains(&&first),
+        match socket.peek(&mut first_bytes) {
+            Ok(4) => return METHODS.contains(&&first_bytes),
             Ok(0) | Err(_) => return false,
             // The rest is still on its way.
             Ok(_) => thread::sleep(Duration::from_millis(1)),
@@ -83,39 +86,39 @@ fn is_http(socket: &TcpStream) -> bool {
 pub(super) struct LinkAcceptor {
     /// The address on which it listens.
     pub(super) address: SocketAddr,
-    /// Receives the mailbox of the server when that runs.
-    mailbox: Option<oneshot::Sender<(Mailbox, Option<HttpHandler>)>>,
-    is_over: Arc<AtomicBool>,
+    /// Passes the server's mailbox to the thread. `None` after [`open`](Self::open).
+    mailbox_sender: Option<oneshot::Sender<(Mailbox, Option<HttpHandler>)>>,
+    should_stop: Arc<AtomicBool>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl LinkAcceptor {
-    /// Connections wait until [`open`](Self::open) is called.
+    /// Starts the thread. Connections wait until [`open`](Self::open) is called.
     pub(super) fn start<L: StreamLayer>(listener: TcpListener, layer: Arc<L>) -> io::Result<Self> {
         let address = listener.local_addr()?;
-        let (mailbox, opened) = oneshot::channel::<(Mailbox, Option<HttpHandler>)>();
-        let is_over = Arc::new(AtomicBool::new(false));
+        let (mailbox_sender, mailbox_receiver) = oneshot::channel::<(Mailbox, Option<HttpHandler>)>();
+        let should_stop = Arc::new(AtomicBool::new(false));
         let accept = {
-            let is_over = Arc::clone(&is_over);
+            let should_stop = Arc::clone(&should_stop);
             move || {
                 // Without a mailbox, the server was never started.
-                if let Ok((mailbox, http)) = opened.recv() {
-                    accept(&listener, (&layer, http.as_ref()), &mailbox, &is_over);
+                if let Ok((mailbox, http)) = mailbox_receiver.recv() {
+                    accept_links(&listener, &layer, http.as_ref(), &mailbox, &should_stop);
                 }
             }
         };
         let name = format!("raft-accept-{}", address.port());
         Ok(Self {
             address,
-            mailbox: Some(mailbox),
-            is_over,
+            mailbox_sender: Some(mailbox_sender),
+            should_stop,
             thread: Some(thread::Builder::new().name(name).spawn(accept)?),
         })
     }
 
-    /// From now on, links bring their messages to this mailbox.
+    /// Starts accepting links. They deliver their messages to this mailbox.
     pub(super) fn open(&mut self, mailbox: Mailbox, http: Option<HttpHandler>) {
-        if let Some(sender) = self.mailbox.take() {
+        if let Some(sender) = self.mailbox_sender.take() {
             drop(sender.send((mailbox, http)));
         }
     }
@@ -123,15 +126,19 @@ impl LinkAcceptor {
 
 impl Drop for LinkAcceptor {
     fn drop(&mut self) {
-        self.is_over.store(true, Ordering::Release);
-        if self.mailbox.take().is_none() {
-            // The thread waits for a connection, so it gets one.
+        self.should_stop.store(true, Ordering::Release);
+
+        // A thread that still waits for the mailbox ends when the sender is dropped.
+        let was_opened = self.mailbox_sender.take().is_none();
+        if was_opened {
+            // The thread is blocked in `accept`, so wake it with a connection.
             let address = loopback_for_wildcard(&self.address.to_string()).unwrap_or(self.address);
-            if TcpStream::connect_timeout(&address, LOOK).is_err() {
+            if TcpStream::connect_timeout(&address, POLL_INTERVAL).is_err() {
                 // The thread ends with the next connection.
                 return;
             }
         }
+
         if let Some(thread) = self.thread.take() {
             drop(thread.join());
         }
@@ -141,10 +148,10 @@ impl Drop for LinkAcceptor {
 /// Each link needs two open files. All links get a quarter of the limit, so that the disk keeps working.
 #[cfg(unix)]
 fn links_max() -> usize {
-    let files = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;
-    files
-        .and_then(|files| usize::try_from(files / 8).ok())
-        .map_or(LINKS_MAX, |most| most.min(LINKS_MAX))
+    let file_limit = rustix::process::getrlimit(rustix::process::Resource::Nofile).current;
+    file_limit
+        .and_then(|file_limit| usize::try_from(file_limit / 8).ok())
+        .map_or(LINKS_MAX, |links| links.min(LINKS_MAX))
 }
 
 #[cfg(not(unix))]
@@ -153,95 +160,130 @@ fn links_max() -> usize {
 }
 
 /// An accepted connection and the thread that reads from it.
-type ReaderThread = (TcpStream, JoinHandle<()>);
+struct ReaderThread {
+    /// A second handle of the connection. Shutting it down ends a read of the thread.
+    socket: TcpStream,
+    thread: JoinHandle<()>,
+}
 
-fn accept<L: StreamLayer>(
+/// Accepts connections until `should_stop` is set. Then closes all links, and waits for their threads.
+fn accept_links<L: StreamLayer>(
     listener: &TcpListener,
-    layer: (&Arc<L>, Option<&HttpHandler>),
+    layer: &Arc<L>,
+    http: Option<&HttpHandler>,
     mailbox: &Mailbox,
-    is_over: &Arc<AtomicBool>,
+    should_stop: &Arc<AtomicBool>,
 ) {
     let mut links: Vec<ReaderThread> = Vec::new();
-    while !is_over.load(Ordering::Acquire) {
+    while !should_stop.load(Ordering::Acquire) {
         let accepted = listener.accept();
-        links.retain(|(_, thread)| !thread.is_finished());
+        links.retain(|link| !link.thread.is_finished());
         match accepted {
-            Ok((socket, from)) if links.len() < links_max() && !is_over.load(Ordering::Acquire) => {
-                links.extend(start_reading(socket, from.ip(), layer, mailbox, is_over));
+            Ok((socket, from)) if links.len() < links_max() && !should_stop.load(Ordering::Acquire) => {
+                links.extend(start_reading(
+                    socket,
+                    from.ip(),
+                    layer,
+                    http,
+                    mailbox,
+                    should_stop,
+                ));
             }
             Ok(_) => {}
             // For example, the process has too many open files. Closing links can help.
             Err(_) => thread::sleep(Duration::from_millis(10)),
         }
     }
-    for (socket, _) in &links {
-        drop(socket.shutdown(Shutdown::Both));
+
+    for link in &links {
+        drop(link.socket.shutdown(Shutdown::Both));
     }
-    for (_, thread) in links {
-        drop(thread.join());
+    for link in links {
+        drop(link.thread.join());
     }
 }
 
-/// Returns `None` if the operating system refuses. The sender then tries again.
+/// Starts the thread that reads from a connection. Returns `None` if the operating system refuses. The
+/// sender then tries again.
 fn start_reading<L: StreamLayer>(
     socket: TcpStream,
     host: IpAddr,
-    (layer, http): (&Arc<L>, Option<&HttpHandler>),
+    layer: &Arc<L>,
+    http: Option<&HttpHandler>,
     mailbox: &Mailbox,
-    is_over: &Arc<AtomicBool>,
+    should_stop: &Arc<AtomicBool>,
 ) -> Option<ReaderThread> {
     socket.set_read_timeout(Some(HANDSHAKE_TIMEOUT)).ok()?;
     socket.set_write_timeout(Some(HANDSHAKE_TIMEOUT)).ok()?;
-    let same = socket.try_clone().ok()?;
-    let (layer, mailbox, is_over) = (Arc::clone(layer), mailbox.clone(), Arc::clone(is_over));
+    let second_handle = socket.try_clone().ok()?;
+
+    let layer = Arc::clone(layer);
+    let mailbox = mailbox.clone();
+    let should_stop = Arc::clone(should_stop);
     let http = http.cloned();
-    let read = move || {
+    let serve = move || {
         let socket = match http {
-            Some(http) => match http.take(socket) {
+            Some(http) => match http.handle_if_http(socket) {
                 Some(socket) => socket,
                 None => return,
             },
             None => socket,
         };
+
         let accepted = layer.accept(socket).and_then(|stream| {
-            L::socket(&stream).set_read_timeout(Some(LOOK))?;
+            L::socket(&stream).set_read_timeout(Some(POLL_INTERVAL))?;
             Ok(stream)
         });
         let mut stream = match accepted {
             Ok(stream) => stream,
             Err(error) => return mailbox.report_insecure(host, error.to_string()),
         };
+
         let link = LinkId::unique();
         mailbox.open(link, host);
-        if let Err(reason) = read(&mut stream, link, &mailbox, &is_over) {
+        if let Err(reason) = read_link(&mut stream, link, &mailbox, &should_stop) {
             drop(stream.write_all(reason.as_bytes()).and_then(|()| stream.flush()));
         }
         drop(L::socket(&stream).shutdown(Shutdown::Both));
         mailbox.close(link);
     };
-    let thread = thread::Builder::new().name("raft-link-in".to_owned()).spawn(read);
-    Some((same, thread.ok()?))
+
+    let thread = thread::Builder::new()
+        .name("raft-link-in".to_owned())
+        .spawn(serve);
+    Some(ReaderThread {
+        socket: second_handle,
+        thread: thread.ok()?,
+    })
 }
 
 /// Reads from a link until it is closed.
 ///
 /// # Errors
 ///
-/// If the server has refused the link: the reason, for its sender.
-fn read(stream: &mut impl Read, link: LinkId, mailbox: &Mailbox, is_over: &AtomicBool) -> Result<(), String> {
+/// If the server has refused the link. The error is the reason, which the caller sends to the other server.
+fn read_link(
+    stream: &mut impl Read,
+    link: LinkId,
+    mailbox: &Mailbox,
+    should_stop: &AtomicBool,
+) -> Result<(), String> {
     let mut buffer = vec![0; READ_MAX];
     // A server sends its hello at once.
     let mut deadline = Instant::now() + HANDSHAKE_TIMEOUT;
-    while !is_over.load(Ordering::Acquire) {
+    while !should_stop.load(Ordering::Acquire) {
         match stream.read(&mut buffer) {
             Ok(0) => return Ok(()),
             Ok(count) => {
                 deadline = Instant::now() + IDLE_MAX;
-                while mailbox.unread_bytes() > UNREAD_MAX && !is_over.load(Ordering::Acquire) {
+
+                // Stop reading until the server has caught up.
+                while mailbox.unread_bytes() > UNREAD_MAX && !should_stop.load(Ordering::Acquire) {
                     thread::sleep(Duration::from_millis(1));
                 }
-                // The log keeps the memory of its entries. A copy of the right size does not keep
-                // the whole buffer.
+
+                // Log entries keep the chunk that they arrived in alive. So copy only the bytes that
+                // were read, instead of sharing the whole buffer.
                 let chunk = Bytes::copy_from_slice(&buffer[..count]);
                 mailbox
                     .deliver_bytes(link, vec![chunk])

@@ -34,7 +34,7 @@ const PAUSE_MAX: Duration = Duration::from_millis(250);
 
 /// A connection that lasts this long counts as working. A server that refuses a link needs a moment
 /// to do so.
-const SETTLED: Duration = Duration::from_secs(2);
+const SETTLING_TIME: Duration = Duration::from_secs(2);
 
 /// First byte of an alert (RFC 8446, section 5.1). A server with TLS answers a plain link with it.
 const TLS_ALERT: u8 = 21;
@@ -51,13 +51,14 @@ pub(super) struct OutgoingLink {
     cluster: ClusterId,
     /// `None` if the operating system has no thread for this link.
     queue: Option<Sender<(ClusterId, Vec<Bytes>)>>,
+    /// Number of bytes that were pushed, and neither written nor discarded yet.
     queued: Arc<AtomicUsize>,
 }
 
 impl OutgoingLink {
     /// Starts a link, without waiting for the connection.
     pub(super) fn start<L: StreamLayer>(
-        own: &Mailbox,
+        mailbox: &Mailbox,
         hello: Hello,
         address: Address,
         layer: Arc<L>,
@@ -68,13 +69,14 @@ impl OutgoingLink {
             hello,
             address: address.clone(),
             layer,
-            own: own.clone(),
+            mailbox: mailbox.clone(),
             connection: None,
-            connected: Instant::now(),
+            connected_at: Instant::now(),
             is_settled: false,
             failures: 0,
             next_attempt: Instant::now(),
         };
+
         let write = {
             let queued = Arc::clone(&queued);
             move || writer.run(&frames, &queued)
@@ -82,8 +84,9 @@ impl OutgoingLink {
         let name = format!("raft-link-{}", hello.to.number());
         let thread = thread::Builder::new().name(name).spawn(write);
         if let Err(error) = &thread {
-            own.report_link(hello.to, Some(format!("no thread for the link: {error}")));
+            mailbox.report_link(hello.to, Some(format!("no thread for the link: {error}")));
         }
+
         Self {
             address,
             version: hello.version,
@@ -94,20 +97,22 @@ impl OutgoingLink {
         }
     }
 
-    /// Adds a frame to the next flush.
+    /// Adds a frame to the next flush. Drops it if the queue is full.
     pub(super) fn push(&mut self, cluster: ClusterId, frame: Bytes) {
         if cluster != self.cluster {
             self.flush();
             self.cluster = cluster;
         }
+
         let queued = self.queued.load(Ordering::Relaxed);
-        // The longest frame must fit into an empty queue.
+        // An empty queue takes any frame, even one that exceeds the limit.
         if queued == 0 || queued + frame.len() <= QUEUED_MAX {
             self.queued.fetch_add(frame.len(), Ordering::Relaxed);
             self.frames.push(frame);
         }
     }
 
+    /// Passes the pushed frames to the link's thread.
     pub(super) fn flush(&mut self) {
         if self.frames.is_empty() {
             return;
@@ -125,88 +130,97 @@ struct LinkWriter<L: StreamLayer> {
     address: Address,
     layer: Arc<L>,
     /// The server that the link belongs to.
-    own: Mailbox,
+    mailbox: Mailbox,
     connection: Option<BufWriter<L::Stream>>,
     /// When the last connection was opened.
-    connected: Instant,
-    /// True if the connection works, and the server knows it.
+    connected_at: Instant,
+    /// True if the connection has lasted for [`SETTLING_TIME`], and this was reported to the server.
     is_settled: bool,
     /// Number of failures since a connection has worked.
     failures: u32,
+    /// Earliest time of the next attempt to connect.
     next_attempt: Instant,
 }
 
 impl<L: StreamLayer> LinkWriter<L> {
+    /// Writes the queued frames until the [`OutgoingLink`] is dropped.
     fn run(mut self, queue: &Receiver<(ClusterId, Vec<Bytes>)>, queued: &AtomicUsize) {
         for (cluster, frames) in yielding::messages(queue) {
-            let length: usize = frames.iter().map(Bytes::len).sum();
-            if let Err(error) = self.write(cluster, &frames) {
-                self.fail(error);
-                // These messages have become old while the link failed.
+            let byte_count: usize = frames.iter().map(Bytes::len).sum();
+            if let Err(error) = self.write_frames(cluster, &frames) {
+                self.handle_failure(error);
+                // Discard the frames that were queued while the write was failing. They are stale.
                 for (_, frames) in queue.try_iter() {
                     queued.fetch_sub(frames.iter().map(Bytes::len).sum(), Ordering::Relaxed);
                 }
             }
-            queued.fetch_sub(length, Ordering::Relaxed);
+            queued.fetch_sub(byte_count, Ordering::Relaxed);
         }
     }
 
     /// Writes frames, on a new connection if necessary. During the pause after a failure, they are
     /// discarded.
-    fn write(&mut self, cluster: ClusterId, frames: &[Bytes]) -> io::Result<()> {
-        let before = std::mem::replace(&mut self.hello.cluster, cluster);
+    fn write_frames(&mut self, cluster: ClusterId, frames: &[Bytes]) -> io::Result<()> {
+        let previous_cluster = std::mem::replace(&mut self.hello.cluster, cluster);
         if let Some(connection) = &mut self.connection {
-            check::<L>(connection.get_mut())?;
-            if cluster != before {
+            check_still_open::<L>(connection.get_mut())?;
+            if cluster != previous_cluster {
                 connection.write_all(&self.hello.encode())?;
             }
-            if !self.is_settled && self.connected.elapsed() > SETTLED {
-                (self.is_settled, self.failures) = (true, 0);
-                self.own.report_link(self.hello.to, None);
+            if !self.is_settled && self.connected_at.elapsed() > SETTLING_TIME {
+                self.is_settled = true;
+                self.failures = 0;
+                self.mailbox.report_link(self.hello.to, None);
             }
         } else if Instant::now() < self.next_attempt {
             return Ok(());
         }
+
         let connection = if let Some(connection) = &mut self.connection {
             connection
         } else {
             let stream = self.layer.connect(connect(&self.address)?, &self.address)?;
-            self.connected = Instant::now();
+            self.connected_at = Instant::now();
             let connection = self.connection.insert(BufWriter::new(stream));
             connection.write_all(&self.hello.encode())?;
             connection
         };
+
         for frame in frames {
             connection.write_all(frame)?;
         }
         connection.flush()
     }
 
-    fn fail(&mut self, mut error: io::Error) {
+    /// Closes the connection, schedules the next attempt, and reports the failure to the server.
+    fn handle_failure(&mut self, mut error: io::Error) {
         if let Some(connection) = self.connection.take() {
             // Bytes that are still in the buffer are discarded.
             let (mut stream, _) = connection.into_parts();
             // If the other server has refused the link during a write, its reason says more than a
             // broken pipe.
-            if let Err(refusal) = check::<L>(&mut stream)
+            if let Err(refusal) = check_still_open::<L>(&mut stream)
                 && refusal.kind() == io::ErrorKind::ConnectionRefused
             {
                 error = refusal;
             }
         }
         self.is_settled = false;
+
+        // Exponential backoff, with a random factor between 0.5 and 1.
         let pause = PAUSE_MIN
             .saturating_mul(1 << self.failures.min(10))
             .min(PAUSE_MAX);
         self.failures += 1;
         self.next_attempt = Instant::now() + pause.mul_f64(0.5 + fastrand::f64() / 2.0);
-        self.own.report_link(self.hello.to, Some(reason_of(&error)));
+        self.mailbox
+            .report_link(self.hello.to, Some(describe_failure(&error)));
     }
 }
 
-/// Says why a link fails. If a computer does not answer, the operating system alternates between several
-/// errors, and each would be logged.
-fn reason_of(error: &io::Error) -> String {
+/// Describes why a link fails. If a computer does not answer, the operating system alternates between
+/// several errors. They all get the same text, because each change of the text is logged.
+fn describe_failure(error: &io::Error) -> String {
     match error.kind() {
         io::ErrorKind::HostUnreachable
         | io::ErrorKind::NetworkUnreachable
@@ -218,29 +232,29 @@ fn reason_of(error: &io::Error) -> String {
 
 /// Connects to the first of the address's hosts that accepts.
 fn connect(address: &Address) -> io::Result<TcpStream> {
-    let mut last = None;
+    let mut last_error = None;
     for host in address.text().to_socket_addrs()? {
         match TcpStream::connect_timeout(&host, CONNECT_TIMEOUT) {
             Ok(socket) => {
                 // Without these options, the link is slower, but it works.
                 let options = [close_when_dead(&socket), socket.set_nodelay(true)];
-                options
-                    .into_iter()
-                    .filter_map(Result::err)
-                    .for_each(|error| warn_of_option(&error));
+                for error in options.into_iter().filter_map(Result::err) {
+                    warn_of_refused_option(&error);
+                }
+
                 socket.set_read_timeout(Some(PATIENCE))?;
                 socket.set_write_timeout(Some(PATIENCE))?;
                 return Ok(socket);
             }
-            Err(error) => last = Some(error),
+            Err(error) => last_error = Some(error),
         }
     }
-    Err(last.unwrap_or_else(|| io::Error::new(io::ErrorKind::NotFound, "the name has no address")))
+    Err(last_error.unwrap_or_else(|| io::Error::new(io::ErrorKind::NotFound, "the name has no address")))
 }
 
 /// Logs the first socket option that the system refuses.
 #[cfg(feature = "tracing")]
-fn warn_of_option(error: &io::Error) {
+fn warn_of_refused_option(error: &io::Error) {
     static ONCE: std::sync::Once = std::sync::Once::new();
     ONCE.call_once(|| {
         tracing::warn!("the system refuses a TCP option, so links can recover slowly: {error}");
@@ -248,7 +262,7 @@ fn warn_of_option(error: &io::Error) {
 }
 
 #[cfg(not(feature = "tracing"))]
-fn warn_of_option(_: &io::Error) {}
+fn warn_of_refused_option(_: &io::Error) {}
 
 /// Lets the operating system close the connection if the other computer can't be reached for
 /// [`PATIENCE`]. Otherwise it would send everything again after pauses of up to two minutes, and the
@@ -272,17 +286,20 @@ fn close_when_dead(_: &TcpStream) -> io::Result<()> {
     Ok(())
 }
 
-/// The receiver sends nothing unless it closes the connection, so a look before each write avoids
-/// that messages get lost on a connection that is closed already.
+/// Checks without blocking that the receiver has not closed the connection.
+///
+/// The receiver sends nothing unless it closes the connection. Checking before each write keeps messages
+/// from getting lost on a connection that is already closed.
 ///
 /// # Errors
 ///
 /// If the connection is closed, with the receiver's reason if it gave one.
-fn check<L: StreamLayer>(stream: &mut L::Stream) -> io::Result<()> {
+fn check_still_open<L: StreamLayer>(stream: &mut L::Stream) -> io::Result<()> {
     let mut reason = [0; 512];
     L::socket(stream).set_nonblocking(true)?;
     let read = stream.read(&mut reason);
     L::socket(stream).set_nonblocking(false)?;
+
     match read {
         Ok(0) => Err(io::Error::new(
             io::ErrorKind::ConnectionAborted,
@@ -328,10 +345,10 @@ mod tests {
         let address = Address::new(&listener.local_addr().unwrap().to_string()).unwrap();
         let mut link = None;
         let _cluster = Cluster::start(1, |options, begin| {
-            Server::start_in_memory(&options, begin, KeyValue::default(), |own| {
+            Server::start_in_memory(&options, begin, KeyValue::default(), |mailbox| {
                 link = Some(OutgoingLink::start(
-                    &own,
-                    own.hello(NodeId::new(2)),
+                    &mailbox,
+                    mailbox.hello(NodeId::new(2)),
                     address.clone(),
                     Arc::new(PlainTcp),
                 ));

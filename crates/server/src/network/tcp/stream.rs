@@ -1,4 +1,4 @@
-//! What a TCP connection is turned into before it carries a link.
+//! The layer between a TCP connection and the link that it carries, such as TLS.
 
 use std::io::{self, Read, Write};
 use std::net::TcpStream;
@@ -12,7 +12,7 @@ use raft_consensus::types::Address;
 /// operation on them fails with [`io::ErrorKind::WouldBlock`] or [`io::ErrorKind::TimedOut`] if the
 /// other server does not answer.
 pub trait StreamLayer: Send + Sync + 'static {
-    /// The stream.
+    /// The stream that wraps a connection.
     type Stream: Read + Write + Send;
 
     /// Prepares a connection that this server has opened to another one.
@@ -29,7 +29,7 @@ pub trait StreamLayer: Send + Sync + 'static {
     /// If the other server fails the handshake.
     fn accept(&self, socket: TcpStream) -> io::Result<Self::Stream>;
 
-    /// The connection beneath a stream.
+    /// Returns the TCP connection that a stream wraps.
     fn socket(stream: &Self::Stream) -> &TcpStream;
 }
 

@@ -17,7 +17,7 @@ use super::stream::StreamLayer;
 
 /// Encrypts the links. Both servers prove with a certificate that they belong to the cluster.
 ///
-/// Use an authority of your own for each cluster, because every certificate of the authority is
+/// Use a separate certificate authority for each cluster, because every certificate of the authority is
 /// accepted. A certificate must contain the host of the server's [`Address`].
 ///
 /// ```no_run
@@ -37,8 +37,8 @@ pub struct MutualTls {
 }
 
 impl MutualTls {
-    /// Takes texts in PEM format: the certificate of the authority, the certificate of this server
-    /// with all intermediate ones, and its private key.
+    /// Creates the layer from texts in PEM format: the certificate of the authority, the certificate of
+    /// this server with all intermediate ones, and its private key.
     ///
     /// # Errors
     ///
@@ -47,19 +47,21 @@ impl MutualTls {
         let provider = Arc::new(aws_lc_rs::default_provider());
         let mut roots = RootCertStore::empty();
         for root in read_certificates("authority", authority)? {
-            roots.add(root).map_err(invalid("authority"))?;
+            roots.add(root).map_err(invalid_input("authority"))?;
         }
         let certificates = read_certificates("certificate", certificate)?;
-        let key = PrivateKeyDer::from_pem_slice(key).map_err(invalid("private key"))?;
+        let key = PrivateKeyDer::from_pem_slice(key).map_err(invalid_input("private key"))?;
+
         let verifier =
             WebPkiClientVerifier::builder_with_provider(roots.clone().into(), Arc::clone(&provider));
-        let verifier = verifier.build().map_err(invalid("authority"))?;
+        let verifier = verifier.build().map_err(invalid_input("authority"))?;
         let server = ServerConfig::builder_with_provider(Arc::clone(&provider))
             .with_protocol_versions(&[&TLS13])
             .and_then(|config| {
                 let config = config.with_client_cert_verifier(verifier);
                 config.with_single_cert(certificates.clone(), key.clone_key())
             });
+
         let client = ClientConfig::builder_with_provider(provider)
             .with_protocol_versions(&[&TLS13])
             .and_then(|config| {
@@ -67,8 +69,8 @@ impl MutualTls {
                 config.with_client_auth_cert(certificates, key)
             });
         Ok(Self {
-            client: client.map_err(invalid("certificate"))?.into(),
-            server: server.map_err(invalid("certificate"))?.into(),
+            client: client.map_err(invalid_input("certificate"))?.into(),
+            server: server.map_err(invalid_input("certificate"))?.into(),
         })
     }
 
@@ -77,24 +79,25 @@ impl MutualTls {
     ///
     /// # Errors
     ///
-    /// Says what is wrong with the certificate.
-    pub fn check(&self, own: &Address) -> io::Result<()> {
-        let client = ClientConnection::new(Arc::clone(&self.client), name_of(own)?);
+    /// If other servers would refuse the certificate. The error says what is wrong with it.
+    pub fn check(&self, address: &Address) -> io::Result<()> {
+        let client = ClientConnection::new(Arc::clone(&self.client), server_name(address)?);
         let client = client.map_err(io::Error::other)?;
         let server = ServerConnection::new(Arc::clone(&self.server));
         let server = server.map_err(io::Error::other)?;
-        // The server connects with itself, in memory. Both sides take turns.
+
+        // Run a handshake of the server with itself, in memory. Client and server send alternately.
         let mut sides = [Connection::Client(client), Connection::Server(server)];
-        for from in [0, 1, 0, 1, 0] {
+        for sender in [0, 1, 0, 1, 0] {
             let mut bytes = Vec::new();
-            while sides[from].wants_write() {
-                sides[from].write_tls(&mut bytes)?;
+            while sides[sender].wants_write() {
+                sides[sender].write_tls(&mut bytes)?;
             }
             let mut unread = bytes.as_slice();
             while !unread.is_empty() {
-                let to = &mut sides[1 - from];
-                to.read_tls(&mut unread)?;
-                to.process_new_packets().map_err(io::Error::other)?;
+                let receiver = &mut sides[1 - sender];
+                receiver.read_tls(&mut unread)?;
+                receiver.process_new_packets().map_err(io::Error::other)?;
             }
         }
         Ok(())
@@ -102,33 +105,34 @@ impl MutualTls {
 }
 
 /// Returns the host of an address, as certificates name it.
-fn name_of(address: &Address) -> io::Result<ServerName<'static>> {
+fn server_name(address: &Address) -> io::Result<ServerName<'static>> {
     let host = address.text().rsplit_once(':');
     let host = host.map_or(address.text(), |(host, _)| host);
     let host = host.trim_matches(['[', ']']).to_owned();
-    ServerName::try_from(host).map_err(invalid("address"))
+    ServerName::try_from(host).map_err(invalid_input("address"))
 }
 
-fn read_certificates(what: &'static str, text: &[u8]) -> io::Result<Vec<CertificateDer<'static>>> {
+fn read_certificates(input_name: &'static str, text: &[u8]) -> io::Result<Vec<CertificateDer<'static>>> {
     let certificates = CertificateDer::pem_slice_iter(text).collect::<Result<Vec<_>, _>>();
-    let certificates = certificates.map_err(invalid(what))?;
+    let certificates = certificates.map_err(invalid_input(input_name))?;
     if certificates.is_empty() {
-        return Err(invalid(what)("there is no certificate in PEM format"));
+        return Err(invalid_input(input_name)("there is no certificate in PEM format"));
     }
     Ok(certificates)
 }
 
-fn invalid<E: std::fmt::Display>(what: &'static str) -> impl Fn(E) -> io::Error {
+/// Returns a function that turns an error into one that names the invalid input, for `map_err`.
+fn invalid_input<E: std::fmt::Display>(input_name: &'static str) -> impl Fn(E) -> io::Error {
     move |error| {
         io::Error::new(
             io::ErrorKind::InvalidInput,
-            format!("the {what} is not valid: {error}"),
+            format!("the {input_name} is not valid: {error}"),
         )
     }
 }
 
 /// Explains a failed handshake.
-fn failed(error: io::Error) -> io::Error {
+fn explain_handshake_error(error: io::Error) -> io::Error {
     match error.kind() {
         io::ErrorKind::WouldBlock | io::ErrorKind::TimedOut => io::Error::new(
             io::ErrorKind::TimedOut,
@@ -145,9 +149,9 @@ fn failed(error: io::Error) -> io::Error {
 /// An encrypted connection.
 #[derive(Debug)]
 pub enum TlsStream {
-    /// This server has opened it.
+    /// A connection that this server has opened.
     Client(StreamOwned<ClientConnection, TcpStream>),
-    /// This server has accepted it.
+    /// A connection that this server has accepted.
     Server(StreamOwned<ServerConnection, TcpStream>),
 }
 
@@ -186,9 +190,11 @@ impl StreamLayer for MutualTls {
     type Stream = TlsStream;
 
     fn connect(&self, mut socket: TcpStream, to: &Address) -> io::Result<TlsStream> {
-        let connection = ClientConnection::new(Arc::clone(&self.client), name_of(to)?);
+        let connection = ClientConnection::new(Arc::clone(&self.client), server_name(to)?);
         let mut connection = connection.map_err(io::Error::other)?;
-        connection.complete_io(&mut socket).map_err(failed)?;
+        connection
+            .complete_io(&mut socket)
+            .map_err(explain_handshake_error)?;
         Ok(TlsStream::Client(StreamOwned::new(connection, socket)))
     }
 
@@ -196,7 +202,9 @@ impl StreamLayer for MutualTls {
         let connection = ServerConnection::new(Arc::clone(&self.server));
         let mut connection = connection.map_err(io::Error::other)?;
         // If this fails, the other server gets an alert that says what is wrong.
-        connection.complete_io(&mut socket).map_err(failed)?;
+        connection
+            .complete_io(&mut socket)
+            .map_err(explain_handshake_error)?;
         Ok(TlsStream::Server(StreamOwned::new(connection, socket)))
     }
 

@@ -13,16 +13,16 @@ use crate::{Begin, Mailbox, Server, ServerOptions, TcpLinks};
 /// Longer than anything takes that does not hang.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-const NEW: u16 = PROTOCOL_VERSION + 1;
+const NEW_VERSION: u16 = PROTOCOL_VERSION + 1;
 
 /// The release after this one, and the one after that, which no longer supports this version.
 const NEXT_RELEASE: Versions = Versions {
     oldest: PROTOCOL_VERSION,
-    newest: NEW,
+    newest: NEW_VERSION,
 };
 const LATER_RELEASE: Versions = Versions {
-    oldest: NEW,
-    newest: NEW,
+    oldest: NEW_VERSION,
+    newest: NEW_VERSION,
 };
 
 struct UpgradeTestServer {
@@ -32,31 +32,31 @@ struct UpgradeTestServer {
 
 impl UpgradeTestServer {
     fn start(
-        at: usize,
+        place: usize,
         versions: Versions,
         begin: Begin,
         links: TcpLinks,
         addresses: &[SocketAddr],
         directory: &Path,
     ) -> Self {
-        let id = |at: usize| NodeId::new(at as u64 + 1);
-        let address = |at: usize| Address::new(&addresses[at].to_string()).unwrap();
-        let mut options = ServerOptions::new(id(at), address(at));
+        let id = |place: usize| NodeId::new(place as u64 + 1);
+        let address = |place: usize| Address::new(&addresses[place].to_string()).unwrap();
+        let mut options = ServerOptions::new(id(place), address(place));
         options.election_timeout = Duration::from_millis(300);
         options.heartbeat_interval = Duration::from_millis(30);
         options.gossip_interval = Duration::from_millis(50);
         options.versions = versions;
-        let others = (0..addresses.len()).filter(|other| *other != at);
+        let others = (0..addresses.len()).filter(|other| *other != place);
         options.peers = others.map(|other| (id(other), address(other))).collect();
-        let directory = directory.join(at.to_string());
-        let mut own = None;
+        let directory = directory.join(place.to_string());
+        let mut own_mailbox = None;
         let server = Server::start(&options, begin, &directory, KeyValue::default(), |mailbox| {
-            own = Some(mailbox.clone());
+            own_mailbox = Some(mailbox.clone());
             links.open(mailbox)
         });
         Self {
             server: server.unwrap(),
-            mailbox: own.unwrap(),
+            mailbox: own_mailbox.unwrap(),
         }
     }
 }
@@ -75,23 +75,23 @@ fn the_servers_of_a_cluster_can_be_upgraded_one_after_the_other() {
     let directory = tempfile::tempdir().unwrap();
     let links: Vec<_> = (0..3).map(|_| TcpLinks::bind("127.0.0.1:0").unwrap()).collect();
     let addresses: Vec<_> = links.iter().map(TcpLinks::local_address).collect();
-    let start = |at, versions, begin, links| {
-        UpgradeTestServer::start(at, versions, begin, links, &addresses, directory.path())
+    let start = |place, versions, begin, links| {
+        UpgradeTestServer::start(place, versions, begin, links, &addresses, directory.path())
     };
     let founders = Begin::Found(Configuration::of_voters([1, 2, 3].map(NodeId::new)));
     let mut members: Vec<UpgradeTestServer> = links
         .into_iter()
         .enumerate()
-        .map(|(at, links)| start(at, Versions::SUPPORTED, founders.clone(), links))
+        .map(|(place, links)| start(place, Versions::SUPPORTED, founders.clone(), links))
         .collect();
     for (release, versions) in [NEXT_RELEASE, LATER_RELEASE].into_iter().enumerate() {
-        for at in 0..3 {
-            let old = members.remove(at);
+        for place in 0..3 {
+            let old = members.remove(place);
             old.server.shutdown().unwrap();
-            let links = TcpLinks::bind(&addresses[at].to_string()).unwrap();
-            members.insert(at, start(at, versions, Begin::Continue, links));
-            let value = format!("{release}{at}");
-            let new = &members[at].server;
+            let links = TcpLinks::bind(&addresses[place].to_string()).unwrap();
+            members.insert(place, start(place, versions, Begin::Continue, links));
+            let value = format!("{release}{place}");
+            let new = &members[place].server;
             wait_until("the upgraded server can write", || {
                 new.propose_command(format!("x={value}")).wait().is_ok()
             });
@@ -106,7 +106,7 @@ fn the_servers_of_a_cluster_can_be_upgraded_one_after_the_other() {
             let ids = members.iter().map(|member| member.mailbox.node);
             let pairs = ids.flat_map(|to| members.iter().map(move |from| (from, to)));
             let mut pairs = pairs.filter(|(from, to)| from.mailbox.node != *to);
-            pairs.all(|(from, to)| from.mailbox.hello(to).version == NEW)
+            pairs.all(|(from, to)| from.mailbox.hello(to).version == NEW_VERSION)
         });
         wait_until("no link is reported as failed", || {
             let mut statuses = members.iter().map(|member| member.server.status().unwrap());
