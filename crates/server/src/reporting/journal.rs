@@ -2,7 +2,7 @@
 //!
 //! A server keeps its journal only while an observer reads it, and only its last part. An observer
 //! first gets the state of the server, and then the steps since its last read. If it reads too
-//! seldom, it gets the state again.
+//! rarely, it gets the state again.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -35,7 +35,7 @@ const MAX_LOG_LEN: u64 = 256;
 /// Commands are cut after this many bytes.
 const MAX_COMMAND_LEN: usize = 128;
 
-/// A server stops to keep its journal if no observer reads it for this long.
+/// A server stops keeping its journal if no observer reads it for this long.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The part of a server's journal since the last read.
@@ -47,7 +47,7 @@ pub struct JournalPage {
     pub incarnation: Incarnation,
     /// Time of this page by the clock of the server's computer, in nanoseconds since 1970.
     pub now: u64,
-    /// Place at which the next read continues.
+    /// Cursor for the next read: pass it to get the steps after this page.
     pub next: u64,
     /// The state of the server. `None` if `steps` contains everything since the last read.
     pub state: Option<Box<NodeState>>,
@@ -138,8 +138,9 @@ pub(crate) struct ServerJournal {
     /// Number of the step after the last one.
     next: u64,
     /// Number of log entries in `steps`.
-    entries: usize,
-    last: Option<Summary>,
+    entry_count: usize,
+    /// Summary after the last step, to notice steps that change nothing.
+    last_summary: Option<Summary>,
 }
 
 impl Observer for ServerJournal {
@@ -153,7 +154,7 @@ impl Observer for ServerJournal {
         if self.last_read.is_some() && self.events.len() < MAX_EVENTS {
             self.events.push(match event.clone() {
                 Event::PassedOn { id, leader, request } => {
-                    let request = cut_request(request);
+                    let request = shorten_request(request);
                     Event::PassedOn { id, leader, request }
                 }
                 event => event,
@@ -172,10 +173,10 @@ impl ServerJournal {
             last_read: None,
             events: Vec::new(),
             steps: VecDeque::new(),
-            // A page of an earlier incarnation must not fit.
+            // Start at a random number, so that a cursor from an earlier incarnation does not seem valid.
             next: fastrand::u64(1..1 << 48),
-            entries: 0,
-            last: None,
+            entry_count: 0,
+            last_summary: None,
         }
     }
 
@@ -190,20 +191,23 @@ impl ServerJournal {
             self.clear();
             return;
         }
-        let summary = Summary::of(state);
+
+        let summary = Summary::from_state(state);
         let events = std::mem::take(&mut self.events);
-        if write.is_none() && events.is_empty() && self.last.as_ref() == Some(&summary) {
+        if write.is_none() && events.is_empty() && self.last_summary.as_ref() == Some(&summary) {
             return;
         }
-        self.last = Some(summary.clone());
+        self.last_summary = Some(summary.clone());
+
         if events.len() >= MAX_EVENTS {
             // A step without all its events is useless, so observers get the state again.
             self.clear();
             self.next += 1;
             return;
         }
-        let write = write.map(|write| JournalWrite::of(write, state));
-        self.entries += entries_in(write.as_ref());
+
+        let write = write.map(|write| JournalWrite::from_write(write, state));
+        self.entry_count += count_entries(write.as_ref());
         self.steps.push_back(Step {
             at: unix_time(),
             summary,
@@ -211,18 +215,19 @@ impl ServerJournal {
             events,
         });
         self.next += 1;
-        while self.steps.len() > MAX_STEPS || self.entries > MAX_ENTRIES {
+
+        while self.steps.len() > MAX_STEPS || self.entry_count > MAX_ENTRIES {
             let Some(dropped) = self.steps.pop_front() else {
                 break;
             };
-            self.entries -= entries_in(dropped.write.as_ref());
+            self.entry_count -= count_entries(dropped.write.as_ref());
         }
     }
 
     fn clear(&mut self) {
         self.events.clear();
         self.steps.clear();
-        self.entries = 0;
+        self.entry_count = 0;
     }
 
     /// Returns the steps since the page that ended with `after`, or the current state if they are
@@ -231,40 +236,45 @@ impl ServerJournal {
     where
         M: crate::machine::StateMachine,
     {
-        let is_on = self.last_read.replace(Instant::now()).is_some();
+        let was_recording = self.last_read.replace(Instant::now()).is_some();
         let oldest = self.next - self.steps.len() as u64;
-        let is_known = is_on && (oldest..=self.next).contains(&after);
+        let has_all_steps = was_recording && (oldest..=self.next).contains(&after);
         let state = node.state();
-        let skipped = if is_known { after - oldest } else { u64::MAX };
+
+        // An observer that gets the state needs none of the steps.
+        let skipped = if has_all_steps { after - oldest } else { u64::MAX };
         let skipped = usize::try_from(skipped).unwrap_or(usize::MAX);
         // The steps stay here, because several observers can read them.
         let steps = self.steps.iter().skip(skipped).cloned().collect();
+
+        let id = node.settings().raft.id;
         let routes = node.routes();
-        let known = routes.known().iter();
-        let known = known.map(|(&id, known)| (id, known.route.address.clone()));
-        let own = (node.settings().raft.id, routes.own().address.clone());
+        let own_address = (id, routes.own().address.clone());
+        let peer_addresses = routes
+            .known()
+            .iter()
+            .map(|(&peer, known)| (peer, known.route.address.clone()));
         JournalPage {
-            id: own.0,
+            id,
             incarnation: node.settings().raft.incarnation,
             now: unix_time(),
             next: self.next,
-            state: (!is_known).then(|| Box::new(NodeState::of(state))),
+            state: (!has_all_steps).then(|| Box::new(NodeState::from_state(state))),
             steps,
-            addresses: std::iter::once(own).chain(known).collect(),
+            addresses: std::iter::once(own_address).chain(peer_addresses).collect(),
         }
     }
 }
 
 impl Summary {
-    fn of(state: &State) -> Self {
+    fn from_state(state: &State) -> Self {
         let snapshot = state.persistent.snapshot.as_ref();
         let peers = match &state.role {
-            Role::Leader(leader) => {
-                let peers = leader.peers.iter();
-                peers
-                    .map(|(&id, progress)| (id, progress.matched, progress.next))
-                    .collect()
-            }
+            Role::Leader(leader) => leader
+                .peers
+                .iter()
+                .map(|(&id, progress)| (id, progress.matched, progress.next))
+                .collect(),
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => Vec::new(),
         };
         Self {
@@ -282,24 +292,29 @@ impl Summary {
 }
 
 impl NodeState {
-    fn of(state: &State) -> Self {
+    fn from_state(state: &State) -> Self {
         let log = &state.persistent.log;
-        let first = log.last_index().number().saturating_sub(MAX_LOG_LEN);
-        let first = LogIndex::new(first).max(log.__private_last_evicted());
-        let base = log.position_at(first).unwrap_or(log.base());
-        let entries = (base.index.number() + 1..=log.last_index().number()).map(LogIndex::new);
+
+        // Take only the last entries, and only those that are in memory.
+        let base_index = log.last_index().number().saturating_sub(MAX_LOG_LEN);
+        let base_index = LogIndex::new(base_index).max(log.__private_last_evicted());
+        let base = log.position_at(base_index).unwrap_or(log.base());
+        let indices = (base.index.number() + 1..=log.last_index().number()).map(LogIndex::new);
         Self {
-            summary: Summary::of(state),
+            summary: Summary::from_state(state),
             base,
             configuration: Arc::clone(log.configuration_at(base.index)),
-            log: entries.filter_map(|index| log.entry(index)).map(cut).collect(),
+            log: indices
+                .filter_map(|index| log.entry(index))
+                .map(shorten_entry)
+                .collect(),
             writes: state.volatile.durability.under_way.iter().copied().collect(),
         }
     }
 }
 
 impl JournalWrite {
-    fn of(write: &Write, state: &State) -> Self {
+    fn from_write(write: &Write, state: &State) -> Self {
         let log = &state.persistent.log;
         let configuration = |position: LogPosition| Arc::clone(log.configuration_at(position.index));
         Self {
@@ -312,40 +327,44 @@ impl JournalWrite {
             compact: write.compact.map(|position| (position, configuration(position))),
             truncate: write.truncate,
             first: write.append.first_index(),
-            append: write.append.iter().map(|(_, entry)| cut(entry)).collect(),
+            append: write
+                .append
+                .iter()
+                .map(|(_, entry)| shorten_entry(entry))
+                .collect(),
         }
     }
 }
 
-fn entries_in(write: Option<&JournalWrite>) -> usize {
+fn count_entries(write: Option<&JournalWrite>) -> usize {
     write.map_or(0, |write| write.append.len())
 }
 
-/// Returns a copy of the beginning of a command. It does not keep the memory of a whole message.
-fn cut_command(command: &Bytes) -> Bytes {
+/// Returns the beginning of a command. It is a copy, because a slice would keep a whole message in memory.
+fn shorten_command(command: &Bytes) -> Bytes {
     Bytes::copy_from_slice(&command[..command.len().min(MAX_COMMAND_LEN)])
 }
 
-fn cut_session_command(command: &SessionCommand) -> SessionCommand {
+fn shorten_session_command(command: &SessionCommand) -> SessionCommand {
     SessionCommand {
-        command: cut_command(&command.command),
+        command: shorten_command(&command.command),
         ..command.clone()
     }
 }
 
-fn cut_request(request: ClientRequest) -> ClientRequest {
+fn shorten_request(request: ClientRequest) -> ClientRequest {
     match request {
-        ClientRequest::Propose(command) => ClientRequest::Propose(cut_command(&command)),
-        ClientRequest::ProposeIn(command) => ClientRequest::ProposeIn(cut_session_command(&command)),
+        ClientRequest::Propose(command) => ClientRequest::Propose(shorten_command(&command)),
+        ClientRequest::ProposeIn(command) => ClientRequest::ProposeIn(shorten_session_command(&command)),
         request => request,
     }
 }
 
 /// Returns the entry with at most [`MAX_COMMAND_LEN`] bytes of its command.
-fn cut(entry: &Entry) -> Entry {
+fn shorten_entry(entry: &Entry) -> Entry {
     let payload = match &entry.payload {
-        Payload::Command(command) => Payload::Command(cut_command(command)),
-        Payload::SessionCommand(command) => Payload::SessionCommand(cut_session_command(command)),
+        Payload::Command(command) => Payload::Command(shorten_command(command)),
+        Payload::SessionCommand(command) => Payload::SessionCommand(shorten_session_command(command)),
         other => other.clone(),
     };
     let term = entry.term;
@@ -359,6 +378,8 @@ fn cut(entry: &Entry) -> Entry {
     reason = "observers compare the times of several processes"
 )]
 pub fn unix_time() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH);
-    since.map_or(0, |since| u64::try_from(since.as_nanos()).unwrap_or(u64::MAX))
+    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH);
+    since_epoch.map_or(0, |since_epoch| {
+        u64::try_from(since_epoch.as_nanos()).unwrap_or(u64::MAX)
+    })
 }

@@ -13,30 +13,43 @@ const INTERVAL: Duration = Duration::from_secs(10);
 /// The progress of a follower since it last had all committed entries.
 #[derive(Debug, Default)]
 pub(super) struct FollowerLag {
-    /// The snapshot that it received last, and the number of them.
-    snapshot: LogIndex,
-    snapshots: u32,
-    /// When it lacked this number of entries.
-    sample: Option<(LocalTime, u64)>,
+    /// Last index of the snapshot that the follower received last.
+    last_snapshot: LogIndex,
+    /// Number of snapshots that it has received.
+    snapshot_count: u32,
+    /// Its lag at the start of the current [`INTERVAL`].
+    sample: Option<LagSample>,
+}
+
+/// The number of entries that a follower lacked at a time.
+#[derive(Clone, Copy, Debug)]
+struct LagSample {
+    time: LocalTime,
+    lag: u64,
 }
 
 impl FollowerLag {
-    /// Returns true if there is new evidence that the follower falls behind. `snapshot` is the leader's.
-    pub(super) fn is_growing(&mut self, peer: &PeerStatus, snapshot: LogIndex, now: LocalTime) -> bool {
+    /// Records the follower's status, and returns true if it is new evidence that the follower falls behind.
+    /// `snapshot` is the last index of the leader's snapshot.
+    pub(super) fn detect_growth(&mut self, peer: &PeerStatus, snapshot: LogIndex, now: LocalTime) -> bool {
         let sample = self.sample.take();
         match peer.flow {
-            // A second one is usual, if the leader was taking it when the transfer began.
-            ReplicationStatus::Snapshot { received: 1.. } if self.snapshot != snapshot => {
-                self.snapshot = snapshot;
-                self.snapshots += 1;
-                self.snapshots > 2
+            // A second snapshot is normal if the leader was taking it when the transfer began.
+            ReplicationStatus::Snapshot { received: 1.. } if self.last_snapshot != snapshot => {
+                self.last_snapshot = snapshot;
+                self.snapshot_count += 1;
+                self.snapshot_count > 2
             }
             // The leader keeps these entries only for this follower.
             ReplicationStatus::Replicate if peer.matched < snapshot && peer.heard < INTERVAL / 2 => {
-                let (since, lag) = sample.unwrap_or((now, peer.lag));
-                let is_over = now.since(since) >= INTERVAL;
-                self.sample = Some(if is_over { (now, peer.lag) } else { (since, lag) });
-                is_over && peer.lag > lag
+                let current = LagSample {
+                    time: now,
+                    lag: peer.lag,
+                };
+                let start = sample.unwrap_or(current);
+                let is_interval_over = now.since(start.time) >= INTERVAL;
+                self.sample = Some(if is_interval_over { current } else { start });
+                is_interval_over && current.lag > start.lag
             }
             ReplicationStatus::Probe | ReplicationStatus::Replicate | ReplicationStatus::Snapshot { .. } => {
                 false
@@ -53,7 +66,7 @@ mod tests {
 
     /// Each step is the flow, the leader's snapshot and the lag. The steps are ten seconds apart.
     fn verdicts(steps: [(ReplicationStatus, u64, u64); 4]) -> [bool; 4] {
-        let (mut seen, mut now) = (FollowerLag::default(), LocalTime::default());
+        let (mut follower_lag, mut now) = (FollowerLag::default(), LocalTime::default());
         steps.map(|(flow, snapshot, lag)| {
             let peer = PeerStatus {
                 id: NodeId::new(2),
@@ -65,7 +78,7 @@ mod tests {
                 lost_data: None,
             };
             now = now.after(INTERVAL);
-            seen.is_growing(&peer, LogIndex::new(snapshot), now)
+            follower_lag.detect_growth(&peer, LogIndex::new(snapshot), now)
         })
     }
 

@@ -73,8 +73,16 @@ pub(crate) struct ServerMetrics {
     shortages: [(Gauge, Shortage); 3],
     elections: Counter,
     commit_time: Histogram,
-    /// The entry whose commit is measured, and when the leader had it. One at a time is enough.
-    measured: Option<(LogIndex, Instant)>,
+    /// The entry whose commit is measured. One at a time is enough.
+    measured: Option<CommitMeasurement>,
+}
+
+/// A running measurement of the time until an entry is committed.
+#[derive(Clone, Copy)]
+struct CommitMeasurement {
+    index: LogIndex,
+    /// When the leader had the entry.
+    since: Instant,
 }
 
 impl ServerMetrics {
@@ -90,7 +98,8 @@ impl ServerMetrics {
             "raft_shortage",
             "1 if the server lacks memory, disk space or a majority for writes"
         );
-        let shortage = |(name, cause)| {
+
+        let shortage_gauge = |(name, cause)| {
             let gauge = metrics::gauge!("raft_shortage", "server" => server.clone(), "of" => name);
             (gauge, cause)
         };
@@ -100,10 +109,10 @@ impl ServerMetrics {
                 ("disk", Shortage::Disk),
                 ("majority", Shortage::Majority),
             ]
-            .map(shortage),
-            gauges: GAUGES.map(|(name, description, value)| {
+            .map(shortage_gauge),
+            gauges: GAUGES.map(|(name, description, read_value)| {
                 metrics::describe_gauge!(name, description);
-                (metrics::gauge!(name, "server" => server.clone()), value)
+                (metrics::gauge!(name, "server" => server.clone()), read_value)
             }),
             lags: BTreeMap::new(),
             elections: metrics::counter!("raft_elections_total", "server" => server.clone()),
@@ -114,9 +123,9 @@ impl ServerMetrics {
     }
 
     pub(crate) fn update(&mut self, status: &Status, is_new_term: bool) {
-        for (gauge, value) in &self.gauges {
+        for (gauge, read_value) in &self.gauges {
             #[expect(clippy::cast_precision_loss, reason = "exact up to 2^53")]
-            gauge.set(value(status) as f64);
+            gauge.set(read_value(status) as f64);
         }
         if is_new_term && matches!(status.role, RoleName::Candidate | RoleName::Leader) {
             self.elections.increment(1);
@@ -125,19 +134,20 @@ impl ServerMetrics {
         self.measure_commit(status);
     }
 
-    pub(crate) fn note_shortage(&self, shortage: Option<Shortage>) {
+    pub(crate) fn set_shortage(&self, shortage: Option<Shortage>) {
         for (gauge, cause) in &self.shortages {
             gauge.set(u8::from(shortage == Some(*cause)));
         }
     }
 
-    /// Followers that were removed or have another leader have no lag here.
+    /// Updates the lag of each follower. It is 0 for a follower that was removed or has another leader.
     fn update_lags(&mut self, status: &Status) {
         for (follower, gauge) in &self.lags {
             if !status.peers.iter().any(|peer| peer.id == *follower) {
                 gauge.set(0.0);
             }
         }
+
         for peer in &status.peers {
             let gauge = self.lags.entry(peer.id).or_insert_with(|| {
                 let follower = peer.id.number().to_string();
@@ -153,12 +163,18 @@ impl ServerMetrics {
             self.measured = None;
             return;
         }
+
         match self.measured {
-            Some((index, since)) if status.commit >= index => {
+            Some(CommitMeasurement { index, since }) if status.commit >= index => {
                 self.commit_time.record(since.elapsed());
                 self.measured = None;
             }
-            None if status.last > status.commit => self.measured = Some((status.last, Instant::now())),
+            None if status.last > status.commit => {
+                self.measured = Some(CommitMeasurement {
+                    index: status.last,
+                    since: Instant::now(),
+                });
+            }
             Some(_) | None => {}
         }
     }

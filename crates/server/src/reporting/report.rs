@@ -2,6 +2,7 @@
 //!
 //! Both follow from changes of the [`Status`]. Without the feature `metrics`, no metrics are kept.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::error::Error;
 use std::io::ErrorKind;
@@ -15,7 +16,7 @@ use crate::observer::TracingObserver;
 use crate::reporting::lag::FollowerLag;
 #[cfg(feature = "metrics")]
 use crate::reporting::metrics::ServerMetrics;
-use crate::reporting::status::Status;
+use crate::reporting::status::{PeerStatus, Status};
 use crate::reporting::trouble::{StderrWarningLog, StderrWarningTopic};
 use crate::stderr_log;
 
@@ -28,7 +29,7 @@ const TROUBLE_INTERVAL: Duration = Duration::from_secs(60);
 /// Maximum number of link errors that are remembered, so that they are not logged again.
 const MAX_LINK_ERRORS: usize = 16;
 
-/// Trouble with another server that only an operator can end.
+/// A problem that only an operator can solve.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, thiserror::Error)]
 pub(crate) enum OperatorAlert {
     #[error(
@@ -51,6 +52,12 @@ pub(crate) enum OperatorAlert {
     AlarmNotStored(ErrorKind),
 }
 
+#[derive(Clone, Copy)]
+struct LoggedShortage {
+    shortage: Shortage,
+    at: LocalTime,
+}
+
 /// Reports the changes of one server.
 pub(crate) struct StatusChangeReporter {
     term: Term,
@@ -58,16 +65,16 @@ pub(crate) struct StatusChangeReporter {
     /// The last entry of the latest snapshot.
     snapshot: LogIndex,
     /// Followers whose loss of data was reported in this term.
-    damaged: BTreeSet<NodeId>,
+    reported_data_losses: BTreeSet<NodeId>,
     /// The followers that lack committed entries of this term's leader.
     lags: BTreeMap<NodeId, FollowerLag>,
     /// The shortage that was logged last, and when.
-    shortage: Option<(Shortage, LocalTime)>,
+    shortage: Option<LoggedShortage>,
     /// When each alert was logged last.
     alerts: BTreeMap<OperatorAlert, LocalTime>,
     /// The link errors that were logged last, oldest first.
     link_errors: VecDeque<(Instant, LinkError)>,
-    trouble: StderrWarningLog,
+    stderr: StderrWarningLog,
     #[cfg(feature = "metrics")]
     metrics: ServerMetrics,
     sync_time: SyncTimeHistogram,
@@ -79,62 +86,86 @@ impl StatusChangeReporter {
             term: Term::default(),
             leader: None,
             snapshot: LogIndex::GENESIS,
-            damaged: BTreeSet::new(),
+            reported_data_losses: BTreeSet::new(),
             lags: BTreeMap::new(),
             shortage: None,
             alerts: BTreeMap::new(),
             link_errors: VecDeque::new(),
-            trouble: StderrWarningLog::new(node),
+            stderr: StderrWarningLog::new(node),
             #[cfg(feature = "metrics")]
             metrics: ServerMetrics::new(node),
             sync_time: SyncTimeHistogram::of(node),
         }
     }
 
+    /// Reports what has changed since the last status.
     pub(crate) fn update(&mut self, status: &Status, now: LocalTime, log: TracingObserver) {
         #[cfg(feature = "metrics")]
         self.metrics.update(status, status.term > self.term);
         if status.term > self.term {
-            self.damaged.clear();
+            self.reported_data_losses.clear();
             self.lags.clear();
         }
+
         // A new term usually begins without a leader. That is not worth a message.
         let has_leader_changed = status.leader != self.leader || status.term > self.term;
         if has_leader_changed && (status.leader.is_some() || self.leader.is_some()) {
             log.leader_changed(status.leader, status.term);
         }
-        (self.term, self.leader) = (status.term, status.leader);
+        self.term = status.term;
+        self.leader = status.leader;
+
         for peer in &status.peers {
-            if let Some(acknowledged) = peer.lost_data.filter(|_| self.damaged.insert(peer.id)) {
-                log.data_lost(peer.id, acknowledged);
-                self.trouble.print_once(
-                    StderrWarningTopic::DataLost(peer.id),
-                    format_args!(
-                        "{} has lost data that it had acknowledged. Remove it, and add a new server",
-                        peer.id
-                    ),
-                );
-            }
-            if peer.matched >= status.commit {
-                self.lags.remove(&peer.id);
-            } else if self
-                .lags
-                .entry(peer.id)
-                .or_default()
-                .is_growing(peer, status.snapshot, now)
-            {
-                log.follower_behind(peer.id, peer.lag);
-                self.trouble.print_once(
-                    StderrWarningTopic::FollowerBehind(peer.id),
-                    format_args!(
-                        "{} can't catch up. Check its link, its disk and its state machine",
-                        peer.id
-                    ),
-                );
-            }
+            self.report_data_loss(peer, log);
+            self.report_growing_lag(peer, status, now, log);
         }
         self.snapshot = status.snapshot;
         self.report_lost_contact(status, now);
+    }
+
+    /// Reports a follower that has lost data, once per term.
+    fn report_data_loss(&mut self, peer: &PeerStatus, log: TracingObserver) {
+        let Some(acknowledged) = peer.lost_data else {
+            return;
+        };
+        let is_new = self.reported_data_losses.insert(peer.id);
+        if is_new {
+            log.data_lost(peer.id, acknowledged);
+            self.stderr.print_once(
+                StderrWarningTopic::DataLost(peer.id),
+                format_args!(
+                    "{} has lost data that it had acknowledged. Remove it, and add a new server",
+                    peer.id
+                ),
+            );
+        }
+    }
+
+    /// Reports a follower that can't catch up.
+    fn report_growing_lag(
+        &mut self,
+        peer: &PeerStatus,
+        status: &Status,
+        now: LocalTime,
+        log: TracingObserver,
+    ) {
+        if peer.matched >= status.commit {
+            self.lags.remove(&peer.id);
+            return;
+        }
+
+        let lag = self.lags.entry(peer.id).or_default();
+        let is_growing = lag.detect_growth(peer, status.snapshot, now);
+        if is_growing {
+            log.follower_behind(peer.id, peer.lag);
+            self.stderr.print_once(
+                StderrWarningTopic::FollowerBehind(peer.id),
+                format_args!(
+                    "{} can't catch up. Check its link, its disk and its state machine",
+                    peer.id
+                ),
+            );
+        }
     }
 
     /// Prints a lasting lack of a leader, and the members that stay unreachable.
@@ -143,7 +174,7 @@ impl StatusChangeReporter {
         let members = &status.configuration;
         let needs_leader =
             status.leader.is_none() && (members.voters.is_empty() || members.is_member(status.id));
-        self.trouble.forget_ended(|topic| match topic {
+        self.stderr.forget_ended(|topic| match topic {
             StderrWarningTopic::NoLeader => !needs_leader,
             StderrWarningTopic::Unreachable(peer) => !status.unreachable.contains_key(&peer),
             _ => false,
@@ -151,12 +182,12 @@ impl StatusChangeReporter {
 
         if needs_leader {
             let message = "knows no leader. Check that a majority of the voters run and reach each other";
-            self.trouble
+            self.stderr
                 .print_if_lasting(StderrWarningTopic::NoLeader, now, message);
         }
         for (&peer, reason) in &status.unreachable {
             if members.is_member(peer) {
-                self.trouble.print_if_lasting(
+                self.stderr.print_if_lasting(
                     StderrWarningTopic::Unreachable(peer),
                     now,
                     format_args!("can't send to {peer}: {reason}. Start that server, or replace it"),
@@ -167,54 +198,61 @@ impl StatusChangeReporter {
 
     pub(crate) fn snapshot_failed(&mut self, reason: &str, log: TracingObserver) {
         log.snapshot_failed(reason);
-        self.trouble.print_once(
+        self.stderr.print_once(
             StderrWarningTopic::SnapshotFailure(self.snapshot),
             format_args!("a snapshot has failed, and the log grows until one succeeds: {reason}"),
         );
     }
 
+    /// Reports the current shortage, or that there is none.
     pub(crate) fn note_shortage(&mut self, shortage: Option<Shortage>, now: LocalTime, log: TracingObserver) {
         #[cfg(feature = "metrics")]
-        self.metrics.note_shortage(shortage);
+        self.metrics.set_shortage(shortage);
 
         match shortage {
             Some(shortage @ Shortage::Disk) => {
-                self.trouble.print_once(StderrWarningTopic::FullDisk, shortage);
+                self.stderr.print_once(StderrWarningTopic::FullDisk, shortage);
             }
             Some(shortage @ (Shortage::Memory | Shortage::Majority)) => {
-                self.trouble
+                self.stderr
                     .print_if_lasting(StderrWarningTopic::NoRoom, now, shortage);
             }
             None => self
-                .trouble
+                .stderr
                 .forget_ended(|topic| topic == StderrWarningTopic::NoRoom),
         }
 
-        let Some(shortage) = shortage else {
-            // Under load, memory is short for moments. These must not fill the log.
-            let is_over = |(last, at): &mut (Shortage, LocalTime)| {
-                *last != Shortage::Memory || now.since(*at) >= TROUBLE_INTERVAL
-            };
-            if self.shortage.take_if(is_over).is_some() {
+        self.log_shortage(shortage, now, log);
+    }
+
+    /// Logs the beginning and the end of a shortage, and repeats a lasting one every [`TROUBLE_INTERVAL`].
+    fn log_shortage(&mut self, shortage: Option<Shortage>, now: LocalTime, log: TracingObserver) {
+        let is_recent = |logged: LoggedShortage| now.since(logged.at) < TROUBLE_INTERVAL;
+        match (shortage, self.shortage) {
+            (None, None) => {}
+            // Under load, memory is short for moments. Their ends must not fill the log.
+            (None, Some(logged)) if logged.shortage == Shortage::Memory && is_recent(logged) => {}
+            (None, Some(_)) => {
+                self.shortage = None;
                 log.shortage(None);
             }
-            return;
-        };
-        let is_told = |(last, at)| last == shortage && now.since(at) < TROUBLE_INTERVAL;
-        if !self.shortage.is_some_and(is_told) {
-            self.shortage = Some((shortage, now));
-            log.shortage(Some(shortage));
+            (Some(shortage), Some(logged)) if logged.shortage == shortage && is_recent(logged) => {}
+            (Some(shortage), _) => {
+                self.shortage = Some(LoggedShortage { shortage, at: now });
+                log.shortage(Some(shortage));
+            }
         }
     }
 
+    /// Reports an alert. The same alert is logged only once in [`TROUBLE_INTERVAL`].
     pub(crate) fn alert(&mut self, alert: OperatorAlert, now: LocalTime, log: TracingObserver) {
-        self.trouble.print_once(StderrWarningTopic::Alert(alert), alert);
+        self.stderr.print_once(StderrWarningTopic::Alert(alert), alert);
         self.alerts
             .retain(|_, logged| now.since(*logged) < TROUBLE_INTERVAL);
-        self.alerts.entry(alert).or_insert_with(|| {
+        if let Entry::Vacant(entry) = self.alerts.entry(alert) {
             log.alert(alert);
-            now
-        });
+            entry.insert(now);
+        }
     }
 
     /// Reports why a link was closed. The sender tries again several times per second, so the same
@@ -226,11 +264,13 @@ impl StatusChangeReporter {
         if self.link_errors.iter().any(|(_, logged)| *logged == error) {
             return;
         }
+
         log.link_closed(&error);
-        self.trouble.print_once(
+        self.stderr.print_once(
             StderrWarningTopic::RefusedLink,
             format_args!("closed a link from another server: {}", error.error),
         );
+
         if self.link_errors.len() == MAX_LINK_ERRORS {
             self.link_errors.pop_front();
         }
@@ -242,7 +282,7 @@ impl StatusChangeReporter {
     }
 }
 
-/// Reports that the server `node` has stopped, by itself if there is a `failure`.
+/// Reports that the server `node` has stopped. `failure` is the reason if it stopped by itself.
 pub(crate) fn report_end(node: NodeId, failure: Option<&impl Error>, log: TracingObserver) {
     let reason = failure.map(ToString::to_string);
     log.server_ended(reason.as_deref());

@@ -47,7 +47,7 @@ pub struct Status {
     /// The last of these errors. It shows servers of another cluster or version, and damaged
     /// connections.
     pub last_link_error: Option<LinkError>,
-    /// The servers that it can't send to, with the reasons. Not every transport reports this.
+    /// The servers that this server can't send to, with the reasons. Not every transport reports this.
     pub unreachable: BTreeMap<NodeId, String>,
 }
 
@@ -55,14 +55,14 @@ pub struct Status {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Health {
-    /// The number by which the servers of this founding know each other. It can change until the
-    /// first entry is committed.
+    /// ID by which the servers of this cluster recognise each other. It can change until the first
+    /// entry is committed.
     pub cluster: ClusterId,
     /// Number of open client sessions.
     pub sessions: usize,
     /// Number of snapshots that could not be taken, read or written since the start.
     pub snapshot_failures: u64,
-    /// The reason for the last of them.
+    /// The reason for the last snapshot failure.
     pub last_snapshot_failure: Option<Arc<str>>,
     /// The reason why the server can't take writes, now or soon.
     pub shortage: Option<Shortage>,
@@ -113,13 +113,15 @@ impl Status {
         links: &IncomingLinks,
         now: LocalTime,
     ) -> Self {
-        let (id, state) = (node.settings().raft.id, node.state());
+        let id = node.settings().raft.id;
+        let state = node.state();
         let log = &state.persistent.log;
         let last = log.last_index();
         let (leader, peers) = match &state.role {
             Role::Leader(leader) => {
                 let peers = leader.peers.iter();
-                let peers = peers.map(|(&peer, progress)| PeerStatus::of(peer, progress, last, now));
+                let peers =
+                    peers.map(|(&peer, progress)| PeerStatus::from_progress(peer, progress, last, now));
                 (Some(id), peers.collect())
             }
             Role::Follower(_) | Role::PreCandidate(_) | Role::Candidate(_) => {
@@ -149,7 +151,7 @@ impl Status {
 }
 
 impl PeerStatus {
-    fn of(id: NodeId, progress: &Progress, last: LogIndex, now: LocalTime) -> Self {
+    fn from_progress(id: NodeId, progress: &Progress, last_index: LogIndex, now: LocalTime) -> Self {
         let (flow, in_flight) = match &progress.flow {
             ReplicationState::Probe(_) => (ReplicationStatus::Probe, 0),
             ReplicationState::Replicate { in_flight } => {
@@ -164,7 +166,7 @@ impl PeerStatus {
         Self {
             id,
             matched: progress.matched,
-            lag: last.since(progress.matched),
+            lag: last_index.since(progress.matched),
             in_flight,
             flow,
             heard: now.since(progress.heard),

@@ -1,4 +1,4 @@
-//! Chooses the trouble that a server prints if the application has no subscriber of `tracing`.
+//! The warnings that a server prints to standard error if the application has no `tracing` subscriber.
 //!
 //! Each topic is printed once. Trouble that is usual for a moment, such as a peer
 //! that restarts, is printed only if it lasts.
@@ -13,8 +13,9 @@ use crate::reporting::report::OperatorAlert;
 use crate::stderr_log;
 
 /// Trouble that can end by itself is printed after this time.
-const LASTING: Duration = Duration::from_secs(30);
+const LASTING_THRESHOLD: Duration = Duration::from_secs(30);
 
+/// The subject of a warning. Each topic is printed at most once.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum StderrWarningTopic {
     Alert(OperatorAlert),
@@ -33,8 +34,8 @@ pub(super) enum StderrWarningTopic {
 pub(super) struct StderrWarningLog {
     node: NodeId,
     printed: BTreeSet<StderrWarningTopic>,
-    /// When each trouble began that has not ended yet.
-    beginnings: BTreeMap<StderrWarningTopic, LocalTime>,
+    /// When each ongoing problem began.
+    ongoing_since: BTreeMap<StderrWarningTopic, LocalTime>,
 }
 
 impl StderrWarningLog {
@@ -42,7 +43,7 @@ impl StderrWarningLog {
         Self {
             node,
             printed: BTreeSet::new(),
-            beginnings: BTreeMap::new(),
+            ongoing_since: BTreeMap::new(),
         }
     }
 
@@ -52,22 +53,22 @@ impl StderrWarningLog {
         }
     }
 
-    /// Records that the trouble is there `now`, and prints it once it has lasted.
+    /// Records that a problem exists `now`. Prints it once it has lasted for [`LASTING_THRESHOLD`].
     pub(super) fn print_if_lasting(
         &mut self,
         topic: StderrWarningTopic,
         now: LocalTime,
         message: impl Display,
     ) {
-        let beginning = *self.beginnings.entry(topic).or_insert(now);
-        if now.since(beginning) >= LASTING {
+        let since = *self.ongoing_since.entry(topic).or_insert(now);
+        if now.since(since) >= LASTING_THRESHOLD {
             self.print_once(topic, message);
         }
     }
 
-    /// Forgets when the trouble began for which `has_ended` returns true.
+    /// Forgets the start of each problem that has ended. If it returns, its time counts from zero.
     pub(super) fn forget_ended(&mut self, has_ended: impl Fn(StderrWarningTopic) -> bool) {
-        self.beginnings.retain(|topic, _| !has_ended(*topic));
+        self.ongoing_since.retain(|topic, _| !has_ended(*topic));
     }
 }
 
@@ -87,7 +88,7 @@ mod tests {
 
         log.forget_ended(|topic| topic == StderrWarningTopic::NoLeader);
         for topic in topics {
-            log.print_if_lasting(topic, start.after(LASTING), "a test of this message");
+            log.print_if_lasting(topic, start.after(LASTING_THRESHOLD), "a test of this message");
         }
         assert_eq!(log.printed, BTreeSet::from([StderrWarningTopic::NoRoom]));
     }
