@@ -88,13 +88,13 @@ impl<M: Inspect + Default> ServerHosts<M> {
 
     /// Moves running nodes to another host.
     pub(super) fn move_to(&mut self, kind: HostKind, running: &[NodeId]) {
-        let mut there = kind.build();
+        let mut new_host = kind.build();
         for &id in running {
             if !self.is_program(id) {
-                there.start(id, self.nodes.remove(id));
+                new_host.start(id, self.nodes.remove(id));
             }
         }
-        self.nodes = there;
+        self.nodes = new_host;
     }
 }
 

@@ -31,6 +31,7 @@ pub(super) type LinkId = (NodeId, NodeId);
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct SimulatedNetwork {
     pub(super) links: BTreeMap<LinkId, Link>,
+    /// Groups of the partition. Empty if the network is not partitioned.
     pub(super) partition: Vec<BTreeSet<NodeId>>,
     pub(super) in_flight: InFlightMessages,
     pub(super) next_message: u64,
@@ -78,85 +79,101 @@ impl MessageInFlight {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct MessageSendOutcome {
     pub(super) id: MessageId,
+    /// Time of arrival, or the reason why the message is lost.
     pub(super) fate: Result<VirtualTime, Loss>,
 }
 
 impl SimulatedNetwork {
     /// Returns the links that have their own settings.
-    pub(super) fn own_settings(&self) -> BTreeMap<LinkId, LinkSettings> {
-        let own = self.links.iter();
-        own.filter_map(|(&id, link)| Some((id, link.settings?))).collect()
+    pub(super) fn custom_link_settings(&self) -> BTreeMap<LinkId, LinkSettings> {
+        let links = self.links.iter();
+        links
+            .filter_map(|(&id, link)| Some((id, link.settings?)))
+            .collect()
     }
 
     /// Separates a new node from all others if the network is partitioned.
-    pub(super) fn isolate(&mut self, id: NodeId) {
+    pub(super) fn isolate_if_partitioned(&mut self, id: NodeId) {
         if !self.partition.is_empty() {
             self.partition.push(BTreeSet::from([id]));
         }
     }
 
-    /// Sends a message. `reach` states whether the receiver can be reached at the address. Returns
+    /// Sends a message. `reachability` states whether the receiver can be reached at the address. Returns
     /// the outcome, and that of the duplicate if the message was duplicated.
     pub(super) fn post(
         &mut self,
         now: VirtualTime,
         outbound: &Outbound<Envelope>,
         random: RandomSource,
-        default: LinkSettings,
-        reach: Result<(), Loss>,
+        default_settings: LinkSettings,
+        reachability: Result<(), Loss>,
     ) -> (MessageSendOutcome, Option<MessageSendOutcome>) {
-        self.send(now, outbound.get(), random, default, reach)
+        self.send(now, outbound.get(), random, default_settings, reachability)
     }
 
-    /// Sends a message without proof that it may leave. Only the world knows when a program's
-    /// writes are durable.
+    /// Like [`post`](Self::post), but without the `Outbound` proof that the message may leave. Programs need
+    /// this, because only the world knows when their writes are durable.
     pub(super) fn send(
         &mut self,
         now: VirtualTime,
         envelope: &Envelope,
         random: RandomSource,
-        default: LinkSettings,
-        reach: Result<(), Loss>,
+        default_settings: LinkSettings,
+        reachability: Result<(), Loss>,
     ) -> (MessageSendOutcome, Option<MessageSendOutcome>) {
-        let id = (envelope.from, envelope.to);
-        let crosses_partition = self.crosses_partition(id);
-        let link = self.links.entry(id).or_default();
+        let link_id = (envelope.from, envelope.to);
+        let crosses_partition = self.crosses_partition(link_id);
+        let link = self.links.entry(link_id).or_default();
         let is_blocked = link.is_cut || crosses_partition;
-        let settings = link.settings.unwrap_or(default);
+        let settings = link.settings.unwrap_or(default_settings);
+
+        // All random values are keyed by link, kind and ordinal, so other traffic does not change them.
         let kind = envelope.message.kind();
         let ordinal = link.sent.entry(kind).or_default();
         *ordinal += 1;
-        let key = [id.0.number(), id.1.number(), kind as u64, *ordinal];
+        let key = [
+            envelope.from.number(),
+            envelope.to.number(),
+            kind as u64,
+            *ordinal,
+        ];
+
         let mut due = now.after(random.duration(RandomPurpose::Latency, &key, settings.latency));
-        let is_late = random.happens(RandomPurpose::Straggling, &key, settings.straggling_ppm);
-        let is_held_up = is_late || random.happens(RandomPurpose::Reordering, &key, settings.reordering_ppm);
-        if is_late {
-            due = due.after(straggle(random, &key, settings.latency));
-        } else if is_held_up {
+        let is_straggling = random.happens(RandomPurpose::Straggling, &key, settings.straggling_ppm);
+        let is_delayed =
+            is_straggling || random.happens(RandomPurpose::Reordering, &key, settings.reordering_ppm);
+        if is_straggling {
+            due = due.after(straggling_delay(random, &key, settings.latency));
+        } else if is_delayed {
             // Adds a delay of twice a random latency, so that later messages overtake this one.
             due = due.after(random.duration(RandomPurpose::HoldUp, &key, settings.latency) * 2);
         } else {
             due = due.max(link.last_due);
         }
+
         let is_lost = random.happens(RandomPurpose::Loss, &key, settings.loss_ppm);
-        let is_doubled = random.happens(RandomPurpose::Duplication, &key, settings.duplication_ppm);
-        let fate = match (reach, is_blocked, is_lost) {
+        let is_duplicated = random.happens(RandomPurpose::Duplication, &key, settings.duplication_ppm);
+        let fate = match (reachability, is_blocked, is_lost) {
             (Err(loss), ..) => Err(loss),
             (Ok(()), true, _) => Err(Loss::Cut),
             (Ok(()), false, true) => Err(Loss::Chance),
             (Ok(()), false, false) => Ok(due),
         };
-        if fate.is_ok() && !is_held_up {
+        // Later messages wait neither for a lost message nor for a delayed one.
+        if fate.is_ok() && !is_delayed {
             link.last_due = link.last_due.max(due);
         }
-        let posted = self.add_in_flight(now, envelope, fate);
-        let copy = (is_doubled && !is_blocked && reach.is_ok()).then(|| {
-            let takes = random.duration(RandomPurpose::CopyLatency, &key, settings.latency) * 2;
-            self.add_in_flight(now, envelope, Ok(now.after(takes)))
+
+        let outcome = self.add_in_flight(now, envelope, fate);
+        let duplicate = (is_duplicated && !is_blocked && reachability.is_ok()).then(|| {
+            let latency = random.duration(RandomPurpose::CopyLatency, &key, settings.latency) * 2;
+            self.add_in_flight(now, envelope, Ok(now.after(latency)))
         });
-        (posted, copy)
+        (outcome, duplicate)
     }
 
+    /// Gives a message its number, and puts it in flight unless it is lost.
     fn add_in_flight(
         &mut self,
         now: VirtualTime,
@@ -184,7 +201,7 @@ impl SimulatedNetwork {
 
     /// Duplicates a message in flight and returns the number of the copy. The copy is not scheduled
     /// yet.
-    pub(super) fn copy(&mut self, message: &MessageInFlight) -> MessageId {
+    pub(super) fn duplicate(&mut self, message: &MessageInFlight) -> MessageId {
         let id = MessageId(self.next_message);
         self.next_message += 1;
         let copy = MessageInFlight {
@@ -195,9 +212,9 @@ impl SimulatedNetwork {
         id
     }
 
-    /// Adds a message of a log. `arrives` is its time of arrival and its position among the events of
-    /// that time. Without it, the message only gets a number.
-    pub(super) fn insert(
+    /// Adds a message of a replayed log. `due` is its time of arrival, and `order` its position among the
+    /// events of that time. A message that never arrives only gets a number.
+    pub(super) fn add_recorded(
         &mut self,
         sent: VirtualTime,
         envelope: &Envelope,
@@ -234,7 +251,7 @@ impl SimulatedNetwork {
 
     /// Returns the links between these nodes that are cut or cross the partition.
     pub(super) fn blocked_links(&self, ids: &[NodeId]) -> BTreeSet<LinkId> {
-        // Each check of a condition asks for them, and usually there are none.
+        // Fast path: each check of a condition calls this, and usually no link is blocked.
         if self.partition.is_empty() && !self.links.values().any(|link| link.is_cut) {
             return BTreeSet::new();
         }
@@ -282,19 +299,22 @@ impl SimulatedNetwork {
         &mut self,
         is_dropped: impl Fn(&Self, &MessageInFlight) -> bool,
     ) -> Vec<(MessageId, MessageInFlight)> {
-        let blocked: Vec<MessageId> = self
+        let dropped: Vec<MessageId> = self
             .in_flight
             .iter()
             .filter(|(_, message)| is_dropped(self, message))
             .map(|(id, _)| id)
             .collect();
-        for &id in &blocked {
+
+        // Reset the links' last arrival times, so that later messages don't wait for the dropped ones.
+        for &id in &dropped {
             let link = self.in_flight.get(id).map(MessageInFlight::link);
             if let Some(link) = link.and_then(|link| self.links.get_mut(&link)) {
                 link.last_due = VirtualTime::default();
             }
         }
-        blocked
+
+        dropped
             .into_iter()
             .filter_map(|id| Some((id, self.in_flight.remove(id)?)))
             .collect()
@@ -303,11 +323,11 @@ impl SimulatedNetwork {
 
 /// Returns the delay of a straggling message: a power of two times the maximum latency, and up to
 /// twice that.
-fn straggle(random: RandomSource, key: &[u64], latency: Span) -> Duration {
+fn straggling_delay(random: RandomSource, key: &[u64], latency: Span) -> Duration {
     let power =
         u32::try_from(random.word(RandomPurpose::Straggle, key) % STRAGGLING_POWERS).unwrap_or_default();
-    let least = latency.max().saturating_mul(1 << power).min(LONGEST_STRAGGLE / 2);
-    let span = Span::new(least, least * 2).unwrap_or(latency);
+    let shortest = latency.max().saturating_mul(1 << power).min(LONGEST_STRAGGLE / 2);
+    let span = Span::new(shortest, shortest * 2).unwrap_or(latency);
     random.duration(RandomPurpose::HoldUp, key, span)
 }
 

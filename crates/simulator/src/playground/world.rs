@@ -71,11 +71,14 @@ use crate::explain::faults::FaultKind;
 /// A simulated cluster with its own time, network and disks.
 pub struct World<M> {
     now: VirtualTime,
+    /// Number of events executed at the time `now`.
     carried_out: u32,
     random: RandomSource,
     settings: Settings,
+    /// The founding configuration.
     configuration: Configuration,
     queue: EventQueue,
+    /// Order of the next event to be scheduled. It breaks ties between events of the same time.
     next_order: u64,
     next_proposal: ProposalId,
     clients: Clients,
@@ -88,18 +91,21 @@ pub struct World<M> {
     network: SimulatedNetwork,
     host: ServerHosts<M>,
     /// Kind of the current host.
-    runs_on: HostKind,
+    host_kind: HostKind,
     checks: SafetyChecks,
     reference_machine: ReferenceMachine<M>,
     /// History of client requests, if it is recorded.
     calls: Option<Calls>,
-    /// Only the fuzzer has one.
+    /// Checks each answer to a client. Only the fuzzer turns it on.
     audit: Option<audit::ClientAnswerAudit>,
     trace: TraceBuffer,
+    /// Number of messages delivered so far.
     delivered: u64,
+    /// True if a violation has stopped time.
     is_halted: bool,
     /// Memory of the last step, reused for the next one.
     reused_step: Option<Box<StepEffects>>,
+    /// Problems with the mirror files that the caller has not drained yet.
     mirror_errors: Vec<String>,
     /// Folder with the files that mirror the nodes' disks.
     data_dir: Option<super::data_dir::DataDir>,
@@ -109,15 +115,15 @@ pub struct World<M> {
     replay: Option<RecordingReplay>,
 }
 
-/// Returns the ID of each request among the records that are not drained yet, by its ordinal.
+/// Returns the ordinal and the request ID of each client request among the records that are not drained yet.
 pub fn request_ids<M>(world: &World<M>) -> Vec<(u64, ProposalId)> {
     world.trace.requests().to_vec()
 }
 
 /// Returns the servers whose disks have their own settings.
 pub fn own_disks<M>(world: &World<M>) -> BTreeMap<NodeId, DiskSettings> {
-    let own = |id| Some((id, world.nodes[&id].disk?));
-    world.nodes.keys().copied().filter_map(own).collect()
+    let disk_override = |id| Some((id, world.nodes[&id].disk_settings?));
+    world.nodes.keys().copied().filter_map(disk_override).collect()
 }
 
 /// Returns the state machine that a world was created with.
@@ -125,18 +131,20 @@ pub fn played_in<M>(world: &World<M>) -> &'static MachineVtable {
     world.machine_vtable
 }
 
-/// Gives a narrator the state machine of a world, and keeps it from telling what the world does not know: a
-/// log does not say when its servers save.
+/// Configures a narrator with the world's state machine, settings and current faults.
+///
+/// If the world replays a log, the narrator does not describe disk writes, because a log does not say when
+/// its servers save.
 pub fn narrator_for<M>(world: &World<M>, narrator: super::Narrator) -> super::Narrator {
-    let disks = own_disks(world)
+    let disk_faults = own_disks(world)
         .into_iter()
         .map(|(id, disk)| FaultKind::DiskLatency(Some(id), disk.latency));
-    let cut = world.network.links.iter().filter(|(_, link)| link.is_cut);
-    let cuts = cut.map(|(&(from, to), _)| FaultKind::Cut(from, to));
+    let cut_links = world.network.links.iter().filter(|(_, link)| link.is_cut);
+    let link_faults = cut_links.map(|(&(from, to), _)| FaultKind::Cut(from, to));
 
     narrator
         .playing(world.machine_vtable)
-        .knowing_settings(&world.settings, disks.chain(cuts))
+        .knowing_settings(&world.settings, disk_faults.chain(link_faults))
         .knowing_disks(world.replay.is_none())
 }
 
@@ -145,7 +153,7 @@ pub fn earlier_and_latest_violations<M>(world: &World<M>) -> (&[Violation], &[Vi
     world.checks.earlier_and_latest()
 }
 
-/// Returns the mistake of the state machine that has stopped time.
+/// Returns the state machine's mistake behind the violation that has stopped time, if there is one.
 pub fn finding_in<M: Inspect + Default>(world: &mut World<M>) -> Option<Arc<StateMachineFinding>> {
     let violation = world.violation()?.clone();
 
@@ -155,7 +163,7 @@ pub fn finding_in<M: Inspect + Default>(world: &mut World<M>) -> Option<Arc<Stat
     world.checks.finding_of(&violation, find_again)
 }
 
-/// Returns what the last entry of a node has changed in its state.
+/// Returns how the last entry that `node` applied has changed its state machine.
 pub fn last_change_in<M: Inspect + Default>(
     world: &mut World<M>,
     node: &NodeView,
@@ -178,9 +186,11 @@ enum ScheduledEvent {
     Sync(NodeId, WriteSequence),
     Gossip(NodeId),
     Snapshot(NodeId, LogIndex),
+    /// The deadline of a client request that waits at this node.
     EndWaits(NodeId),
+    /// The next request of the workload.
     Client,
-    /// The next step of a log.
+    /// The next step of a replayed log.
     Recorded,
 }
 
@@ -194,7 +204,7 @@ enum FrozenNodeEvent {
     Proposal(ProposalId, Bytes),
 }
 
-/// The world's state of a node.
+/// Everything that the world tracks about a server outside the server's own memory.
 struct SimulatedServerState {
     settings: NodeSettings,
     condition: Condition,
@@ -206,31 +216,43 @@ struct SimulatedServerState {
     timer: Option<RunningTimer>,
     /// A second timer. Only programs let both kinds run at the same time.
     other_timer: Option<RunningTimer>,
+    /// Pending syncs, with the queue slots of their completions.
     syncs: BTreeMap<WriteSequence, EventQueueSlot>,
-    /// Last entry of the snapshot that the node is taking, and the position of its completion. The
-    /// position is `None` if the snapshot is complete but the node is frozen.
-    taking: Option<(LogIndex, Option<EventQueueSlot>)>,
+    pending_snapshot: Option<PendingSnapshot>,
     /// Number of election timers that expired in this term. It is part of the key of the next
     /// random timeout.
-    attempt: u64,
+    election_attempts: u64,
     /// Number of address changes.
     moves: u64,
     /// Current address.
     address: Address,
     /// The next round of gossip, if gossip is on.
-    gossip: Option<EventQueueSlot>,
+    next_gossip: Option<EventQueueSlot>,
     /// Number of rounds of gossip: the ordinal in the keys of random values.
-    gossips: u64,
+    gossip_rounds: u64,
     /// Deadline of the first waiting client request, or `None` if none waits.
-    waits_due: Option<EventQueueSlot>,
+    wait_deadline: Option<EventQueueSlot>,
     /// Number of syncs: the ordinal in the keys of random values.
     syncs_begun: u64,
+    /// Time at which the latest sync completes. The next one must not complete earlier.
     last_sync_due: VirtualTime,
-    disk: Option<DiskSettings>,
+    /// `None` means the disk settings of the world.
+    disk_settings: Option<DiskSettings>,
+    /// Events that wait for the frozen node to be thawed.
     backlog: VecDeque<FrozenNodeEvent>,
+    /// Reason why the node stopped, if it failed by itself.
     failure: Option<String>,
     /// Cached view of the stopped node, because reading its disk is slow.
     stopped_view: Option<NodeView>,
+}
+
+/// A snapshot that a node is taking.
+#[derive(Clone, Copy)]
+struct PendingSnapshot {
+    /// Last entry that the snapshot covers.
+    index: LogIndex,
+    /// Queue slot of its completion. `None` if the snapshot is complete, but the node is frozen.
+    slot: Option<EventQueueSlot>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -275,7 +297,8 @@ impl<M: Inspect + Default> World<M> {
         let Some((slot, event)) = self.queue.pop_first() else {
             return false;
         };
-        self.move_to(slot.at);
+
+        self.advance_time_to(slot.at);
         self.carried_out += 1;
         self.execute(event);
         true
@@ -291,7 +314,7 @@ impl<M: Inspect + Default> World<M> {
             }
         }
         if !self.is_halted {
-            self.move_to(time);
+            self.advance_time_to(time);
         }
     }
 
@@ -306,7 +329,7 @@ impl<M: Inspect + Default> World<M> {
             }
         }
         if !self.is_halted {
-            self.move_to(time);
+            self.advance_time_to(time);
         }
     }
 
@@ -323,7 +346,11 @@ impl<M: Inspect + Default> World<M> {
 
     /// Returns the violation that stopped time, if time is stopped.
     pub fn violation(&self) -> Option<&Violation> {
-        self.violations().last().filter(|_| self.is_halted)
+        if self.is_halted {
+            self.violations().last()
+        } else {
+            None
+        }
     }
 
     /// Returns the first steps of programs that break a rule of Figure 2.
@@ -367,7 +394,7 @@ impl<M: Inspect + Default> World<M> {
     /// the trace.
     pub fn drain_complaints(&mut self) -> Vec<String> {
         if !self.mirror_errors.is_empty() {
-            self.mend_files();
+            self.repair_mirrors();
         }
         std::mem::take(&mut self.mirror_errors)
     }
@@ -390,7 +417,7 @@ impl<M: Inspect + Default> World<M> {
     /// Makes the files that mirror the nodes' disks durable.
     #[inline(never)]
     pub fn sync_mirrors(&mut self) {
-        self.mend_files();
+        self.repair_mirrors();
 
         let running: Vec<NodeId> = self.running().collect();
         for id in running {
@@ -398,6 +425,7 @@ impl<M: Inspect + Default> World<M> {
                 self.mirror_errors.push(mirror_error);
             }
         }
+
         for server in self.nodes.values_mut() {
             let mirror = server
                 .stopped
@@ -410,27 +438,29 @@ impl<M: Inspect + Default> World<M> {
 
     /// Returns the kind of host that runs the nodes.
     pub fn host(&self) -> HostKind {
-        self.runs_on
+        self.host_kind
     }
 
     /// Moves all nodes to another host. The events and their hash stay the same.
     #[inline(never)]
-    pub fn run_on(&mut self, host: HostKind) {
-        if host == self.runs_on {
+    pub fn run_on(&mut self, kind: HostKind) {
+        if kind == self.host_kind {
             return;
         }
         let running: Vec<NodeId> = self.running().collect();
-        self.host.move_to(host, &running);
-        self.runs_on = host;
+        self.host.move_to(kind, &running);
+        self.host_kind = kind;
     }
 
-    fn move_to(&mut self, time: VirtualTime) {
+    /// Advances the virtual time. Time never goes back, and it stands still in manual mode.
+    fn advance_time_to(&mut self, time: VirtualTime) {
         if time > self.now && !self.is_manual() {
             self.now = time;
             self.carried_out = 0;
         }
     }
 
+    /// Returns the nodes that are up or frozen.
     fn running(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.nodes
             .iter()
@@ -444,8 +474,8 @@ impl<M: Inspect + Default> World<M> {
             .expect("callers check that the node exists")
     }
 
-    fn record(&mut self, what: TraceEvent) {
-        self.trace.record(self.now, what);
+    fn record(&mut self, event: TraceEvent) {
+        self.trace.record(self.now, event);
     }
 
     fn schedule(&mut self, at: VirtualTime, event: ScheduledEvent) -> EventQueueSlot {
@@ -465,13 +495,16 @@ impl<M: Inspect + Default> World<M> {
             .in_flight
             .get_mut(id)
             .expect("only messages in flight are scheduled");
-        (message.due, message.order) = (due, Some(slot.order));
+        message.due = due;
+        message.order = Some(slot.order);
     }
 
+    /// Stops time if the checks have found new violations, and records them in the trace.
     fn halt_on_violation(&mut self) {
         for violation in self.checks.take_new_violations() {
             self.is_halted = true;
-            let (property, detail) = (violation.property.name().to_owned(), violation.to_string());
+            let property = violation.property.name().to_owned();
+            let detail = violation.to_string();
             self.trace
                 .record_observation(self.now, TraceEvent::Violated { property, detail });
         }

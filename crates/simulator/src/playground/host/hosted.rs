@@ -28,7 +28,7 @@ use crate::playground::settings::DiskFault;
 
 /// A request to a node's host.
 pub(in crate::playground) enum HostRequest {
-    /// Executes an input. The node writes the effects to `Stepped`, whose memory is reused.
+    /// Executes an input. The node fills the empty effects, whose memory is reused, and returns them.
     Step(LocalTime, HostInput, Box<StepEffects>),
     /// Returns the node's state for the screen.
     Inspect,
@@ -78,7 +78,7 @@ pub(in crate::playground) enum HostInput {
     FinishSnapshot,
 }
 
-/// Response to a [`Request`].
+/// Response to a [`HostRequest`].
 pub(in crate::playground) enum HostResponse {
     /// Effects of an input.
     Stepped(Box<StepEffects>),
@@ -107,9 +107,11 @@ pub(in crate::playground) struct StepEffects {
     pub(in crate::playground) heartbeat: Option<TimerChange>,
     pub(in crate::playground) commit: Option<LogIndex>,
     pub(in crate::playground) applied: Vec<Applied>,
+    /// Last entry of the snapshot that the node is taking.
     pub(in crate::playground) taking: Option<LogIndex>,
     pub(in crate::playground) snapshot_failure: Option<String>,
     pub(in crate::playground) answers: Vec<(ProposalId, ClientAnswer)>,
+    /// Deadline of the first waiting client request.
     pub(in crate::playground) waits_due: Option<LocalTime>,
     pub(in crate::playground) term: Term,
     pub(in crate::playground) role: RoleName,
@@ -120,6 +122,7 @@ pub(in crate::playground) struct StepEffects {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::playground) struct NodeDump {
     pub(in crate::playground) memory: NodeImage,
+    /// The node's table of addresses.
     pub(in crate::playground) routes: Routes,
     pub(in crate::playground) syncs: Vec<(WriteSequence, WalSync<SimulatedSync>)>,
     pub(in crate::playground) disk: SimulatedDisk,
@@ -171,7 +174,10 @@ impl<M: Inspect + Default> HostedNode<M> {
     }
 
     /// Returns the effects of the node's start.
-    pub(in crate::playground) fn started(&mut self, effects: Effects<Wal<SimulatedDisk>>) -> StepEffects {
+    pub(in crate::playground) fn start_effects(
+        &mut self,
+        effects: Effects<Wal<SimulatedDisk>>,
+    ) -> StepEffects {
         let mut step_effects = StepEffects::default();
         self.effects = effects;
         self.move_effects(&mut step_effects);
@@ -195,6 +201,7 @@ impl<M: Inspect + Default> HostedNode<M> {
             answers,
             waits_due,
         } = &mut self.effects;
+
         effects.write = write.take().map(|(write, pending)| {
             self.syncs.insert(pending.sequence(), pending);
             write
@@ -203,21 +210,28 @@ impl<M: Inspect + Default> HostedNode<M> {
         std::mem::swap(&mut effects.routes, routes);
         std::mem::swap(&mut effects.applied, applied);
         std::mem::swap(&mut effects.answers, answers);
-        (effects.election, effects.heartbeat) = (election.take(), heartbeat.take());
-        (effects.commit, effects.taking) = (commit.take(), taking.take());
+        effects.election = election.take();
+        effects.heartbeat = heartbeat.take();
+        effects.commit = commit.take();
+        effects.taking = taking.take();
         effects.snapshot_failure = snapshot_failure.take();
         effects.waits_due = waits_due.take();
+
         effects.mirror_error = self.update_mirror();
         let state = self.node.state();
-        (effects.term, effects.role) = (state.persistent.metadata.term, state.role.name());
+        effects.term = state.persistent.metadata.term;
+        effects.role = state.role.name();
     }
 
     /// Executes a request. A panic stops the node, not the world.
     pub(super) fn serve(&mut self, request: HostRequest) -> HostResponse {
         caught(|| self.execute(request)).unwrap_or_else(|panic| {
-            if let Some((index, payload)) = M::machine_name().and_then(|_| self.fatal_entry()) {
+            if M::machine_name().is_some()
+                && let Some((index, payload)) = self.entry_that_panicked()
+            {
                 return HostResponse::Panicked(Box::new((index, payload, panic)));
             }
+
             let text = panic
                 .message
                 .as_deref()
@@ -227,7 +241,7 @@ impl<M: Inspect + Default> HostedNode<M> {
     }
 
     /// Returns the entry at which the state machine has panicked.
-    fn fatal_entry(&mut self) -> Option<(LogIndex, Payload)> {
+    fn entry_that_panicked(&mut self) -> Option<(LogIndex, Payload)> {
         let index = self.node.__private_panicked_at()?;
         let entry = self.node.state().persistent.log.entry(index)?;
         Some((index, entry.payload.clone()))
@@ -249,10 +263,10 @@ impl<M: Inspect + Default> HostedNode<M> {
         match request {
             HostRequest::Step(now, input, effects) => self.step(now, input, effects),
             HostRequest::Inspect => HostResponse::Inspected(Box::new(self.inspect())),
-            HostRequest::List => HostResponse::Listed(Box::new(self.list())),
-            HostRequest::Dump => HostResponse::Dumped(self.image()),
-            HostRequest::Settings(new) => {
-                self.node.change_settings(|settings| *settings = *new);
+            HostRequest::List => HostResponse::Listed(Box::new(self.list_disk_records())),
+            HostRequest::Dump => HostResponse::Dumped(self.dump()),
+            HostRequest::Settings(new_settings) => {
+                self.node.change_settings(|settings| *settings = *new_settings);
                 HostResponse::Done(None)
             }
             HostRequest::NoteRoute(now, news) => {
@@ -302,7 +316,9 @@ impl<M: Inspect + Default> HostedNode<M> {
                 NodeInput::Synced(pending.sync())
             }
         };
-        let (effects, events) = (&mut self.effects, &mut step_effects.events);
+
+        let effects = &mut self.effects;
+        let events = &mut step_effects.events;
         let absorbed = self.node.absorb(now, input, effects, events);
         match absorbed.and_then(|()| self.node.act(now, effects, events)) {
             Ok(()) => {
@@ -328,7 +344,7 @@ impl<M: Inspect + Default> HostedNode<M> {
         mirror.apply_changes(self.node.disk_mut().drain_journal())
     }
 
-    fn image(&self) -> Option<Box<NodeDump>> {
+    fn dump(&self) -> Option<Box<NodeDump>> {
         let memory = export_node(&self.node)?;
         let syncs = self
             .syncs
@@ -343,7 +359,7 @@ impl<M: Inspect + Default> HostedNode<M> {
         }))
     }
 
-    fn list(&self) -> DiskRecords {
+    fn list_disk_records(&self) -> DiskRecords {
         match self.node.list(LISTED) {
             Ok((listing, begun)) => DiskRecords::of(self.id, self.node.wal().disk(), listing, Some(begun)),
             Err(error) => DiskRecords::unreadable(self.id, error.to_string()),
@@ -364,7 +380,7 @@ impl<M: Inspect + Default> HostedNode<M> {
             durable: state.volatile.durability.through,
             snapshot: state.persistent.snapshot.as_ref().map(SnapshotView::of),
             taking: None,
-            incoming: incoming(&state.role),
+            incoming: incoming_snapshot(&state.role),
             writes: Vec::new(),
             timer: None,
             contents: self.node.machine().contents(),
@@ -380,13 +396,17 @@ impl<M: Inspect + Default> HostedNode<M> {
     }
 }
 
-fn incoming(role: &Role) -> Option<(SnapshotView, u64)> {
+/// Returns the snapshot that a follower is receiving, and the number of bytes that it has so far.
+fn incoming_snapshot(role: &Role) -> Option<(SnapshotView, u64)> {
     let Role::Follower(follower) = role else {
         return None;
     };
     let incoming = follower.incoming.as_ref()?;
-    let (last, bytes) = (incoming.last, incoming.total);
-    Some((SnapshotView { last, bytes }, incoming.received()))
+    let snapshot = SnapshotView {
+        last: incoming.last,
+        bytes: incoming.total,
+    };
+    Some((snapshot, incoming.received()))
 }
 
 fn role_view(role: &Role, lease_end: Option<LocalTime>) -> RoleView {
@@ -404,15 +424,12 @@ fn role_view(role: &Role, lease_end: Option<LocalTime>) -> RoleView {
         },
         Role::Leader(leader) => {
             let peers = leader.peers.iter().map(|(id, progress)| {
-                let flow = progress.flow.clone();
-                (
-                    *id,
-                    PeerView {
-                        matched: progress.matched,
-                        next: progress.next,
-                        flow,
-                    },
-                )
+                let peer = PeerView {
+                    matched: progress.matched,
+                    next: progress.next,
+                    flow: progress.flow.clone(),
+                };
+                (*id, peer)
             });
             RoleView::Leader {
                 peers: peers.collect(),

@@ -41,8 +41,8 @@ impl<M: Inspect + Default> NodeThread<M> {
             }
             hosted
         };
-        let named = thread::Builder::new().name(format!("node-{id}"));
-        let thread = named
+        let builder = thread::Builder::new().name(format!("node-{id}"));
+        let thread = builder
             .spawn(serve)
             .expect("the system can start one thread for each node");
         Self {
@@ -61,6 +61,7 @@ impl<M: Inspect + Default> NodeThread<M> {
             .expect("a node's thread answers every request")
     }
 
+    /// Ends the thread, and returns its node.
     fn release(self) -> HostedNode<M> {
         drop(self.requests);
         self.thread.join().expect("a node's thread catches its panics")

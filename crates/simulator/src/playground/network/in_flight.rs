@@ -18,10 +18,10 @@ pub(in crate::playground) struct InFlightMessages {
     /// Messages that were moved out of the queue. Their numbers are lower than all in the queue.
     older: BTreeMap<MessageId, MessageInFlight>,
     /// Message number of the first slot.
-    first: u64,
+    first_number: u64,
     queue: VecDeque<Option<MessageInFlight>>,
     /// Number of slots in use.
-    used: usize,
+    used_slots: usize,
 }
 
 impl InFlightMessages {
@@ -32,75 +32,78 @@ impl InFlightMessages {
             self.move_first_to_older();
         }
         if self.queue.is_empty() {
-            self.first = id.0;
+            self.first_number = id.0;
         }
+
         // A message that was lost at once has a number, but is not in flight.
         while self.end() < id.0 {
             self.queue.push_back(None);
         }
         debug_assert_eq!(self.end(), id.0, "message numbers increase");
         self.queue.push_back(Some(message));
-        self.used += 1;
-        while self.queue.len() > SPARSE_MOST && self.queue.len() / 4 > self.used {
+        self.used_slots += 1;
+
+        while self.queue.len() > SPARSE_MOST && self.queue.len() / 4 > self.used_slots {
             self.move_first_to_older();
         }
     }
 
     pub(in crate::playground) fn len(&self) -> usize {
-        self.older.len() + self.used
+        self.older.len() + self.used_slots
     }
 
     pub(in crate::playground) fn get(&self, id: MessageId) -> Option<&MessageInFlight> {
-        match self.place_of(id) {
-            Some(place) => self.queue.get(place)?.as_ref(),
+        match self.position_in_queue(id) {
+            Some(position) => self.queue.get(position)?.as_ref(),
             None => self.older.get(&id),
         }
     }
 
     pub(in crate::playground) fn get_mut(&mut self, id: MessageId) -> Option<&mut MessageInFlight> {
-        match self.place_of(id) {
-            Some(place) => self.queue.get_mut(place)?.as_mut(),
+        match self.position_in_queue(id) {
+            Some(position) => self.queue.get_mut(position)?.as_mut(),
             None => self.older.get_mut(&id),
         }
     }
 
     pub(super) fn remove(&mut self, id: MessageId) -> Option<MessageInFlight> {
-        let Some(place) = self.place_of(id) else {
+        let Some(position) = self.position_in_queue(id) else {
             return self.older.remove(&id);
         };
-        let message = self.queue.get_mut(place)?.take()?;
-        self.used -= 1;
+        let message = self.queue.get_mut(position)?.take()?;
+        self.used_slots -= 1;
         while self.queue.front().is_some_and(Option::is_none) {
             self.queue.pop_front();
-            self.first += 1;
+            self.first_number += 1;
         }
         Some(message)
     }
 
     /// Returns all messages, ordered by number.
     pub(in crate::playground) fn iter(&self) -> impl Iterator<Item = (MessageId, &MessageInFlight)> {
-        let places = self.queue.iter().enumerate();
-        let queue = places
-            .filter_map(|(place, message)| Some((MessageId(self.first + place as u64), message.as_ref()?)));
+        let slots = self.queue.iter().enumerate();
+        let queue = slots.filter_map(|(position, message)| {
+            Some((MessageId(self.first_number + position as u64), message.as_ref()?))
+        });
         self.older.iter().map(|(&id, message)| (id, message)).chain(queue)
     }
 
     /// Returns the position in the queue, or `None` if the message can only be in the map.
-    fn place_of(&self, id: MessageId) -> Option<usize> {
-        let place = id.0.checked_sub(self.first)?;
-        Some(usize::try_from(place).unwrap_or(usize::MAX))
+    fn position_in_queue(&self, id: MessageId) -> Option<usize> {
+        let position = id.0.checked_sub(self.first_number)?;
+        Some(usize::try_from(position).unwrap_or(usize::MAX))
     }
 
     /// Returns the message number after the last slot.
     fn end(&self) -> u64 {
-        self.first + self.queue.len() as u64
+        self.first_number + self.queue.len() as u64
     }
 
     fn move_first_to_older(&mut self) {
-        let id = MessageId(self.first);
-        self.first += 1;
+        let id = MessageId(self.first_number);
+        self.first_number += 1;
         if let Some(message) = self.queue.pop_front().flatten() {
-            self.used -= 1;
+            self.used_slots -= 1;
             self.older.insert(id, message);
         }
     }

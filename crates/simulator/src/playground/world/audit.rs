@@ -17,12 +17,12 @@ use crate::playground::host::{HostRequest, HostResponse};
 
 #[derive(Clone, Debug)]
 pub(super) struct ClientAnswerAudit {
-    open: BTreeMap<ProposalId, ClientRequest>,
+    pending_requests: BTreeMap<ProposalId, ClientRequest>,
     /// The entries from index 1 on. A server applies an entry in the step in which it commits it.
     committed: Vec<Payload>,
     /// The founders, and the committed configurations.
     configurations: Vec<Arc<Configuration>>,
-    wrong: Option<String>,
+    first_wrong_answer: Option<String>,
 }
 
 impl<M: Inspect + Default> World<M> {
@@ -36,56 +36,66 @@ impl<M: Inspect + Default> World<M> {
     /// Audits what the leader would answer if a new server repeated its request to join at once. No command
     /// does that. A copy of the leader gets the request, so the run stays the same.
     pub(super) fn audit_repeated_join(&mut self, token: JoinToken) {
-        let Some(node) = self.leader().filter(|_| self.audit.is_some()) else {
+        if self.audit.is_none() {
+            return;
+        }
+        let Some(node) = self.leader() else {
             return;
         };
 
         let id = ProposalId::new(token.number());
         let request = ClientRequest::Reconfigure(MembershipChange::Join(token));
-        let outcome = self.ask_copy(node, id, request.clone());
+        let outcome = self.send_to_copy_of_node(node, id, request.clone());
         if let (Some(audit), Some(ProposalOutcome::Joined(joined))) = (&mut self.audit, outcome) {
-            audit.judge(node, id, Some(&request), &ClientAnswer::Joined(joined));
+            audit.check_justified(node, id, Some(&request), &ClientAnswer::Joined(joined));
         }
     }
 
-    fn ask_copy(&mut self, node: NodeId, id: ProposalId, request: ClientRequest) -> Option<ProposalOutcome> {
-        let HostResponse::Dumped(Some(found)) = self.host.call(node, HostRequest::Dump) else {
+    /// Sends a request to a copy of a node's Raft state, and returns the immediate outcome, if there is one.
+    fn send_to_copy_of_node(
+        &mut self,
+        node: NodeId,
+        id: ProposalId,
+        request: ClientRequest,
+    ) -> Option<ProposalOutcome> {
+        let HostResponse::Dumped(Some(dump)) = self.host.call(node, HostRequest::Dump) else {
             return None;
         };
         let settings = self.node_settings(node, Incarnation::default()).raft;
-        let mut copy = Raft::resume(settings, found.memory.state).ok()?;
+        let mut copy = Raft::resume(settings, dump.memory.state).ok()?;
 
-        let mut out = Output::default();
+        let mut output = Output::default();
         copy.absorb(
             self.clock(node).at(self.now),
             Input::Request { id, request },
             &mut NoopObserver,
         );
-        copy.flush(&mut out);
-        out.answers.first().map(|answer| answer.outcome)
+        copy.flush(&mut output);
+        output.answers.first().map(|answer| answer.outcome)
     }
 
     /// Describes the first answer that the committed entries did not justify.
     pub(crate) fn wrong_answer(&self) -> Option<&str> {
-        self.audit.as_ref()?.wrong.as_deref()
+        self.audit.as_ref()?.first_wrong_answer.as_deref()
     }
 }
 
 impl ClientAnswerAudit {
     fn new(founders: Configuration) -> Self {
         Self {
-            open: BTreeMap::new(),
+            pending_requests: BTreeMap::new(),
             committed: Vec::new(),
             configurations: vec![founders.into()],
-            wrong: None,
+            first_wrong_answer: None,
         }
     }
 
-    pub(super) fn asked(&mut self, id: ProposalId, request: &ClientRequest) {
-        self.open.insert(id, request.clone());
+    pub(super) fn record_request(&mut self, id: ProposalId, request: &ClientRequest) {
+        self.pending_requests.insert(id, request.clone());
     }
 
-    pub(super) fn applied(&mut self, index: LogIndex, payload: &Payload) {
+    /// Records the entry if it is the next one. Other servers apply the same index again later.
+    pub(super) fn record_applied(&mut self, index: LogIndex, payload: &Payload) {
         if index.number() == self.committed.len() as u64 + 1 {
             self.committed.push(payload.clone());
             if let Payload::Configuration(configuration) = payload {
@@ -94,79 +104,89 @@ impl ClientAnswerAudit {
         }
     }
 
-    pub(super) fn answered(&mut self, node: NodeId, id: ProposalId, answer: &ClientAnswer) {
-        let request = self.open.remove(&id);
-        self.judge(node, id, request.as_ref(), answer);
+    pub(super) fn check_answer(&mut self, node: NodeId, id: ProposalId, answer: &ClientAnswer) {
+        let request = self.pending_requests.remove(&id);
+        self.check_justified(node, id, request.as_ref(), answer);
     }
 
-    fn judge(
+    /// Remembers the answer if it is the first one that the committed entries don't justify.
+    fn check_justified(
         &mut self,
         node: NodeId,
         id: ProposalId,
         request: Option<&ClientRequest>,
         answer: &ClientAnswer,
     ) {
-        if self.wrong.is_none() && !self.justifies(request, answer) {
+        if self.first_wrong_answer.is_none() && !self.justifies(request, answer) {
             let count = self.committed.len();
-            self.wrong = Some(format!(
+            self.first_wrong_answer = Some(format!(
                 "{node} answered {answer:?} to request {id}, but the {count} entries that were committed then do not say so"
             ));
         }
     }
 
+    /// True if the entries that are committed so far justify this answer to `request`.
     fn justifies(&self, request: Option<&ClientRequest>, answer: &ClientAnswer) -> bool {
-        let is_at = |index: u64| {
-            let place = usize::try_from(index).ok().and_then(|index| index.checked_sub(1));
-            let entry = place.and_then(|place| self.committed.get(place));
+        let is_committed_at = |index: u64| {
+            let position = usize::try_from(index).ok().and_then(|index| index.checked_sub(1));
+            let entry = position.and_then(|position| self.committed.get(position));
             entry
                 .zip(request)
-                .is_some_and(|(entry, request)| is_entry_of(request, entry))
+                .is_some_and(|(entry, request)| is_entry_for(request, entry))
         };
         let change = match request {
             Some(ClientRequest::Reconfigure(change)) => Some(change),
             _ => None,
         };
+
         let mut configurations = self.configurations.iter();
         match answer {
             ClientAnswer::Done { index, .. } | ClientAnswer::SessionRefused { index, .. } => {
-                is_at(index.number())
+                is_committed_at(index.number())
             }
-            ClientAnswer::SessionOpened(session) => is_at(session.number()),
+            ClientAnswer::SessionOpened(session) => is_committed_at(session.number()),
             ClientAnswer::SessionClosed(session) => {
                 request == Some(&ClientRequest::CloseSession(*session))
                     && self.committed.contains(&Payload::CloseSession(*session))
             }
             ClientAnswer::Read { applied, .. } => applied.number() <= self.committed.len() as u64,
             ClientAnswer::Joined(node) => {
-                matches!(change, Some(MembershipChange::Join(token)) if configurations.any(|members| members.joined.get(token) == Some(node)))
+                let Some(MembershipChange::Join(token)) = change else {
+                    return false;
+                };
+                configurations.any(|members| members.joined.get(token) == Some(node))
             }
             // A leader that does not know of its successor answers from an earlier configuration.
-            ClientAnswer::ChangeRefused(ChangeRefusal::NothingToChange) => {
-                change.is_some_and(|change| configurations.any(|members| has_result_of(change, members)))
-            }
+            ClientAnswer::ChangeRefused(ChangeRefusal::NothingToChange) => change
+                .is_some_and(|change| configurations.any(|members| is_change_in_effect(change, members))),
             ClientAnswer::TransferStarted | ClientAnswer::TransferRefused(_) => {
                 matches!(request, Some(ClientRequest::Transfer(_)))
             }
             ClientAnswer::ChangeRefused(_) => change.is_some(),
-            // `RefusedHasNoEffect` follows these.
+            // The property `RefusedHasNoEffect` covers these answers.
             ClientAnswer::Refused(_) | ClientAnswer::Overwritten { .. } | ClientAnswer::Unknown => true,
         }
     }
 }
 
-fn is_entry_of(request: &ClientRequest, entry: &Payload) -> bool {
+/// True if `entry` is what a leader appends for `request`.
+fn is_entry_for(request: &ClientRequest, entry: &Payload) -> bool {
     match (request, entry) {
-        (ClientRequest::Propose(asked), Payload::Command(found)) => asked == found,
-        (ClientRequest::ProposeIn(asked), Payload::SessionCommand(found)) => asked == found,
-        (ClientRequest::OpenSession { timeout: asked }, Payload::OpenSession { timeout }) => asked == timeout,
-        (ClientRequest::CloseSession(asked), Payload::CloseSession(found)) => asked == found,
-        (ClientRequest::Reconfigure(change), Payload::Configuration(found)) => has_result_of(change, found),
+        (ClientRequest::Propose(requested), Payload::Command(logged)) => requested == logged,
+        (ClientRequest::ProposeIn(requested), Payload::SessionCommand(logged)) => requested == logged,
+        (ClientRequest::OpenSession { timeout: requested }, Payload::OpenSession { timeout }) => {
+            requested == timeout
+        }
+        (ClientRequest::CloseSession(requested), Payload::CloseSession(logged)) => requested == logged,
+        (ClientRequest::Reconfigure(change), Payload::Configuration(logged)) => {
+            is_change_in_effect(change, logged)
+        }
         _ => false,
     }
 }
 
-/// A joint configuration counts by its new voters.
-fn has_result_of(change: &MembershipChange, members: &Configuration) -> bool {
+/// True if `members` already reflects `change`. A joint configuration counts by its new voters.
+fn is_change_in_effect(change: &MembershipChange, members: &Configuration) -> bool {
     match change {
         MembershipChange::Join(token) => members.joined.contains_key(token),
         MembershipChange::Promote(id) | MembershipChange::ForcePromote(id) => members.voters.contains(id),
@@ -235,7 +255,7 @@ mod tests {
                 (Some(entry), true),
             ] {
                 let mut audit = ClientAnswerAudit::new(Configuration::of_voters([first]));
-                committed.inspect(|entry| audit.applied(index, entry));
+                committed.inspect(|entry| audit.record_applied(index, entry));
                 assert_eq!(audit.justifies(Some(&request), &answer), is_right, "{answer:?}");
             }
         }

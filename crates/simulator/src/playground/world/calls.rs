@@ -32,16 +32,16 @@ pub struct Calls {
     /// Requests since then, in order. A retry in a session belongs to the same request.
     pub calls: ChunkedVec<Call>,
     /// Requests without an answer, with their position in `calls`.
-    open: BTreeMap<ProposalId, usize>,
+    pending: BTreeMap<ProposalId, usize>,
     /// Commands whose clients already waited when recording began. `earlier` has them, too.
     inherited: BTreeMap<ProposalId, Call>,
-    /// Requests in sessions, with their position in `calls`.
-    in_sessions: BTreeMap<(SessionId, SerialNumber), usize>,
+    /// Position in `calls` of each request in a session, by session and serial number.
+    positions_by_serial: BTreeMap<(SessionId, SerialNumber), usize>,
     /// Number of changes: requests, retries and answers.
-    heard: u64,
+    change_count: u64,
     /// Last log index when recording began. Earlier requests are unknown in sessions that were
     /// opened up to this index.
-    last: LogIndex,
+    last_index_at_start: LogIndex,
 }
 
 /// A client request with its retries and its outcome.
@@ -65,12 +65,12 @@ pub struct Call {
     /// Time and content of the state machine's first response.
     answer: Option<(VirtualTime, Bytes)>,
     /// Number of attempts without an answer.
-    waiting: u32,
+    pending_attempts: u32,
     /// True if the outcome of an attempt can never be known.
     is_lost: bool,
     /// True if another command used the same serial number. Then an answer does not show which of
     /// them took effect.
-    is_mixed: bool,
+    is_serial_reused: bool,
 }
 
 /// Content of a client request.
@@ -100,7 +100,7 @@ pub enum RequestOutcome<'a> {
 
 /// A new request outside a session.
 pub(super) struct SessionlessRequest {
-    pub(super) what: Asked,
+    pub(super) content: Asked,
     pub(super) way: Option<ReadWay>,
     pub(super) is_repeated: bool,
 }
@@ -116,15 +116,15 @@ impl Call {
             tries: Vec::new(),
             ended: None,
             answer: None,
-            waiting: 0,
+            pending_attempts: 0,
             is_lost: false,
-            is_mixed: false,
+            is_serial_reused: false,
         }
     }
 
-    /// Returns the outcome.
+    /// Returns the outcome of the request. It is unknown if another command used the same serial number.
     pub fn told(&self) -> RequestOutcome<'_> {
-        if self.is_mixed {
+        if self.is_serial_reused {
             return RequestOutcome::Nothing;
         }
         self.received()
@@ -134,18 +134,23 @@ impl Call {
     pub(crate) fn received(&self) -> RequestOutcome<'_> {
         match &self.answer {
             Some((at, answer)) => RequestOutcome::Answer { at: *at, answer },
-            None if self.waiting == 0 && !self.is_lost => RequestOutcome::NoEffect,
+            None if self.pending_attempts == 0 && !self.is_lost => RequestOutcome::NoEffect,
             None => RequestOutcome::Nothing,
         }
     }
 
     /// Returns the time of the last answer, or `None` if an attempt is pending.
     pub fn ended(&self) -> Option<VirtualTime> {
-        self.ended.filter(|_| self.waiting == 0)
+        if self.pending_attempts == 0 {
+            self.ended
+        } else {
+            None
+        }
     }
 
-    fn end(&mut self, at: VirtualTime, answer: &ClientAnswer) {
-        self.waiting -= 1;
+    /// Records the answer to one attempt.
+    fn finish_attempt(&mut self, at: VirtualTime, answer: &ClientAnswer) {
+        self.pending_attempts -= 1;
         self.ended = Some(at);
         match answer {
             ClientAnswer::Done { answer, .. } | ClientAnswer::Read { answer, .. } => {
@@ -166,10 +171,10 @@ impl Call {
 }
 
 impl Calls {
-    /// Returns the number of changes since recording began. If it is the same, the requests are
-    /// too.
+    /// Returns the number of requests, retries and answers since recording began. While this number stays
+    /// the same, the recorded requests are unchanged.
     pub fn heard(&self) -> u64 {
-        self.heard
+        self.change_count
     }
 
     /// Returns up to `count` of the latest requests, oldest first.
@@ -181,15 +186,21 @@ impl Calls {
     }
 
     /// Records a new request outside a session.
-    pub(super) fn ask(&mut self, id: ProposalId, (at, to): (VirtualTime, NodeId), asked: SessionlessRequest) {
-        let mut call = Call::new(asked.what, at);
-        (call.way, call.is_repeated) = (asked.way, asked.is_repeated);
+    pub(super) fn record_sessionless(
+        &mut self,
+        id: ProposalId,
+        (at, to): (VirtualTime, NodeId),
+        request: SessionlessRequest,
+    ) {
+        let mut call = Call::new(request.content, at);
+        call.way = request.way;
+        call.is_repeated = request.is_repeated;
         self.calls.push(call);
-        self.wait(id, (at, to), self.calls.end() - 1);
+        self.begin_attempt(id, (at, to), self.calls.end() - 1);
     }
 
     /// Records a request in a session, or a retry.
-    pub(super) fn ask_in(
+    pub(super) fn record_in_session(
         &mut self,
         id: ProposalId,
         (at, to): (VirtualTime, NodeId),
@@ -197,39 +208,51 @@ impl Calls {
         command: Bytes,
     ) {
         let asked = Asked::Command(command);
-        let known = self.in_sessions.get(&place).copied();
-        if let Some(known) = known.filter(|known| self.calls[*known].asked == asked) {
-            return self.wait(id, (at, to), known);
+        let previous = self.positions_by_serial.get(&place).copied();
+
+        // The same command with the same serial number is a retry.
+        if let Some(position) = previous
+            && self.calls[position].asked == asked
+        {
+            return self.begin_attempt(id, (at, to), position);
         }
+
+        // In a session that is older than the recording, an unknown command may have used this number.
+        let is_older_session = place.0.number() <= self.last_index_at_start.number();
         let mut call = Call::new(asked, at);
         call.place = Some(place);
-        call.is_mixed = known.is_some() || place.0.number() <= self.last.number();
-        if let Some(before) = known.and_then(|known| self.calls.get_mut(known)) {
-            before.is_mixed |= before.answer.is_none();
+        call.is_serial_reused = previous.is_some() || is_older_session;
+        if let Some(previous_call) = previous.and_then(|position| self.calls.get_mut(position)) {
+            previous_call.is_serial_reused |= previous_call.answer.is_none();
         }
+
         self.calls.push(call);
-        self.in_sessions.insert(place, self.calls.end() - 1);
-        self.wait(id, (at, to), self.calls.end() - 1);
+        self.positions_by_serial.insert(place, self.calls.end() - 1);
+        self.begin_attempt(id, (at, to), self.calls.end() - 1);
     }
 
-    fn wait(&mut self, id: ProposalId, sent: (VirtualTime, NodeId), call: usize) {
-        self.heard += 1;
-        if let Some(call) = self.calls.get_mut(call) {
-            call.waiting += 1;
-            call.tries.push(sent);
+    /// Records an attempt of the request at `position` in `calls`.
+    fn begin_attempt(&mut self, id: ProposalId, attempt: (VirtualTime, NodeId), position: usize) {
+        self.change_count += 1;
+        if let Some(call) = self.calls.get_mut(position) {
+            call.pending_attempts += 1;
+            call.tries.push(attempt);
         }
-        self.open.insert(id, call);
+        self.pending.insert(id, position);
     }
 
     /// Records the answer to a request.
-    pub(super) fn answered(&mut self, id: ProposalId, at: VirtualTime, answer: &ClientAnswer) {
-        if let Some(call) = self.inherited.get_mut(&id).filter(|call| call.waiting > 0) {
-            call.end(at, answer);
+    pub(super) fn record_answer(&mut self, id: ProposalId, at: VirtualTime, answer: &ClientAnswer) {
+        if let Some(call) = self.inherited.get_mut(&id)
+            && call.pending_attempts > 0
+        {
+            call.finish_attempt(at, answer);
         }
-        let call = self.open.remove(&id);
-        if let Some(call) = call.and_then(|call| self.calls.get_mut(call)) {
-            self.heard += 1;
-            call.end(at, answer);
+
+        let position = self.pending.remove(&id);
+        if let Some(call) = position.and_then(|position| self.calls.get_mut(position)) {
+            self.change_count += 1;
+            call.finish_attempt(at, answer);
         }
     }
 }
@@ -242,40 +265,48 @@ impl<M: Inspect + Default> World<M> {
     /// If the current state is unknown. This happens if a snapshot covers entries that no running
     /// node has applied. The world continues without recording.
     pub fn keep_calls(&mut self) -> Result<(), CommandError> {
-        let seen = self.snapshot();
-        let most = seen.nodes.iter().max_by_key(|node| node.applied);
-        let applied = most.map(|node| node.applied).unwrap_or_default();
-        let is_beyond = |node: &NodeView| node.log.base().index > applied;
-        if seen.nodes.iter().any(is_beyond) || seen.messages.iter().any(|message| is_later(message, applied))
+        let view = self.snapshot();
+        let most_advanced = view.nodes.iter().max_by_key(|node| node.applied);
+        let applied = most_advanced.map(|node| node.applied).unwrap_or_default();
+        let is_compacted_beyond = |node: &NodeView| node.log.base().index > applied;
+        if view.nodes.iter().any(is_compacted_beyond)
+            || view
+                .messages
+                .iter()
+                .any(|message| has_snapshot_after(message, applied))
         {
             return Err(CommandError::Setting(
                 "what clients see can't be kept from here on: no node that runs has applied all that a snapshot holds",
             ));
         }
+
+        // Collect the commands that can still take effect: those in logs, in messages and in backlogs.
         let mut entries: BTreeMap<LogPosition, Payload> = BTreeMap::new();
-        let mut note = |index: LogIndex, entry: &Entry| {
+        let mut add_if_unapplied = |index: LogIndex, entry: &Entry| {
             if index > applied {
                 entries.insert(LogPosition::new(index, entry.term), entry.payload.clone());
             }
         };
-        for node in &seen.nodes {
-            node.log.iter().for_each(|(index, entry)| note(index, entry));
+        for node in &view.nodes {
+            node.log
+                .iter()
+                .for_each(|(index, entry)| add_if_unapplied(index, entry));
         }
-        let mut requests = Vec::new();
-        for message in &seen.messages {
+        let mut forwarded = Vec::new();
+        for message in &view.messages {
             let message = &message.envelope.message;
             if let Message::AppendEntries(request) = message {
                 request
                     .entries
                     .iter()
-                    .for_each(|(index, entry)| note(index, entry));
+                    .for_each(|(index, entry)| add_if_unapplied(index, entry));
             }
             if let Message::Forward(Forward { request, .. }) = message {
-                requests.extend(command_of(request));
+                forwarded.extend(command_in_request(request));
             }
         }
         let backlog = self.nodes.values().flat_map(|server| &server.backlog);
-        let waiting = backlog.filter_map(|waiting| match waiting {
+        let in_backlogs = backlog.filter_map(|event| match event {
             FrozenNodeEvent::Proposal(_, command) => Some(command.clone()),
             FrozenNodeEvent::Delivery(_)
             | FrozenNodeEvent::Timer(_)
@@ -283,16 +314,17 @@ impl<M: Inspect + Default> World<M> {
             | FrozenNodeEvent::Snapshot(_) => None,
         });
         let logged = entries.values().filter_map(Payload::command).cloned();
-        let earlier = logged.chain(requests).chain(waiting).collect();
-        let last = seen.nodes.iter().map(|node| node.log.last_index()).max();
+        let earlier = logged.chain(forwarded).chain(in_backlogs).collect();
+
+        let last = view.nodes.iter().map(|node| node.log.last_index()).max();
         self.calls = Some(Calls {
-            contents: most
+            contents: most_advanced
                 .map(|node| node.contents.as_slice().into())
                 .unwrap_or_default(),
             earlier,
             inherited: self.waiting_commands(),
             since: self.now,
-            last: last.unwrap_or_default(),
+            last_index_at_start: last.unwrap_or_default(),
             ..Calls::default()
         });
         Ok(())
@@ -300,7 +332,12 @@ impl<M: Inspect + Default> World<M> {
 
     /// Returns the commands in the logs for which a client waits.
     fn waiting_commands(&mut self) -> BTreeMap<ProposalId, Call> {
-        let image = (self.requests.waiting() > 0).then(|| self.image().ok()).flatten();
+        let image = if self.requests.waiting() > 0 {
+            self.image().ok()
+        } else {
+            None
+        };
+
         let mut waiting = BTreeMap::new();
         for node in image.iter().flat_map(|image| &image.nodes) {
             let Some(memory) = node.process.as_ref().map(|process| &process.memory) else {
@@ -313,7 +350,8 @@ impl<M: Inspect + Default> World<M> {
                     .and_then(|entry| entry.payload.command())
                 {
                     let mut call = Call::new(Asked::Command(command.clone()), self.now);
-                    (call.waiting, call.tries) = (1, vec![(self.now, node.id)]);
+                    call.pending_attempts = 1;
+                    call.tries = vec![(self.now, node.id)];
                     waiting.insert(id, call);
                 }
             }
@@ -328,11 +366,11 @@ impl<M: Inspect + Default> World<M> {
 }
 
 /// True if the message contains a snapshot of entries after `applied`.
-fn is_later(message: &MessageView, applied: LogIndex) -> bool {
+fn has_snapshot_after(message: &MessageView, applied: LogIndex) -> bool {
     matches!(&message.envelope.message, Message::InstallSnapshot(install) if install.last.index > applied)
 }
 
 /// Returns the command of a client request, if it contains one.
-fn command_of(request: &ClientRequest) -> Option<Bytes> {
+fn command_in_request(request: &ClientRequest) -> Option<Bytes> {
     request.payload().and_then(|payload| payload.command().cloned())
 }

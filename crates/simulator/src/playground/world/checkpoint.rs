@@ -21,10 +21,10 @@ pub struct Checkpoint {
 }
 
 /// Estimated size of the checkpoint of an empty world, in bytes.
-const BARE_BYTES: u64 = 8 * 1024;
+const EMPTY_WORLD_BYTES: u64 = 8 * 1024;
 /// Estimated size of a committed entry in the memory of the checks, in bytes. Entries that are
 /// shared with other checkpoints do not count.
-const SEEN_ENTRY_BYTES: u64 = 128;
+const CHECKED_ENTRY_BYTES: u64 = 128;
 /// Estimated size of a file, in bytes. Checkpoints share unchanged pages, so only one or two pages
 /// are usually new.
 const FILE_BYTES: u64 = 12 * 1024;
@@ -40,9 +40,9 @@ impl Checkpoint {
         let files = self.image.nodes.iter().flat_map(|node| &node.disk.files);
         let files = files.map(|file| FILE_BYTES + file.unsynced.len() as u64 * CHANGE_BYTES);
         let messages = self.image.messages.len() as u64 * CHANGE_BYTES;
-        let seen = self.checks.entries_copied() as u64 * SEEN_ENTRY_BYTES;
+        let checked_entries = self.checks.entries_copied() as u64 * CHECKED_ENTRY_BYTES;
         let calls = self.calls.as_ref().map_or(0, |calls| calls.calls.copied() as u64) * CALL_BYTES;
-        BARE_BYTES + files.sum::<u64>() + messages + seen + calls
+        EMPTY_WORLD_BYTES + files.sum::<u64>() + messages + checked_entries + calls
     }
 }
 
@@ -55,7 +55,7 @@ impl<M: Inspect + Default> World<M> {
     #[inline(never)]
     pub fn checkpoint(&mut self) -> Result<Checkpoint, ImageError> {
         Ok(Checkpoint {
-            image: self.copy()?,
+            image: self.image_without_programs()?,
             carried_out: self.carried_out,
             checks: self.checks.clone(),
             calls: self.calls.clone(),
@@ -72,20 +72,22 @@ impl<M: Inspect + Default> World<M> {
     #[inline(never)]
     pub fn return_to(&mut self, checkpoint: &Checkpoint) -> Result<(), ImageError> {
         let image = checkpoint.image.clone();
-        let mut there = match checkpoint.programs {
-            Some(_) => Self::rebuilt(image, self.runs_on)?,
-            None => Self::restored(image, self.runs_on)?,
+        let mut restored = match checkpoint.programs {
+            Some(_) => Self::from_trusted_image(image, self.host_kind)?,
+            None => Self::from_image(image, self.host_kind)?,
         };
-        there.machine_vtable = self.machine_vtable;
-        there.carried_out = checkpoint.carried_out;
-        there.checks = checkpoint.checks.clone();
-        there.calls.clone_from(&checkpoint.calls);
-        there.is_halted = checkpoint.image.is_halted;
-        let mut before = std::mem::replace(self, there);
+
+        restored.machine_vtable = self.machine_vtable;
+        restored.carried_out = checkpoint.carried_out;
+        restored.checks = checkpoint.checks.clone();
+        restored.calls.clone_from(&checkpoint.calls);
+        restored.is_halted = checkpoint.image.is_halted;
+
+        let mut previous = std::mem::replace(self, restored);
         if let Some(programs) = &checkpoint.programs {
-            self.return_programs(programs, std::mem::take(&mut before.host.programs));
+            self.restore_programs(programs, std::mem::take(&mut previous.host.programs));
         }
-        self.take_files_from(before);
+        self.take_files_from(previous);
         Ok(())
     }
 

@@ -23,14 +23,15 @@ use crate::check::{Ballot, Base, Checker, Effect, Fact, Found, Kept, Outline, Pr
 #[derive(Clone)]
 pub(super) struct SafetyChecks {
     checker: Checker,
-    replica: SnapshotReplayChecker,
+    snapshot_replay: SnapshotReplayChecker,
     violations: Vec<Violation>,
+    /// Violations that have not stopped time yet. `violations` has them, too.
     new_violations: Vec<Violation>,
     /// The number of violations before those that last stopped time.
-    earlier: usize,
+    earlier_count: usize,
     /// Properties that were violated. Each stops time only once, because later events would violate
     /// it again.
-    found: BTreeSet<Property>,
+    violated_properties: BTreeSet<Property>,
     /// The latest mistake of the state machine, under the violation that reports it.
     finding: Option<(Violation, Option<Arc<StateMachineFinding>>)>,
     /// Steps of programs that break a rule of Figure 2.
@@ -46,11 +47,11 @@ impl SafetyChecks {
     pub(super) fn new(configuration: &Configuration) -> Self {
         Self {
             checker: Checker::new(configuration.clone()),
-            replica: SnapshotReplayChecker::new(),
+            snapshot_replay: SnapshotReplayChecker::new(),
             violations: Vec::new(),
             new_violations: Vec::new(),
-            earlier: 0,
-            found: BTreeSet::new(),
+            earlier_count: 0,
+            violated_properties: BTreeSet::new(),
             finding: None,
             wrong_steps: Vec::new(),
             is_off: false,
@@ -70,12 +71,12 @@ impl SafetyChecks {
         covered: Vec<(LogIndex, Payload)>,
     ) -> Bytes {
         for (index, payload) in covered {
-            self.replica.applied(index, &payload);
+            self.snapshot_replay.record_applied(index, &payload);
         }
-        self.replica.data_through::<M>(last).unwrap_or_else(|| {
+        self.snapshot_replay.data_through::<M>(last).unwrap_or_else(|| {
             let data = SnapshotReplayChecker::new().data_through::<M>(LogIndex::GENESIS);
             let data = data.unwrap_or_default();
-            self.replica.assume(last, data.clone());
+            self.snapshot_replay.trust_data(last, data.clone());
             data
         })
     }
@@ -86,11 +87,11 @@ impl SafetyChecks {
     }
 
     /// Selects the properties that the next facts can violate.
-    pub(super) fn restrict(&mut self, is_watched: impl Fn(Property) -> bool) {
+    pub(super) fn select_properties(&mut self, is_watched: impl Fn(Property) -> bool) {
         self.checker.watch(is_watched);
     }
 
-    pub(super) fn note_program(&mut self, node: NodeId) {
+    pub(super) fn mark_as_program(&mut self, node: NodeId) {
         self.checker.note_program(node);
     }
 
@@ -101,11 +102,11 @@ impl SafetyChecks {
 
     /// Takes over the violations of a save. They are not reported again.
     pub(super) fn restore_violations(&mut self, violations: Vec<Violation>) {
-        self.found = violations.iter().map(|violation| violation.property).collect();
+        self.violated_properties = violations.iter().map(|violation| violation.property).collect();
         if !violations.is_empty() {
             self.checker.note_earlier_violation();
         }
-        self.earlier = violations.len().saturating_sub(1);
+        self.earlier_count = violations.len().saturating_sub(1);
         self.violations = violations;
     }
 
@@ -113,7 +114,7 @@ impl SafetyChecks {
         self.checker.count_requests_after(last);
     }
 
-    /// Begins all checks, after the servers of a save were found.
+    /// Begins all checks, once the servers of a save are restored.
     pub(super) fn begin_at_save(&mut self, pending: ImagePendingEffects) {
         self.checker.begin_at_save(pending.bounds);
         for (_, request, ref command) in pending.requests {
@@ -123,12 +124,12 @@ impl SafetyChecks {
 
     /// Returns the earlier violations, and those that last stopped time.
     pub(super) fn earlier_and_latest(&self) -> (&[Violation], &[Violation]) {
-        self.violations.split_at(self.earlier)
+        self.violations.split_at(self.earlier_count)
     }
 
     /// Returns the approximate number of entries that a clone does not share.
     pub(super) fn entries_copied(&self) -> usize {
-        self.replica.entries_copied()
+        self.snapshot_replay.entries_copied()
     }
 
     /// Returns all violations so far.
@@ -144,50 +145,56 @@ impl SafetyChecks {
     /// Returns the violations found since the last call.
     pub(super) fn take_new_violations(&mut self) -> Vec<Violation> {
         if self.has_new_violation() {
-            self.earlier = self.violations.len() - self.new_violations.len();
+            self.earlier_count = self.violations.len() - self.new_violations.len();
         }
         std::mem::take(&mut self.new_violations)
     }
 
-    pub(super) fn started<M: Inspect + Default>(&mut self, node: NodeId, persistent: &Persistent) {
-        let snapshot = self.note_snapshot::<M>(persistent);
-        let log = entries_of(&persistent.log);
+    /// Records the state that a node has recovered from its disk.
+    pub(super) fn on_started<M: Inspect + Default>(&mut self, node: NodeId, persistent: &Persistent) {
+        let snapshot = self.trust_and_normalize_snapshot::<M>(persistent);
+        let log = all_entries(&persistent.log);
         self.observe(&Fact::Started {
             node,
             ballot: ballot(persistent.metadata),
-            base: base_of(persistent, snapshot.as_ref()),
+            base: log_base(persistent, snapshot.as_ref()),
             log: &log,
         });
     }
 
-    /// Returns the snapshot as the checks compare it.
-    fn note_snapshot<M: Inspect + Default>(&mut self, persistent: &Persistent) -> Option<Snapshot> {
+    /// Takes a node's existing snapshot as correct, and returns it in the form that the checks compare.
+    fn trust_and_normalize_snapshot<M: Inspect + Default>(
+        &mut self,
+        persistent: &Persistent,
+    ) -> Option<Snapshot> {
         let snapshot = persistent.snapshot.as_ref()?;
-        self.replica.found(snapshot);
-        Some(self.replica.normalized::<M>(snapshot))
+        self.snapshot_replay.trust_snapshot(snapshot);
+        Some(self.snapshot_replay.normalized::<M>(snapshot))
     }
 
     /// Records the state of a node that was running when a save was made.
-    pub(super) fn found<M: Inspect + Default>(&mut self, node: NodeId, state: &State) {
-        let snapshot = self.note_snapshot::<M>(&state.persistent);
-        let known = state.persistent.log.iter();
-        for (index, entry) in known.take_while(|(index, _)| *index <= state.volatile.applied) {
-            self.replica.applied(index, &entry.payload);
+    pub(super) fn on_restored<M: Inspect + Default>(&mut self, node: NodeId, state: &State) {
+        let snapshot = self.trust_and_normalize_snapshot::<M>(&state.persistent);
+        let entries = state.persistent.log.iter();
+        for (index, entry) in entries.take_while(|(index, _)| *index <= state.volatile.applied) {
+            self.snapshot_replay.record_applied(index, &entry.payload);
         }
+
         let durability = &state.volatile.durability;
-        let log = entries_of(&state.persistent.log);
+        let log = all_entries(&state.persistent.log);
         let under_way: Vec<_> = durability.under_way.iter().copied().collect();
         self.observe(&Fact::Found(Found {
             node,
             ballot: ballot(state.persistent.metadata),
             ballot_write: (!durability.is_metadata_flushed()).then_some(durability.metadata),
-            base: base_of(&state.persistent, snapshot.as_ref()),
+            base: log_base(&state.persistent, snapshot.as_ref()),
             log: &log,
             on_disk: durability.through,
             under_way: &under_way,
             commit: state.volatile.commit,
             applied: state.volatile.applied,
         }));
+
         if state.role.name() == RoleName::Leader {
             self.observe(&Fact::Led {
                 node,
@@ -196,7 +203,7 @@ impl SafetyChecks {
         }
     }
 
-    /// Adds a violation that the checks can't see. It always stops time.
+    /// Adds a violation that was found outside the checker. It always stops time.
     pub(super) fn report(&mut self, violation: Violation) {
         self.violations.push(violation.clone());
         self.new_violations.push(violation);
@@ -204,7 +211,7 @@ impl SafetyChecks {
 
     /// Like [`report`](Self::report), unless its property was violated before.
     pub(super) fn report_once(&mut self, violation: Violation) {
-        if !self.is_off && self.found.insert(violation.property) {
+        if !self.is_off && self.violated_properties.insert(violation.property) {
             self.report(violation);
         }
     }
@@ -212,7 +219,7 @@ impl SafetyChecks {
     /// Like [`report_once`](Self::report_once), for a mistake of the state machine.
     pub(super) fn report_finding(&mut self, finding: Box<StateMachineFinding>) {
         let violation = finding.violation.clone();
-        if !self.found.contains(&violation.property) {
+        if !self.violated_properties.contains(&violation.property) {
             self.finding = Some((violation.clone(), Some(finding.into())));
         }
         self.report_once(violation);
@@ -224,15 +231,16 @@ impl SafetyChecks {
         violation: &Violation,
         find: impl FnOnce() -> Option<Box<StateMachineFinding>>,
     ) -> Option<Arc<StateMachineFinding>> {
-        self.finding.take_if(|(known, _)| known != violation);
+        self.finding
+            .take_if(|(cached_violation, _)| cached_violation != violation);
         let (_, finding) = self
             .finding
             .get_or_insert_with(|| (violation.clone(), find().map(Arc::from)));
         finding.clone()
     }
 
-    /// Notes a step of a program that breaks a rule. It does not stop time.
-    pub(super) fn note_wrong_step(&mut self, step: WrongStep) {
+    /// Records a step of a program that breaks a rule. It does not stop time.
+    pub(super) fn record_wrong_step(&mut self, step: WrongStep) {
         if self.wrong_steps.len() < WRONG_STEPS_MAX {
             self.wrong_steps.push(step);
         }
@@ -242,11 +250,12 @@ impl SafetyChecks {
         &self.wrong_steps
     }
 
-    pub(super) fn stopped(&mut self, node: NodeId) {
+    pub(super) fn on_stopped(&mut self, node: NodeId) {
         self.observe(&Fact::Stopped { node });
     }
 
-    pub(super) fn stepped<M: Inspect + Default>(
+    /// Checks what a node did in one step: its write, its leadership, its commit index and its match indices.
+    pub(super) fn on_step<M: Inspect + Default>(
         &mut self,
         node: NodeId,
         term: Term,
@@ -268,28 +277,30 @@ impl SafetyChecks {
             append,
         }) = write
         {
-            let (sequence, compact, truncate) = (*sequence, *compact, *truncate);
-            let last = snapshot.as_ref().map(|snapshot| snapshot.last.index);
-            let replayed = last.and_then(|last| self.replica.data_through::<M>(last));
+            // Replay first: `normalized` compares the snapshot with the replayed state.
             let snapshot = snapshot.as_ref();
-            let snapshot = snapshot.map(|snapshot| self.replica.normalized::<M>(snapshot));
-            if let Some(first) = self.replica.first_state() {
+            let replayed =
+                snapshot.and_then(|snapshot| self.snapshot_replay.data_through::<M>(snapshot.last.index));
+            let snapshot = snapshot.map(|snapshot| self.snapshot_replay.normalized::<M>(snapshot));
+            if let Some(first) = self.snapshot_replay.first_state_index() {
                 self.checker.forget_states_before(first);
             }
+
             let kept = |snapshot| Kept {
                 snapshot,
                 replayed: replayed.as_deref(),
             };
             self.observe(&Fact::Wrote {
                 node,
-                sequence,
+                sequence: *sequence,
                 ballot: metadata.map(ballot),
                 snapshot: snapshot.as_ref().map(kept),
-                compact,
-                truncate,
+                compact: *compact,
+                truncate: *truncate,
                 append,
             });
         }
+
         if role == RoleName::Leader {
             self.observe(&Fact::Led { node, term });
         }
@@ -298,68 +309,70 @@ impl SafetyChecks {
         }
         for event in events {
             if let Event::MatchAdvanced { follower, matched } = event {
-                let (follower, through) = (*follower, *matched);
                 self.observe(&Fact::Matched {
                     node,
-                    follower,
-                    through,
+                    follower: *follower,
+                    through: *matched,
                 });
             }
         }
     }
 
     fn check_confirmations(&mut self, node: NodeId, events: &[Event]) {
-        let mut appended = None;
+        let mut appended_configuration = None;
         for event in events {
             if let Event::ConfigurationAppended { after, .. } = event {
-                appended = Some(&**after);
+                appended_configuration = Some(&**after);
             } else if let Event::RoundConfirmed { by, .. } = event
-                && let Some(violation) = self.checker.check_confirmation(node, by, appended)
+                && let Some(violation) = self.checker.check_confirmation(node, by, appended_configuration)
             {
                 self.report_once(violation);
             }
         }
     }
 
-    pub(super) fn flushed(&mut self, node: NodeId, through: WriteSequence) {
+    pub(super) fn on_flushed(&mut self, node: NodeId, through: WriteSequence) {
         self.observe(&Fact::Durable { node, through });
     }
 
-    pub(super) fn write_began(&mut self, write: ProposalId, command: &Bytes) {
-        self.observe(&Fact::WriteBegan { write });
-        let request = write;
+    pub(super) fn on_command_sent(&mut self, request: ProposalId, command: &Bytes) {
+        self.observe(&Fact::WriteBegan { write: request });
         self.observe(&Fact::CommandSent { request, command });
     }
 
     /// Records the comparison of an answer with a replay. It is ignored if this step already
     /// violated another property, because that explains the difference.
-    pub(super) fn replayed(&mut self, node: NodeId, comparison: Option<AnswerComparison>) {
-        if let Some(AnswerComparison { index, wrong }) = comparison.filter(|_| self.new_violations.is_empty())
+    pub(super) fn on_answer_compared(&mut self, node: NodeId, comparison: Option<AnswerComparison>) {
+        if let Some(AnswerComparison { index, wrong }) = comparison
+            && !self.has_new_violation()
         {
             let wrong = wrong.as_ref();
             self.observe(&Fact::Replayed { node, index, wrong });
         }
     }
 
-    pub(super) fn read_began(&mut self, read: ProposalId) {
+    pub(super) fn on_read_sent(&mut self, read: ProposalId) {
         self.observe(&Fact::ReadBegan { read });
     }
 
     /// Records an answer to a client. All later reads must see the acknowledged command.
-    pub(super) fn answered(&mut self, node: NodeId, call: ProposalId, answer: &ClientAnswer) {
+    pub(super) fn on_answer(&mut self, node: NodeId, proposal: ProposalId, answer: &ClientAnswer) {
         match answer {
             ClientAnswer::Done { index, .. } => self.observe(&Fact::WriteDone {
                 node,
-                write: call,
+                write: proposal,
                 index: *index,
             }),
             ClientAnswer::Read { applied, .. } => self.observe(&Fact::ReadServed {
                 node,
-                read: call,
+                read: proposal,
                 applied: *applied,
             }),
             ClientAnswer::Refused(_) | ClientAnswer::Overwritten { .. } => {
-                self.observe(&Fact::CommandRefused { node, request: call });
+                self.observe(&Fact::CommandRefused {
+                    node,
+                    request: proposal,
+                });
             }
             ClientAnswer::ChangeRefused(_)
             | ClientAnswer::Joined(_)
@@ -372,27 +385,31 @@ impl SafetyChecks {
         }
     }
 
-    pub(super) fn sent(&mut self, envelope: &Envelope) {
+    pub(super) fn on_message_sent(&mut self, envelope: &Envelope) {
         self.observe(&Fact::Sent(envelope));
     }
 
-    pub(super) fn applied(&mut self, node: NodeId, applied: &Applied) {
+    pub(super) fn on_applied(&mut self, node: NodeId, applied: &Applied) {
         if self.is_off {
             return;
         }
-        let (position, payload) = (applied.position, &applied.payload);
-        self.replica.applied(position.index, payload);
+
+        let position = applied.position;
+        let payload = &applied.payload;
+        self.snapshot_replay.record_applied(position.index, payload);
         self.observe(&Fact::Applied {
             node,
             position,
             payload,
         });
+
         let execution = match &applied.execution {
             Execution::Executed(answer) => Some((Effect::First, &answer[..])),
             Execution::Repeated(answer) => Some((Effect::Repeat, &answer[..])),
             Execution::Refused(_) => Some((Effect::Refused, &[][..])),
             Execution::Nothing | Execution::Opened(_) | Execution::Closed(_) | Execution::Expired(_) => None,
         };
+
         if let Payload::CloseSession(session) = applied.payload {
             let is_closed = matches!(applied.execution, Execution::Closed(_));
             let effect = if is_closed { Effect::First } else { Effect::Refused };
@@ -414,15 +431,15 @@ impl SafetyChecks {
         }
     }
 
+    /// Passes a fact to the checker, and keeps the first violation of each property.
     fn observe(&mut self, fact: &Fact<'_>) {
         if self.is_off {
             return;
         }
         if let Err(violation) = self.checker.observe(fact)
-            && self.found.insert(violation.property)
+            && self.violated_properties.insert(violation.property)
         {
-            self.violations.push(violation.clone());
-            self.new_violations.push(violation);
+            self.report(violation);
         }
     }
 }
@@ -434,7 +451,7 @@ fn ballot(metadata: Metadata) -> Ballot {
     }
 }
 
-fn base_of<'a>(persistent: &'a Persistent, snapshot: Option<&'a Snapshot>) -> Base<'a> {
+fn log_base<'a>(persistent: &'a Persistent, snapshot: Option<&'a Snapshot>) -> Base<'a> {
     let log = &persistent.log;
     Base {
         position: log.base(),
@@ -443,6 +460,6 @@ fn base_of<'a>(persistent: &'a Persistent, snapshot: Option<&'a Snapshot>) -> Ba
     }
 }
 
-fn entries_of(log: &Log) -> Entries {
+fn all_entries(log: &Log) -> Entries {
     log.slice(log.first_index(), usize::MAX, u64::MAX)
 }

@@ -65,7 +65,7 @@ impl Requests {
         self.asked.saturating_sub(self.answered + self.unknown)
     }
 
-    pub(super) fn note_answer(&mut self, answer: &ClientAnswer) {
+    pub(super) fn count_answer(&mut self, answer: &ClientAnswer) {
         match answer {
             ClientAnswer::Unknown => self.unknown += 1,
             _ => self.answered += 1,
@@ -87,27 +87,28 @@ impl<M> World<M> {
 
 impl Clients {
     /// Records a command outside a session.
-    pub(super) fn propose(&mut self, command: Bytes) {
+    pub(super) fn record_command(&mut self, command: Bytes) {
         self.last = Some(LastProposal { command, place: None });
     }
 
     /// Returns the default serial number of the next command.
     pub(super) fn next_serial(&self, session: SessionId) -> SerialNumber {
-        let known = self.sessions.get(&session);
-        known.map_or(SerialNumber::new(1), |known| known.next)
+        let client = self.sessions.get(&session);
+        client.map_or(SerialNumber::new(1), |client| client.next)
     }
 
     /// Creates a command in a session. It acknowledges all answers that the client has received.
-    pub(super) fn propose_in(
+    pub(super) fn record_session_command(
         &mut self,
         id: ProposalId,
         (session, serial): (SessionId, SerialNumber),
         command: Bytes,
     ) -> SessionCommand {
-        let known = self.sessions.entry(session).or_default();
-        known.open.insert(serial);
-        known.next = known.next.max(serial.next());
-        let acknowledged = known.open.first().copied().unwrap_or(serial);
+        let client = self.sessions.entry(session).or_default();
+        client.open.insert(serial);
+        client.next = client.next.max(serial.next());
+        let acknowledged = client.open.first().copied().unwrap_or(serial);
+
         self.asked.insert(id, (session, serial));
         self.last = Some(LastProposal {
             command: command.clone(),
@@ -123,18 +124,19 @@ impl Clients {
 
     /// Records an answer. If the outcome is unknown, the command stays open so that the client can
     /// repeat it.
-    pub(super) fn answered(&mut self, id: ProposalId, answer: &ClientAnswer) {
+    pub(super) fn record_answer(&mut self, id: ProposalId, answer: &ClientAnswer) {
         if let ClientAnswer::SessionClosed(session) = answer {
             self.sessions.remove(session);
         }
+
         let Some((session, serial)) = self.asked.remove(&id) else {
             return;
         };
         if *answer == ClientAnswer::Unknown {
             return;
         }
-        if let Some(known) = self.sessions.get_mut(&session) {
-            known.open.remove(&serial);
+        if let Some(client) = self.sessions.get_mut(&session) {
+            client.open.remove(&serial);
         }
     }
 }

@@ -14,7 +14,7 @@ use raft_consensus::{Compaction, Limits, Protections, RoleName};
 use raft_server::machine::Inspect;
 
 use self::power::PowerLossEffect;
-use self::request::change_of;
+use self::request::to_membership_change;
 use super::super::cluster_view::Condition;
 use super::super::command::{Command, CommandError, milliseconds};
 use super::super::host::{HostInput, HostRequest};
@@ -23,8 +23,10 @@ use super::super::settings::Span;
 use super::World;
 
 impl<M: Inspect + Default> World<M> {
-    /// Returns the command for a typed line. Only a wrong sample of the workload was not checked before. The
-    /// state machine gets its text, and answers with an error.
+    /// Encodes a typed line as a command of the state machine.
+    ///
+    /// Only an invalid sample of the workload can fail to parse, because all other lines were checked before.
+    /// The state machine then gets the raw text, and answers with an error.
     pub(crate) fn bytes_of(line: &str) -> Bytes {
         M::parse_command(line).unwrap_or_else(|_| Bytes::copy_from_slice(line.as_bytes()))
     }
@@ -39,6 +41,8 @@ impl<M: Inspect + Default> World<M> {
         let leader = self.leader();
         let mut command = command.resolved(leader)?;
         self.check(&command)?;
+
+        // Fill in the defaults first, so that the trace has the actual receiver and serial number.
         if let Command::Propose { to, .. }
         | Command::OpenSession { to, .. }
         | Command::CloseSession { to, .. }
@@ -51,6 +55,7 @@ impl<M: Inspect + Default> World<M> {
         if let Command::ProposeIn { session, serial, .. } = &mut command {
             *serial = serial.or_else(|| Some(self.clients.next_serial(*session)));
         }
+
         self.record(TraceEvent::Commanded(command.clone()));
         self.dispatch_command(command);
         self.halt_on_violation();
@@ -64,8 +69,8 @@ impl<M: Inspect + Default> World<M> {
 
     /// Returns all running nodes that consider themselves leader.
     pub fn leaders(&self) -> impl Iterator<Item = NodeId> + '_ {
-        let leads = |id: &NodeId| self.nodes[id].role == RoleName::Leader;
-        self.running().filter(leads)
+        let is_leader = |id: &NodeId| self.nodes[id].role == RoleName::Leader;
+        self.running().filter(is_leader)
     }
 
     /// Calls the handler of a command that is resolved and valid.
@@ -120,10 +125,10 @@ impl<M: Inspect + Default> World<M> {
             Command::Restart(id) => self.restart(id),
             Command::Freeze(id) => self.server(id).condition = Condition::Frozen,
             Command::Thaw(id) => self.thaw(id),
-            Command::FireTimer(id) => self.fire_now(id),
+            Command::FireTimer(id) => self.fire_timer_now(id),
             Command::TieTimers(ids) => self.tie_timers(&ids),
             Command::SpreadTimers => self.spread_timers(),
-            Command::Partition(groups) => self.part(groups),
+            Command::Partition(groups) => self.partition_network(groups),
             Command::CutOnly(links) => {
                 self.network.heal();
                 self.set_cut(&links, true);
@@ -137,12 +142,14 @@ impl<M: Inspect + Default> World<M> {
             Command::Disk {
                 node: Some(id),
                 settings,
-            } => self.server(id).disk = Some(settings),
+            } => self.server(id).disk_settings = Some(settings),
             Command::Disk { node: None, settings } => {
                 self.settings.disk = settings;
-                self.nodes.values_mut().for_each(|server| server.disk = None);
+                self.nodes
+                    .values_mut()
+                    .for_each(|server| server.disk_settings = None);
             }
-            Command::DiskFault { node, fault } => self.break_disk(node, fault),
+            Command::DiskFault { node, fault } => self.set_disk_fault(node, fault),
             Command::Drift { node, ppm } => {
                 let now = self.now;
                 self.change_timing(|world| {
@@ -181,18 +188,20 @@ impl<M: Inspect + Default> World<M> {
             | Command::Remove(_)
             | Command::Reconfigure { .. }
             | Command::ForceReconfigure { .. } => {
-                self.reconfigure(change_of(&command).expect("these commands change the membership"));
+                self.reconfigure(
+                    to_membership_change(&command).expect("these commands change the membership"),
+                );
             }
-            Command::Via { node, command } => self.ask_at(node, &command),
+            Command::Via { node, command } => self.send_change_via(node, &command),
             Command::AutoPromote(switch) => {
                 self.settings.auto_promote = switch.is_on();
-                self.update_nodes();
+                self.send_settings_to_nodes();
             }
             Command::Reroute(switch) => {
                 self.settings.reroute = switch.is_on();
-                self.update_nodes();
+                self.send_settings_to_nodes();
             }
-            Command::Gossip(switch) => self.switch_gossip(switch.is_on()),
+            Command::Gossip(switch) => self.set_gossip(switch.is_on()),
             Command::LoseRoute { at, of } => self.lose_route(at, of),
             Command::Readdress(id) => self.readdress(id),
             Command::PreVote(switch) => {
@@ -207,11 +216,11 @@ impl<M: Inspect + Default> World<M> {
             }
             Command::Break(rule) => {
                 self.settings.rules = self.settings.rules.without(rule);
-                self.update_nodes();
+                self.send_settings_to_nodes();
             }
             Command::Keep(rule) => {
                 self.settings.rules = self.settings.rules.with(rule);
-                self.update_nodes();
+                self.send_settings_to_nodes();
             }
             Command::Drop(message) => self.drop_message(message),
             Command::Hold(message) => self.hold(message),
@@ -230,21 +239,21 @@ impl<M: Inspect + Default> World<M> {
         let span = Span::new(milliseconds(min_ms), milliseconds(max_ms));
         let span = span.expect("`check` validated the range");
         self.change_timing(|world| world.settings.election_timeout = span);
-        self.update_nodes();
+        self.send_settings_to_nodes();
     }
 
     fn change_limits(&mut self, change: impl FnOnce(&mut Limits)) {
         change(&mut self.settings.limits);
-        self.update_nodes();
+        self.send_settings_to_nodes();
     }
 
     fn change_protections(&mut self, change: impl FnOnce(&mut Protections)) {
         change(&mut self.settings.protections);
-        self.update_nodes();
+        self.send_settings_to_nodes();
     }
 
     /// Passes the settings to all nodes.
-    fn update_nodes(&mut self) {
+    fn send_settings_to_nodes(&mut self) {
         let settings = &self.settings;
         for server in self.nodes.values_mut() {
             let raft = &mut server.settings.raft;
@@ -255,6 +264,7 @@ impl<M: Inspect + Default> World<M> {
             raft.reroute = settings.reroute;
             raft.election_timeout = settings.election_timeout.min();
         }
+
         let running: Vec<NodeId> = self.running().collect();
         for id in running {
             let settings = Box::new(self.server(id).settings.raft.clone());

@@ -10,13 +10,13 @@ use super::super::host::StepEffects;
 use super::super::network::MessageSendOutcome;
 use super::super::random::RandomPurpose;
 use super::super::record::TraceEvent;
-use super::{ScheduledEvent, World};
+use super::{PendingSnapshot, ScheduledEvent, World};
 
 impl<M: Inspect + Default> World<M> {
     /// Processes the effects of a node's step in order, and leaves `effects` empty.
     pub(super) fn process_effects(&mut self, id: NodeId, effects: &mut StepEffects) {
         self.mirror_errors.extend(effects.mirror_error.take());
-        self.checks.stepped::<M>(
+        self.checks.on_step::<M>(
             id,
             effects.term,
             effects.role,
@@ -25,88 +25,110 @@ impl<M: Inspect + Default> World<M> {
             &effects.events,
         );
         if let Some(snapshot) = effects.write.as_ref().and_then(|write| write.snapshot.as_ref()) {
-            self.reference_machine.installed(snapshot);
+            self.reference_machine.skip_to_snapshot(snapshot);
         }
+
         let server = self.server(id);
         if server.term != effects.term {
-            server.attempt = 0;
+            server.election_attempts = 0;
         }
-        (server.term, server.role) = (effects.term, effects.role);
+        server.term = effects.term;
+        server.role = effects.role;
+
         for event in effects.events.drain(..) {
             self.record(TraceEvent::Node { node: id, event });
         }
         for event in effects.routes.drain(..) {
             self.record(TraceEvent::Routes { node: id, event });
         }
+
         if let Some(write) = effects.write.take() {
             self.begin_sync(id, write.sequence);
         }
         self.set_timers(id, effects.election, effects.heartbeat);
         self.schedule_wait_deadline(id, effects.waits_due);
-        let mut newest = None;
+
+        let mut newest_configuration = None;
         for applied in effects.applied.drain(..) {
             if let Payload::Configuration(configuration) = &applied.payload {
-                newest = Some(Arc::clone(configuration));
+                newest_configuration = Some(Arc::clone(configuration));
             }
-            self.applied(id, applied);
+            self.process_applied(id, applied);
         }
-        let mut sent_on = Vec::new();
-        for (proposal, end) in effects.answers.drain(..) {
-            match self.join_sent_on(id, proposal, &end) {
-                Some(leader) => sent_on.push((proposal, leader)),
-                None => self.answer(id, proposal, end),
+
+        let mut redirected_joins = Vec::new();
+        for (proposal, answer) in effects.answers.drain(..) {
+            match self.join_redirect_target(id, proposal, &answer) {
+                Some(leader) => redirected_joins.push((proposal, leader)),
+                None => self.answer(id, proposal, answer),
             }
         }
+
         for sent in effects.sent.drain(..) {
-            self.post(sent);
+            self.send_message(sent);
         }
         if let Some(reason) = effects.snapshot_failure.take() {
             self.record(TraceEvent::SnapshotFailed { node: id, reason });
         }
-        self.process_snapshot(id, effects.taking);
-        if let Some(newest) = newest {
-            self.start_joined(&newest, id);
+        self.track_pending_snapshot(id, effects.taking);
+
+        if let Some(newest_configuration) = newest_configuration {
+            self.start_joined_servers(&newest_configuration, id);
         }
-        for (proposal, leader) in sent_on {
+        for (proposal, leader) in redirected_joins {
             self.ask_leader_to_join(id, proposal, leader);
         }
     }
 
-    /// Records a new snapshot that the node is taking, and schedules its completion.
-    pub(super) fn process_snapshot(&mut self, id: NodeId, taking: Option<LogIndex>) {
-        let before = self.server(id).taking;
-        if before.map(|(index, _)| index) == taking {
+    /// Updates the snapshot that a node is taking, which ends at the index `taking`. Cancels the completion
+    /// of an earlier snapshot, and schedules that of a new one.
+    pub(super) fn track_pending_snapshot(&mut self, id: NodeId, taking: Option<LogIndex>) {
+        let previous = self.server(id).pending_snapshot;
+        if previous.map(|snapshot| snapshot.index) == taking {
             return;
         }
-        if let Some((_, Some(slot))) = before {
+
+        if let Some(slot) = previous.and_then(|snapshot| snapshot.slot) {
             self.queue.remove(&slot);
         }
-        self.server(id).taking = None;
+        self.server(id).pending_snapshot = None;
+
         if let Some(index) = taking {
-            let latency = self.server(id).disk.unwrap_or(self.settings.disk).latency;
+            let latency = self
+                .server(id)
+                .disk_settings
+                .unwrap_or(self.settings.disk)
+                .latency;
             let key = [id.number(), index.number()];
-            let takes = self
+            let duration = self
                 .random
                 .duration(RandomPurpose::SnapshotLatency, &key, latency);
-            let due = self.now.after(takes);
+            let due = self.now.after(duration);
             let slot = self.schedule(due, ScheduledEvent::Snapshot(id, index));
-            self.server(id).taking = Some((index, Some(slot)));
+            self.server(id).pending_snapshot = Some(PendingSnapshot {
+                index,
+                slot: Some(slot),
+            });
             self.record(TraceEvent::SnapshotBegun { node: id, index, due });
         }
     }
 
+    /// Schedules the moment at which a node's write becomes durable.
     pub(super) fn begin_sync(&mut self, id: NodeId, sequence: WriteSequence) {
-        let settings = self.settings.disk;
-        let (random, now) = (self.random, self.now);
+        let default_settings = self.settings.disk;
+        let random = self.random;
+        let now = self.now;
         let server = self.server(id);
         server.syncs_begun += 1;
         let key = [id.number(), server.syncs_begun];
-        let latency = server.disk.unwrap_or(settings).latency;
+        let latency = server.disk_settings.unwrap_or(default_settings).latency;
+
         // A disk performs one sync after the other.
         let due = now
             .after(random.duration(RandomPurpose::DiskLatency, &key, latency))
             .max(server.last_sync_due);
         server.last_sync_due = due;
+
         let slot = self.schedule(due, ScheduledEvent::Sync(id, sequence));
         self.server(id).syncs.insert(sequence, slot);
         self.record(TraceEvent::WriteBegun {
@@ -116,16 +138,18 @@ impl<M: Inspect + Default> World<M> {
         });
     }
 
-    pub(super) fn applied(&mut self, id: NodeId, applied: Applied) {
-        self.checks.applied(id, &applied);
+    /// Checks and records an entry that a node has applied.
+    pub(super) fn process_applied(&mut self, id: NodeId, applied: Applied) {
+        self.checks.on_applied(id, &applied);
         if let Some(audit) = &mut self.audit {
-            audit.applied(applied.position.index, &applied.payload);
+            audit.record_applied(applied.position.index, &applied.payload);
         }
-        if let Some(finding) = self.reference_machine.advance(id, &applied) {
+        if let Some(finding) = self.reference_machine.replay_and_check(id, &applied) {
             self.checks.report_finding(finding);
         }
-        let comparison = self.reference_machine.applied(&applied);
-        self.checks.replayed(id, comparison);
+        let comparison = self.reference_machine.compare_entry_answer(&applied);
+        self.checks.on_answer_compared(id, comparison);
+
         let Applied {
             position,
             payload,
@@ -139,17 +163,21 @@ impl<M: Inspect + Default> World<M> {
         });
     }
 
+    /// Checks and records a node's answer to a client.
     pub(super) fn answer(&mut self, node: NodeId, proposal: ProposalId, answer: ClientAnswer) {
-        self.checks.answered(node, proposal, &answer);
-        let comparison = self.reference_machine.answered(node, proposal, &answer);
-        self.checks.replayed(node, comparison);
+        self.checks.on_answer(node, proposal, &answer);
+        let comparison = self
+            .reference_machine
+            .compare_read_answer(node, proposal, &answer);
+        self.checks.on_answer_compared(node, comparison);
         if let Some(audit) = &mut self.audit {
-            audit.answered(node, proposal, &answer);
+            audit.check_answer(node, proposal, &answer);
         }
-        self.clients.answered(proposal, &answer);
-        self.requests.note_answer(&answer);
+
+        self.clients.record_answer(proposal, &answer);
+        self.requests.count_answer(&answer);
         if let Some(calls) = &mut self.calls {
-            calls.answered(proposal, self.now, &answer);
+            calls.record_answer(proposal, self.now, &answer);
         }
         self.record(TraceEvent::Answered {
             node,
@@ -158,28 +186,30 @@ impl<M: Inspect + Default> World<M> {
         });
     }
 
-    pub(super) fn post(&mut self, sent: Sent) {
+    pub(super) fn send_message(&mut self, sent: Sent) {
         let Sent { message, address } = sent;
         let Some(receiver) = self.nodes.get(&message.get().to) else {
             // A joining server starts when the entry with its ID is committed. Earlier messages are
             // lost.
             return;
         };
-        let reach = receiver.reached_at(address.as_ref());
-        self.checks.sent(message.get());
+
+        let reachability = receiver.check_reachable_at(address.as_ref());
+        self.checks.on_message_sent(message.get());
         let envelope = message.get();
-        let (posted, copy) = self
-            .network
-            .post(self.now, &message, self.random, self.settings.link, reach);
-        if let Some(copy) = copy {
-            self.posted(posted, envelope.clone());
-            return self.posted(copy, message.into_inner());
+        let (outcome, duplicate) =
+            self.network
+                .post(self.now, &message, self.random, self.settings.link, reachability);
+        if let Some(duplicate) = duplicate {
+            self.record_and_schedule_message(outcome, envelope.clone());
+            return self.record_and_schedule_message(duplicate, message.into_inner());
         }
-        self.posted(posted, message.into_inner());
+        self.record_and_schedule_message(outcome, message.into_inner());
     }
 
-    pub(super) fn posted(&mut self, posted: MessageSendOutcome, envelope: Envelope) {
-        let MessageSendOutcome { id, fate } = posted;
+    /// Records a sent message, and either its loss or its scheduled delivery.
+    pub(super) fn record_and_schedule_message(&mut self, outcome: MessageSendOutcome, envelope: Envelope) {
+        let MessageSendOutcome { id, fate } = outcome;
         let lost = fate.err().map(|reason| TraceEvent::Lost {
             message: id,
             envelope: envelope.clone(),

@@ -27,17 +27,22 @@ impl EventQueue {
 
     /// Adds an event. It replaces an event at the same position.
     pub(super) fn insert(&mut self, slot: EventQueueSlot, event: ScheduledEvent) {
-        let place = self.events.partition_point(|(other, _)| *other < slot);
-        match self.events.get_mut(place) {
-            Some((other, before)) if *other == slot => *before = event,
-            Some(_) | None => self.events.insert(place, (slot, event)),
+        let position = self
+            .events
+            .partition_point(|(queued_slot, _)| *queued_slot < slot);
+        match self.events.get_mut(position) {
+            Some((queued_slot, queued_event)) if *queued_slot == slot => *queued_event = event,
+            Some(_) | None => self.events.insert(position, (slot, event)),
         }
     }
 
     /// Removes the event at a position. Does nothing if the position is free.
     pub(super) fn remove(&mut self, slot: &EventQueueSlot) {
-        if let Ok(place) = self.events.binary_search_by_key(slot, |(other, _)| *other) {
-            self.events.remove(place);
+        if let Ok(position) = self
+            .events
+            .binary_search_by_key(slot, |(queued_slot, _)| *queued_slot)
+        {
+            self.events.remove(position);
         }
     }
 }

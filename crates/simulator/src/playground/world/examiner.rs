@@ -1,10 +1,11 @@
 //! Finds the mistakes of a user's state machine, at the first entry that shows them.
 //!
 //! Raft gives all servers the same commands. So they can differ only if the state machine is not
-//! deterministic, or if a snapshot or a restart changes its state. The examiner tries each of these with
-//! copies of its own. The run does not depend on it, so saves and checkpoints need not contain it.
+//! deterministic, or if a snapshot or a restart changes its state. The examiner tests each of these on its
+//! own copies of the state machine. The run does not depend on it, so saves and checkpoints need not contain
+//! it.
 //!
-//! `Property` is released and can't grow, so its findings count as `StateMachineSafety` or
+//! `Property` is released and can't get new variants, so the findings count as `StateMachineSafety` or
 //! `SnapshotEqualsPrefix`.
 
 mod difference;
@@ -31,33 +32,40 @@ use crate::playground::panics::{CaughtPanic, caught};
 /// so on. So the cost of a command does not grow with the state.
 const BYTES_PER_COMMAND: usize = 4096;
 /// The number of latest commands with which restarts are tried.
-const RECENT: usize = 6;
+const RECENT_ENTRIES_KEPT: usize = 6;
 
 /// A mistake of a state machine. Its text follows the name of an entry.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum StateMachineMistake {
+    /// Two copies got the same entries, and differ.
     #[error(
         "two servers would differ: {0}. Your code must not use a clock, randomness, globals or the \
          order of a `HashMap`"
     )]
     Random(StateDifference),
-    #[error("your invariant breaks: {reason}. Before: {}. After: {}", .change.sides()[0], .change.sides()[1])]
+    /// An entry breaks the invariant.
+    #[error("your invariant breaks: {reason}. Before: {}. After: {}", .change.shortened_texts()[0], .change.shortened_texts()[1])]
     Invariant { reason: String, change: StateDifference },
+    /// Like `Invariant`, for a state machine without an examiner, whose earlier state is unknown.
     #[error("your invariant breaks: {0}")]
     BareInvariant(String),
+    /// A new copy that restores the snapshot differs.
     #[error(
         "a server would differ from one that restores its snapshot: {0}. The snapshot must have the whole state"
     )]
     Lacking(StateDifference),
+    /// A copy with an older state that restores the snapshot differs.
     #[error(
         "a server would differ from one that restores its snapshot: {0}. `restore` must delete the old state"
     )]
     Leftover(StateDifference),
+    /// A copy that restores the previous snapshot and then applies the entry differs.
     #[error(
         "a server would differ from one that began with a snapshot: {0}. The snapshot lacks a field, or your \
          code uses a clock, randomness or the order of a `HashMap`"
     )]
     Hidden(StateDifference),
+    /// A copy with its own disk differs after a crash and a restart.
     #[error("a server would differ from one that {0}: {1}. {advice}", advice = .0.advice())]
     Restart(restarts::FailedRestartScenario, StateDifference),
     #[error("the state machine panics: {0}")]
@@ -68,10 +76,10 @@ pub(super) enum StateMachineMistake {
     Io(#[from] io::Error),
 }
 
-/// A mistake of a state machine, as a violation and as two states.
+/// A mistake of a state machine: the violation that reports it, and the two states that show it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateMachineFinding {
-    /// Its detail quotes the states in short.
+    /// The violation. Its `detail` quotes the two states in shortened form.
     pub violation: Violation,
     /// `None` if the mistake is not a difference, such as a panic.
     pub sides: Option<[StateComparisonSide; 2]>,
@@ -80,15 +88,15 @@ pub struct StateMachineFinding {
 /// One of the two states that show a mistake.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateComparisonSide {
-    /// Says which state it is: `before the entry`.
+    /// Says which state this is, for example `before the entry`.
     pub title: &'static str,
     /// The whole state. If the answers differ, it also has the answer.
     pub contents: StateContents,
 }
 
 impl StateMachineMistake {
-    /// Describes the mistake as one of a server at an entry.
-    pub(super) fn at<M: Inspect>(
+    /// Reports the mistake as a violation by `node` at the entry `index`.
+    pub(super) fn into_finding<M: Inspect>(
         self,
         node: NodeId,
         index: LogIndex,
@@ -112,7 +120,7 @@ impl StateMachineMistake {
     }
 
     fn into_sides(self) -> Option<[StateComparisonSide; 2]> {
-        let (difference, first, second) = match self {
+        let (difference, first_title, second_title) = match self {
             Self::Random(difference) => (difference, "one server", "another server"),
             Self::Invariant { change, .. } => (change, "before the entry", "after the entry"),
             Self::Lacking(difference) | Self::Leftover(difference) | Self::Hidden(difference) => {
@@ -123,171 +131,185 @@ impl StateMachineMistake {
         };
 
         let side = |title, contents| StateComparisonSide { title, contents };
-        let [one, other] = difference.into_states();
-        Some([side(first, one), side(second, other)])
+        let [first_state, second_state] = difference.into_states();
+        Some([side(first_title, first_state), side(second_title, second_state)])
     }
 }
 
 /// The number of checks that an examiner has made.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct StateMachineCheckCounts {
-    /// The commands that it has applied.
+    /// Number of commands that the examiner has applied.
     pub commands: u64,
-    /// The states that it has compared, and whose invariant it has checked.
+    /// Number of states that it has compared, and whose invariant it has checked.
     pub states: u64,
-    /// The snapshots that it has restored.
+    /// Number of snapshots that it has restored.
     pub snapshots: u64,
-    /// The restarts of a state machine on disk.
+    /// Number of restarts of a state machine on disk.
     pub restarts: u64,
 }
 
 impl AddAssign for StateMachineCheckCounts {
-    fn add_assign(&mut self, more: Self) {
-        self.commands += more.commands;
-        self.states += more.states;
-        self.snapshots += more.snapshots;
-        self.restarts += more.restarts;
+    fn add_assign(&mut self, other: Self) {
+        self.commands += other.commands;
+        self.states += other.states;
+        self.snapshots += other.snapshots;
+        self.restarts += other.restarts;
     }
 }
 
-/// Two copies of a state machine that get the committed commands, and the time if it uses that.
+/// Two copies of a state machine. Both get the committed commands, and the cluster time if they use it.
 pub(super) struct StateMachineExaminer<M> {
     first: M,
     second: M,
     /// The last entry in their state.
     applied: LogIndex,
-    recent: VecDeque<StateMachineInputEntry>,
-    /// The number of commands so far.
-    count: usize,
-    /// The count from which the states are compared again.
+    recent_entries: VecDeque<StateMachineInputEntry>,
+    /// The number of entries that the copies have applied.
+    entry_count: usize,
+    /// The `entry_count` from which the states are compared again.
     next_comparison: usize,
-    /// The count from which restarts are tried again. It doubles, because they use real files.
+    /// The `entry_count` from which restarts are tried again. It doubles, because restarts use real files.
     next_restart: usize,
-    /// The checks since the last call of [`take_examined`](Self::take_examined).
-    examined: StateMachineCheckCounts,
+    /// The checks since the last call of [`take_check_counts`](Self::take_check_counts).
+    check_counts: StateMachineCheckCounts,
 }
 
 impl<M: Inspect + Default> StateMachineExaminer<M> {
-    /// Returns `None` for a state machine that has not asked for these checks, by a name or by a disk.
+    /// Returns `None` unless the state machine opts in to these checks, by having a name or its own disk.
     pub(super) fn new() -> Option<Self> {
         (M::machine_name().is_some() || restarts::has_disk::<M>()).then(|| Self {
             first: M::default(),
             second: M::default(),
             applied: LogIndex::GENESIS,
-            recent: VecDeque::new(),
-            count: 0,
+            recent_entries: VecDeque::new(),
+            entry_count: 0,
             next_comparison: 0,
             next_restart: 1,
-            examined: StateMachineCheckCounts::default(),
+            check_counts: StateMachineCheckCounts::default(),
         })
     }
 
-    /// Begins with the data of a node's snapshot.
-    pub(super) fn after(applied: LogIndex, data: &Bytes) -> Option<Self> {
+    /// Like [`new`](Self::new), but starts from a node's snapshot through `applied`. Also returns `None` if
+    /// the snapshot can't be restored.
+    pub(super) fn from_snapshot(applied: LogIndex, data: &Bytes) -> Option<Self> {
         let examiner = Self::new()?;
         let (_, state) = snapshot::decode(data).ok()?;
         Some(Self {
-            first: restored(Some(&state)).ok()?,
-            second: restored(Some(&state)).ok()?,
+            first: restore_machine(Some(&state)).ok()?,
+            second: restore_machine(Some(&state)).ok()?,
             applied,
             ..examiner
         })
     }
 
     /// Applies an entry from the past, without checks.
-    pub(super) fn follow(&mut self, entry: &StateMachineInputEntry) {
+    pub(super) fn apply_unchecked(&mut self, entry: &StateMachineInputEntry) {
         drop(entry.apply_to(&mut self.first));
         drop(entry.apply_to(&mut self.second));
-        self.note(entry.clone());
+        self.remember_entry(entry.clone());
     }
 
-    /// Applies an entry that a server has just applied.
+    /// Applies an entry that a server has just applied, and returns the mistake that it reveals, if any.
     pub(super) fn examine(
         &mut self,
         node: NodeId,
         entry: &StateMachineInputEntry,
     ) -> Result<(), Box<StateMachineFinding>> {
-        let result =
-            caught(|| self.apply(entry)).unwrap_or_else(|panic| Err(StateMachineMistake::Panic(panic)));
-        self.note(entry.clone());
-        result.map_err(|mistake| mistake.at::<M>(node, entry.index, &entry.payload))
+        let result = caught(|| self.apply_and_compare(entry))
+            .unwrap_or_else(|panic| Err(StateMachineMistake::Panic(panic)));
+        self.remember_entry(entry.clone());
+        result.map_err(|mistake| mistake.into_finding::<M>(node, entry.index, &entry.payload))
     }
 
-    /// Tries what a real server does to a state machine on disk after a crash.
-    pub(super) fn restart(&mut self, node: NodeId) -> Result<(), Box<StateMachineFinding>> {
-        if self.count < self.next_restart {
+    /// Tests crashes and restarts of a state machine on disk with the recent entries, if that is due.
+    pub(super) fn check_restarts(&mut self, node: NodeId) -> Result<(), Box<StateMachineFinding>> {
+        if self.entry_count < self.next_restart {
             return Ok(());
         }
-        self.next_restart = 2 * self.count;
+        self.next_restart = 2 * self.entry_count;
 
-        let entries = &*self.recent.make_contiguous();
-        let result = caught(|| restarts::try_all::<M>(entries));
+        let entries = &*self.recent_entries.make_contiguous();
+        let result = caught(|| restarts::check_all_scenarios::<M>(entries));
         let result = result.unwrap_or_else(|panic| Err(StateMachineMistake::Panic(panic)));
+
         let last = &entries[entries.len() - 1];
-        self.examined.restarts +=
-            result.map_err(|mistake| mistake.at::<M>(node, last.index, &last.payload))?;
+        let restarts =
+            result.map_err(|mistake| mistake.into_finding::<M>(node, last.index, &last.payload))?;
+        self.check_counts.restarts += restarts;
         Ok(())
     }
 
-    pub(super) fn take_examined(&mut self) -> StateMachineCheckCounts {
-        std::mem::take(&mut self.examined)
+    pub(super) fn take_check_counts(&mut self) -> StateMachineCheckCounts {
+        std::mem::take(&mut self.check_counts)
     }
 
-    fn note(&mut self, entry: StateMachineInputEntry) {
-        (self.applied, self.count) = (entry.index, self.count + 1);
-        if self.recent.len() == RECENT {
-            self.recent.pop_front();
+    fn remember_entry(&mut self, entry: StateMachineInputEntry) {
+        self.applied = entry.index;
+        self.entry_count += 1;
+
+        if self.recent_entries.len() == RECENT_ENTRIES_KEPT {
+            self.recent_entries.pop_front();
         }
-        self.recent.push_back(entry);
+        self.recent_entries.push_back(entry);
     }
 
-    fn apply(&mut self, entry: &StateMachineInputEntry) -> Result<(), StateMachineMistake> {
-        self.examined.commands += u64::from(entry.payload.command().is_some());
-        if self.count < self.next_comparison {
+    /// Applies an entry to both copies, and compares their answers. If a comparison of states is due, this
+    /// also checks the states, the invariant and the snapshots.
+    fn apply_and_compare(&mut self, entry: &StateMachineInputEntry) -> Result<(), StateMachineMistake> {
+        self.check_counts.commands += u64::from(entry.payload.command().is_some());
+        if self.entry_count < self.next_comparison {
             let answer = entry.apply_to(&mut self.first)?;
-            let other = entry.apply_to(&mut self.second)?;
-            return StateDifference::of_answers([(&self.first, &answer), (&self.second, &other)])
+            let other_answer = entry.apply_to(&mut self.second)?;
+            return StateDifference::compare_answers([(&self.first, &answer), (&self.second, &other_answer)])
                 .map_err(StateMachineMistake::Random);
         }
 
-        let earlier = self.first.contents();
-        let has_past = self.applied > LogIndex::GENESIS;
-        let before = has_past.then(|| snapshot_of(&mut self.first, self.applied));
-        let before = before.transpose()?.flatten();
+        let contents_before = self.first.contents();
+        let has_applied_entries = self.applied > LogIndex::GENESIS;
+        let snapshot_before = if has_applied_entries {
+            take_machine_snapshot(&mut self.first, self.applied)?
+        } else {
+            None
+        };
 
         let answer = entry.apply_to(&mut self.first)?;
         let contents = self.first.contents();
-        let compare = |machine: &M| StateDifference::of_states(&contents, &machine.contents());
+        let compare = |machine: &M| StateDifference::compare_states(&contents, &machine.contents());
 
-        let other = entry.apply_to(&mut self.second)?;
+        // The same entries must lead to the same state and the same answer.
+        let other_answer = entry.apply_to(&mut self.second)?;
         compare(&self.second).map_err(StateMachineMistake::Random)?;
-        StateDifference::of_answers([(&self.first, &answer), (&self.second, &other)])
+        StateDifference::compare_answers([(&self.first, &answer), (&self.second, &other_answer)])
             .map_err(StateMachineMistake::Random)?;
 
-        let broken = |reason: Box<dyn Error>| StateMachineMistake::Invariant {
+        let to_mistake = |reason: Box<dyn Error>| StateMachineMistake::Invariant {
             reason: reason.to_string(),
-            change: StateDifference::whole(&earlier, &contents),
+            change: StateDifference::quoting_all_pairs(&contents_before, &contents),
         };
-        self.first.check_invariant().map_err(broken)?;
-        self.examined.states += 1;
+        self.first.check_invariant().map_err(to_mistake)?;
+        self.check_counts.states += 1;
 
-        let Some(after) = snapshot_of(&mut self.first, entry.index)? else {
+        let Some(snapshot_after) = take_machine_snapshot(&mut self.first, entry.index)? else {
             return Ok(());
         };
-        self.next_comparison = self.count + 1 + after.len() / BYTES_PER_COMMAND;
-        compare(&restored(Some(&after))?).map_err(StateMachineMistake::Lacking)?;
-        self.examined.snapshots += 1;
+        self.next_comparison = self.entry_count + 1 + snapshot_after.len() / BYTES_PER_COMMAND;
 
-        let mut lagging: M = restored(before.as_ref())?;
-        lagging.restore(&mut &after[..])?;
+        // The snapshot must contain the whole state.
+        compare(&restore_machine(Some(&snapshot_after))?).map_err(StateMachineMistake::Lacking)?;
+        self.check_counts.snapshots += 1;
+
+        // Restoring it must also replace an older state, as on a follower that lags behind.
+        let mut lagging: M = restore_machine(snapshot_before.as_ref())?;
+        lagging.restore(&mut &snapshot_after[..])?;
         compare(&lagging).map_err(StateMachineMistake::Leftover)?;
 
         // A field that `contents` does not show can still change what a command does.
-        if before.is_some() {
-            let mut late: M = restored(before.as_ref())?;
-            let other = entry.apply_to(&mut late)?;
-            compare(&late).map_err(StateMachineMistake::Hidden)?;
-            StateDifference::of_answers([(&self.first, &answer), (&late, &other)])
+        if snapshot_before.is_some() {
+            let mut from_snapshot: M = restore_machine(snapshot_before.as_ref())?;
+            let other_answer = entry.apply_to(&mut from_snapshot)?;
+            compare(&from_snapshot).map_err(StateMachineMistake::Hidden)?;
+            StateDifference::compare_answers([(&self.first, &answer), (&from_snapshot, &other_answer)])
                 .map_err(StateMachineMistake::Hidden)?;
         }
         Ok(())
@@ -295,7 +317,7 @@ impl<M: Inspect + Default> StateMachineExaminer<M> {
 }
 
 /// Returns `None` if the state machine refuses to take a snapshot, which it may.
-fn snapshot_of<M: Inspect>(machine: &mut M, index: LogIndex) -> io::Result<Option<Bytes>> {
+fn take_machine_snapshot<M: Inspect>(machine: &mut M, index: LogIndex) -> io::Result<Option<Bytes>> {
     match machine.perform_snapshot(index).wait() {
         Ok(()) => machine.snapshot().map(MachineSnapshot::into_bytes).transpose(),
         Err(SnapshotError::Refused(_)) => Ok(None),
@@ -304,7 +326,7 @@ fn snapshot_of<M: Inspect>(machine: &mut M, index: LogIndex) -> io::Result<Optio
 }
 
 /// Returns a new state machine, with the state of a snapshot if there is one.
-fn restored<M: Inspect + Default>(state: Option<&Bytes>) -> Result<M, RestoreError> {
+fn restore_machine<M: Inspect + Default>(state: Option<&Bytes>) -> Result<M, RestoreError> {
     let mut machine = M::default();
     if let Some(state) = state {
         machine.restore(&mut &state[..])?;

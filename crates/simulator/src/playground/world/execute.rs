@@ -10,7 +10,7 @@ use super::super::network::MessageInFlight;
 use super::super::program::ProgramInput;
 use super::super::record::{Loss, Stop, Timer, TraceEvent};
 use super::examiner::StateMachineMistake;
-use super::{FrozenNodeEvent, ScheduledEvent, World};
+use super::{FrozenNodeEvent, PendingSnapshot, ScheduledEvent, World};
 
 impl<M: Inspect + Default> World<M> {
     pub(super) fn execute(&mut self, event: ScheduledEvent) {
@@ -26,6 +26,8 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
+    /// Delivers a message that has arrived. A frozen receiver keeps it in its backlog, and a stopped one
+    /// loses it.
     pub(super) fn deliver(&mut self, id: MessageId) {
         let message = self
             .network
@@ -34,11 +36,13 @@ impl<M: Inspect + Default> World<M> {
             .expect("only messages in flight are scheduled");
         let to = message.envelope.to;
         message.order = None;
+
         match self.server(to).condition {
             Condition::Up => {}
             Condition::Frozen => return self.server(to).backlog.push_back(FrozenNodeEvent::Delivery(id)),
             Condition::Down => return self.lose(id, Loss::ReceiverDown),
         }
+
         let MessageInFlight {
             envelope,
             cluster,
@@ -56,6 +60,7 @@ impl<M: Inspect + Default> World<M> {
         self.deliver_input(to, HostInput::Receive(cluster, Inbound::received(envelope)));
     }
 
+    /// Removes a message from the network, and records its loss.
     pub(super) fn lose(&mut self, message: MessageId, reason: Loss) {
         let lost = self
             .network
@@ -68,6 +73,7 @@ impl<M: Inspect + Default> World<M> {
         });
     }
 
+    /// Handles an expired timer. A frozen node keeps it in its backlog.
     pub(super) fn fire_timer(&mut self, id: NodeId, timer: Timer) {
         let server = self.server(id);
         let running = server
@@ -76,18 +82,19 @@ impl<M: Inspect + Default> World<M> {
         if server.condition == Condition::Frozen {
             return server.backlog.push_back(FrozenNodeEvent::Timer(timer));
         }
+
         self.record(TraceEvent::TimerFired {
             node: id,
             timer,
             after: running.duration,
         });
-        self.time_out(id, timer);
+        self.deliver_timeout(id, timer);
     }
 
-    pub(super) fn time_out(&mut self, id: NodeId, timer: Timer) {
+    pub(super) fn deliver_timeout(&mut self, id: NodeId, timer: Timer) {
         let input = match timer {
             Timer::Election => {
-                self.server(id).attempt += 1;
+                self.server(id).election_attempts += 1;
                 HostInput::ElectionTimeout
             }
             Timer::Heartbeat => HostInput::HeartbeatTimeout,
@@ -107,7 +114,7 @@ impl<M: Inspect + Default> World<M> {
     pub(super) fn finish_snapshot(&mut self, id: NodeId, index: LogIndex) {
         let server = self.server(id);
         if server.condition == Condition::Frozen {
-            server.taking = Some((index, None));
+            server.pending_snapshot = Some(PendingSnapshot { index, slot: None });
             return server.backlog.push_back(FrozenNodeEvent::Snapshot(index));
         }
         self.deliver_input(id, HostInput::FinishSnapshot);
@@ -119,8 +126,9 @@ impl<M: Inspect + Default> World<M> {
             return self.deliver_to_program(id, input);
         }
         if let (Some(audit), HostInput::Request(proposal, request)) = (&mut self.audit, &input) {
-            audit.asked(*proposal, request);
+            audit.record_request(*proposal, request);
         }
+
         let now = self.clock(id).at(self.now);
         let synced = if let HostInput::SyncDue(sequence) = input {
             Some(sequence)
@@ -132,7 +140,7 @@ impl<M: Inspect + Default> World<M> {
             HostResponse::Stepped(mut effects) => {
                 // Only the node's response shows that the sync has succeeded.
                 if let Some(sequence) = synced {
-                    self.checks.flushed(id, sequence);
+                    self.checks.on_flushed(id, sequence);
                 }
                 self.process_effects(id, &mut effects);
                 self.reused_step = Some(effects);
@@ -141,8 +149,8 @@ impl<M: Inspect + Default> World<M> {
             HostResponse::Panicked(panicked) => {
                 let (index, payload, panic) = *panicked;
                 let reason = format!("its state machine panics at entry {index}");
-                self.checks
-                    .report_finding(StateMachineMistake::Panic(panic).at::<M>(id, index, &payload));
+                let finding = StateMachineMistake::Panic(panic).into_finding::<M>(id, index, &payload);
+                self.checks.report_finding(finding);
                 self.stop(id, |_| Stop::Failed { reason });
             }
             HostResponse::Inspected(_)

@@ -270,8 +270,7 @@ impl WorldImage {
         node_settings(&self.settings, self.configuration(), id, (incarnation, started))
     }
 
-    /// Creates a disk with this term, vote, log and snapshot, all durable. Used for saves that
-    /// people write by hand.
+    /// Creates a disk with this term, vote, log and snapshot, all durable. Used for hand-written saves.
     pub fn prepared_disk(
         &self,
         id: NodeId,
@@ -309,6 +308,7 @@ impl WorldImage {
     }
 }
 
+/// Returns the duration of a timer on a clock without drift. Election timeouts are random.
 pub(super) fn timer_duration(
     random: RandomSource,
     settings: &Settings,
@@ -337,11 +337,11 @@ impl<M: Inspect + Default> World<M> {
                 "a save can't contain the memory of your programs. Save the commands instead, with `:script`",
             ));
         }
-        self.copy()
+        self.image_without_programs()
     }
 
-    /// Returns the state of the world. Programs are stopped in it.
-    pub(super) fn copy(&mut self) -> Result<WorldImage, ImageError> {
+    /// Returns the state of the world. Programs appear in it as stopped nodes.
+    pub(super) fn image_without_programs(&mut self) -> Result<WorldImage, ImageError> {
         let messages = self.network.in_flight.iter().map(|(id, message)| MessageImage {
             id,
             envelope: message.envelope.clone(),
@@ -352,6 +352,7 @@ impl<M: Inspect + Default> World<M> {
             cluster: message.cluster,
         });
         let messages = messages.collect();
+
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         let nodes = ids
             .into_iter()
@@ -371,7 +372,7 @@ impl<M: Inspect + Default> World<M> {
             clients: self.clients.clone(),
             asking: AskingImage {
                 next: self.workload.next.map(|slot| (slot.at, slot.order)),
-                asked: self.workload.asked,
+                asked: self.workload.requests_scheduled,
             },
             joining: self.joining.clone(),
             next_message: MessageId(self.network.next_message),
@@ -384,11 +385,11 @@ impl<M: Inspect + Default> World<M> {
     }
 
     fn node_image(&mut self, id: NodeId) -> Result<NodeImage, ImageError> {
-        let found = match self.nodes[&id].condition {
+        let dump = match self.nodes[&id].condition {
             Condition::Down => None,
             Condition::Up | Condition::Frozen if self.host.is_program(id) => None,
             Condition::Up | Condition::Frozen => match self.host.call(id, HostRequest::Dump) {
-                HostResponse::Dumped(Some(found)) => Some(*found),
+                HostResponse::Dumped(Some(dump)) => Some(*dump),
                 HostResponse::Dumped(None) | HostResponse::Failed(_) | HostResponse::Panicked(_) => {
                     return Err(ImageError::Failed(id));
                 }
@@ -400,9 +401,10 @@ impl<M: Inspect + Default> World<M> {
                 }
             },
         };
+
         let server = &self.nodes[&id];
-        let (disk, routes) = match (&found, &server.stopped) {
-            (Some(found), _) => (found.disk.image(), found.routes.clone()),
+        let (disk, routes) = match (&dump, &server.stopped) {
+            (Some(dump), _) => (dump.disk.image(), dump.routes.clone()),
             (None, Some(stopped)) => (stopped.disk.image(), stopped.routes.clone()),
             (None, None) => unreachable!("the world keeps the disk of a stopped node"),
         };
@@ -411,23 +413,23 @@ impl<M: Inspect + Default> World<M> {
             incarnation: server.settings.raft.incarnation,
             started: server.settings.raft.started,
             clock: server.clock,
-            attempt: server.attempt,
+            attempt: server.election_attempts,
             moves: server.moves,
             routes,
-            gossip: server.gossip.map(|slot| (slot.at, slot.order)),
-            gossips: server.gossips,
+            gossip: server.next_gossip.map(|slot| (slot.at, slot.order)),
+            gossips: server.gossip_rounds,
             disk,
-            disk_settings: server.disk,
+            disk_settings: server.disk_settings,
             syncs_begun: server.syncs_begun,
             last_sync_due: server.last_sync_due,
-            process: found.map(|found| process_image(server, found)),
+            process: dump.map(|dump| process_image(server, dump)),
             failure: server.failure.clone(),
         })
     }
 }
 
-fn process_image(server: &SimulatedServerState, found: NodeDump) -> ProcessImage {
-    let writes = found.syncs.into_iter().map(|(sequence, sync)| {
+fn process_image(server: &SimulatedServerState, dump: NodeDump) -> ProcessImage {
+    let writes = dump.syncs.into_iter().map(|(sequence, sync)| {
         let due = server.syncs.get(&sequence).map(|slot| (slot.at, slot.order));
         WriteImage { sequence, sync, due }
     });
@@ -439,21 +441,21 @@ fn process_image(server: &SimulatedServerState, found: NodeDump) -> ProcessImage
     });
     let backlog = || server.backlog.iter().cloned().map(BacklogImage::from).collect();
     ProcessImage {
-        memory: found.memory,
+        memory: dump.memory,
         writes: writes.collect(),
         timer,
         snapshot_due: server
-            .taking
-            .and_then(|(_, slot)| slot)
+            .pending_snapshot
+            .and_then(|snapshot| snapshot.slot)
             .map(|slot| (slot.at, slot.order)),
-        waits_due: server.waits_due.map(|slot| (slot.at, slot.order)),
+        waits_due: server.wait_deadline.map(|slot| (slot.at, slot.order)),
         frozen: (server.condition == Condition::Frozen).then(backlog),
     }
 }
 
 impl From<FrozenNodeEvent> for BacklogImage {
-    fn from(waiting: FrozenNodeEvent) -> Self {
-        match waiting {
+    fn from(event: FrozenNodeEvent) -> Self {
+        match event {
             FrozenNodeEvent::Delivery(id) => Self::Message(id),
             FrozenNodeEvent::Timer(timer) => Self::Timer(timer),
             FrozenNodeEvent::Sync(sequence) => Self::Write(sequence),

@@ -19,7 +19,7 @@ pub(super) struct WorkloadState {
     /// The next request, if there is a workload.
     pub(super) next: Option<EventQueueSlot>,
     /// Number of requests scheduled so far: the ordinal in the keys of random values.
-    pub(super) asked: u64,
+    pub(super) requests_scheduled: u64,
 }
 
 /// Content of a request.
@@ -29,8 +29,8 @@ enum WorkloadOperation {
 }
 
 /// Returns the pause before the next request.
-pub(super) fn client_pause(random: RandomSource, load: Load, asked: u64) -> Duration {
-    random.duration(RandomPurpose::LoadPause, &[asked], load.pause())
+pub(super) fn client_pause(random: RandomSource, load: Load, ordinal: u64) -> Duration {
+    random.duration(RandomPurpose::LoadPause, &[ordinal], load.pause())
 }
 
 impl<M: Inspect + Default> World<M> {
@@ -40,7 +40,7 @@ impl<M: Inspect + Default> World<M> {
             self.queue.remove(&slot);
         }
         self.settings.load = load;
-        self.schedule_client();
+        self.schedule_workload_request();
     }
 
     /// Sends a request and schedules the next one. Skips the request if no node can receive it.
@@ -70,53 +70,61 @@ impl<M: Inspect + Default> World<M> {
                 }
             }
         }
-        self.schedule_client();
+
+        self.schedule_workload_request();
         self.halt_on_violation();
     }
 
-    fn schedule_client(&mut self) {
+    fn schedule_workload_request(&mut self) {
         if let Some(load) = self.settings.load {
-            self.workload.asked += 1;
-            let pause = client_pause(self.random, load, self.workload.asked);
+            self.workload.requests_scheduled += 1;
+            let pause = client_pause(self.random, load, self.workload.requests_scheduled);
             self.workload.next = Some(self.schedule(self.now.after(pause), ScheduledEvent::Client));
         }
     }
 
     /// Returns the next request and its receiver.
     fn next_operation(&self, load: Load) -> Option<(NodeId, WorkloadOperation)> {
-        let asked = self.workload.asked;
-        let draw = |purpose| self.random.word(purpose, &[asked]);
-        let is_within = |purpose, percent: u32| draw(purpose) % 100 < u64::from(percent);
-        let key = if is_within(RandomPurpose::LoadSkew, load.skew) {
+        let ordinal = self.workload.requests_scheduled;
+        let draw = |purpose| self.random.word(purpose, &[ordinal]);
+        let happens = |purpose, percent: u32| draw(purpose) % 100 < u64::from(percent);
+        let key = if happens(RandomPurpose::LoadSkew, load.skew) {
             0
         } else {
             draw(RandomPurpose::LoadKey) % u64::from(load.keys)
         };
+
         // Programs have no reads.
         let has_reads = self.host.programs.is_empty();
-        let operation = if has_reads && is_within(RandomPurpose::LoadKind, load.reads) {
+        let operation = if has_reads && happens(RandomPurpose::LoadKind, load.reads) {
             M::sample_query(key).map(WorkloadOperation::Query)
         } else {
-            M::sample_command(key, asked).map(WorkloadOperation::Command)
+            M::sample_command(key, ordinal).map(WorkloadOperation::Command)
         };
-        Some((self.receiver(load)?, operation?))
+        Some((self.choose_receiver(load)?, operation?))
     }
 
-    fn receiver(&self, load: Load) -> Option<NodeId> {
+    /// Returns the node that the workload names, or else the leader, or else a random node. Returns `None`
+    /// if that node is not up.
+    fn choose_receiver(&self, load: Load) -> Option<NodeId> {
         let is_up = |id: &NodeId| {
             self.nodes
                 .get(id)
                 .is_some_and(|node| node.condition == Condition::Up)
         };
+
         if load.at.is_some() {
             return load.at.filter(is_up);
         }
         if let Some(leader) = self.leader() {
             return Some(leader).filter(is_up);
         }
+
         let up: Vec<NodeId> = self.nodes.keys().copied().filter(is_up).collect();
-        let draw = self.random.word(RandomPurpose::LoadNode, &[self.workload.asked]);
-        up.get(usize::try_from(draw % (up.len() as u64).max(1)).unwrap_or_default())
-            .copied()
+        let draw = self
+            .random
+            .word(RandomPurpose::LoadNode, &[self.workload.requests_scheduled]);
+        let position = usize::try_from(draw % (up.len() as u64).max(1)).unwrap_or_default();
+        up.get(position).copied()
     }
 }

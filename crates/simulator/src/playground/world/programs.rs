@@ -25,7 +25,7 @@ use crate::check::Violation;
 use crate::playground::Switch;
 
 /// Maximum number of messages in flight. A cluster has less than a hundred. Programs whose messages
-/// multiply would otherwise keep the simulator busy for ever.
+/// multiply would otherwise keep the simulator busy forever.
 const IN_FLIGHT_MAX: usize = 10_000;
 
 /// The programs of a world at one moment.
@@ -37,7 +37,7 @@ pub(super) struct ProgramsCheckpoint {
     replay: Option<RecordingReplay>,
 }
 
-/// A program, and the part of the world's state of its server that a stopped node does not have.
+/// A program's state, with the world's state of its server that the image of a stopped node lacks.
 #[derive(Clone)]
 struct ProgramServerCheckpoint {
     state: ProgramServerState,
@@ -51,32 +51,32 @@ struct ProgramServerCheckpoint {
 
 impl SimulatedServerState {
     /// Returns the running timer of a kind.
-    pub(super) fn timer_of(&self, timer: Timer) -> Option<RunningTimer> {
+    pub(super) fn running_timer(&self, timer: Timer) -> Option<RunningTimer> {
         let mut timers = [self.timer, self.other_timer].into_iter().flatten();
         timers.find(|running| running.timer == timer)
     }
 
     /// Removes and returns the running timer of a kind.
     pub(super) fn take_timer(&mut self, timer: Timer) -> Option<RunningTimer> {
-        let is_it = |running: &mut RunningTimer| running.timer == timer;
+        let has_kind = |running: &mut RunningTimer| running.timer == timer;
         self.timer
-            .take_if(is_it)
-            .or_else(|| self.other_timer.take_if(is_it))
+            .take_if(has_kind)
+            .or_else(|| self.other_timer.take_if(has_kind))
     }
 
     /// Adds a running timer. There must be none of this kind.
     pub(super) fn add_timer(&mut self, running: RunningTimer) {
-        let place = if self.timer.is_none() {
+        let free_slot = if self.timer.is_none() {
             &mut self.timer
         } else {
             &mut self.other_timer
         };
-        *place = Some(running);
+        *free_slot = Some(running);
     }
 }
 
 impl<M: Inspect + Default> World<M> {
-    /// Puts programs in the place of nodes that have not started yet.
+    /// Replaces nodes with programs. The nodes must not have started yet.
     pub(super) fn add_programs(&mut self, programs: BTreeMap<NodeId, Box<dyn Program>>) {
         let founders = Arc::new(self.configuration.clone());
         for (id, program) in programs {
@@ -95,7 +95,8 @@ impl<M: Inspect + Default> World<M> {
         program.expect("callers check that the server is a program")
     }
 
-    fn timed_program(&mut self, id: NodeId) -> &mut ProgramServer<M> {
+    /// Returns a program after setting its clock to the server's local time.
+    fn program_with_current_time(&mut self, id: NodeId) -> &mut ProgramServer<M> {
         let now = self.clock(id).at(self.now);
         let program = self.program(id);
         program.set_time(now);
@@ -114,16 +115,19 @@ impl<M: Inspect + Default> World<M> {
 
     /// Starts a program that is stopped.
     pub(super) fn start_program(&mut self, id: NodeId, settings: NodeSettings) {
-        // After a crash the first start has a new process, the second has the old one, and so on.
+        // Restarts alternate: the first one gets a new process, the second reuses the old one, and so on.
         let starts = settings.raft.incarnation.number();
         let is_new_process = starts == 1 || starts.is_multiple_of(2);
         let server = self.server(id);
         server.settings = settings;
-        (server.attempt, server.condition, server.failure) = (0, Condition::Up, None);
-        match self.timed_program(id).start(is_new_process) {
+        server.election_attempts = 0;
+        server.condition = Condition::Up;
+        server.failure = None;
+
+        match self.program_with_current_time(id).start(is_new_process) {
             Ok(step) => {
                 let persistent = self.program(id).state().persistent();
-                self.checks.started::<M>(id, &persistent);
+                self.checks.on_started::<M>(id, &persistent);
                 self.server(id).term = persistent.metadata.term;
                 self.record(TraceEvent::Started {
                     node: id,
@@ -140,7 +144,8 @@ impl<M: Inspect + Default> World<M> {
         self.halt_on_violation();
     }
 
-    /// Passes an input to a program. The protocol does not have all inputs.
+    /// Passes an input to a program. Requests that the protocol lacks are refused, and other such inputs
+    /// are ignored.
     pub(super) fn deliver_to_program(&mut self, id: NodeId, input: HostInput) {
         let input = match input {
             HostInput::Receive(_, message) => ProgramInput::Receive(message.into_inner(), None),
@@ -181,7 +186,7 @@ impl<M: Inspect + Default> World<M> {
             ProgramInput::Propose(proposal, _) => Some(*proposal),
             _ => None,
         };
-        match self.timed_program(id).step(input) {
+        match self.program_with_current_time(id).step(input) {
             Ok(step) => {
                 self.process_program_step(id, step);
                 if self.network.in_flight.len() > IN_FLIGHT_MAX {
@@ -234,7 +239,7 @@ impl<M: Inspect + Default> World<M> {
     pub(super) fn record_difference(&mut self, node: NodeId, difference: Difference) {
         if let Some(rule) = difference.broken {
             let sentence = difference.sentence.clone();
-            self.checks.note_wrong_step(WrongStep {
+            self.checks.record_wrong_step(WrongStep {
                 at: self.now,
                 node,
                 rule,
@@ -245,28 +250,33 @@ impl<M: Inspect + Default> World<M> {
             .record_observation(self.now, TraceEvent::Compared { node, difference });
     }
 
+    /// Like [`process_effects`](Self::process_effects), for the step of a program.
     pub(super) fn process_program_step(&mut self, id: NodeId, step: ProgramStep) {
         let (term, role) = self.program(id).state().term_and_role();
-        let is_known = self.program(id).state().knows_term();
-        self.checks.note_program(id);
+        let is_term_known = self.program(id).state().knows_term();
+        self.checks.mark_as_program(id);
         self.record_printed(id, step.printed);
         if let Some(through) = step.durable {
-            self.checks.flushed(id, through);
+            self.checks.on_flushed(id, through);
         }
+
         // The checks also read the match index from events. A program may report it later, so they
         // get none.
-        let known_role = if is_known { role } else { RoleName::Follower };
+        let known_role = if is_term_known { role } else { RoleName::Follower };
         self.checks
-            .stepped::<M>(id, term, known_role, step.change.as_ref(), step.commit, &[]);
+            .on_step::<M>(id, term, known_role, step.change.as_ref(), step.commit, &[]);
         let snapshot = step.change.as_ref().and_then(|change| change.snapshot.as_ref());
         if let Some(snapshot) = snapshot {
-            self.reference_machine.installed(snapshot);
+            self.reference_machine.skip_to_snapshot(snapshot);
         }
+
         let server = self.server(id);
         if server.term != term {
-            server.attempt = 0;
+            server.election_attempts = 0;
         }
-        (server.term, server.role) = (term, role);
+        server.term = term;
+        server.role = role;
+
         for event in step.events {
             self.record(TraceEvent::Node { node: id, event });
         }
@@ -276,6 +286,7 @@ impl<M: Inspect + Default> World<M> {
         if let Some(sequence) = step.write {
             self.begin_sync(id, sequence);
         }
+
         for (timer, change) in [
             (Timer::Election, step.election),
             (Timer::Heartbeat, step.heartbeat),
@@ -292,46 +303,50 @@ impl<M: Inspect + Default> World<M> {
         if self.program(id).state().has_clock() {
             self.set_alarm(id);
         }
+
         for applied in step.applied {
-            self.applied(id, applied);
+            self.process_applied(id, applied);
         }
-        for (proposal, end) in step.answers {
-            self.answer(id, proposal, end);
+        for (proposal, answer) in step.answers {
+            self.answer(id, proposal, answer);
         }
         for outgoing in step.sent {
-            self.post_of_program(id, outgoing);
+            self.send_program_message(id, outgoing);
         }
+
         let policy = self.settings.limits.compaction;
         if !self.checks.has_new_violation() && self.program(id).state().is_snapshot_due(policy) {
             self.call_program(id, ProgramInput::TakeSnapshot);
         }
     }
 
-    fn post_of_program(&mut self, from: NodeId, outgoing: OutgoingMessage) {
+    fn send_program_message(&mut self, from: NodeId, outgoing: OutgoingMessage) {
         let OutgoingMessage { envelope, original } = outgoing;
         let routes = self.nodes[&from].stopped.as_ref().map(|stopped| &stopped.routes);
         let address = routes.and_then(|routes| routes.address_of(envelope.to));
         let Some(receiver) = self.nodes.get(&envelope.to) else {
             return;
         };
-        let reach = receiver.reached_at(address);
-        // Programs get a snapshot as a whole. So not the program has answered its chunks, and the
-        // leader's term is not on its disk yet.
+        let reachability = receiver.check_reachable_at(address);
+
+        // A program gets a snapshot as a whole, so responses to single chunks don't come from the program.
+        // The checks must not see them, because the leader's term is not on the program's disk yet.
         let is_by_program = !matches!(
             envelope.message,
             Message::InstallSnapshotResponse(InstallSnapshotResponse::Received { .. })
         );
         if is_by_program {
-            self.checks.sent(&envelope);
+            self.checks.on_message_sent(&envelope);
         }
-        let (posted, copy) = self
-            .network
-            .send(self.now, &envelope, self.random, self.settings.link, reach);
-        for posted in [Some(posted), copy].into_iter().flatten() {
-            if let Some(message) = self.network.in_flight.get_mut(posted.id) {
+
+        let (outcome, duplicate) =
+            self.network
+                .send(self.now, &envelope, self.random, self.settings.link, reachability);
+        for outcome in [Some(outcome), duplicate].into_iter().flatten() {
+            if let Some(message) = self.network.in_flight.get_mut(outcome.id) {
                 message.original.clone_from(&original);
             }
-            self.posted(posted, envelope.clone());
+            self.record_and_schedule_message(outcome, envelope.clone());
         }
     }
 
@@ -341,14 +356,15 @@ impl<M: Inspect + Default> World<M> {
             return Ok(());
         }
         if self.replay.is_some() {
-            let sentence = "this is the log of another program, and a log can't change";
-            return Err(CommandError::Setting(sentence));
+            let problem = "this is the log of another program, and a log can't change";
+            return Err(CommandError::Setting(problem));
         }
+
         let is_program = |id: &Option<NodeId>| {
             let id = id.or_else(|| self.leader());
             id.is_some_and(|id| self.host.is_program(id))
         };
-        let sentence = match command {
+        let problem = match command {
             Command::Read { at, .. } if is_program(at) => {
                 "this server is a program, and programs have no reads. Propose a command instead"
             }
@@ -375,7 +391,7 @@ impl<M: Inspect + Default> World<M> {
             }
             _ => return Ok(()),
         };
-        Err(CommandError::Setting(sentence))
+        Err(CommandError::Setting(problem))
     }
 }
 
@@ -399,6 +415,7 @@ impl<M: Inspect + Default> World<M> {
             };
             (id, checkpoint)
         });
+
         let in_flight = self.network.in_flight.iter();
         Some(ProgramsCheckpoint {
             servers: servers.collect(),
@@ -409,8 +426,8 @@ impl<M: Inspect + Default> World<M> {
         })
     }
 
-    /// Takes over the programs of another moment of this world, and their state at this moment.
-    pub(super) fn return_programs(
+    /// Takes over `programs` from another moment of this world, and resets them to the checkpoint.
+    pub(super) fn restore_programs(
         &mut self,
         checkpoint: &ProgramsCheckpoint,
         programs: BTreeMap<NodeId, ProgramServer<M>>,
@@ -421,24 +438,29 @@ impl<M: Inspect + Default> World<M> {
                 message.original = Some(Arc::clone(original));
             }
         }
-        for (&id, there) in &checkpoint.servers {
+
+        for (&id, saved) in &checkpoint.servers {
             let program = self.program(id);
-            program.return_to(there.state.clone());
-            let (persistent, applied) = (program.state().persistent(), program.state().applied());
-            self.reference_machine.found(&persistent, applied);
-            for running in there.timers.into_iter().flatten() {
+            program.return_to(saved.state.clone());
+            let persistent = program.state().persistent();
+            let applied = program.state().applied();
+            self.reference_machine.catch_up_with_node(&persistent, applied);
+
+            for running in saved.timers.into_iter().flatten() {
                 self.queue
                     .insert(running.slot, ScheduledEvent::Timer(id, running.timer));
             }
-            for (&sequence, &slot) in &there.syncs {
+            for (&sequence, &slot) in &saved.syncs {
                 self.queue.insert(slot, ScheduledEvent::Sync(id, sequence));
             }
             let server = self.server(id);
-            (server.condition, server.term, server.role) = (there.condition, there.term, there.role);
-            [server.timer, server.other_timer] = there.timers;
-            server.syncs.clone_from(&there.syncs);
-            server.backlog.clone_from(&there.backlog);
+            server.condition = saved.condition;
+            server.term = saved.term;
+            server.role = saved.role;
+            [server.timer, server.other_timer] = saved.timers;
+            server.syncs.clone_from(&saved.syncs);
+            server.backlog.clone_from(&saved.backlog);
         }
-        self.return_to_replay(checkpoint.replay.clone());
+        self.restore_replay(checkpoint.replay.clone());
     }
 }

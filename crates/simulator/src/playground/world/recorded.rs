@@ -6,7 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use raft_consensus::types::{Envelope, LogPosition, NodeId, ProposalId, Term};
+use raft_consensus::durable::Metadata;
+use raft_consensus::types::{Envelope, LogPosition, NodeId, ProposalId};
 use raft_consensus::{Event, Follower, Role, RoleName};
 use raft_server::machine::Inspect;
 
@@ -25,23 +26,30 @@ use crate::check::{Property, Violation};
 pub(super) struct RecordingReplay {
     recording: Arc<Recording>,
     /// Position of the next step.
-    next: usize,
+    next_step: usize,
     prints: Arc<[RecordedPrint]>,
     /// Position of the next print.
-    printed: usize,
+    next_print: usize,
+    /// Queue slot of the next step or print.
     slot: Option<EventQueueSlot>,
     /// Messages in flight, by their number in the log.
     messages: BTreeMap<usize, MessageId>,
     /// Servers with at least one step.
-    seen: BTreeSet<NodeId>,
+    servers_with_steps: BTreeSet<NodeId>,
     /// The term and the vote that each server must have saved, because it has led or sent them.
-    promised: BTreeMap<NodeId, (Term, Option<NodeId>)>,
+    saved_votes: BTreeMap<NodeId, Metadata>,
 }
 
 impl RecordingReplay {
-    /// Notes what a step shows to be saved. A server can log a new term before it saves it.
-    fn note_promise(&mut self, step: &RecordedStep) {
-        let (id, term) = (step.node, step.state.term);
+    /// Records the term and the vote that a server must have saved, because it leads or sends a message
+    /// in this step. Its state alone proves nothing: a server can log a new term before it saves it.
+    fn record_saved_vote(&mut self, step: &RecordedStep) {
+        if step.unknown.term {
+            return;
+        }
+
+        let id = step.node;
+        let term = step.state.term;
         let leads = !step.unknown.role && step.state.role == RoleName::Leader;
         let sent = step
             .sent
@@ -54,33 +62,44 @@ impl RecordingReplay {
             } => Some(message.to),
             _ => None,
         });
-        for vote in votes
-            .chain(leads.then_some(Some(id)))
-            .filter(|_| !step.unknown.term)
-        {
-            let promise = self.promised.entry(id).or_default();
-            *promise = (term, vote.or(promise.1.filter(|_| promise.0 == term)));
+
+        // A leader has voted for itself.
+        for vote in votes.chain(leads.then_some(Some(id))) {
+            let saved = self.saved_votes.entry(id).or_default();
+            let earlier_vote = if saved.term == term { saved.vote } else { None };
+            *saved = Metadata {
+                term,
+                vote: vote.or(earlier_vote),
+            };
         }
     }
 
-    /// Returns what a server has forgotten at its restart.
-    fn broken_promise(&mut self, step: &RecordedStep) -> Option<Violation> {
-        let (id, now) = (step.node, step.state.term);
-        let (term, vote) = self.promised.remove(&id)?;
-        let (property, detail) = match vote {
-            _ if step.unknown.term => return None,
-            _ if now < term => (
+    /// Returns a violation if a restarted server has lost the term or the vote that it must have saved.
+    fn check_saved_vote(&mut self, step: &RecordedStep) -> Option<Violation> {
+        let id = step.node;
+        let restart_term = step.state.term;
+        let Metadata { term, vote } = self.saved_votes.remove(&id)?;
+        if step.unknown.term {
+            return None;
+        }
+
+        let is_vote_comparable = restart_term == term && !step.unknown.vote;
+        let (property, detail) = if restart_term < term {
+            (
                 Property::TermMonotonic,
-                format!("{id} restarted in term {now}, but it had acted in term {term}"),
-            ),
-            Some(vote) if now == term && !step.unknown.vote && step.state.vote != Some(vote) => (
+                format!("{id} restarted in term {restart_term}, but it had acted in term {term}"),
+            )
+        } else if let Some(vote) = vote
+            && is_vote_comparable
+            && step.state.vote != Some(vote)
+        {
+            (
                 Property::VoteUnique,
                 format!("{id} restarted without its vote for {vote} in term {term}"),
-            ),
-            _ => {
-                self.promised.insert(id, (term, vote));
-                return None;
-            }
+            )
+        } else {
+            self.saved_votes.insert(id, Metadata { term, vote });
+            return None;
         };
         Some(Violation {
             property,
@@ -92,11 +111,11 @@ impl RecordingReplay {
     }
 
     /// Returns the next print, if it comes before the next step.
-    fn print(&self) -> Option<&RecordedPrint> {
-        let is_over = self.next == self.recording.steps.len();
+    fn due_print(&self) -> Option<&RecordedPrint> {
+        let has_played_all_steps = self.next_step == self.recording.steps.len();
         self.prints
-            .get(self.printed)
-            .filter(|print| is_over || print.after <= self.next)
+            .get(self.next_print)
+            .filter(|print| has_played_all_steps || print.after <= self.next_step)
     }
 }
 
@@ -111,19 +130,19 @@ impl<M: Inspect + Default> World<M> {
         };
         self.replay = Some(RecordingReplay {
             recording,
-            next: 0,
+            next_step: 0,
             prints,
-            printed: 0,
+            next_print: 0,
             slot: None,
             messages: BTreeMap::new(),
-            seen: BTreeSet::new(),
-            promised: BTreeMap::new(),
+            servers_with_steps: BTreeSet::new(),
+            saved_votes: BTreeMap::new(),
         });
         self.schedule_recorded();
     }
 
     /// Continues a recording from a checkpoint.
-    pub(super) fn return_to_replay(&mut self, replay: Option<RecordingReplay>) {
+    pub(super) fn restore_replay(&mut self, replay: Option<RecordingReplay>) {
         if replay.is_some() {
             // The log delivers the messages.
             self.queue = super::event_queue::EventQueue::default();
@@ -134,32 +153,36 @@ impl<M: Inspect + Default> World<M> {
         self.replay = replay;
     }
 
+    /// Schedules the next print or step of the log, if there is one.
     fn schedule_recorded(&mut self) {
-        let next = self.replay.as_ref().and_then(|replay| {
-            let step = replay.recording.steps.get(replay.next).map(|step| step.at);
-            Some(replay.print().map(|print| print.at).or(step)?.max(self.now))
+        let next_time = self.replay.as_ref().and_then(|replay| {
+            let step_time = replay.recording.steps.get(replay.next_step).map(|step| step.at);
+            let print_time = replay.due_print().map(|print| print.at);
+            Some(print_time.or(step_time)?.max(self.now))
         });
-        let slot = next.map(|at| self.schedule(at, ScheduledEvent::Recorded));
+        let slot = next_time.map(|at| self.schedule(at, ScheduledEvent::Recorded));
         if let Some(replay) = &mut self.replay {
             replay.slot = slot;
         }
     }
 
-    /// Plays the next step.
+    /// Plays the next print or step of the log.
     pub(super) fn play_recorded(&mut self) {
         let Some(replay) = &mut self.replay else { return };
-        if let Some(print) = replay.print().cloned() {
-            replay.printed += 1;
+        if let Some(print) = replay.due_print().cloned() {
+            replay.next_print += 1;
             self.schedule_recorded();
             return self.play_print(print);
         }
+
         let recording = Arc::clone(&replay.recording);
-        let Some(step) = recording.steps.get(replay.next) else {
+        let Some(step) = recording.steps.get(replay.next_step) else {
             return;
         };
-        replay.next += 1;
-        let is_first = replay.seen.insert(step.node);
+        replay.next_step += 1;
+        let is_first = replay.servers_with_steps.insert(step.node);
         self.schedule_recorded();
+
         if let Err(problem) = self.play_step(&recording, step, is_first) {
             self.checks.report(Violation {
                 property: Property::ProgramAnswers,
@@ -200,7 +223,8 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
-    /// Changes only the picture. The log says which messages arrive.
+    /// Shows which servers each server reaches, as a partition or as cut links. This only changes the
+    /// picture, because the log says which messages arrive.
     fn show_network(&mut self, reached: &BTreeMap<NodeId, BTreeSet<NodeId>>) {
         self.network.heal();
         let is_partition = reached
@@ -215,7 +239,7 @@ impl<M: Inspect + Default> World<M> {
             return;
         }
 
-        // A server that is down needs no island of its own.
+        // Servers that are down join the largest group, so that they are not shown as groups of their own.
         let mut groups = Vec::from_iter(reached.values().cloned().collect::<BTreeSet<_>>());
         let down = self.nodes.keys().filter(|id| !reached.contains_key(id));
         if let Some(largest) = groups.iter_mut().max_by_key(|group| group.len()) {
@@ -226,6 +250,7 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
+    /// Plays one step of a server. `is_first` is true for its first step in the log.
     fn play_step(
         &mut self,
         recording: &Recording,
@@ -240,12 +265,15 @@ impl<M: Inspect + Default> World<M> {
             }
             return Ok(());
         }
-        // A commitment is compared with the logs of all leaders.
+
+        // Leader Completeness compares a commit with the logs of all leaders, so it needs all of those logs.
         let mut others = self.host.programs.iter().filter(|(other, _)| **other != id);
-        let lacks_log = others.any(|(_, program)| program.state().leads_without_log());
-        self.checks.restrict(|property| {
-            recording.checks(property, step) && !(lacks_log && property == Property::LeaderCompleteness)
+        let is_leader_log_unknown = others.any(|(_, program)| program.state().leads_without_log());
+        self.checks.select_properties(|property| {
+            recording.checks(property, step)
+                && !(is_leader_log_unknown && property == Property::LeaderCompleteness)
         });
+
         let is_start = matches!(step.cause, Cause::Start);
         if !is_first && is_up && is_start {
             self.stop(id, |_| Stop::Crash { unsynced_from: None });
@@ -253,18 +281,24 @@ impl<M: Inspect + Default> World<M> {
         self.give_snapshots(step);
         let is_down = self.nodes[&id].condition == Condition::Down;
         if let Some(replay) = &mut self.replay {
-            let broken = is_down.then(|| replay.broken_promise(step)).flatten();
-            replay.note_promise(step);
-            if let Some(violation) = broken {
+            let violation = if is_down {
+                replay.check_saved_vote(step)
+            } else {
+                None
+            };
+            replay.record_saved_vote(step);
+            if let Some(violation) = violation {
                 self.checks.report(violation);
             }
         }
+
         if is_first || is_down {
             return self.adopt_server(step, !is_first);
         }
+
         for message in step.sent.iter().filter(|message| message.from != id) {
             if let Some(outgoing) = self.program(message.from).unlogged_message(message) {
-                self.post_recorded(outgoing, message);
+                self.send_recorded_message(outgoing, message);
             }
         }
         let received = match step.cause {
@@ -274,15 +308,18 @@ impl<M: Inspect + Default> World<M> {
         if let Some(configuration) = &step.configuration {
             self.checks.use_configuration(configuration);
         }
+
         let ReplayedStep {
             step: mut effects,
             sent,
         } = self.program(id).replay(step, received)?;
         // The log contains all timeouts.
-        (effects.election, effects.heartbeat) = (None, None);
+        effects.election = None;
+        effects.heartbeat = None;
         if step.unknown.log {
             effects.commit = None;
         }
+
         if let Cause::Propose(command) = &step.cause {
             self.record(TraceEvent::ClientAsked(Command::Propose {
                 to: Some(id),
@@ -294,24 +331,26 @@ impl<M: Inspect + Default> World<M> {
                 }
             }
         }
+
         if !recording.is_complete {
             effects.differences.clear();
-            let is_alone = step.configuration.is_none() && recording.servers == 1;
+            let is_single_server_log = step.configuration.is_none() && recording.servers == 1;
             effects
                 .events
                 .iter_mut()
-                .for_each(|event| forget_missing_counts(event, is_alone));
+                .for_each(|event| forget_missing_counts(event, is_single_server_log));
         }
+
         let durable = effects.durable.take();
         self.process_program_step(id, effects);
         if let Some(through) = durable {
-            self.checks.flushed(id, through);
+            self.checks.on_flushed(id, through);
         }
         for (outgoing, message) in sent {
             if recording.is_complete {
-                self.checks.sent(&outgoing.envelope);
+                self.checks.on_message_sent(&outgoing.envelope);
             }
-            self.post_recorded(outgoing, message);
+            self.send_recorded_message(outgoing, message);
         }
         Ok(())
     }
@@ -342,7 +381,7 @@ impl<M: Inspect + Default> World<M> {
         if step.unknown.term {
             state.role = Role::Follower(Follower::default());
         }
-        self.checks.found::<M>(id, &state);
+        self.checks.on_restored::<M>(id, &state);
         let last = state.persistent.log.last_position();
         let term = state.persistent.metadata.term;
         if is_restart {
@@ -360,18 +399,19 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Sends a message. The log says when it arrives.
-    fn post_recorded(&mut self, outgoing: OutgoingMessage, message: &RecordedMessage) {
+    fn send_recorded_message(&mut self, outgoing: OutgoingMessage, message: &RecordedMessage) {
         let OutgoingMessage { envelope, original } = outgoing;
         let order = message.arrives.map(|_| self.next_order);
         self.next_order += 1;
         let id = self
             .network
-            .insert(self.now, &envelope, (message.arrives, order), original);
+            .add_recorded(self.now, &envelope, (message.arrives, order), original);
         self.record(TraceEvent::Sent {
             message: id,
             envelope: envelope.clone(),
             due: message.arrives,
         });
+
         if message.arrives.is_some() {
             let replay = self
                 .replay
@@ -389,6 +429,7 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
+    /// Delivers the message with this number in the log. Returns `None` if it is not in flight.
     fn receive_recorded(&mut self, number: usize) -> Option<(Envelope, Option<Arc<RawProgramMessage>>)> {
         let message = self.replay.as_mut()?.messages.remove(&number)?;
         let received = self.network.take(message)?;
@@ -402,14 +443,16 @@ impl<M: Inspect + Default> World<M> {
 }
 
 /// Removes counts that are too low because the log does not contain all votes and acknowledgements.
-/// If it is that of one server alone, the number of servers is unknown.
-fn forget_missing_counts(event: &mut Event, is_alone: bool) {
+/// A log of a single server does not even show the number of servers, so it loses all counts.
+fn forget_missing_counts(event: &mut Event, is_single_server_log: bool) {
     match event {
-        Event::CommittedByCounting { copies, voters, .. } if is_alone || *copies <= *voters / 2 => {
+        Event::CommittedByCounting { copies, voters, .. }
+            if is_single_server_log || *copies <= *voters / 2 =>
+        {
             *copies = 0;
         }
         Event::BecameLeader { tally, .. }
-            if is_alone || tally.granted.len() < tally.configuration.majority() =>
+            if is_single_server_log || tally.granted.len() < tally.configuration.majority() =>
         {
             tally.granted.clear();
         }

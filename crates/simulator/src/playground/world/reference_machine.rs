@@ -32,7 +32,7 @@ use crate::playground::panics::caught;
 
 /// Minimum number of latest entries that are kept. The maximum is twice as many. Answers from older
 /// states are not checked.
-const KEPT: usize = 2_048;
+const ENTRIES_KEPT: usize = 2_048;
 
 /// Number of bytes of each answer that are kept to describe a difference.
 const BYTES_KEPT: usize = 160;
@@ -42,24 +42,25 @@ const CHARACTERS_SHOWN: usize = 40;
 /// A mistake that depends on chance is searched for in up to this many attempts, and this many entries in
 /// all.
 const ATTEMPTS_MAX: usize = 128;
-const ATTEMPTED_ENTRIES_MAX: usize = 2 * KEPT;
+const ATTEMPTED_ENTRIES_MAX: usize = 2 * ENTRIES_KEPT;
 
 /// The reference machine, with the entries that it has replayed.
 pub(super) struct ReferenceMachine<M> {
     /// State from which all replays begin.
-    origin: ReplayBaseSnapshot,
-    /// The next `origin`, once enough entries follow it.
-    next_origin: Option<ReplayBaseSnapshot>,
-    /// Entries after the origin, with their answers.
+    base: ReplayBaseSnapshot,
+    /// The next `base`, once enough entries follow it.
+    next_base: Option<ReplayBaseSnapshot>,
+    /// Entries after the base, with their answers.
     entries: VecDeque<ReplayedEntry>,
+    /// The replay that has applied all entries.
     latest: MachineReplay<M>,
     /// Replays for nodes that answered reads from older states.
-    behind: BTreeMap<NodeId, MachineReplay<M>>,
+    lagging_replays: BTreeMap<NodeId, MachineReplay<M>>,
     /// Replays for nodes whose states the screen shows.
-    shown: BTreeMap<NodeId, StateChangeReplay<M>>,
+    change_replays: BTreeMap<NodeId, StateChangeReplay<M>>,
     /// Pending reads.
-    asked: BTreeMap<ProposalId, Bytes>,
-    /// It gets the same commands as `latest`, up to its first finding.
+    pending_reads: BTreeMap<ProposalId, Bytes>,
+    /// Gets the same commands as `latest`. It is dropped at its first finding.
     examiner: Option<Box<StateMachineExaminer<M>>>,
     /// The checks of all examiners so far.
     pub(super) examined: StateMachineCheckCounts,
@@ -89,7 +90,7 @@ struct ReplayedEntry {
     /// Hash of the answer.
     hash: u64,
     /// The first bytes of the answer.
-    beginning: Bytes,
+    answer_prefix: Bytes,
 }
 
 /// Result of comparing an answer with the replay.
@@ -102,13 +103,13 @@ pub(super) struct AnswerComparison {
 }
 
 impl<M: StateMachine + Default> MachineReplay<M> {
-    /// Creates a state machine from an origin. Returns `None` if its data is invalid.
-    fn from(origin: &ReplayBaseSnapshot) -> Option<Self> {
+    /// Creates a state machine from a base snapshot. Returns `None` if its data is invalid.
+    fn from_base(base: &ReplayBaseSnapshot) -> Option<Self> {
         let mut machine = Sessions::around(M::default());
-        if let Some(data) = &origin.data {
+        if let Some(data) = &base.data {
             snapshot::restore(&mut machine, &data.clone().into()).ok()?;
         }
-        let applied = origin.index;
+        let applied = base.index;
         Some(Self { machine, applied })
     }
 
@@ -117,10 +118,10 @@ impl<M: StateMachine + Default> MachineReplay<M> {
         self.machine.apply(self.applied, payload, SerialCheck::Kept)
     }
 
-    /// Returns the last entry if it has reached the state machine. A repeated command does not.
-    fn last_entry(&self, payload: &Payload, execution: &Execution) -> Option<StateMachineInputEntry> {
-        let is_used_time = M::__private_uses_time() && matches!(payload, Payload::ClusterTime(_));
-        (is_used_time || matches!(execution, Execution::Executed(_))).then(|| StateMachineInputEntry {
+    /// Returns the entry that was just applied, if it reached the state machine. A repeated command does not.
+    fn last_machine_input(&self, payload: &Payload, execution: &Execution) -> Option<StateMachineInputEntry> {
+        let is_time_input = M::__private_uses_time() && matches!(payload, Payload::ClusterTime(_));
+        (is_time_input || matches!(execution, Execution::Executed(_))).then(|| StateMachineInputEntry {
             index: self.applied,
             time: self.machine.table().time(),
             payload: payload.clone(),
@@ -144,16 +145,16 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         let machine = Sessions::around(M::default());
         let index = LogIndex::GENESIS;
         Self {
-            origin: ReplayBaseSnapshot { index, data: None },
-            next_origin: None,
+            base: ReplayBaseSnapshot { index, data: None },
+            next_base: None,
             entries: VecDeque::new(),
             latest: MachineReplay {
                 machine,
                 applied: index,
             },
-            behind: BTreeMap::new(),
-            shown: BTreeMap::new(),
-            asked: BTreeMap::new(),
+            lagging_replays: BTreeMap::new(),
+            change_replays: BTreeMap::new(),
+            pending_reads: BTreeMap::new(),
             examiner: StateMachineExaminer::new().map(Box::new),
             examined: StateMachineCheckCounts::default(),
             has_broken_invariant: false,
@@ -163,49 +164,56 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
 
     /// Turns the check off.
     pub(super) fn turn_off(&mut self) {
-        (self.is_off, self.examiner) = (true, None);
+        self.is_off = true;
+        self.examiner = None;
     }
 
-    /// Records the state of a node that starts, or that a save contains. If it is newer than the
-    /// replay, it is assumed to be correct.
-    pub(super) fn found(&mut self, persistent: &Persistent, applied: LogIndex) {
+    /// Replays what a node that starts, or that a save contains, has applied beyond the replay. That state
+    /// is assumed to be correct.
+    pub(super) fn catch_up_with_node(&mut self, persistent: &Persistent, applied: LogIndex) {
         if applied <= self.latest.applied || self.is_off {
             return;
         }
         match &persistent.snapshot {
-            Some(snapshot) => self.installed(snapshot),
+            Some(snapshot) => self.skip_to_snapshot(snapshot),
             None if persistent.log.base().index == LogIndex::GENESIS => {}
             None => return,
         }
+
         for (index, entry) in persistent.log.iter() {
-            if index <= applied
-                && let Some(entry) = self.replay(index, &entry.payload)
+            if index > applied {
+                continue;
+            }
+            let input = self.replay(index, &entry.payload);
+            if let Some(input) = input
                 && let Some(examiner) = &mut self.examiner
             {
-                examiner.follow(&entry);
+                examiner.apply_unchecked(&input);
             }
         }
     }
 
-    /// Records a snapshot that a node installs. If it is newer than the replay, it is assumed to be
-    /// correct. [`SnapshotEqualsPrefix`](crate::check::Property::SnapshotEqualsPrefix) checks
-    /// snapshots.
-    pub(super) fn installed(&mut self, snapshot: &Snapshot) {
+    /// Restarts the replay from a node's snapshot if that is newer. The snapshot is assumed to be correct,
+    /// because [`SnapshotEqualsPrefix`](crate::check::Property::SnapshotEqualsPrefix) checks it.
+    pub(super) fn skip_to_snapshot(&mut self, snapshot: &Snapshot) {
         let index = snapshot.last.index;
         if index <= self.latest.applied || self.is_off {
             return;
         }
+
         let data = snapshot.data.read_all().ok();
-        let origin = ReplayBaseSnapshot { index, data };
-        if let Some(latest) = MachineReplay::from(&origin) {
-            self.examiner = origin
+        let base = ReplayBaseSnapshot { index, data };
+        if let Some(latest) = MachineReplay::from_base(&base) {
+            self.examiner = base
                 .data
                 .as_ref()
-                .and_then(|data| StateMachineExaminer::after(index, data))
+                .and_then(|data| StateMachineExaminer::from_snapshot(index, data))
                 .map(Box::new);
-            (self.origin, self.next_origin, self.latest) = (origin, None, latest);
+            self.base = base;
+            self.next_base = None;
+            self.latest = latest;
             self.entries.clear();
-            self.behind.clear();
+            self.lagging_replays.clear();
         }
     }
 
@@ -216,29 +224,33 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         }
 
         let execution = self.latest.apply(payload);
-        let answer = answer_of(&execution);
+        let answer = execution_answer(&execution);
         self.entries.push_back(ReplayedEntry {
             payload: payload.clone(),
-            hash: hash(&execution),
-            beginning: Bytes::copy_from_slice(&answer[..answer.len().min(BYTES_KEPT)]),
+            hash: hash_answer(&execution),
+            answer_prefix: Bytes::copy_from_slice(&answer[..answer.len().min(BYTES_KEPT)]),
         });
-        if self.entries.len().is_multiple_of(KEPT) {
+        if self.entries.len().is_multiple_of(ENTRIES_KEPT) {
             self.forget_old_entries();
         }
 
         self.examiner.as_ref()?;
-        self.latest.last_entry(payload, &execution)
+        self.latest.last_machine_input(payload, &execution)
     }
 
     /// Replays an entry that a node has applied, if it is new. Returns a mistake of the state machine.
-    pub(super) fn advance(&mut self, node: NodeId, applied: &Applied) -> Option<Box<StateMachineFinding>> {
+    pub(super) fn replay_and_check(
+        &mut self,
+        node: NodeId,
+        applied: &Applied,
+    ) -> Option<Box<StateMachineFinding>> {
         if self.is_off {
             return None;
         }
         let index = applied.position.index;
         let is_new = index == self.latest.applied.next();
         match self.replay(index, &applied.payload) {
-            Some(entry) => self.examine(|examiner| examiner.examine(node, &entry)),
+            Some(entry) => self.run_examiner(|examiner| examiner.examine(node, &entry)),
             None if is_new && M::machine_name().is_none() => self.check_invariant(node, applied),
             None => None,
         }
@@ -247,107 +259,112 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     /// Reports the first command that breaks the invariant of a state machine without a name.
     fn check_invariant(&mut self, node: NodeId, applied: &Applied) -> Option<Box<StateMachineFinding>> {
         let reason = self.latest.machine.machine().check_invariant().err()?;
-        applied.payload.command()?;
-        if std::mem::replace(&mut self.has_broken_invariant, true) {
+        let is_command = applied.payload.command().is_some();
+        if !is_command || self.has_broken_invariant {
             return None;
         }
-        Some(StateMachineMistake::BareInvariant(reason.to_string()).at::<M>(
-            node,
-            applied.position.index,
-            &applied.payload,
-        ))
+
+        self.has_broken_invariant = true;
+        let mistake = StateMachineMistake::BareInvariant(reason.to_string());
+        Some(mistake.into_finding::<M>(node, applied.position.index, &applied.payload))
     }
 
     /// Returns a mistake that the state machine would make at this restart of a node, if it had its own disk.
-    pub(super) fn restarted(&mut self, node: NodeId) -> Option<Box<StateMachineFinding>> {
-        self.examine(|examiner| examiner.restart(node))
+    pub(super) fn check_restarts(&mut self, node: NodeId) -> Option<Box<StateMachineFinding>> {
+        self.run_examiner(|examiner| examiner.check_restarts(node))
     }
 
-    fn examine(
+    /// Runs a check of the examiner, if there is one. A finding ends all its checks.
+    fn run_examiner(
         &mut self,
         check: impl FnOnce(&mut StateMachineExaminer<M>) -> Result<(), Box<StateMachineFinding>>,
     ) -> Option<Box<StateMachineFinding>> {
         let examiner = self.examiner.as_mut()?;
         let checked = check(examiner);
-        self.examined += examiner.take_examined();
+        self.examined += examiner.take_check_counts();
 
         let finding = checked.err()?;
         self.examiner = None;
         Some(finding)
     }
 
-    /// Searches the entries up to a violation for a mistake of the state machine. A save has only the
-    /// violation, without the two states. And by chance, the examiner's copies can have agreed although a
-    /// node differs.
+    /// Searches the entries up to a violation for a mistake of the state machine.
+    ///
+    /// There are two reasons why a violation can lack its finding. A save has only the violation, without the
+    /// two states. And the examiner's copies can have agreed by chance, although a node differs.
     pub(super) fn find_again(&self, violation: &Violation) -> Option<Box<StateMachineFinding>> {
         M::machine_name()?;
         let node = *violation.nodes.first()?;
-        let count = self.place(*violation.indices.first()?)? + 1;
+        let count = self.position_of(*violation.indices.first()?)? + 1;
 
         let attempt = || {
-            let mut replay = MachineReplay::<M>::from(&self.origin)?;
-            let mut examiner = match &self.origin.data {
-                Some(data) => StateMachineExaminer::<M>::after(self.origin.index, data),
+            let mut replay = MachineReplay::<M>::from_base(&self.base)?;
+            let mut examiner = match &self.base.data {
+                Some(data) => StateMachineExaminer::<M>::from_snapshot(self.base.index, data),
                 None => StateMachineExaminer::new(),
             }?;
             self.entries.iter().take(count).find_map(|replayed| {
                 let execution = replay.apply(&replayed.payload);
-                examiner
-                    .examine(node, &replay.last_entry(&replayed.payload, &execution)?)
-                    .err()
+                let input = replay.last_machine_input(&replayed.payload, &execution)?;
+                examiner.examine(node, &input).err()
             })
         };
         let attempts = (ATTEMPTED_ENTRIES_MAX / count).clamp(1, ATTEMPTS_MAX);
         (0..attempts).find_map(|_| caught(attempt).ok()?)
     }
 
+    /// Moves the base to the snapshot from the last call, drops the entries that it covers, and takes the
+    /// snapshot for the next call.
     fn forget_old_entries(&mut self) {
-        if let Some(origin) = self.next_origin.take() {
-            let past = origin.index.number() - self.origin.index.number();
-            self.entries.drain(..usize::try_from(past).unwrap_or(usize::MAX));
-            self.behind.retain(|_, replay| replay.applied >= origin.index);
-            self.origin = origin;
+        if let Some(base) = self.next_base.take() {
+            let covered = base.index.number() - self.base.index.number();
+            self.entries
+                .drain(..usize::try_from(covered).unwrap_or(usize::MAX));
+            self.lagging_replays
+                .retain(|_, replay| replay.applied >= base.index);
+            self.base = base;
         }
-        self.next_origin = self.latest.take_snapshot();
+        self.next_base = self.latest.take_snapshot();
     }
 
     /// Compares the answer to an entry with the replay. Returns `None` if the entry is too old or
     /// unknown.
-    pub(super) fn applied(&self, applied: &Applied) -> Option<AnswerComparison> {
+    pub(super) fn compare_entry_answer(&self, applied: &Applied) -> Option<AnswerComparison> {
         if self.is_off {
             return None;
         }
         let index = applied.position.index;
-        let replayed = self.entries.get(self.place(index)?)?;
-        let is_wrong = replayed.hash != hash(&applied.execution);
+        let replayed = self.entries.get(self.position_of(index)?)?;
+
+        let is_wrong = replayed.hash != hash_answer(&applied.execution);
         let wrong = is_wrong.then(|| WrongAnswer {
             request: match &applied.payload {
-                Payload::Command(command) => quoted(command),
-                Payload::SessionCommand(guarded) => quoted(&guarded.command),
+                Payload::Command(command) => quote(command),
+                Payload::SessionCommand(session_command) => quote(&session_command.command),
                 _ => format!("entry {index}"),
             },
-            answer: quoted(answer_of(&applied.execution)),
-            replayed: quoted(&replayed.beginning),
+            answer: quote(execution_answer(&applied.execution)),
+            replayed: quote(&replayed.answer_prefix),
         });
         Some(AnswerComparison { index, wrong })
     }
 
     /// Records a client's read.
-    pub(super) fn asked(&mut self, read: ProposalId, query: Bytes) {
+    pub(super) fn record_read(&mut self, read: ProposalId, query: Bytes) {
         if !self.is_off {
-            self.asked.insert(read, query);
+            self.pending_reads.insert(read, query);
         }
     }
 
     /// Compares the answer to a read with the replay. Returns `None` for other answers, and if the
     /// state is too old or unknown.
-    pub(super) fn answered(
+    pub(super) fn compare_read_answer(
         &mut self,
         node: NodeId,
-        call: ProposalId,
+        proposal: ProposalId,
         answer: &ClientAnswer,
     ) -> Option<AnswerComparison> {
-        let query = self.asked.remove(&call)?;
+        let query = self.pending_reads.remove(&proposal)?;
         let ClientAnswer::Read { applied, answer } = answer else {
             return None;
         };
@@ -357,11 +374,12 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
         } else {
             self.state_at(node, index)?
         };
+
         let replayed = replay.machine.machine().query(&query);
         let wrong = (replayed != *answer).then(|| WrongAnswer {
-            request: format!("the query {}", quoted(&query)),
-            answer: quoted_against(answer, &replayed),
-            replayed: quoted_against(&replayed, answer),
+            request: format!("the query {}", quote(&query)),
+            answer: quote_near_difference(answer, &replayed),
+            replayed: quote_near_difference(&replayed, answer),
         });
         Some(AnswerComparison { index, wrong })
     }
@@ -369,27 +387,30 @@ impl<M: Inspect + Default> ReferenceMachine<M> {
     /// Returns the state at an earlier index. A running node never goes back, so it replays each
     /// entry at most once.
     fn state_at(&mut self, node: NodeId, index: LogIndex) -> Option<&MachineReplay<M>> {
-        if index < self.origin.index || index > self.latest.applied {
+        if index < self.base.index || index > self.latest.applied {
             return None;
         }
-        let before = self.behind.remove(&node).filter(|replay| replay.applied <= index);
-        let mut replay = before.or_else(|| MachineReplay::from(&self.origin))?;
+        let reusable = self
+            .lagging_replays
+            .remove(&node)
+            .filter(|replay| replay.applied <= index);
+        let mut replay = reusable.or_else(|| MachineReplay::from_base(&self.base))?;
         while replay.applied < index {
-            let next = &self.entries[self.place(replay.applied.next())?];
+            let next = &self.entries[self.position_of(replay.applied.next())?];
             replay.apply(&next.payload);
         }
-        Some(self.behind.entry(node).or_insert(replay))
+        Some(self.lagging_replays.entry(node).or_insert(replay))
     }
 
     /// Returns the position of an entry in `entries`.
-    fn place(&self, index: LogIndex) -> Option<usize> {
-        let place = index.number().checked_sub(self.origin.index.number() + 1)?;
-        usize::try_from(place).ok()
+    fn position_of(&self, index: LogIndex) -> Option<usize> {
+        let position = index.number().checked_sub(self.base.index.number() + 1)?;
+        usize::try_from(position).ok()
     }
 }
 
 /// Returns the answer of the state machine, which is empty if it did not execute the entry.
-fn answer_of(execution: &Execution) -> &[u8] {
+fn execution_answer(execution: &Execution) -> &[u8] {
     match execution {
         Execution::Executed(answer) | Execution::Repeated(answer) => answer,
         Execution::Nothing
@@ -401,7 +422,7 @@ fn answer_of(execution: &Execution) -> &[u8] {
 }
 
 /// Returns the beginning of a command or an answer, for people.
-fn quoted(bytes: &[u8]) -> String {
+fn quote(bytes: &[u8]) -> String {
     let end = match std::str::from_utf8(bytes) {
         // The bytes end within a character.
         Err(error) if error.error_len().is_none() => error.valid_up_to(),
@@ -415,23 +436,27 @@ fn quoted(bytes: &[u8]) -> String {
     }
 }
 
-/// Like [`quoted`], but leaves out a beginning that would hide the difference from another answer.
-fn quoted_against(bytes: &[u8], other: &[u8]) -> String {
-    let (text, other) = (readable(bytes), readable(other));
-    let equal = text
+/// Like [`quote`], but leaves out a beginning that would hide the difference from another answer.
+fn quote_near_difference(bytes: &[u8], other: &[u8]) -> String {
+    let text = readable(bytes);
+    let other_text = readable(other);
+    let common_prefix_length = text
         .chars()
-        .zip(other.chars())
-        .take_while(|(own, other)| own == other)
+        .zip(other_text.chars())
+        .take_while(|(left, right)| left == right)
         .count();
-    if equal < CHARACTERS_SHOWN {
-        return quoted(bytes);
+    if common_prefix_length < CHARACTERS_SHOWN {
+        return quote(bytes);
     }
-    let rest: String = text.chars().skip(equal - CHARACTERS_SHOWN / 2).collect();
-    quoted(rest.as_bytes()).replacen('`', "`…", 1)
+    let rest: String = text
+        .chars()
+        .skip(common_prefix_length - CHARACTERS_SHOWN / 2)
+        .collect();
+    quote(rest.as_bytes()).replacen('`', "`…", 1)
 }
 
 /// Hashes the answer to a command. A repeated answer has the same hash as the first one.
-fn hash(execution: &Execution) -> u64 {
+fn hash_answer(execution: &Execution) -> u64 {
     let mut hasher = FixedState::default().build_hasher();
     match execution {
         Execution::Executed(answer) | Execution::Repeated(answer) => answer.hash(&mut hasher),
@@ -467,19 +492,19 @@ mod tests {
         reference_machine: &mut ReferenceMachine<KeyValue>,
         applied: &Applied,
     ) -> Option<AnswerComparison> {
-        assert_eq!(reference_machine.advance(S1, applied), None);
-        reference_machine.applied(applied)
+        assert_eq!(reference_machine.replay_and_check(S1, applied), None);
+        reference_machine.compare_entry_answer(applied)
     }
 
     /// Returns whether the check accepts a read at S1 after `at` entries that saw `dots` dots.
     fn read(reference_machine: &mut ReferenceMachine<KeyValue>, at: u64, dots: usize) -> Option<bool> {
         let call = ProposalId::new(1);
-        reference_machine.asked(call, Bytes::from("x"));
+        reference_machine.record_read(call, Bytes::from("x"));
         let read = ClientAnswer::Read {
             applied: LogIndex::new(at),
             answer: Bytes::from(".".repeat(dots)),
         };
-        let comparison = reference_machine.answered(S1, call, &read);
+        let comparison = reference_machine.compare_read_answer(S1, call, &read);
         comparison.map(|comparison| comparison.wrong.is_none())
     }
 
@@ -492,7 +517,7 @@ mod tests {
             assert_eq!(comparison.wrong, None, "{at}");
         }
         let wrong = reference_machine
-            .applied(&applied(3, ".."))
+            .compare_entry_answer(&applied(3, ".."))
             .unwrap()
             .wrong
             .unwrap();
@@ -511,14 +536,15 @@ mod tests {
         let call = ProposalId::new(1);
         let applied = LogIndex::new(5);
         let answer = Bytes::new();
-        let unasked = reference_machine.answered(S1, call, &ClientAnswer::Read { applied, answer });
+        let unasked =
+            reference_machine.compare_read_answer(S1, call, &ClientAnswer::Read { applied, answer });
         assert_eq!(unasked, None);
     }
 
     #[test]
     fn old_entries_are_forgotten_and_no_longer_checked() {
         let mut reference_machine = ReferenceMachine::<KeyValue>::new();
-        let most = u64::try_from(5 * KEPT).unwrap();
+        let most = u64::try_from(5 * ENTRIES_KEPT).unwrap();
         for at in 1..=most {
             let payload = Payload::Command(Bytes::from("x=1"));
             let execution = Execution::Executed(Bytes::from("ok"));
@@ -528,13 +554,15 @@ mod tests {
                 ..applied(at, "")
             };
             assert_eq!(compare(&mut reference_machine, &applied).unwrap().wrong, None);
-            assert!(reference_machine.entries.len() <= 2 * KEPT);
+            assert!(reference_machine.entries.len() <= 2 * ENTRIES_KEPT);
         }
-        assert!(reference_machine.applied(&applied(1, "")).is_none());
+        assert!(reference_machine.compare_entry_answer(&applied(1, "")).is_none());
         assert_eq!(read(&mut reference_machine, 1, 1), None);
-        let recent = most + 1 - u64::try_from(KEPT).unwrap();
+        let recent = most + 1 - u64::try_from(ENTRIES_KEPT).unwrap();
         assert_eq!(read(&mut reference_machine, recent, 0), Some(false));
-        let comparison = reference_machine.applied(&applied(recent, "")).unwrap();
+        let comparison = reference_machine
+            .compare_entry_answer(&applied(recent, ""))
+            .unwrap();
         assert_ne!(comparison.wrong, None);
     }
 
@@ -542,20 +570,20 @@ mod tests {
     fn long_and_binary_answers_are_shortened() {
         let long = "ä".repeat(BYTES_KEPT);
         // The last byte is the first half of a character.
-        let beginning = &long.as_bytes()[..BYTES_KEPT - 1];
+        let answer_prefix = &long.as_bytes()[..BYTES_KEPT - 1];
         let shown = format!("`{}…`", "ä".repeat(CHARACTERS_SHOWN));
         let cases = [
-            (beginning, shown.as_str()),
+            (answer_prefix, shown.as_str()),
             (b"", "nothing"),
             (b"a\nb", "`a\\u{a}b`"),
             (&[0xff, 0x00], "`ff00`"),
         ];
         for (bytes, expected) in cases {
-            assert_eq!(quoted(bytes), expected);
+            assert_eq!(quote(bytes), expected);
         }
 
         let [one, other] = ["1", "2"].map(|end| format!("{long}{end}"));
-        let told = quoted_against(one.as_bytes(), other.as_bytes());
+        let told = quote_near_difference(one.as_bytes(), other.as_bytes());
         assert_eq!(told, format!("`…{}1`", "ä".repeat(CHARACTERS_SHOWN / 2)));
     }
 }

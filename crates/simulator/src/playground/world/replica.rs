@@ -13,7 +13,7 @@ const STATES_KEPT: usize = 256;
 
 /// Number of times that a snapshot is taken again, to see if its bytes depend only on the state. If
 /// they have the order of a `HashMap` with two keys, about half of the attempts show it.
-const ATTEMPTS: u32 = 32;
+const SNAPSHOT_ATTEMPTS: u32 = 32;
 
 /// Committed entries, and some of the states to which they led.
 #[derive(Clone)]
@@ -40,18 +40,18 @@ impl SnapshotReplayChecker {
 
     /// Records an applied entry. The first node to apply an index counts. Other checks compare the
     /// nodes.
-    pub(super) fn applied(&mut self, index: LogIndex, payload: &Payload) {
+    pub(super) fn record_applied(&mut self, index: LogIndex, payload: &Payload) {
         self.payloads.insert_if_absent(index, || payload.clone());
     }
 
     /// Records a snapshot that existed before the checks began.
-    pub(super) fn found(&mut self, snapshot: &Snapshot) {
+    pub(super) fn trust_snapshot(&mut self, snapshot: &Snapshot) {
         let state = || snapshot.data.read_all().unwrap_or_default();
         self.states.entry(snapshot.last.index).or_insert_with(state);
     }
 
     /// Records the data of a snapshot whose entries were not seen.
-    pub(super) fn assume(&mut self, last: LogIndex, data: Bytes) {
+    pub(super) fn trust_data(&mut self, last: LogIndex, data: Bytes) {
         self.states.entry(last).or_insert(data);
     }
 
@@ -60,17 +60,19 @@ impl SnapshotReplayChecker {
     pub(super) fn data_through<M: StateMachine + Default>(&mut self, index: LogIndex) -> Option<Bytes> {
         let mut machine = Sessions::around(M::default());
         let mut next = LogIndex::GENESIS.next();
-        if let Some((&at, data)) = self.states.range(..=index).next_back() {
-            if at == index {
+        if let Some((&base_index, data)) = self.states.range(..=index).next_back() {
+            if base_index == index {
                 return Some(data.clone());
             }
             snapshot::restore(&mut machine, &data.clone().into()).ok()?;
-            next = at.next();
+            next = base_index.next();
         }
+
         while next <= index {
             machine.apply(next, self.payloads.get(next)?, SerialCheck::Kept);
             next = next.next();
         }
+
         let data = take_snapshot(&mut machine, index)?;
         self.states.insert(index, data.clone());
         self.forget_old_states();
@@ -84,8 +86,8 @@ impl SnapshotReplayChecker {
         let index = snapshot.last.index;
         if let Some(expected) = self.states.get(&index)
             && snapshot.data != expected[..]
-            && let Ok(found) = snapshot.data.read_all()
-            && is_same_state::<M>(index, &found, expected)
+            && let Ok(actual) = snapshot.data.read_all()
+            && is_same_state::<M>(index, &actual, expected)
         {
             snapshot.data = expected.clone().into();
         }
@@ -93,7 +95,7 @@ impl SnapshotReplayChecker {
     }
 
     /// Returns the index of the first known state. Earlier snapshots can't be checked.
-    pub(super) fn first_state(&self) -> Option<LogIndex> {
+    pub(super) fn first_state_index(&self) -> Option<LogIndex> {
         self.states.keys().next().copied()
     }
 
@@ -107,7 +109,7 @@ impl SnapshotReplayChecker {
     }
 }
 
-fn restored<M: StateMachine + Default>(data: &Bytes) -> Option<Sessions<M>> {
+fn restore_machine<M: StateMachine + Default>(data: &Bytes) -> Option<Sessions<M>> {
     let mut machine = Sessions::around(M::default());
     snapshot::restore(&mut machine, &data.clone().into()).ok()?;
     Some(machine)
@@ -122,19 +124,20 @@ fn take_snapshot<M: StateMachine>(machine: &mut Sessions<M>, index: LogIndex) ->
 /// True if two snapshots with different bytes contain the same state, as far as it is visible. If
 /// the bytes depend only on the state, different bytes mean different states.
 fn is_same_state<M: Inspect + Default>(index: LogIndex, one: &Bytes, other: &Bytes) -> bool {
-    let (Some(first), Some(second)) = (restored::<M>(one), restored::<M>(other)) else {
+    let (Some(first), Some(second)) = (restore_machine::<M>(one), restore_machine::<M>(other)) else {
         return false;
     };
+
     let contents = |machine: &Sessions<M>| {
         let mut contents = machine.machine().contents();
         contents.sort_unstable();
         contents
     };
-    let has_other_bytes = |data: &Bytes| {
-        let again = restored::<M>(data).and_then(|mut machine| take_snapshot(&mut machine, index));
+    let encodes_differently = |data: &Bytes| {
+        let again = restore_machine::<M>(data).and_then(|mut machine| take_snapshot(&mut machine, index));
         again.is_some_and(|again| again != *data)
     };
     first.table() == second.table()
         && contents(&first) == contents(&second)
-        && (0..ATTEMPTS).any(|_| has_other_bytes(one) || has_other_bytes(other))
+        && (0..SNAPSHOT_ATTEMPTS).any(|_| encodes_differently(one) || encodes_differently(other))
 }

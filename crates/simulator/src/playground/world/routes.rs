@@ -37,24 +37,26 @@ pub(super) fn address_of(id: NodeId, moves: u64) -> Address {
 /// Returns the routes of a node in a new cluster. It knows the addresses of all nodes, as from a
 /// configuration file.
 pub(super) fn usual_routes(
-    own: NodeId,
+    owner: NodeId,
     incarnation: Incarnation,
     nodes: impl IntoIterator<Item = (NodeId, u64)>,
 ) -> Routes {
-    let mut address = address_of(own, 0);
-    let mut known = NodeMap::new();
+    let mut address = address_of(owner, 0);
+    let mut peer_routes = NodeMap::new();
     for (id, moves) in nodes {
-        if id == own {
-            address = address_of(own, moves);
+        if id == owner {
+            address = address_of(owner, moves);
         } else {
-            known.insert(id, configured_route(id, moves));
+            peer_routes.insert(id, configured_route(id, moves));
         }
     }
+
     let version = RouteVersion {
         incarnation,
         change: 0,
     };
-    Routes::of(own, Route { address, version }, known).expect("there are few nodes, and each is listed once")
+    Routes::of(owner, Route { address, version }, peer_routes)
+        .expect("there are few nodes, and each is listed once")
 }
 
 fn configured_route(id: NodeId, moves: u64) -> KnownRoute {
@@ -76,7 +78,7 @@ impl SimulatedServerState {
     }
 
     /// Checks if a message to this address reaches the node.
-    pub(super) fn reached_at(&self, address: Option<&Address>) -> Result<(), Loss> {
+    pub(super) fn check_reachable_at(&self, address: Option<&Address>) -> Result<(), Loss> {
         match address {
             None => Err(Loss::NoRoute),
             Some(address) if *address != self.address => Err(Loss::NobodyThere),
@@ -94,11 +96,12 @@ impl<M: Inspect + Default> World<M> {
     /// Executes a round of gossip, and schedules the next one. A frozen node skips it.
     pub(super) fn gossip(&mut self, id: NodeId) {
         let server = self.server(id);
-        server.gossip = None;
+        server.next_gossip = None;
         if server.condition == Condition::Up {
-            let draw = self
-                .random
-                .word(RandomPurpose::GossipPeer, &[id.number(), self.nodes[&id].gossips]);
+            let draw = self.random.word(
+                RandomPurpose::GossipPeer,
+                &[id.number(), self.nodes[&id].gossip_rounds],
+            );
             self.deliver_input(id, HostInput::Gossip(draw));
         }
         self.begin_gossip(id);
@@ -107,34 +110,34 @@ impl<M: Inspect + Default> World<M> {
     /// Schedules a running node's next round of gossip if gossip is on.
     pub(super) fn begin_gossip(&mut self, id: NodeId) {
         let is_running = self.nodes[&id].condition != Condition::Down;
-        if !is_running || !self.settings.gossip || self.nodes[&id].gossip.is_some() {
+        if !is_running || !self.settings.gossip || self.nodes[&id].next_gossip.is_some() {
             return;
         }
-        self.server(id).gossips += 1;
-        let pause = gossip_pause(self.random, id, self.nodes[&id].gossips);
+        self.server(id).gossip_rounds += 1;
+        let pause = gossip_pause(self.random, id, self.nodes[&id].gossip_rounds);
         self.schedule_gossip(id, pause);
     }
 
     fn schedule_gossip(&mut self, id: NodeId, pause: Duration) {
-        self.end_gossip(id);
+        self.cancel_gossip(id);
         let slot: EventQueueSlot = self.schedule(self.now.after(pause), ScheduledEvent::Gossip(id));
-        self.server(id).gossip = Some(slot);
+        self.server(id).next_gossip = Some(slot);
     }
 
-    fn end_gossip(&mut self, id: NodeId) {
-        if let Some(slot) = self.server(id).gossip.take() {
+    fn cancel_gossip(&mut self, id: NodeId) {
+        if let Some(slot) = self.server(id).next_gossip.take() {
             self.queue.remove(&slot);
         }
     }
 
-    pub(super) fn switch_gossip(&mut self, is_on: bool) {
+    pub(super) fn set_gossip(&mut self, is_on: bool) {
         self.settings.gossip = is_on;
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         for id in ids {
             if is_on {
                 self.begin_gossip(id);
             } else {
-                self.end_gossip(id);
+                self.cancel_gossip(id);
             }
         }
     }
@@ -151,9 +154,10 @@ impl<M: Inspect + Default> World<M> {
         let address = server.address.clone();
         let request = HostRequest::Readdress(address.clone());
         self.change_routes(id, request, |routes| routes.readdress(address));
+
         let dropped = self.network.drop_to(id);
-        self.lose_dropped(dropped, Loss::NobodyThere);
-        if self.nodes[&id].gossip.is_some() {
+        self.record_dropped_messages(dropped, Loss::NobodyThere);
+        if self.nodes[&id].next_gossip.is_some() {
             self.schedule_gossip(id, Duration::ZERO);
         }
     }
@@ -169,7 +173,7 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
-    fn note_route(&mut self, at: NodeId, news: RouteNews) {
+    fn add_route(&mut self, at: NodeId, news: RouteNews) {
         let now = self.clock(at).at(self.now);
         let request = HostRequest::NoteRoute(now, news.clone());
         self.change_routes(at, request, |routes| routes.note(now, news));
@@ -178,7 +182,7 @@ impl<M: Inspect + Default> World<M> {
 
 /// Joining servers.
 impl<M: Inspect + Default> World<M> {
-    /// A new server asks a node to join. Until it has an ID, the token identifies it.
+    /// Makes a new server ask `seed` to join. Until the server has an ID, a token identifies it.
     pub(super) fn join_via(&mut self, seed: NodeId) {
         let id = self.new_proposal_id();
         let token = JoinToken::new(id.number());
@@ -189,29 +193,38 @@ impl<M: Inspect + Default> World<M> {
         );
     }
 
-    /// Returns the leader that a node named to a new server. Returns `None` if the answer is for
-    /// another request, or from the second node that the server asked.
-    pub(super) fn join_sent_on(&self, by: NodeId, asked: ProposalId, end: &ClientAnswer) -> Option<NodeId> {
-        let ClientAnswer::ChangeRefused(ChangeRefusal::NotLeader { leader }) = end else {
+    /// Returns the leader to which `responder` has redirected a join request. Returns `None` if the answer
+    /// is for another request, or if `responder` is not the seed: a request is redirected at most once.
+    pub(super) fn join_redirect_target(
+        &self,
+        responder: NodeId,
+        proposal: ProposalId,
+        answer: &ClientAnswer,
+    ) -> Option<NodeId> {
+        let ClientAnswer::ChangeRefused(ChangeRefusal::NotLeader { leader }) = answer else {
             return None;
         };
-        let seed = self.joining.get(&JoinToken::new(asked.number()))?;
-        leader.filter(|leader| *seed == by && *leader != by)
+        let seed = self.joining.get(&JoinToken::new(proposal.number()))?;
+        leader.filter(|leader| *seed == responder && *leader != responder)
     }
 
     /// Sends the join request to the leader. The same token ensures that the server gets only one
     /// ID.
-    pub(super) fn ask_leader_to_join(&mut self, seed: NodeId, asked: ProposalId, leader: NodeId) {
+    pub(super) fn ask_leader_to_join(&mut self, seed: NodeId, proposal: ProposalId, leader: NodeId) {
         if self.nodes.get(&leader).map(|server| server.condition) != Some(Condition::Up) {
             let leader = Some(leader);
             let refusal = ClientAnswer::ChangeRefused(ChangeRefusal::NotLeader { leader });
-            return self.answer(seed, asked, refusal);
+            return self.answer(seed, proposal, refusal);
         }
+
         self.record(TraceEvent::JoinSentOn { seed, leader });
-        let token = JoinToken::new(asked.number());
+        let token = JoinToken::new(proposal.number());
         self.deliver_input(
             leader,
-            HostInput::Request(asked, ClientRequest::Reconfigure(MembershipChange::Join(token))),
+            HostInput::Request(
+                proposal,
+                ClientRequest::Reconfigure(MembershipChange::Join(token)),
+            ),
         );
     }
 
@@ -221,24 +234,26 @@ impl<M: Inspect + Default> World<M> {
     /// file.
     pub(super) fn introduce(&mut self, id: NodeId, seed: Option<NodeId>, committed_by: NodeId) -> Routes {
         let now = self.clock(id).at(self.now);
-        let known: Vec<NodeId> = match seed {
+        let known_to_new_server: Vec<NodeId> = match seed {
             Some(seed) => vec![seed],
             None => self.nodes.keys().copied().collect(),
         };
-        let mut told = known.clone();
-        if !told.contains(&committed_by) {
-            told.push(committed_by);
+        let mut aware_of_new_server = known_to_new_server.clone();
+        if !aware_of_new_server.contains(&committed_by) {
+            aware_of_new_server.push(committed_by);
         }
+
         let news_of = |node, moves| RouteNews {
             node,
             route: configured_route(node, moves).route,
             age: Duration::ZERO,
         };
-        for node in told {
-            self.note_route(node, news_of(id, 0));
+        for node in aware_of_new_server {
+            self.add_route(node, news_of(id, 0));
         }
+
         let mut routes = Routes::new(id, address_of(id, 0));
-        for node in known {
+        for node in known_to_new_server {
             routes.note(now, news_of(node, self.nodes[&node].moves));
         }
         routes

@@ -84,7 +84,7 @@ pub enum WorldError {
     },
 }
 
-/// Like [`World::with_programs`], for the state machine `vtable`. A data folder must have its name.
+/// Like [`World::with_programs`], for the state machine `vtable`. A data folder must be for that machine.
 pub fn begin_world<M: Inspect + Default>(
     vtable: &'static MachineVtable,
     options: WorldOptions,
@@ -126,19 +126,21 @@ impl<M: Inspect + Default> World<M> {
             return Err(WorldError::Nodes(nodes));
         }
         settings.check().map_err(WorldError::Settings)?;
+
         let data_dir = data_dir.map(|path| DataDir::lasting(vtable, path));
-        let stored = match &data_dir {
+        let founding = match &data_dir {
             Some(folder) => data_dir::power_on(folder, nodes)?,
             None => ClusterFoundingInfo {
                 founders: nodes,
                 is_founding: true,
             },
         };
-        let configuration = Configuration::of_voters(first_nodes(stored.founders));
+
+        let configuration = Configuration::of_voters(first_nodes(founding.founders));
         let mut world = Self::empty(RandomSource::new(seed), settings, configuration, host);
         world.machine_vtable = vtable;
         for id in first_nodes(nodes) {
-            let (disk, mirror) = open_files(data_dir.as_ref(), id, stored)?;
+            let (disk, mirror) = open_files(data_dir.as_ref(), id, founding)?;
             let stopped = StoppedNode {
                 disk,
                 mirror,
@@ -153,6 +155,7 @@ impl<M: Inspect + Default> World<M> {
                 SimulatedServerState::stopped(world.node_settings(id, Incarnation::default()), stopped);
             world.nodes.insert(id, server);
         }
+
         world.add_programs(programs);
         for id in first_nodes(nodes) {
             world
@@ -163,19 +166,25 @@ impl<M: Inspect + Default> World<M> {
                 break;
             }
         }
-        if !stored.is_founding {
+
+        if !founding.is_founding {
             // The requests of earlier runs are unknown, so the checks must not count their entries.
-            let ends = world
+            let last_indices = world
                 .snapshot()
                 .nodes
                 .into_iter()
                 .map(|node| node.log.last_index());
-            world.checks.count_requests_after(ends.max().unwrap_or_default());
+            world
+                .checks
+                .count_requests_after(last_indices.max().unwrap_or_default());
         }
         world.begin_replay();
-        if let Some(folder) = data_dir.as_ref().filter(|_| stored.is_founding) {
+
+        if let Some(folder) = &data_dir
+            && founding.is_founding
+        {
             world.sync_mirrors();
-            data_dir::mark(folder, nodes, stored.founders)?;
+            data_dir::mark(folder, nodes, founding.founders)?;
         }
         if let Some(folder) = &data_dir {
             data_dir::note_rules(folder, world.settings.rules)?;
@@ -186,12 +195,13 @@ impl<M: Inspect + Default> World<M> {
 
     /// Starts all joined servers up to the last ID in the configuration `newest`. Each has an empty
     /// disk and the founding configuration, and learns everything else from the leader.
-    pub(super) fn start_joined(&mut self, newest: &Configuration, committed_by: NodeId) {
+    pub(super) fn start_joined_servers(&mut self, newest: &Configuration, committed_by: NodeId) {
         let first = self.nodes.len() as u64 + 1;
         for id in (first..=newest.last_id.number().min(NODES_MAX)).map(NodeId::new) {
             let mut tokens = newest.joined.iter().filter(|(_, joined)| **joined == id);
             let seed = tokens.next().and_then(|(token, _)| self.joining.remove(token));
-            let (disk, mirror) = self.files_for(id);
+
+            let (disk, mirror) = self.create_disk_and_mirror(id);
             let has_files = mirror.is_some();
             let stopped = StoppedNode {
                 disk,
@@ -199,7 +209,7 @@ impl<M: Inspect + Default> World<M> {
                 open_proposals: Vec::new(),
                 routes: self.introduce(id, seed, committed_by),
             };
-            self.network.isolate(id);
+            self.network.isolate_if_partitioned(id);
             let server =
                 SimulatedServerState::stopped(self.node_settings(id, Incarnation::default()), stopped);
             self.nodes.insert(id, server);
@@ -213,12 +223,12 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Returns an empty disk for a new node, and its mirror if the cluster has a data directory.
-    fn files_for(&mut self, id: NodeId) -> (SimulatedDisk, Option<DiskFileMirror>) {
+    fn create_disk_and_mirror(&mut self, id: NodeId) -> (SimulatedDisk, Option<DiskFileMirror>) {
         let Some(folder) = self.data_dir.clone() else {
             return (SimulatedDisk::new(), None);
         };
         let mut disk = SimulatedDisk::new();
-        match lay_files(&folder, id, &mut disk) {
+        match write_disk_files(&folder, id, &mut disk) {
             Ok(mirror) => (disk, Some(mirror)),
             Err(error) => {
                 self.mirror_errors.push(error.to_string());
@@ -240,9 +250,9 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
-    /// Writes again what another program has deleted or changed in the user's data directory, and says so.
-    /// The run itself must not depend on the files, or it could not be repeated.
-    pub(super) fn mend_files(&mut self) {
+    /// Rewrites the files in the user's data directory that another program has deleted or changed, and
+    /// reports that. The run itself must not depend on the files, or it could not be repeated.
+    pub(super) fn repair_mirrors(&mut self) {
         let Some(folder) = self.data_dir.clone().filter(DataDir::is_lasting) else {
             return;
         };
@@ -268,6 +278,7 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
+    /// Returns a world without nodes.
     pub(super) fn empty(
         random: RandomSource,
         settings: Settings,
@@ -294,7 +305,7 @@ impl<M: Inspect + Default> World<M> {
             nodes: raft_consensus::types::NodeMap::new(),
             network: SimulatedNetwork::default(),
             host: ServerHosts::new(host),
-            runs_on: host,
+            host_kind: host,
             trace: TraceBuffer::default(),
             delivered: 0,
             is_halted: false,
@@ -325,6 +336,7 @@ impl<M: Inspect + Default> World<M> {
             self.start_program(id, settings);
             return Ok(());
         }
+
         let StoppedNode {
             disk,
             mirror,
@@ -335,15 +347,15 @@ impl<M: Inspect + Default> World<M> {
             .stopped
             .take()
             .expect("the world keeps the disk of a stopped node");
-        let kept = disk.clone();
+        let original_disk = disk.clone();
         settings.routes = routes;
-        let (node, effects, cut) = match Node::<M, _>::start(settings.clone(), disk, M::default()) {
+        let (node, effects, torn_tail) = match Node::<M, _>::start(settings.clone(), disk, M::default()) {
             Ok(started) => started,
             Err(error) => {
                 let server = self.server(id);
                 server.failure = Some(error.to_string());
                 server.stopped = Some(StoppedNode {
-                    disk: kept,
+                    disk: original_disk,
                     mirror,
                     open_proposals: Vec::new(),
                     routes: settings.routes,
@@ -351,30 +363,35 @@ impl<M: Inspect + Default> World<M> {
                 return Err(error);
             }
         };
+
         let state = node.state();
-        let (metadata, last) = (state.persistent.metadata, state.persistent.log.last_position());
-        let snapshot = state.volatile.commit;
-        self.checks.started::<M>(id, &state.persistent);
+        let metadata = state.persistent.metadata;
+        let last = state.persistent.log.last_position();
+        let snapshot_index = state.volatile.commit;
+        self.checks.on_started::<M>(id, &state.persistent);
         self.reference_machine
-            .found(&state.persistent, state.volatile.applied);
-        if let Some(finding) = self.reference_machine.restarted(id) {
+            .catch_up_with_node(&state.persistent, state.volatile.applied);
+        if let Some(finding) = self.reference_machine.check_restarts(id) {
             self.checks.report_finding(finding);
         }
+
         let mut hosted = HostedNode::new(id, node, mirror);
-        let mut step_effects = hosted.started(effects);
+        let mut step_effects = hosted.start_effects(effects);
         self.host.start(id, hosted);
         let server = self.server(id);
         settings.routes = Routes::default();
         server.settings = settings;
-        (server.term, server.attempt) = (metadata.term, 0);
+        server.term = metadata.term;
+        server.election_attempts = 0;
         server.condition = Condition::Up;
         server.failure = None;
-        let torn_bytes = cut.map_or(0, |cut| cut.bytes);
+
+        let torn_bytes = torn_tail.map_or(0, |torn_tail| torn_tail.bytes);
         self.record(TraceEvent::Started {
             node: id,
             term: metadata.term,
             last,
-            snapshot,
+            snapshot: snapshot_index,
             torn_bytes,
         });
         self.process_effects(id, &mut step_effects);
@@ -396,16 +413,16 @@ impl SimulatedServerState {
             timer: None,
             other_timer: None,
             syncs: std::collections::BTreeMap::new(),
-            taking: None,
-            attempt: 0,
+            pending_snapshot: None,
+            election_attempts: 0,
             moves: 0,
             address,
-            gossip: None,
-            gossips: 0,
-            waits_due: None,
+            next_gossip: None,
+            gossip_rounds: 0,
+            wait_deadline: None,
             syncs_begun: 0,
             last_sync_due: VirtualTime::default(),
-            disk: None,
+            disk_settings: None,
             backlog: std::collections::VecDeque::new(),
             failure: None,
             stopped_view: None,
@@ -417,29 +434,30 @@ impl SimulatedServerState {
 fn open_files(
     data_dir: Option<&DataDir>,
     id: NodeId,
-    stored: ClusterFoundingInfo,
+    founding: ClusterFoundingInfo,
 ) -> Result<(SimulatedDisk, Option<DiskFileMirror>), WorldError> {
     let Some(data_dir) = data_dir else {
         return Ok((SimulatedDisk::new(), None));
     };
-    let real = open_folder(data_dir, id)?;
-    let path = real.directory().to_owned();
-    let failed = |source| WorldError::Files {
+    let real_disk = open_folder(data_dir, id)?;
+    let path = real_disk.directory().to_owned();
+    let to_error = |source| WorldError::Files {
         path: path.clone(),
         source,
     };
-    if !stored.is_founding && !Wal::is_on(&real).map_err(failed)? {
+    if !founding.is_founding && !Wal::is_on(&real_disk).map_err(to_error)? {
         return Err(DataDirError::Lost { path, node: id }.into());
     }
-    let contents = storage::contents(&real).map_err(failed)?;
-    let mirror = DiskFileMirror::begin(real, &contents).map_err(failed)?;
-    let mut disk = SimulatedDisk::from_contents(contents).map_err(failed)?;
+
+    let contents = storage::contents(&real_disk).map_err(to_error)?;
+    let mirror = DiskFileMirror::begin(real_disk, &contents).map_err(to_error)?;
+    let mut disk = SimulatedDisk::from_contents(contents).map_err(to_error)?;
     disk.enable_journal();
     Ok((disk, Some(mirror)))
 }
 
 /// Writes a node's disk to files, and returns the mirror.
-pub(super) fn lay_files(
+pub(super) fn write_disk_files(
     folder: &DataDir,
     id: NodeId,
     disk: &mut SimulatedDisk,

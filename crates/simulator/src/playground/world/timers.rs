@@ -38,35 +38,39 @@ impl<M: Inspect + Default> World<M> {
         self.nodes.get(&id).map(|server| server.clock).unwrap_or_default()
     }
 
+    /// Returns how long a timer that a node starts now runs in virtual time, given its clock's drift.
     pub(super) fn timer_duration(&mut self, id: NodeId, timer: Timer) -> Duration {
         let server = self.server(id);
-        let (term, attempt, clock) = (server.term, server.attempt, server.clock);
-        let drawn = image::timer_duration(self.random, &self.settings, timer, (id, term, attempt));
-        clock.lasting(drawn)
+        let clock = server.clock;
+        let key = (id, server.term, server.election_attempts);
+        let local_duration = image::timer_duration(self.random, &self.settings, timer, key);
+        clock.lasting(local_duration)
     }
 
     /// Schedules the deadline of waiting client requests. An earlier deadline stays, because the
     /// node then reports the next one.
     pub(super) fn schedule_wait_deadline(&mut self, id: NodeId, due: Option<LocalTime>) {
         let Some(due) = due else { return };
+
         // Converting to a clock with drift rounds. One nanosecond later, the clock has certainly
         // reached the deadline.
         let at = self.clock(id).when(due).max(self.now);
         let at = at.after(Duration::from_nanos(1));
-        if self.server(id).waits_due.is_some_and(|slot| slot.at <= at) {
+        if self.server(id).wait_deadline.is_some_and(|slot| slot.at <= at) {
             return;
         }
-        if let Some(slot) = self.server(id).waits_due.take() {
+
+        if let Some(slot) = self.server(id).wait_deadline.take() {
             self.queue.remove(&slot);
         }
         let slot = self.schedule(at, ScheduledEvent::EndWaits(id));
-        self.server(id).waits_due = Some(slot);
+        self.server(id).wait_deadline = Some(slot);
     }
 
     /// Tells a node that the deadline of a waiting client request has passed. A frozen node is told
     /// later.
     pub(super) fn end_waits(&mut self, id: NodeId) {
-        self.server(id).waits_due = None;
+        self.server(id).wait_deadline = None;
         if self.server(id).condition == Condition::Frozen {
             let later = self
                 .clock(id)
@@ -84,6 +88,7 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
+    /// Starts a timer. It replaces a node's only timer, or a program's timer of the same kind.
     pub(super) fn set_timer(&mut self, id: NodeId, timer: Timer, deadline: VirtualTime, duration: Duration) {
         let is_program = self.host.is_program(id);
         let server = self.server(id);
@@ -95,6 +100,7 @@ impl<M: Inspect + Default> World<M> {
         if let Some(running) = replaced {
             self.queue.remove(&running.slot);
         }
+
         let slot = self.schedule(deadline, ScheduledEvent::Timer(id, timer));
         self.server(id).add_timer(RunningTimer {
             timer,

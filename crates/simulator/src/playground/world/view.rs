@@ -41,9 +41,9 @@ impl<M: Inspect + Default> World<M> {
             gossip: self
                 .nodes
                 .iter()
-                .filter_map(|(id, server)| Some((*id, server.gossip?.at)))
+                .filter_map(|(id, server)| Some((*id, server.next_gossip?.at)))
                 .collect(),
-            links: self.network.own_settings(),
+            links: self.network.custom_link_settings(),
             trace_hash: self.trace.hash(),
             broken: self
                 .violations()
@@ -61,13 +61,14 @@ impl<M: Inspect + Default> World<M> {
         let is_program = self.host.is_program(id);
         let server = self.server(id);
         if server.condition == Condition::Down && !is_program {
-            let seen = server
+            let view = server
                 .stopped_view
                 .take()
                 .unwrap_or_else(|| stopped_node_view(id, server));
-            server.stopped_view = Some(seen.clone());
-            return seen;
+            server.stopped_view = Some(view.clone());
+            return view;
         }
+
         let mut view = match self.host.call(id, HostRequest::Inspect) {
             HostResponse::Inspected(view) => *view,
             HostResponse::Failed(reason) => unreachable!("reading the state of {id} failed: {reason}"),
@@ -79,6 +80,7 @@ impl<M: Inspect + Default> World<M> {
                 unreachable!("`Inspect` is answered with `Inspected`")
             }
         };
+
         let server = &self.nodes[&id];
         view.condition = server.condition;
         view.writes = server
@@ -87,9 +89,9 @@ impl<M: Inspect + Default> World<M> {
             .map(|(sequence, slot)| (*sequence, slot.at))
             .collect();
         view.taking = server
-            .taking
-            .map(|(index, slot)| (index, slot.map(|slot| slot.at)));
-        let timer = server.timer_of(Timer::of(server.role)).or(server.timer);
+            .pending_snapshot
+            .map(|snapshot| (snapshot.index, snapshot.slot.map(|slot| slot.at)));
+        let timer = server.running_timer(Timer::of(server.role)).or(server.timer);
         view.timer = timer.map(|running| TimerView {
             deadline: running.slot.at,
             duration: running.duration,
@@ -134,6 +136,7 @@ impl<M: Inspect + Default> World<M> {
                 Err(error) => DiskRecords::unreadable(id, error.to_string()),
             });
         }
+
         let mut records = match self.host.call(id, HostRequest::List) {
             HostResponse::Listed(records) => *records,
             HostResponse::Failed(reason) => DiskRecords::unreadable(id, reason),
@@ -145,6 +148,7 @@ impl<M: Inspect + Default> World<M> {
                 unreachable!("`List` is answered with `Listed`")
             }
         };
+
         let syncs = &self.nodes[&id].syncs;
         records.note_syncs(|sequence| syncs.get(&sequence).map(|slot| slot.at));
         Some(records)
@@ -172,10 +176,12 @@ fn stopped_node_view(id: NodeId, server: &SimulatedServerState) -> NodeView {
         .as_ref()
         .expect("the world keeps the disk of a stopped node");
     let recovered = node::inspect(&server.settings, &stopped.disk);
+
     let mut after_power_cut = stopped.disk.clone();
     after_power_cut.power_cut_losing_everything();
     let durable = node::inspect(&server.settings, &after_power_cut);
     let durable = durable.map_or(LogIndex::GENESIS, |recovered| recovered.entries.last_index());
+
     let failure = recovered
         .as_ref()
         .err()

@@ -15,25 +15,26 @@ use crate::playground::world::World;
 use crate::playground::world::start::NODES_MAX;
 
 /// Maximum length of a proposed command, in bytes.
-const LONGEST_COMMAND: usize = 1 << 16;
+const COMMAND_BYTES_LIMIT: usize = 1 << 16;
 
 /// Upper bound of serial numbers, exclusive.
-const LAST_SERIAL: u64 = 1 << 62;
+const SERIAL_LIMIT: u64 = 1 << 62;
 
 impl<M: Inspect + Default> World<M> {
+    /// Checks that a resolved command can be executed now.
     #[expect(clippy::too_many_lines, reason = "one arm for each command")]
     pub(super) fn check(&self, command: &Command) -> Result<(), CommandError> {
         self.check_for_programs(command)?;
         match command {
             Command::Propose { to: None, command } => {
-                check_line::<M>(command)?;
+                check_command_text::<M>(command)?;
                 self.leader().map(|_| ()).ok_or(CommandError::NoLeader)
             }
             Command::Propose {
                 to: Some(id),
                 command,
             } => {
-                check_line::<M>(command)?;
+                check_command_text::<M>(command)?;
                 self.check_running(*id)
             }
             Command::OpenSession { to, timeout_ms } => {
@@ -41,22 +42,22 @@ impl<M: Inspect + Default> World<M> {
                     *timeout_ms > 0 && milliseconds(*timeout_ms) <= Span::LONGEST,
                     "a session can expire after 1 ms to an hour without use",
                 )?;
-                self.check_asked(*to)
+                self.check_receiver_up(*to)
             }
-            Command::CloseSession { to, .. } => self.check_asked(*to),
+            Command::CloseSession { to, .. } => self.check_receiver_up(*to),
             Command::ProposeIn {
                 to, serial, command, ..
             } => {
-                check_line::<M>(command)?;
+                check_command_text::<M>(command)?;
                 check_setting(
-                    serial.is_none_or(|serial| (1..LAST_SERIAL).contains(&serial.number())),
+                    serial.is_none_or(|serial| (1..SERIAL_LIMIT).contains(&serial.number())),
                     "serial numbers begin at 1",
                 )?;
-                self.check_asked(*to)
+                self.check_receiver_up(*to)
             }
             Command::Retry { to } => {
                 self.clients.last.as_ref().ok_or(CommandError::NothingToRetry)?;
-                self.check_asked(*to)
+                self.check_receiver_up(*to)
             }
             Command::Read { at: None, query, .. } => {
                 check_length(query)?;
@@ -93,11 +94,7 @@ impl<M: Inspect + Default> World<M> {
             Command::Transfer(target) => {
                 self.check_exists(*target)?;
                 let leader = self.check_leader()?;
-                if leader == *target {
-                    Err(CommandError::Leads(leader))
-                } else {
-                    Ok(())
-                }
+                ensure(leader != *target, CommandError::Leads(leader))
             }
             Command::LoseRoute { at, of } if at == of => Err(CommandError::OwnRoute(*at)),
             Command::LoseRoute { at, of } => self.check_exists(*at).and_then(|()| self.check_exists(*of)),
@@ -112,11 +109,11 @@ impl<M: Inspect + Default> World<M> {
             | Command::Remove(_)
             | Command::Reconfigure { .. }
             | Command::ForceReconfigure { .. } => {
-                self.check_named(command)?;
+                self.check_named_nodes_exist(command)?;
                 self.check_leader().map(drop)
             }
             Command::Via { node, command } => {
-                self.check_named(command)?;
+                self.check_named_nodes_exist(command)?;
                 self.check_up(*node)
             }
             Command::TieTimers(ids) => {
@@ -162,15 +159,18 @@ impl<M: Inspect + Default> World<M> {
             },
             Command::FinishWrite(id) => {
                 self.check_up(*id)?;
-                check_there(!self.nodes[id].syncs.is_empty(), CommandError::NoWrite(*id))
+                ensure(!self.nodes[id].syncs.is_empty(), CommandError::NoWrite(*id))
             }
             Command::FinishSnapshot(id) => {
                 self.check_up(*id)?;
-                check_there(self.nodes[id].taking.is_some(), CommandError::NoSnapshot(*id))
+                ensure(
+                    self.nodes[id].pending_snapshot.is_some(),
+                    CommandError::NoSnapshot(*id),
+                )
             }
             Command::GossipNow(id) => {
                 self.check_up(*id)?;
-                check_there(self.nodes[id].gossip.is_some(), CommandError::NoGossip(*id))
+                ensure(self.nodes[id].next_gossip.is_some(), CommandError::NoGossip(*id))
             }
             Command::Load(Some(load)) => {
                 load.check().map_err(CommandError::Setting)?;
@@ -202,17 +202,18 @@ impl<M: Inspect + Default> World<M> {
         let names_leader = command.clone().resolved(None).is_err();
         let command = command.clone().resolved(Some(NodeId::new(1))).ok()?;
         let error = self.check(&command).err()?;
-        let is_wrong = matches!(error, CommandError::NoSuchNode(..) | CommandError::Setting(_));
-        let names_twice = matches!(
+        let is_always_invalid = matches!(error, CommandError::NoSuchNode(..) | CommandError::Setting(_));
+        let repeats_node = matches!(
             error,
             CommandError::SelfLink(_) | CommandError::OwnRoute(_) | CommandError::TwoGroups(_)
         );
-        // Another server than S1 can be the leader.
-        (is_wrong || names_twice && !names_leader).then_some(error)
+
+        // S1 only stands in for the leader here. With another leader, the command may not repeat a node.
+        (is_always_invalid || (repeats_node && !names_leader)).then_some(error)
     }
 
     /// Checks that all nodes in a membership change or transfer exist.
-    fn check_named(&self, command: &Command) -> Result<(), CommandError> {
+    fn check_named_nodes_exist(&self, command: &Command) -> Result<(), CommandError> {
         if let Command::Promote(id)
         | Command::ForcePromote(id)
         | Command::Demote(id)
@@ -239,8 +240,8 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
-    /// Checks that the receiver of a client request is running: the named node, or the leader.
-    fn check_asked(&self, to: Option<NodeId>) -> Result<(), CommandError> {
+    /// Checks that the receiver of a client request is up: the named node, or else the leader.
+    fn check_receiver_up(&self, to: Option<NodeId>) -> Result<(), CommandError> {
         match to {
             Some(id) => self.check_up(id),
             None => self.check_leader().map(drop),
@@ -288,11 +289,15 @@ impl<M: Inspect + Default> World<M> {
         in_flight.ok_or(CommandError::NoSuchMessage(id))
     }
 
-    /// Checks that a message has not arrived yet. Returns `held` if the message is held.
-    fn check_not_arrived(&self, id: MessageId, held: Result<(), CommandError>) -> Result<(), CommandError> {
+    /// Checks that a message has not arrived yet. Returns `result_if_held` if the message is held.
+    fn check_not_arrived(
+        &self,
+        id: MessageId,
+        result_if_held: Result<(), CommandError>,
+    ) -> Result<(), CommandError> {
         let message = self.check_in_flight(id)?;
         match (message.held, message.order) {
-            (Some(_), _) => held,
+            (Some(_), _) => result_if_held,
             (None, Some(_)) => Ok(()),
             (None, None) => Err(CommandError::Arrived(id, message.envelope.to)),
         }
@@ -301,11 +306,7 @@ impl<M: Inspect + Default> World<M> {
     fn check_link(&self, from: NodeId, to: NodeId) -> Result<(), CommandError> {
         self.check_exists(from)?;
         self.check_exists(to)?;
-        if from == to {
-            Err(CommandError::SelfLink(from))
-        } else {
-            Ok(())
-        }
+        ensure(from != to, CommandError::SelfLink(from))
     }
 
     fn check_links(
@@ -326,26 +327,24 @@ impl<M: Inspect + Default> World<M> {
     }
 
     fn check_groups(&self, groups: &[Vec<NodeId>]) -> Result<(), CommandError> {
-        let mut seen = BTreeSet::new();
-        groups.iter().flatten().try_for_each(|&id| {
+        let mut grouped = BTreeSet::new();
+        for &id in groups.iter().flatten() {
             self.check_exists(id)?;
-            if seen.insert(id) {
-                Ok(())
-            } else {
-                Err(CommandError::TwoGroups(id))
-            }
-        })
+            let is_new = grouped.insert(id);
+            ensure(is_new, CommandError::TwoGroups(id))?;
+        }
+        Ok(())
     }
 }
 
 fn check_length(command: &str) -> Result<(), CommandError> {
     check_setting(
-        command.len() <= LONGEST_COMMAND,
+        command.len() <= COMMAND_BYTES_LIMIT,
         "a command can have up to 65536 bytes",
     )
 }
 
-fn check_line<M: Inspect>(command: &str) -> Result<(), CommandError> {
+fn check_command_text<M: Inspect>(command: &str) -> Result<(), CommandError> {
     check_length(command)?;
     check_setting(
         M::parse_command(command).is_ok(),
@@ -353,14 +352,10 @@ fn check_line<M: Inspect>(command: &str) -> Result<(), CommandError> {
     )
 }
 
-fn check_there(is_there: bool, otherwise: CommandError) -> Result<(), CommandError> {
-    if is_there { Ok(()) } else { Err(otherwise) }
+fn ensure(condition: bool, error: CommandError) -> Result<(), CommandError> {
+    if condition { Ok(()) } else { Err(error) }
 }
 
-fn check_setting(is_valid: bool, sentence: &'static str) -> Result<(), CommandError> {
-    if is_valid {
-        Ok(())
-    } else {
-        Err(CommandError::Setting(sentence))
-    }
+fn check_setting(is_valid: bool, problem: &'static str) -> Result<(), CommandError> {
+    ensure(is_valid, CommandError::Setting(problem))
 }

@@ -3,21 +3,20 @@
 use raft_consensus::types::NodeId;
 use raft_server::machine::Inspect;
 
-use crate::playground::world::World;
+use crate::playground::world::{PendingSnapshot, World};
 
 impl<M: Inspect + Default> World<M> {
-    /// A disk completes writes in order, so only the first pending one can be completed.
+    /// Completes a node's oldest pending write. A disk completes writes in order.
     pub(super) fn finish_write_now(&mut self, id: NodeId) {
         let syncs = &self.server(id).syncs;
-        let (sequence, slot) = syncs.first_key_value().expect("`check` requires a pending write");
-        let (sequence, slot) = (*sequence, *slot);
+        let (&sequence, &slot) = syncs.first_key_value().expect("`check` requires a pending write");
         self.queue.remove(&slot);
         self.finish_sync(id, sequence);
     }
 
     pub(super) fn finish_snapshot_now(&mut self, id: NodeId) {
-        let taking = self.server(id).taking;
-        let (index, slot) = taking.expect("`check` requires a pending snapshot");
+        let snapshot = self.server(id).pending_snapshot;
+        let PendingSnapshot { index, slot } = snapshot.expect("`check` requires a pending snapshot");
         if let Some(slot) = slot {
             self.queue.remove(&slot);
         }
@@ -25,7 +24,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     pub(super) fn gossip_now(&mut self, id: NodeId) {
-        if let Some(slot) = self.server(id).gossip {
+        if let Some(slot) = self.server(id).next_gossip {
             self.queue.remove(&slot);
         }
         self.gossip(id);

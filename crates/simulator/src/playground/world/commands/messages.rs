@@ -27,10 +27,14 @@ impl<M: Inspect + Default> World<M> {
     pub(super) fn release(&mut self, id: MessageId) {
         let now = self.now;
         let message = self.in_flight(id);
-        let taken = message.held.take().expect("`check` requires a held message");
-        let due = now.after(message.due.since(taken));
+        let held_since = message.held.take().expect("`check` requires a held message");
+        let remaining_travel_time = message.due.since(held_since);
+        let due = now.after(remaining_travel_time);
         self.record_handling(id, Handling::Released { due });
-        if !self.is_lost_to_a_cut(id) {
+
+        if self.is_on_blocked_link(id) {
+            self.lose(id, Loss::Cut);
+        } else {
             self.schedule_delivery(id, due);
         }
     }
@@ -39,22 +43,28 @@ impl<M: Inspect + Default> World<M> {
         self.cancel_delivery(id);
         let now = self.now;
         let message = self.in_flight(id);
-        (message.due, message.held) = (now, None);
+        message.due = now;
+        message.held = None;
         self.record_handling(id, Handling::Delivered);
-        if !self.is_lost_to_a_cut(id) {
+
+        if self.is_on_blocked_link(id) {
+            self.lose(id, Loss::Cut);
+        } else {
             self.deliver(id);
         }
     }
 
     pub(super) fn duplicate(&mut self, id: MessageId) {
         let original = self.in_flight(id).clone();
-        let copy = self.network.copy(&original);
+        let copy = self.network.duplicate(&original);
         self.record_handling(id, Handling::Duplicated { copy });
         self.record(TraceEvent::Sent {
             message: copy,
             envelope: original.envelope.clone(),
             due: Some(original.due),
         });
+
+        // The copy is in the same state as the original: held, scheduled, or in a frozen node's backlog.
         match (original.held, original.order) {
             (Some(_), _) => {}
             (None, Some(_)) => self.schedule_delivery(copy, original.due),
@@ -65,16 +75,20 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
-    /// Cancels the delivery of a message.
+    /// Cancels the delivery of a message, which stays in flight.
     fn cancel_delivery(&mut self, id: MessageId) {
         let message = self.in_flight(id).clone();
-        self.forget_delivery(id, &message);
+        self.unschedule_delivery(id, &message);
         self.in_flight(id).order = None;
     }
 
     /// Removes the delivery of a message from the event queue, or from the backlog of its frozen
     /// receiver.
-    pub(in crate::playground::world) fn forget_delivery(&mut self, id: MessageId, message: &MessageInFlight) {
+    pub(in crate::playground::world) fn unschedule_delivery(
+        &mut self,
+        id: MessageId,
+        message: &MessageInFlight,
+    ) {
         match (message.order, message.held) {
             (Some(order), _) => {
                 let at = message.due;
@@ -83,19 +97,14 @@ impl<M: Inspect + Default> World<M> {
             (None, Some(_)) => {}
             (None, None) => {
                 let backlog = &mut self.server(message.envelope.to).backlog;
-                backlog.retain(|waiting| *waiting != FrozenNodeEvent::Delivery(id));
+                backlog.retain(|event| *event != FrozenNodeEvent::Delivery(id));
             }
         }
     }
 
-    /// Loses a message if its link is blocked. Returns true if it was lost.
-    fn is_lost_to_a_cut(&mut self, id: MessageId) -> bool {
+    fn is_on_blocked_link(&mut self, id: MessageId) -> bool {
         let link = self.in_flight(id).link();
-        let is_lost = self.network.is_blocked(link);
-        if is_lost {
-            self.lose(id, Loss::Cut);
-        }
-        is_lost
+        self.network.is_blocked(link)
     }
 
     fn in_flight(&mut self, id: MessageId) -> &mut MessageInFlight {

@@ -9,7 +9,7 @@ use crate::playground::cluster_view::Condition;
 use crate::playground::host::{HostInput, HostRequest};
 use crate::playground::record::{Loss, Stop, TraceEvent};
 use crate::playground::settings::DiskFault;
-use crate::playground::world::{EventQueueSlot, FrozenNodeEvent, ScheduledEvent, World};
+use crate::playground::world::{EventQueueSlot, FrozenNodeEvent, PendingSnapshot, ScheduledEvent, World};
 
 /// Effect of a power failure on unsynced writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -26,7 +26,7 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Makes a node's disk fail, or repairs it.
-    pub(super) fn break_disk(&mut self, id: NodeId, fault: DiskFault) {
+    pub(super) fn set_disk_fault(&mut self, id: NodeId, fault: DiskFault) {
         self.server(id).stopped_view = None;
         match self.server(id).stopped.as_mut() {
             Some(stopped) => fault.apply_to(&mut stopped.disk),
@@ -34,44 +34,49 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
-    pub(super) fn cut_power(&mut self, id: NodeId, how: PowerLossEffect) {
+    /// Stops a node if it runs, and loses all or some of its unsynced writes.
+    pub(super) fn cut_power(&mut self, id: NodeId, effect: PowerLossEffect) {
         if self.server(id).condition != Condition::Down {
             self.end_process(id);
         }
-        let before = self.last_on_disk(id);
+
+        let last_before = self.last_on_disk(id);
         let random = self.random;
-        let syncs = self.server(id).syncs_begun;
+        let syncs_begun = self.server(id).syncs_begun;
         self.server(id).stopped_view = None;
         if let Some(program) = self.host.programs.get_mut(&id) {
             let disk = program.disk_mut();
-            disk.cut_power(match how {
+            disk.cut_power(match effect {
                 PowerLossEffect::LosingEverything => 0,
-                PowerLossEffect::Torn => random.survivors(&[id.number(), syncs, 1], disk.pending()),
+                PowerLossEffect::Torn => random.survivors(&[id.number(), syncs_begun, 1], disk.pending()),
             });
         }
+
         let stopped = self
             .server(id)
             .stopped
             .as_mut()
             .expect("the world keeps the disk of a stopped node");
-        match how {
+        match effect {
             PowerLossEffect::LosingEverything => stopped.disk.power_cut_losing_everything(),
             PowerLossEffect::Torn => {
                 let mut ordinal = 0;
                 stopped.disk.power_cut(&mut |_, changes| {
                     ordinal += 1;
-                    random.survivors(&[id.number(), syncs, ordinal], changes)
+                    random.survivors(&[id.number(), syncs_begun, ordinal], changes)
                 });
             }
         }
+
         let journal = stopped.disk.drain_journal();
         let mirror_error = stopped
             .mirror
             .as_mut()
             .and_then(|mirror| mirror.apply_changes(journal));
         self.mirror_errors.extend(mirror_error);
-        let after = self.last_on_disk(id);
-        let lost = (after < before).then(|| (after.next(), before));
+
+        let last_after = self.last_on_disk(id);
+        let lost = (last_after < last_before).then(|| (last_after.next(), last_before));
         self.record(TraceEvent::Stopped {
             node: id,
             how: Stop::PowerCut { lost },
@@ -80,7 +85,7 @@ impl<M: Inspect + Default> World<M> {
 
     /// Restarts a node. If it fails to start, it stays stopped, and the trace contains the reason.
     pub(super) fn restart(&mut self, id: NodeId) {
-        self.mend_files();
+        self.repair_mirrors();
         if let Err(error) = self.start_node(id) {
             let reason = error.to_string();
             self.record(TraceEvent::Stopped {
@@ -91,13 +96,15 @@ impl<M: Inspect + Default> World<M> {
     }
 
     /// Stops a node. The outcome of its pending client requests is unknown.
+    ///
+    /// `describe_stop` gets the first entry that a power failure would lose.
     pub(in crate::playground::world) fn stop(
         &mut self,
         id: NodeId,
-        how: impl FnOnce(Option<LogIndex>) -> Stop,
+        describe_stop: impl FnOnce(Option<LogIndex>) -> Stop,
     ) {
-        let unsynced = self.first_unsynced(id);
-        let how = how(unsynced);
+        let first_unsynced = self.first_unsynced(id);
+        let how = describe_stop(first_unsynced);
         if let Stop::Failed { reason } = &how {
             self.server(id).failure = Some(reason.clone());
         }
@@ -105,16 +112,18 @@ impl<M: Inspect + Default> World<M> {
         self.record(TraceEvent::Stopped { node: id, how });
     }
 
+    /// Takes a node off its host, cancels its events, and answers its pending requests with `Unknown`.
     fn end_process(&mut self, id: NodeId) {
-        self.checks.stopped(id);
-        let mut open = if let Some(program) = self.host.programs.get_mut(&id) {
+        self.checks.on_stopped(id);
+        let mut open_proposals = if let Some(program) = self.host.programs.get_mut(&id) {
             program.stop()
         } else {
             let mut stopped = self.host.remove(id).stop();
-            let open = std::mem::take(&mut stopped.open_proposals);
+            let open_proposals = std::mem::take(&mut stopped.open_proposals);
             self.server(id).stopped = Some(stopped);
-            open
+            open_proposals
         };
+
         let server = self.server(id);
         server.condition = Condition::Down;
         server.role = RoleName::Follower;
@@ -124,9 +133,9 @@ impl<M: Inspect + Default> World<M> {
             .copied()
             .chain(server.timer.take().map(|running| running.slot))
             .chain(server.other_timer.take().map(|running| running.slot))
-            .chain(server.gossip.take())
-            .chain(server.waits_due.take())
-            .chain(server.taking.take().and_then(|(_, slot)| slot));
+            .chain(server.next_gossip.take())
+            .chain(server.wait_deadline.take())
+            .chain(server.pending_snapshot.take().and_then(|snapshot| snapshot.slot));
         let slots: Vec<EventQueueSlot> = slots.collect();
         server.syncs.clear();
         server.last_sync_due = VirtualTime::default();
@@ -134,14 +143,15 @@ impl<M: Inspect + Default> World<M> {
         for slot in slots {
             self.queue.remove(&slot);
         }
-        for waiting in backlog {
-            match waiting {
+
+        for event in backlog {
+            match event {
                 FrozenNodeEvent::Delivery(message) => self.lose(message, Loss::ReceiverDown),
-                FrozenNodeEvent::Proposal(proposal, _) => open.push(proposal),
+                FrozenNodeEvent::Proposal(proposal, _) => open_proposals.push(proposal),
                 FrozenNodeEvent::Timer(_) | FrozenNodeEvent::Sync(_) | FrozenNodeEvent::Snapshot(_) => {}
             }
         }
-        for proposal in open {
+        for proposal in open_proposals {
             self.answer(id, proposal, ClientAnswer::Unknown);
         }
     }
@@ -151,14 +161,18 @@ impl<M: Inspect + Default> World<M> {
     pub(super) fn thaw(&mut self, id: NodeId) {
         self.server(id).condition = Condition::Up;
         let backlog = std::mem::take(&mut self.server(id).backlog);
+
         let mut proposals = Vec::new();
-        for waiting in backlog {
-            match waiting {
+        for event in backlog {
+            match event {
                 FrozenNodeEvent::Delivery(message) => self.schedule_delivery(message, self.now),
-                FrozenNodeEvent::Sync(sequence) => self.schedule_sync(id, sequence),
+                FrozenNodeEvent::Sync(sequence) => self.schedule_sync_now(id, sequence),
                 FrozenNodeEvent::Snapshot(index) => {
                     let slot = self.schedule(self.now, ScheduledEvent::Snapshot(id, index));
-                    self.server(id).taking = Some((index, Some(slot)));
+                    self.server(id).pending_snapshot = Some(PendingSnapshot {
+                        index,
+                        slot: Some(slot),
+                    });
                 }
                 FrozenNodeEvent::Timer(timer) => {
                     let duration = self.timer_duration(id, timer);
@@ -167,7 +181,8 @@ impl<M: Inspect + Default> World<M> {
                 FrozenNodeEvent::Proposal(proposal, command) => proposals.push((proposal, command)),
             }
         }
-        self.postpone_later_syncs(id);
+
+        self.restore_sync_order(id);
         for (proposal, command) in proposals {
             match self.server(id).condition {
                 Condition::Up | Condition::Frozen => {
@@ -179,23 +194,25 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
-    fn schedule_sync(&mut self, id: NodeId, sequence: WriteSequence) {
+    fn schedule_sync_now(&mut self, id: NodeId, sequence: WriteSequence) {
         let slot = self.schedule(self.now, ScheduledEvent::Sync(id, sequence));
         self.server(id).syncs.insert(sequence, slot);
     }
 
     /// Reschedules all syncs that complete now if they are out of order. Writes must complete in
     /// order.
-    fn postpone_later_syncs(&mut self, id: NodeId) {
+    fn restore_sync_order(&mut self, id: NodeId) {
         let now = self.now;
         let syncs = self.server(id).syncs.clone();
-        let is_in_order = syncs.values().is_sorted();
-        for (sequence, slot) in syncs
-            .into_iter()
-            .filter(|(_, slot)| !is_in_order && slot.at == now)
-        {
-            self.queue.remove(&slot);
-            self.schedule_sync(id, sequence);
+        if syncs.values().is_sorted() {
+            return;
+        }
+
+        for (sequence, slot) in syncs {
+            if slot.at == now {
+                self.queue.remove(&slot);
+                self.schedule_sync_now(id, sequence);
+            }
         }
     }
 }

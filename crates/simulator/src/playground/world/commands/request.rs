@@ -12,6 +12,7 @@ use crate::playground::world::calls::SessionlessRequest;
 use crate::playground::world::{Asked, FrozenNodeEvent, World};
 
 impl<M: Inspect + Default> World<M> {
+    /// Assigns the ID of a new client request, and counts the request.
     pub(in crate::playground::world) fn new_proposal_id(&mut self) -> ProposalId {
         let id = self.next_proposal;
         self.next_proposal = id.next();
@@ -23,13 +24,17 @@ impl<M: Inspect + Default> World<M> {
     pub(super) fn propose_in(&mut self, to: NodeId, place: (SessionId, SerialNumber), command: Bytes) {
         let id = self.new_proposal_id();
         if let Some(calls) = &mut self.calls {
-            calls.ask_in(id, (self.now, to), place, command.clone());
+            calls.record_in_session(id, (self.now, to), place, command.clone());
         }
-        self.checks.write_began(id, &command);
-        let guarded = self.clients.propose_in(id, place, command);
-        self.deliver_input(to, HostInput::Request(id, ClientRequest::ProposeIn(guarded)));
+        self.checks.on_command_sent(id, &command);
+        let session_command = self.clients.record_session_command(id, place, command);
+        self.deliver_input(
+            to,
+            HostInput::Request(id, ClientRequest::ProposeIn(session_command)),
+        );
     }
 
+    /// Sends the latest command again, with the same serial number if it was in a session.
     pub(super) fn retry(&mut self, to: NodeId) {
         let last = self
             .clients
@@ -42,17 +47,18 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
+    /// Sends a command outside a session. A frozen node keeps it in its backlog.
     pub(in crate::playground::world) fn propose(&mut self, to: NodeId, command: Bytes, is_repeated: bool) {
         let id = self.new_proposal_id();
-        self.clients.propose(command.clone());
-        self.checks.write_began(id, &command);
-        let what = Asked::Command(command.clone());
+        self.clients.record_command(command.clone());
+        self.checks.on_command_sent(id, &command);
         let request = SessionlessRequest {
-            what,
+            content: Asked::Command(command.clone()),
             way: None,
             is_repeated,
         };
-        self.ask(id, to, request);
+        self.record_sessionless_call(id, to, request);
+
         let server = self.server(to);
         if server.condition == Condition::Frozen {
             return server.backlog.push_back(FrozenNodeEvent::Proposal(id, command));
@@ -63,35 +69,35 @@ impl<M: Inspect + Default> World<M> {
     pub(in crate::playground::world) fn read(&mut self, at: NodeId, query: String, way: ReadWay) {
         let id = self.new_proposal_id();
         let query = Bytes::from(query);
-        self.checks.read_began(id);
-        self.reference_machine.asked(id, query.clone());
+        self.checks.on_read_sent(id);
+        self.reference_machine.record_read(id, query.clone());
         let request = SessionlessRequest {
-            what: Asked::Query(query.clone()),
+            content: Asked::Query(query.clone()),
             way: Some(way),
             is_repeated: false,
         };
-        self.ask(id, at, request);
+        self.record_sessionless_call(id, at, request);
         self.deliver_input(at, HostInput::Read(id, way, query));
     }
 
-    fn ask(&mut self, id: ProposalId, to: NodeId, asked: SessionlessRequest) {
+    fn record_sessionless_call(&mut self, id: ProposalId, to: NodeId, request: SessionlessRequest) {
         if let Some(calls) = &mut self.calls {
-            calls.ask(id, (self.now, to), asked);
+            calls.record_sessionless(id, (self.now, to), request);
         }
     }
 
-    pub(super) fn transfer(&mut self, asked: NodeId, target: NodeId) {
+    pub(super) fn transfer(&mut self, receiver: NodeId, target: NodeId) {
         let id = self.new_proposal_id();
-        self.deliver_input(asked, HostInput::Request(id, ClientRequest::Transfer(target)));
+        self.deliver_input(receiver, HostInput::Request(id, ClientRequest::Transfer(target)));
     }
 
     /// Sends a membership change or transfer to one node, which may have to forward it to the
     /// leader.
-    pub(super) fn ask_at(&mut self, node: NodeId, command: &Command) {
+    pub(super) fn send_change_via(&mut self, node: NodeId, command: &Command) {
         if let Command::Transfer(target) = command {
             return self.transfer(node, *target);
         }
-        let change = change_of(command).expect("`check` only accepts membership changes here");
+        let change = to_membership_change(command).expect("`check` only accepts membership changes here");
         let id = self.new_proposal_id();
         self.deliver_input(node, HostInput::Request(id, ClientRequest::Reconfigure(change)));
     }
@@ -104,22 +110,21 @@ impl<M: Inspect + Default> World<M> {
 }
 
 /// Converts a command to a membership change, or returns `None` for other commands.
-pub(super) fn change_of(command: &Command) -> Option<MembershipChange> {
-    if let Command::Promote(id) = command {
-        Some(MembershipChange::Promote(*id))
-    } else if let Command::ForcePromote(id) = command {
-        Some(MembershipChange::ForcePromote(*id))
-    } else if let Command::Demote(id) = command {
-        Some(MembershipChange::Demote(*id))
-    } else if let Command::Remove(id) = command {
-        Some(MembershipChange::Remove(*id))
-    } else if let Command::Reconfigure { voters, learners } = command {
-        let [voters, learners] = [voters, learners].map(|ids| ids.iter().copied().collect());
-        Some(MembershipChange::Replace { voters, learners })
-    } else if let Command::ForceReconfigure { voters, learners } = command {
-        let [voters, learners] = [voters, learners].map(|ids| ids.iter().copied().collect());
-        Some(MembershipChange::ForceReplace { voters, learners })
-    } else {
-        None
+pub(super) fn to_membership_change(command: &Command) -> Option<MembershipChange> {
+    let to_set = |ids: &[NodeId]| ids.iter().copied().collect();
+    match command {
+        Command::Promote(id) => Some(MembershipChange::Promote(*id)),
+        Command::ForcePromote(id) => Some(MembershipChange::ForcePromote(*id)),
+        Command::Demote(id) => Some(MembershipChange::Demote(*id)),
+        Command::Remove(id) => Some(MembershipChange::Remove(*id)),
+        Command::Reconfigure { voters, learners } => Some(MembershipChange::Replace {
+            voters: to_set(voters),
+            learners: to_set(learners),
+        }),
+        Command::ForceReconfigure { voters, learners } => Some(MembershipChange::ForceReplace {
+            voters: to_set(voters),
+            learners: to_set(learners),
+        }),
+        _ => None,
     }
 }

@@ -7,10 +7,11 @@ use crate::playground::record::Timer;
 use crate::playground::world::{EventQueueSlot, World};
 
 impl<M: Inspect + Default> World<M> {
-    pub(super) fn fire_now(&mut self, id: NodeId) {
+    /// Makes the timer of a node's current role expire.
+    pub(super) fn fire_timer_now(&mut self, id: NodeId) {
         let timer = Timer::of(self.server(id).role);
         self.cancel_timer(id, timer);
-        self.time_out(id, timer);
+        self.deliver_timeout(id, timer);
     }
 
     /// Changes settings or clocks, which decide how long timers run.
@@ -18,26 +19,26 @@ impl<M: Inspect + Default> World<M> {
     /// The change also applies to the timers that begin at this very moment. So what is set at the beginning
     /// of a run counts from its beginning. A duration that a save states is kept.
     pub(super) fn change_timing(&mut self, change: impl FnOnce(&mut Self)) {
-        let begun = self.timers_begun_now();
+        let just_started = self.timers_started_now();
         change(self);
-        for (id, timer) in begun {
+        for (id, timer) in just_started {
             let duration = self.timer_duration(id, timer);
             self.set_timer(id, timer, self.now.after(duration), duration);
         }
     }
 
-    /// Returns the timers that begin at this moment, with the duration that the settings give them.
-    fn timers_begun_now(&mut self) -> Vec<(NodeId, Timer)> {
+    /// Returns the timers that start at this moment, and whose duration comes from the settings.
+    fn timers_started_now(&mut self) -> Vec<(NodeId, Timer)> {
         let timers = self.nodes.iter().flat_map(|(id, server)| {
             let running = [server.timer, server.other_timer];
             running.into_iter().flatten().map(|running| (*id, running))
         });
         let timers: Vec<_> = timers.collect();
-        let begins_now = timers.into_iter().filter(|(id, running)| {
-            let usual = self.timer_duration(*id, running.timer);
-            running.duration == usual && running.slot.at == self.now.after(usual)
+        let just_started = timers.into_iter().filter(|(id, running)| {
+            let default_duration = self.timer_duration(*id, running.timer);
+            running.duration == default_duration && running.slot.at == self.now.after(default_duration)
         });
-        begins_now.map(|(id, running)| (id, running.timer)).collect()
+        just_started.map(|(id, running)| (id, running.timer)).collect()
     }
 
     /// Returns the running election timers of these nodes. An empty list means all nodes.
@@ -47,32 +48,35 @@ impl<M: Inspect + Default> World<M> {
             .iter()
             .filter(|(id, _)| ids.is_empty() || ids.contains(id));
         let running = timers.filter_map(|(id, server)| {
-            let timer = server.timer_of(Timer::Election)?;
+            let timer = server.running_timer(Timer::Election)?;
             Some((*id, timer.slot))
         });
         running.collect()
     }
 
-    /// Makes election timers expire together, and at once. Until a later moment, a message could
-    /// restart one of them.
+    /// Makes election timers expire together, right now. If they expired later, a message could restart one
+    /// of them in between.
     pub(super) fn tie_timers(&mut self, ids: &[NodeId]) {
         for (id, slot) in self.election_timers(ids) {
             self.queue.remove(&slot);
-            let left = slot.at.since(self.now);
+
+            // Shorten the timer to the time that it has run, which the trace reports.
+            let remaining = slot.at.since(self.now);
             if let Some(mut running) = self.server(id).take_timer(Timer::Election) {
-                running.duration = running.duration.saturating_sub(left);
+                running.duration = running.duration.saturating_sub(remaining);
                 self.server(id).add_timer(running);
             }
             self.fire_timer(id, Timer::Election);
         }
     }
 
+    /// Restarts all election timers, with durations evenly spaced from the shortest timeout to the longest.
     pub(super) fn spread_timers(&mut self) {
         let timers = self.election_timers(&[]);
         let span = self.settings.election_timeout;
-        let steps = u32::try_from(timers.len().saturating_sub(1).max(1)).unwrap_or(u32::MAX);
-        for (place, (id, _)) in (0..).zip(timers) {
-            let duration = span.min() + span.max().saturating_sub(span.min()) / steps * place;
+        let gaps = u32::try_from(timers.len().saturating_sub(1).max(1)).unwrap_or(u32::MAX);
+        for (rank, (id, _)) in (0..).zip(timers) {
+            let duration = span.min() + span.max().saturating_sub(span.min()) / gaps * rank;
             self.set_timer(id, Timer::Election, self.now.after(duration), duration);
         }
     }

@@ -6,9 +6,9 @@ use std::fmt;
 use raft_server::machine::Inspect;
 
 /// The number of characters that are shown of each side.
-const SHOWN: usize = 60;
+const CHARACTERS_SHOWN: usize = 60;
 /// The number of equal characters before a difference in a long text.
-const CONTEXT: usize = 20;
+const CONTEXT_CHARACTERS: usize = 20;
 
 /// A state as pairs of names and values: [`Inspect::contents`].
 pub type StateContents = Vec<(String, String)>;
@@ -16,21 +16,21 @@ pub type StateContents = Vec<(String, String)>;
 /// Two states or two answers.
 #[derive(Debug)]
 pub(in crate::playground::world) struct StateDifference {
-    /// The parts that a sentence quotes.
+    /// The two sides as an error message quotes them.
     texts: [String; 2],
     states: Box<[StateContents; 2]>,
 }
 
 impl StateDifference {
-    /// The order of the pairs does not count.
-    pub(super) fn of_states(one: &StateContents, other: &StateContents) -> Result<(), Self> {
+    /// Returns the difference as an error if two states differ. The order of the pairs does not matter.
+    pub(super) fn compare_states(one: &StateContents, other: &StateContents) -> Result<(), Self> {
         if one == other || BTreeSet::from_iter(one) == BTreeSet::from_iter(other) {
             return Ok(());
         }
 
-        let only_in = |own: &StateContents, other: &StateContents| {
+        let only_in = |state: &StateContents, other: &StateContents| {
             let other = BTreeSet::from_iter(other);
-            text_of(own.iter().filter(|pair| !other.contains(pair)))
+            format_pairs(state.iter().filter(|pair| !other.contains(pair)))
         };
         Err(Self {
             texts: [only_in(one, other), only_in(other, one)],
@@ -38,16 +38,16 @@ impl StateDifference {
         })
     }
 
-    /// Quotes also the pairs that are equal.
-    pub(super) fn whole(one: &StateContents, other: &StateContents) -> Self {
+    /// Returns a difference that quotes both states in full, including the pairs that are equal.
+    pub(super) fn quoting_all_pairs(one: &StateContents, other: &StateContents) -> Self {
         Self {
-            texts: [text_of(one.iter()), text_of(other.iter())],
+            texts: [format_pairs(one.iter()), format_pairs(other.iter())],
             states: Box::new([one.clone(), other.clone()]),
         }
     }
 
     /// Compares the answers that two copies have given.
-    pub(super) fn of_answers<M: Inspect>(copies: [(&M, &[u8]); 2]) -> Result<(), Self> {
+    pub(super) fn compare_answers<M: Inspect>(copies: [(&M, &[u8]); 2]) -> Result<(), Self> {
         if copies[0].1 == copies[1].1 {
             return Ok(());
         }
@@ -68,45 +68,54 @@ impl StateDifference {
     }
 
     /// Returns both sides, shortened around their first difference.
-    pub(super) fn sides(&self) -> [String; 2] {
+    pub(super) fn shortened_texts(&self) -> [String; 2] {
         let [one, other] = &self.texts;
-        let equal = one
+        let common_prefix_length = one
             .chars()
             .zip(other.chars())
             .take_while(|(one, other)| one == other)
             .count();
-        let shown = |text: &str| {
+
+        let shorten = |text: &str| {
             let length = text.chars().count();
             if length == 0 {
                 return "nothing".to_owned();
             }
-            if length <= SHOWN + CONTEXT {
+            if length <= CHARACTERS_SHOWN + CONTEXT_CHARACTERS {
                 return text.to_owned();
             }
 
             // The name comes first, and the difference can come long after it.
-            let skipped = if equal + CONTEXT > SHOWN {
-                equal - 2 * CONTEXT
+            let skipped = if common_prefix_length + CONTEXT_CHARACTERS > CHARACTERS_SHOWN {
+                common_prefix_length - 2 * CONTEXT_CHARACTERS
             } else {
                 0
             };
-            let mut shown: String = text.chars().take(CONTEXT).collect();
-            shown.extend((skipped > 0).then_some('…'));
-            shown.extend(text.chars().skip(CONTEXT + skipped).take(SHOWN - CONTEXT));
-            shown.extend((length > SHOWN + skipped).then_some('…'));
+            let mut shown: String = text.chars().take(CONTEXT_CHARACTERS).collect();
+            if skipped > 0 {
+                shown.push('…');
+            }
+            shown.extend(
+                text.chars()
+                    .skip(CONTEXT_CHARACTERS + skipped)
+                    .take(CHARACTERS_SHOWN - CONTEXT_CHARACTERS),
+            );
+            if length > CHARACTERS_SHOWN + skipped {
+                shown.push('…');
+            }
             shown
         };
-        [shown(one), shown(other)]
+        [shorten(one), shorten(other)]
     }
 }
 
 impl fmt::Display for StateDifference {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.sides().join(" against "))
+        formatter.write_str(&self.shortened_texts().join(" against "))
     }
 }
 
-fn text_of<'a>(pairs: impl Iterator<Item = &'a (String, String)>) -> String {
+fn format_pairs<'a>(pairs: impl Iterator<Item = &'a (String, String)>) -> String {
     let pairs: Vec<String> = pairs.map(|(name, value)| format!("{name}={value}")).collect();
     pairs.join(" ")
 }
@@ -124,7 +133,7 @@ mod tests {
                     format!("{}{sign}{}", "ä".repeat(equal), "z".repeat(99)),
                 )]
             };
-            let text = StateDifference::of_states(&state('A'), &state('B'))
+            let text = StateDifference::compare_states(&state('A'), &state('B'))
                 .unwrap_err()
                 .to_string();
             let (one, other) = text.split_once(" against ").unwrap();
@@ -132,7 +141,7 @@ mod tests {
                 one.starts_with("list=") && one.contains('A') && other.contains('B'),
                 "{text}"
             );
-            assert!(one.chars().count() <= SHOWN + 2, "{text}");
+            assert!(one.chars().count() <= CHARACTERS_SHOWN + 2, "{text}");
         }
     }
 }

@@ -11,13 +11,13 @@ use raft_server::machine::{Inspect, StateMachine};
 #[derive(Clone, Debug)]
 pub(in crate::playground::world) struct StateMachineInputEntry {
     pub index: LogIndex,
-    /// The cluster's time, with this entry.
+    /// The cluster's time after this entry.
     pub time: ClusterTime,
     pub payload: Payload,
 }
 
 impl StateMachineInputEntry {
-    /// Returns the answer, which is empty for the time.
+    /// Applies the entry, and returns the answer. An advance of the time has an empty answer.
     pub(super) fn apply_to(&self, machine: &mut impl StateMachine) -> io::Result<Bytes> {
         let Some(command) = self.payload.command() else {
             advance_time(machine, self.index, self.time);

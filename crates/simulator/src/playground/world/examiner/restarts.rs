@@ -1,7 +1,7 @@
 //! Crashes and restarts a state machine that has its own disk, as a real server would.
 //!
-//! A crash runs no destructor. So it is a copy of the folder, taken while the state machine is open. A power
-//! failure that loses the last writes equals an earlier crash.
+//! A crash runs no destructor. So it is simulated by copying the folder while the state machine is open. A
+//! power failure that loses the last writes equals an earlier crash.
 
 use std::path::Path;
 use std::{fmt, fs, io};
@@ -12,17 +12,17 @@ use raft_server::machine::Inspect;
 use tempfile::TempDir;
 
 use super::difference::StateDifference;
-use super::{StateMachineInputEntry, StateMachineMistake, restored, snapshot_of};
+use super::{StateMachineInputEntry, StateMachineMistake, restore_machine, take_machine_snapshot};
 use crate::playground::panics::caught;
 
-/// The last steps of a state machine that went wrong.
+/// A sequence of crashes and restarts after which the state machine had a wrong state.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::playground::world) struct FailedRestartScenario {
     /// The last entry before the crash.
     stored: LogIndex,
     /// The last entry of the server's snapshot.
     snapshot: Option<LogIndex>,
-    sequel: StepAfterRestart,
+    next_step: StepAfterRestart,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -33,9 +33,9 @@ enum StepAfterRestart {
 }
 
 impl FailedRestartScenario {
-    /// Names the step that the simpler histories, which have passed, did not have.
+    /// Returns a hint about the step that this scenario adds to the simpler ones, which have passed.
     pub(super) fn advice(&self) -> &'static str {
-        match (self.snapshot, self.sequel) {
+        match (self.snapshot, self.next_step) {
             (None, StepAfterRestart::None) => {
                 "`open_in` must find the state and its index, and entries up to that are skipped"
             }
@@ -58,7 +58,7 @@ impl fmt::Display for FailedRestartScenario {
         if let Some(last) = self.snapshot {
             write!(formatter, " and a snapshot through {last}")?;
         }
-        formatter.write_str(match self.sequel {
+        formatter.write_str(match self.next_step {
             StepAfterRestart::None => "",
             StepAfterRestart::SecondCrash => ", and then restarts again",
             StepAfterRestart::OwnSnapshot => ", and then sends a snapshot",
@@ -82,9 +82,9 @@ pub(super) fn has_disk<M: Inspect>() -> bool {
     opened.unwrap_or(true)
 }
 
-/// Crashes after each entry, and restarts with and without a snapshot. That can be older or newer than the
-/// state. Returns the number of restarts, which is 0 if the state machine has no disk.
-pub(super) fn try_all<M: Inspect + Default>(
+/// Crashes after each entry, and restarts with and without a snapshot. The snapshot can be older or newer
+/// than the state on disk. Returns the number of restarts, which is 0 if the state machine has no disk.
+pub(super) fn check_all_scenarios<M: Inspect + Default>(
     entries: &[StateMachineInputEntry],
 ) -> Result<u64, StateMachineMistake> {
     let folder = match TempDir::new() {
@@ -96,43 +96,48 @@ pub(super) fn try_all<M: Inspect + Default>(
         return Ok(0);
     };
 
-    let (mut steady, mut snapshot) = (M::default(), None);
-    for (place, entry) in entries.iter().enumerate() {
-        entry.apply_to(&mut steady)?;
-        if place == (entries.len() - 1) / 2 {
-            snapshot = snapshot_of(&mut steady, entry.index)?.map(|state| (entry.index, state));
+    // A copy that never crashes provides the expected state, and a snapshot at the middle entry.
+    let mut reference = M::default();
+    let mut snapshot = None;
+    for (position, entry) in entries.iter().enumerate() {
+        entry.apply_to(&mut reference)?;
+        if position == (entries.len() - 1) / 2 {
+            snapshot = take_machine_snapshot(&mut reference, entry.index)?.map(|state| (entry.index, state));
         }
     }
-    let expected = steady.contents();
+    let expected = reference.contents();
 
-    // The simplest history comes first, because it is the one that is reported.
+    // The simplest scenario comes first, because it is the one that is reported.
     let mut crashed = vec![(LogIndex::GENESIS, running.crash()?)];
     for entry in entries {
         entry.apply_to(&mut running.machine)?;
         crashed.push((entry.index, running.crash()?));
     }
+
     let mut restarts = 0;
     for snapshot in [None].into_iter().chain(snapshot.iter().map(Some)) {
-        for (stored, before) in crashed.iter().rev() {
-            let check = |machine: &M, sequel| {
-                let history = FailedRestartScenario {
+        for (stored, after_crash) in crashed.iter().rev() {
+            let check = |machine: &M, next_step| {
+                let scenario = FailedRestartScenario {
                     stored: *stored,
                     snapshot: snapshot.map(|(last, _)| *last),
-                    sequel,
+                    next_step,
                 };
-                let compared = StateDifference::of_states(&expected, &machine.contents());
-                compared.map_err(|difference| StateMachineMistake::Restart(history, difference))
+                let compared = StateDifference::compare_states(&expected, &machine.contents());
+                compared.map_err(|difference| StateMachineMistake::Restart(scenario, difference))
             };
 
-            let once = before.crash()?.start(snapshot, entries)?;
-            check(&once.machine, StepAfterRestart::None)?;
+            let restarted_once = after_crash.crash()?.start(snapshot, entries)?;
+            check(&restarted_once.machine, StepAfterRestart::None)?;
 
-            let mut twice = once.crash()?.start(snapshot, entries)?;
-            check(&twice.machine, StepAfterRestart::SecondCrash)?;
+            let mut restarted_twice = restarted_once.crash()?.start(snapshot, entries)?;
+            check(&restarted_twice.machine, StepAfterRestart::SecondCrash)?;
             restarts += 2;
 
-            if let Some(state) = snapshot_of(&mut twice.machine, entries[entries.len() - 1].index)? {
-                check(&restored(Some(&state))?, StepAfterRestart::OwnSnapshot)?;
+            if let Some(state) =
+                take_machine_snapshot(&mut restarted_twice.machine, entries[entries.len() - 1].index)?
+            {
+                check(&restore_machine(Some(&state))?, StepAfterRestart::OwnSnapshot)?;
             }
         }
     }
@@ -152,21 +157,22 @@ impl<M: Inspect> MachineOnDisk<M> {
         Self::open(folder)?.ok_or_else(|| io::Error::other("`open_in` has returned `None` at a restart"))
     }
 
-    /// Does what a server does at its start, and while it learns that its entries are committed.
+    /// Recovers as a server does: restores the snapshot if it is newer than the state on disk, and then
+    /// applies the entries after the snapshot.
     fn start(
         mut self,
         snapshot: Option<&(LogIndex, Bytes)>,
         entries: &[StateMachineInputEntry],
     ) -> Result<Self, StateMachineMistake> {
-        let mut first = LogIndex::GENESIS;
+        let mut first_to_apply = LogIndex::GENESIS;
         if let Some((last, state)) = snapshot {
             if self.machine.applied() < *last {
                 self.machine.restore(&mut &state[..])?;
             }
-            first = last.next();
+            first_to_apply = last.next();
         }
 
-        for entry in entries.iter().filter(|entry| entry.index >= first) {
+        for entry in entries.iter().filter(|entry| entry.index >= first_to_apply) {
             entry.apply_to(&mut self.machine)?;
         }
         Ok(self)

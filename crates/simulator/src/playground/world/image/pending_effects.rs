@@ -11,13 +11,13 @@ use crate::check::UnobservedHistoryBounds;
 #[derive(Default)]
 pub(in crate::playground::world) struct ImagePendingEffects {
     pub bounds: UnobservedHistoryBounds,
-    /// The server that a client has asked, the ID of the request, and its command. A request counts once,
-    /// even if several messages have it.
+    /// Pending commands: the server that the client has asked, the request ID, and the command. A request
+    /// counts once, even if several messages contain it.
     pub requests: BTreeSet<(NodeId, ProposalId, Bytes)>,
 }
 
 impl ImagePendingEffects {
-    pub(super) fn in_image(image: &WorldImage) -> Self {
+    pub(super) fn from_image(image: &WorldImage) -> Self {
         let mut pending = Self::default();
         for message in &image.messages {
             pending.add_message(&message.envelope);
@@ -37,8 +37,8 @@ impl ImagePendingEffects {
         for forwarded in &process.memory.state.volatile.passed_on {
             self.add_request(id, forwarded.id, &forwarded.request);
         }
-        for waiting in process.frozen.iter().flatten() {
-            if let BacklogImage::Proposal(request, command) = waiting {
+        for event in process.frozen.iter().flatten() {
+            if let BacklogImage::Proposal(request, command) = event {
                 self.requests.insert((id, *request, command.clone()));
             }
         }
@@ -53,11 +53,11 @@ impl ImagePendingEffects {
         }
     }
 
-    fn add_request(&mut self, asked: NodeId, id: ProposalId, request: &ClientRequest) {
+    fn add_request(&mut self, receiver: NodeId, id: ProposalId, request: &ClientRequest) {
         if let ClientRequest::Propose(command) | ClientRequest::ProposeIn(SessionCommand { command, .. }) =
             request
         {
-            self.requests.insert((asked, id, command.clone()));
+            self.requests.insert((receiver, id, command.clone()));
         }
     }
 }

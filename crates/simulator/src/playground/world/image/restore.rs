@@ -19,9 +19,10 @@ use super::super::super::mirror::DiskFileMirror;
 use super::super::super::network::{MessageInFlight, SimulatedNetwork};
 use super::super::super::random::RandomSource;
 use super::super::super::trace::TraceBuffer;
-use super::super::start::{WorldError, lay_files, node_settings, open_folder};
+use super::super::start::{WorldError, node_settings, open_folder, write_disk_files};
 use super::super::{
-    EventQueueSlot, FrozenNodeEvent, RunningTimer, ScheduledEvent, SimulatedServerState, World,
+    EventQueueSlot, FrozenNodeEvent, PendingSnapshot, RunningTimer, ScheduledEvent, SimulatedServerState,
+    World,
 };
 use super::validate::{check_snapshot, check_timer, check_writes};
 use super::{
@@ -29,7 +30,7 @@ use super::{
     WorldImage,
 };
 
-/// Like [`World::restore`], for the state machine `vtable`. A data folder gets its name.
+/// Like [`World::restore`], for the state machine `vtable`. A data folder records that machine's name.
 pub fn restore_world<M: Inspect + Default>(
     vtable: &'static MachineVtable,
     image: WorldImage,
@@ -57,7 +58,7 @@ impl<M: Inspect + Default> World<M> {
         host: HostKind,
         data_dir: Option<PathBuf>,
     ) -> Result<Self, ImageError> {
-        let mut world = Self::restored(image, host)?;
+        let mut world = Self::from_image(image, host)?;
         world.machine_vtable = vtable;
         if let Some(path) = data_dir {
             let folder = DataDir::lasting(vtable, path);
@@ -67,14 +68,18 @@ impl<M: Inspect + Default> World<M> {
         Ok(world)
     }
 
-    /// Creates a world from an image, without a data directory.
-    pub(in super::super) fn restored(image: WorldImage, host: HostKind) -> Result<Self, ImageError> {
+    /// Validates an image and creates a world from it, without a data directory.
+    pub(in super::super) fn from_image(image: WorldImage, host: HostKind) -> Result<Self, ImageError> {
         image.validate()?;
-        Self::rebuilt(image, host)
+        Self::from_trusted_image(image, host)
     }
 
-    /// Like [`restored`](Self::restored), for an image that this program has just made.
-    pub(in super::super) fn rebuilt(image: WorldImage, host: HostKind) -> Result<Self, ImageError> {
+    /// Like [`from_image`](Self::from_image), but skips the validation of the image as a whole. For images
+    /// that this program has just made.
+    pub(in super::super) fn from_trusted_image(
+        image: WorldImage,
+        host: HostKind,
+    ) -> Result<Self, ImageError> {
         let mut world = Self::empty(
             RandomSource::new(image.seed),
             image.settings.clone(),
@@ -89,21 +94,25 @@ impl<M: Inspect + Default> World<M> {
         world.next_proposal = image.next_proposal;
         world.clients = image.clients.clone();
         world.joining.clone_from(&image.joining);
-        world.workload.asked = image.asking.asked;
+        world.workload.requests_scheduled = image.asking.asked;
         world.workload.next = image
             .asking
             .next
             .map(|(at, order)| world.restore_event(at, order, ScheduledEvent::Client));
         world.restore_network(&image);
 
-        let pending = ImagePendingEffects::in_image(&image);
+        let pending = ImagePendingEffects::from_image(&image);
         for node in image.nodes {
             world.restore_node(node)?;
         }
         world.checks.begin_at_save(pending);
 
         // A violation in an edited state stops time at once.
-        world.is_halted = image.is_halted || !world.checks.take_new_violations().is_empty();
+        world.is_halted = image.is_halted;
+        if !world.is_halted {
+            let new_violations = world.checks.take_new_violations();
+            world.is_halted = !new_violations.is_empty();
+        }
         Ok(world)
     }
 
@@ -127,9 +136,9 @@ impl<M: Inspect + Default> World<M> {
     /// Takes over the data directory of another world, and mirrors this world's disks there. If
     /// that fails, it is [reported](Self::drain_complaints), and the world continues without files.
     #[inline(never)]
-    pub fn take_files_from(&mut self, mut before: Self) {
-        let folder = before.data_dir.take();
-        drop(before);
+    pub fn take_files_from(&mut self, mut previous: Self) {
+        let folder = previous.data_dir.take();
+        drop(previous);
         if let Some(folder) = folder
             && let Err(error) = self.write_disks(&folder)
         {
@@ -141,12 +150,14 @@ impl<M: Inspect + Default> World<M> {
     /// written last, so that an incomplete folder is never used as a cluster.
     fn write_disks(&mut self, folder: &DataDir) -> Result<(), WorldError> {
         data_dir::unmark(folder)?;
+
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         for id in ids {
             if let Some(stopped) = self.server(id).stopped.as_mut() {
-                stopped.mirror = Some(lay_files(folder, id, &mut stopped.disk)?);
+                stopped.mirror = Some(write_disk_files(folder, id, &mut stopped.disk)?);
                 continue;
             }
+
             let mirror = DiskFileMirror::waiting(open_folder(folder, id)?);
             if let HostResponse::Done(Some(mirror_error)) =
                 self.host.call(id, HostRequest::BeginMirror(mirror))
@@ -154,6 +165,7 @@ impl<M: Inspect + Default> World<M> {
                 self.mirror_errors.push(mirror_error);
             }
         }
+
         data_dir::note_rules(folder, self.settings.rules)?;
         data_dir::mark(
             folder,
@@ -194,6 +206,7 @@ impl<M: Inspect + Default> World<M> {
             in_flight: in_flight.collect(),
             next_message: image.next_message.0,
         };
+
         for message in &image.messages {
             if let Some(order) = message.order {
                 self.restore_event(message.due, order, ScheduledEvent::Delivery(message.id));
@@ -201,6 +214,7 @@ impl<M: Inspect + Default> World<M> {
         }
     }
 
+    /// Puts an event back into the slot that it had in the queue.
     fn restore_event(&mut self, at: VirtualTime, order: u64, event: ScheduledEvent) -> EventQueueSlot {
         let slot = EventQueueSlot { at, order };
         self.queue.insert(slot, event);
@@ -232,6 +246,7 @@ impl<M: Inspect + Default> World<M> {
             id,
             (incarnation, started),
         );
+
         let mut server = SimulatedServerState::stopped(
             settings.clone(),
             StoppedNode {
@@ -241,11 +256,17 @@ impl<M: Inspect + Default> World<M> {
                 routes,
             },
         );
-        (server.disk, server.syncs_begun, server.last_sync_due) = (disk_settings, syncs_begun, last_sync_due);
-        (server.failure, server.attempt, server.clock) = (failure, attempt, clock);
+        server.disk_settings = disk_settings;
+        server.syncs_begun = syncs_begun;
+        server.last_sync_due = last_sync_due;
+        server.failure = failure;
+        server.election_attempts = attempt;
+        server.clock = clock;
         server.set_moves(moves);
-        server.gossips = gossips;
-        server.gossip = gossip.map(|(at, order)| self.restore_event(at, order, ScheduledEvent::Gossip(id)));
+        server.gossip_rounds = gossips;
+        server.next_gossip =
+            gossip.map(|(at, order)| self.restore_event(at, order, ScheduledEvent::Gossip(id)));
+
         match process {
             None => {
                 let stopped = server
@@ -258,10 +279,10 @@ impl<M: Inspect + Default> World<M> {
                 durable.power_cut_losing_everything();
                 if let Ok(recovered) = node::inspect(&settings, &durable) {
                     let persistent = node::recovered_state(&settings, recovered);
-                    self.checks.started::<M>(id, &persistent);
+                    self.checks.on_started::<M>(id, &persistent);
                     self.reference_machine
-                        .found(&persistent, persistent.log.base().index);
-                    self.checks.stopped(id);
+                        .catch_up_with_node(&persistent, persistent.log.base().index);
+                    self.checks.on_stopped(id);
                 }
             }
             Some(process) => self.restore_process(id, &mut server, process)?,
@@ -270,6 +291,7 @@ impl<M: Inspect + Default> World<M> {
         Ok(())
     }
 
+    /// Restores a running node: checks its memory against its pending events, and schedules those again.
     fn restore_process(
         &mut self,
         id: NodeId,
@@ -291,11 +313,13 @@ impl<M: Inspect + Default> World<M> {
             routes,
             ..server.settings.clone()
         };
-        let is_to_come = |since: LocalTime| since > server.clock.at(self.now);
-        if memory.waiting_since.is_some_and(is_to_come) {
+
+        let is_in_future = |since: LocalTime| since > server.clock.at(self.now);
+        if memory.waiting_since.is_some_and(is_in_future) {
             let problem = "its callers have waited since a time that is to come";
             return Err(ImageError::Node { node: id, problem });
         }
+
         let node = restore_node::<M, _>(settings, disk, memory);
         let node = node.map_err(|source| ImageError::Memory { node: id, source })?;
         let state = node.state();
@@ -304,19 +328,23 @@ impl<M: Inspect + Default> World<M> {
             node: id,
             source: source.into(),
         })?;
+
         let backlog = frozen.as_deref().unwrap_or_default();
         check_writes(id, state, &writes, backlog)?;
         check_snapshot(id, node.taking(), snapshot_due, backlog)?;
-        self.checks.found::<M>(id, state);
+        self.checks.on_restored::<M>(id, state);
         self.reference_machine
-            .found(&state.persistent, state.volatile.applied);
-        (server.term, server.role) = (state.persistent.metadata.term, state.role.name());
+            .catch_up_with_node(&state.persistent, state.volatile.applied);
+        server.term = state.persistent.metadata.term;
+        server.role = state.role.name();
         check_timer(id, server.role, timer.as_ref(), backlog)?;
-        let in_backlog = |waiting: &&BacklogImage| matches!(waiting, BacklogImage::Proposal(..));
-        let waiting = node.open_proposals().count() + backlog.iter().filter(in_backlog).count();
-        self.requests.asked += waiting as u64;
-        server.waits_due =
+
+        let is_proposal = |event: &&BacklogImage| matches!(event, BacklogImage::Proposal(..));
+        let pending_requests = node.open_proposals().count() + backlog.iter().filter(is_proposal).count();
+        self.requests.asked += pending_requests as u64;
+        server.wait_deadline =
             waits_due.map(|(at, order)| self.restore_event(at, order, ScheduledEvent::EndWaits(id)));
+
         let taking = node.taking();
         let mut hosted = HostedNode::new(id, node, mirror);
         hosted.resume_syncs(writes.iter().map(|write| (write.sequence, write.sync)));
@@ -326,10 +354,10 @@ impl<M: Inspect + Default> World<M> {
                 server.syncs.insert(write.sequence, slot);
             }
         }
-        server.taking = taking.map(|index| {
+        server.pending_snapshot = taking.map(|index| {
             let slot = snapshot_due
                 .map(|(at, order)| self.restore_event(at, order, ScheduledEvent::Snapshot(id, index)));
-            (index, slot)
+            PendingSnapshot { index, slot }
         });
         if let Some(TimerImage {
             timer,
@@ -345,6 +373,7 @@ impl<M: Inspect + Default> World<M> {
                 duration,
             });
         }
+
         server.condition = if frozen.is_some() {
             Condition::Frozen
         } else {

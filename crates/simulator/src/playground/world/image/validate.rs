@@ -32,13 +32,15 @@ impl WorldImage {
             (1..=count).contains(&self.founders),
             "a cluster begins with 1 node at least, and with no more than there are",
         )?;
-        self.validate_names()?;
+        self.validate_node_ids()?;
+
         let exists = |id: &NodeId| (1..=count).contains(&id.number());
         let link_exists = |(from, to): &LinkId| exists(from) && exists(to) && from != to;
         self.settings.check().map_err(ImageError::World)?;
-        let asked = self.settings.load.and_then(|load| load.at);
+        let workload_receiver = self.settings.load.and_then(|load| load.at);
         ensure(
-            self.asking.next.is_some() == self.settings.load.is_some() && asked.iter().all(exists),
+            self.asking.next.is_some() == self.settings.load.is_some()
+                && workload_receiver.iter().all(exists),
             "clients wait to ask where none do, or do not where they do; or they ask a node that there is not",
         )?;
         ensure(
@@ -47,40 +49,43 @@ impl WorldImage {
                 .all(|node| node.clock.is_valid() && node.clock.since <= self.now),
             "a clock runs off by nine tenths at most, and was not set in the future",
         )?;
+
         self.validate_links(link_exists)?;
         self.validate_partition(exists)?;
         self.validate_messages(link_exists)?;
         self.validate_backlogs()?;
         self.validate_routes(exists)?;
-        self.validate_places()?;
-        let most = if self.trace_hash == 0 {
+        self.validate_queue_slots()?;
+
+        let counter_limit = if self.trace_hash == 0 {
             FIRST_COUNT_MAX
         } else {
             COUNT_MAX
         };
         ensure(
-            self.counts().all(|count| count <= most),
+            self.counters().all(|count| count <= counter_limit),
             "a number is larger than any world counts to",
         )
     }
 
     /// Checks the node IDs in the nodes' memories. They can belong to future nodes, because a
     /// joining server gets its ID before it starts.
-    fn validate_names(&self) -> Result<(), ImageError> {
+    fn validate_node_ids(&self) -> Result<(), ImageError> {
         let mut states = self.processes().map(|(_, process)| &process.memory.state);
         let is_possible = |id: &NodeId| (1..=NODES_MAX).contains(&id.number());
-        let names_possible = |state: &State| {
+        let has_possible_ids = |state: &State| {
             let configurations = state.persistent.log.configurations().iter();
-            let of_snapshots = state
+            let in_snapshot = state
                 .persistent
                 .snapshot
                 .iter()
                 .map(|snapshot| &snapshot.configuration);
             let configurations = configurations.map(|(_, configuration)| configuration);
             let members = configurations
-                .chain(of_snapshots)
+                .chain(in_snapshot)
                 .flat_map(|configuration| configuration.members());
-            let role = match &state.role {
+
+            let ids_in_role = match &state.role {
                 Role::Follower(follower) => {
                     let incoming = follower.incoming.iter();
                     let members = incoming.flat_map(|incoming| incoming.configuration.members());
@@ -90,11 +95,12 @@ impl WorldImage {
                 Role::Candidate(candidate) => &candidate.granted | &candidate.refused,
                 Role::Leader(leader) => leader.peers.keys().copied().collect(),
             };
+
             let vote = state.persistent.metadata.vote;
-            members.chain(role).chain(vote).all(|id| is_possible(&id))
+            members.chain(ids_in_role).chain(vote).all(|id| is_possible(&id))
         };
         ensure(
-            states.all(names_possible),
+            states.all(has_possible_ids),
             "a node speaks of one that can't exist",
         )
     }
@@ -114,9 +120,9 @@ impl WorldImage {
     fn validate_partition(&self, exists: impl Fn(&NodeId) -> bool) -> Result<(), ImageError> {
         let named: Vec<NodeId> = self.partition.iter().flatten().copied().collect();
         let distinct: BTreeSet<NodeId> = named.iter().copied().collect();
-        let is_whole = named.is_empty() || distinct.len() == self.nodes.len();
+        let covers_all_nodes = named.is_empty() || distinct.len() == self.nodes.len();
         ensure(
-            distinct.len() == named.len() && named.iter().all(exists) && is_whole,
+            distinct.len() == named.len() && named.iter().all(exists) && covers_all_nodes,
             "the partition must name every node once",
         )
     }
@@ -127,25 +133,29 @@ impl WorldImage {
             ids.len() == self.messages.len() && ids.iter().all(|id| *id < self.next_message),
             "two messages have one number, or one has a number that was never given",
         )?;
-        let is_held_well = |message: &MessageImage| {
+
+        let has_valid_hold = |message: &MessageImage| {
             let since = message.held;
             since.is_none_or(|since| message.order.is_none() && since <= message.due.min(self.now))
         };
         ensure(
-            self.messages.iter().all(is_held_well),
+            self.messages.iter().all(has_valid_hold),
             "a message is held that is due, was held when it had arrived, or will be held",
         )?;
+
         let envelopes = || self.messages.iter().map(|message| &message.envelope);
         ensure(
             envelopes().all(|envelope| link_exists(&(envelope.from, envelope.to))),
             "a message travels from or to a node that does not exist",
         )?;
+
         let held = || self.processes().flat_map(|(_, process)| &process.memory.held);
         ensure(
             held().all(|(_, envelope)| (1..=NODES_MAX).contains(&envelope.to.number())),
             "a message waits for a write that is to a node that does not exist",
         )?;
-        let names_possible_indices = |envelope: &Envelope| match &envelope.message {
+
+        let has_valid_indices = |envelope: &Envelope| match &envelope.message {
             Message::AppendEntries(request) => request.is_contiguous(),
             Message::InstallSnapshot(request) => request.end().is_some(),
             _ => true,
@@ -153,7 +163,7 @@ impl WorldImage {
         ensure(
             envelopes()
                 .chain(held().map(|(_, envelope)| envelope))
-                .all(names_possible_indices),
+                .all(has_valid_indices),
             "the entries of a message do not follow the one before them, or a piece of a snapshot is longer than that",
         )
     }
@@ -161,27 +171,28 @@ impl WorldImage {
     /// Checks that each node has its own table of addresses, and that exactly the running nodes
     /// gossip if gossip is on.
     fn validate_routes(&self, exists: impl Fn(&NodeId) -> bool) -> Result<(), ImageError> {
-        let is_own = |node: &NodeImage| {
-            let gossips = self.settings.gossip && node.process.is_some();
+        let has_consistent_routes = |node: &NodeImage| {
+            let should_gossip = self.settings.gossip && node.process.is_some();
             node.routes.id() == node.id
                 && node.routes.own().address == address_of(node.id, node.moves)
-                && node.gossip.is_some() == gossips
+                && node.gossip.is_some() == should_gossip
         };
         ensure(
-            self.nodes.iter().all(is_own),
+            self.nodes.iter().all(has_consistent_routes),
             "a node's routes are not its own, or it gossips where nodes do not",
         )?;
+
         let held = self.processes().flat_map(|(_, process)| &process.memory.held);
         let held = held.map(|(_, envelope)| envelope);
         let envelopes = self.messages.iter().map(|message| &message.envelope).chain(held);
-        let told = envelopes.flat_map(|envelope| match &envelope.message {
+        let gossiped_news = envelopes.flat_map(|envelope| match &envelope.message {
             Message::Gossip(gossip) => gossip.news(),
             _ => &[],
         });
-        let known = self.nodes.iter().flat_map(|node| node.routes.known().keys());
-        let mut named = known.copied().chain(told.map(|news| news.node));
+        let known_ids = self.nodes.iter().flat_map(|node| node.routes.known().keys());
+        let mut named_ids = known_ids.copied().chain(gossiped_news.map(|news| news.node));
         ensure(
-            named.all(|id| (1..=NODES_MAX).contains(&id.number())) && self.joining.values().all(exists),
+            named_ids.all(|id| (1..=NODES_MAX).contains(&id.number())) && self.joining.values().all(exists),
             "a route leads to a node that can't exist, or a new server has asked such a node",
         )
     }
@@ -189,14 +200,15 @@ impl WorldImage {
     /// Checks that each message that has arrived is exactly once in the backlog of its frozen
     /// receiver.
     fn validate_backlogs(&self) -> Result<(), ImageError> {
-        let is_waiting = |message: &&MessageImage| message.order.is_none() && message.held.is_none();
-        let not_due = self.messages.iter().filter(is_waiting);
+        let has_arrived = |message: &&MessageImage| message.order.is_none() && message.held.is_none();
+        let arrived = self.messages.iter().filter(has_arrived);
         let expected: BTreeMap<MessageId, NodeId> =
-            not_due.map(|message| (message.id, message.envelope.to)).collect();
-        let mut found: Vec<(MessageId, NodeId)> = Vec::new();
+            arrived.map(|message| (message.id, message.envelope.to)).collect();
+
+        let mut in_backlogs: Vec<(MessageId, NodeId)> = Vec::new();
         for (id, process) in self.processes() {
-            let waiting = process.frozen.iter().flatten();
-            found.extend(waiting.filter_map(|waiting| match waiting {
+            let backlog = process.frozen.iter().flatten();
+            in_backlogs.extend(backlog.filter_map(|event| match event {
                 BacklogImage::Message(message) => Some((*message, id)),
                 BacklogImage::Timer(_)
                 | BacklogImage::Snapshot(_)
@@ -204,43 +216,46 @@ impl WorldImage {
                 | BacklogImage::Proposal(..) => None,
             }));
         }
-        found.sort_unstable();
+
+        in_backlogs.sort_unstable();
         ensure(
-            found.into_iter().eq(expected),
+            in_backlogs.into_iter().eq(expected),
             "a message must be due, or wait once for its frozen receiver",
         )
     }
 
-    fn validate_places(&self) -> Result<(), ImageError> {
+    /// Checks that each scheduled event has its own order, below `next_order`, and is not in the past.
+    fn validate_queue_slots(&self) -> Result<(), ImageError> {
         let messages = self.messages.iter();
-        let mut places: Vec<(u64, VirtualTime)> = messages
+        let mut slots: Vec<(u64, VirtualTime)> = messages
             .filter_map(|message| Some((message.order?, message.due)))
             .collect();
-        places.extend(
+        slots.extend(
             self.nodes
                 .iter()
                 .filter_map(|node| node.gossip.map(|(at, order)| (order, at))),
         );
-        places.extend(self.asking.next.map(|(at, order)| (order, at)));
+        slots.extend(self.asking.next.map(|(at, order)| (order, at)));
         for (_, process) in self.processes() {
             let writes = process.writes.iter().filter_map(|write| write.due);
-            places.extend(writes.map(|(at, order)| (order, at)));
-            places.extend(process.snapshot_due.map(|(at, order)| (order, at)));
-            places.extend(process.waits_due.map(|(at, order)| (order, at)));
-            places.extend(process.timer.map(|timer| (timer.order, timer.deadline)));
+            slots.extend(writes.map(|(at, order)| (order, at)));
+            slots.extend(process.snapshot_due.map(|(at, order)| (order, at)));
+            slots.extend(process.waits_due.map(|(at, order)| (order, at)));
+            slots.extend(process.timer.map(|timer| (timer.order, timer.deadline)));
         }
-        places.sort_unstable();
-        let is_each_once = places.is_sorted_by(|(earlier, _), (later, _)| earlier < later);
-        let is_given = |(order, at): &(u64, VirtualTime)| *order < self.next_order && *at >= self.now;
+
+        slots.sort_unstable();
+        let are_orders_distinct = slots.is_sorted_by(|(earlier, _), (later, _)| earlier < later);
+        let is_valid_slot = |(order, at): &(u64, VirtualTime)| *order < self.next_order && *at >= self.now;
         ensure(
-            is_each_once && places.iter().all(is_given),
+            are_orders_distinct && slots.iter().all(is_valid_slot),
             "something is due in the past, or at a place that was never given or is taken",
         )
     }
 
     /// Returns everything that must be at most [`COUNT_MAX`].
-    fn counts(&self) -> impl Iterator<Item = u64> + '_ {
-        let whole = [
+    fn counters(&self) -> impl Iterator<Item = u64> + '_ {
+        let world = [
             self.now.nanos(),
             self.next_ordinal,
             self.delivered,
@@ -268,7 +283,7 @@ impl WorldImage {
                 state.volatile.durability.begun.number(),
             ]
         });
-        whole
+        world
             .into_iter()
             .chain(links)
             .chain(messages)
@@ -283,16 +298,16 @@ impl WorldImage {
     }
 }
 
-fn ensure(holds: bool, what: &'static str) -> Result<(), ImageError> {
-    if holds {
+fn ensure(condition: bool, problem: &'static str) -> Result<(), ImageError> {
+    if condition {
         Ok(())
     } else {
-        Err(ImageError::World(what))
+        Err(ImageError::World(problem))
     }
 }
 
-/// Checks that the pending writes are those that the algorithm waits for, in order. Writes of which
-/// a frozen node has not heard yet come first.
+/// Checks that the pending writes are those that the algorithm waits for, in order. Completed writes in
+/// the backlog of a frozen node come first.
 pub(super) fn check_writes(
     node: NodeId,
     state: &raft_consensus::State,
@@ -303,15 +318,16 @@ pub(super) fn check_writes(
     let awaited = under_way.iter().map(|(sequence, _)| *sequence);
     let is_awaited = writes.iter().map(|write| write.sequence).eq(awaited);
     let is_in_order = writes.is_sorted_by_key(|write| write.due);
-    let done = writes.iter().filter(|write| write.due.is_none());
-    let to_learn = backlog.iter().filter_map(|waiting| match waiting {
+
+    let completed = writes.iter().filter(|write| write.due.is_none());
+    let in_backlog = backlog.iter().filter_map(|event| match event {
         BacklogImage::Write(sequence) => Some(*sequence),
         BacklogImage::Message(_)
         | BacklogImage::Timer(_)
         | BacklogImage::Snapshot(_)
         | BacklogImage::Proposal(..) => None,
     });
-    if is_awaited && is_in_order && done.map(|write| write.sequence).eq(to_learn) {
+    if is_awaited && is_in_order && completed.map(|write| write.sequence).eq(in_backlog) {
         Ok(())
     } else {
         Err(ImageError::Node {
@@ -329,12 +345,12 @@ pub(super) fn check_snapshot(
     due: Option<(VirtualTime, u64)>,
     backlog: &[BacklogImage],
 ) -> Result<(), ImageError> {
-    let done = backlog.iter().filter_map(|waiting| match waiting {
+    let in_backlog = backlog.iter().filter_map(|event| match event {
         BacklogImage::Snapshot(index) => Some(*index),
         _ => None,
     });
-    let ends = done.map(Some).chain(due.map(|_| taking));
-    if ends.eq(taking.map(Some)) {
+    let completions = in_backlog.map(Some).chain(due.map(|_| taking));
+    if completions.eq(taking.map(Some)) {
         Ok(())
     } else {
         let problem = "the snapshot that it takes is never finished, or twice";
@@ -349,11 +365,11 @@ pub(super) fn check_timer(
     timer: Option<&TimerImage>,
     backlog: &[BacklogImage],
 ) -> Result<(), ImageError> {
-    let ran_out = backlog.iter().filter_map(|waiting| match waiting {
+    let expired = backlog.iter().filter_map(|event| match event {
         BacklogImage::Timer(timer) => Some(*timer),
         _ => None,
     });
-    let timers = timer.map(|timer| timer.timer).into_iter().chain(ran_out);
+    let timers = timer.map(|timer| timer.timer).into_iter().chain(expired);
     if timers.eq([Timer::of(role)]) {
         Ok(())
     } else {

@@ -32,38 +32,37 @@ pub(super) struct StateChangeReplay<M> {
 }
 
 impl<M: Inspect + Default> ReferenceMachine<M> {
+    /// Returns the last change to the state of `node`, which has applied the entries through `applied`.
     /// Returns `None` if the node has applied no command since the first state that is known.
     pub(in crate::playground::world) fn last_change(
         &mut self,
         node: NodeId,
         applied: LogIndex,
     ) -> Option<Arc<AppliedStateChange>> {
-        let kept = self.shown.remove(&node);
-        if !(self.origin.index..=self.latest.applied).contains(&applied) {
+        let cached = self.change_replays.remove(&node);
+        if !(self.base.index..=self.latest.applied).contains(&applied) {
             return None;
         }
 
         // After a restart, a node begins again from its snapshot.
-        let kept = kept.filter(|state_change_replay| {
-            (self.origin.index..=applied).contains(&state_change_replay.replay.applied)
-        });
-        let mut state_change_replay = kept.or_else(|| {
-            MachineReplay::from(&self.origin).map(|replay| StateChangeReplay { replay, change: None })
+        let reusable = cached.filter(|cached| (self.base.index..=applied).contains(&cached.replay.applied));
+        let mut tracker = reusable.or_else(|| {
+            MachineReplay::from_base(&self.base).map(|replay| StateChangeReplay { replay, change: None })
         })?;
 
-        let pending = self.place(state_change_replay.replay.applied.next())?..self.place(applied.next())?;
+        let pending = self.position_of(tracker.replay.applied.next())?..self.position_of(applied.next())?;
         let payloads: Vec<&Payload> = self.entries.range(pending).map(|entry| &entry.payload).collect();
-        caught(|| state_change_replay.follow(&payloads)).ok()?;
-        self.shown
-            .entry(node)
-            .or_insert(state_change_replay)
-            .change
-            .clone()
+        caught(|| tracker.apply_and_track_change(&payloads)).ok()?;
+
+        let tracker = self.change_replays.entry(node).or_insert(tracker);
+        tracker.change.clone()
     }
 }
 
 impl<M: Inspect + Default> StateChangeReplay<M> {
-    fn follow(&mut self, payloads: &[&Payload]) {
+    /// Applies the entries. The state is only listed from the last command on, because no earlier entry can
+    /// be the last change.
+    fn apply_and_track_change(&mut self, payloads: &[&Payload]) {
         let last_command = payloads.iter().rposition(|payload| payload.command().is_some());
         let (earlier, latest) = payloads.split_at(last_command.unwrap_or(0));
         for payload in earlier {
